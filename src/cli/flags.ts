@@ -53,13 +53,21 @@ function bindValues(names: readonly string[], args: readonly string[]): string[]
   const flags = new Set(names.map((name) => `--${name}`));
   const isFlag = (word: string): boolean => ["-h", "--help"].includes(word) || flags.has(word.split("=", 1)[0] ?? "");
   const bound: string[] = [];
-  for (const word of args) {
+  for (const [at, word] of args.entries()) {
+    if (word === "--" && !flags.has(bound.at(-1) ?? "")) return [...bound, ...args.slice(at)];
     const previous = bound.at(-1);
     if (previous !== undefined && flags.has(previous) && word.startsWith("-") && !isFlag(word)) {
       bound[bound.length - 1] = `${previous}=${word}`;
     } else bound.push(word);
   }
   return bound;
+}
+
+/** A number from 0, such as `30` or `0.5`. */
+export function readNumber(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^(\d+|\d*\.\d+|Infinity)$/.test(text)) return Number(text);
+  throw new UsageError(`${flag} must be a number without a unit, as 30, not "${text}"`);
 }
 
 export interface Endpoint {

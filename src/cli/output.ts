@@ -14,27 +14,29 @@ const flushMs = 1_000;
 
 interface Stream {
   readonly writableLength: number;
-  write(text: string): unknown;
-  on(event: "error", heard: () => void): unknown;
+  write(text: string | Uint8Array): unknown;
+  on(event: "error", heard: (error: Error) => void): unknown;
 }
 
 class Output {
   readonly #stream: Stream;
-  #isClosed = false;
+  readonly #closing = new AbortController();
   #dropped = 0;
 
   constructor(stream: Stream) {
     this.#stream = stream;
     // The reader has ended, so the error cannot be reported.
-    stream.on("error", () => {
-      this.#isClosed = true;
-    });
+    stream.on("error", (error) => this.#closing.abort(error));
     stopBlocking(stream);
   }
 
+  get closed(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   /** Prints text that other programs or people wait for. Never dropped. */
-  print(text: string): void {
-    if (!this.#isClosed) this.#stream.write(text);
+  print(text: string | Uint8Array): void {
+    if (!this.closed.aborted) this.#stream.write(text);
   }
 
   /** Prints a log line. Dropped while the reader does not read. */
@@ -59,8 +61,22 @@ function stopBlocking(stream: Stream): void {
 let outputs: { readonly standard: Output; readonly errors: Output } | null = null;
 const opened = () => (outputs ??= { standard: new Output(process.stdout), errors: new Output(process.stderr) });
 
-export const print = (text: string): void => opened().standard.print(text);
+export const print = (text: string | Uint8Array): void => opened().standard.print(text);
 export const log = (line: string): void => opened().errors.log(line);
+
+/** Prints, and waits until the system has taken the text. @returns false if it has not, as after `| head -1`. */
+export async function deliver(text: string): Promise<boolean> {
+  if (opened().standard.closed.aborted) return false;
+  return new Promise((resolve) => {
+    process.stdout.write(text, (error) => resolve(error === null || error === undefined));
+  });
+}
+
+/** Why standard output could not be written, such as a full disk. A reader that has ended is no failure. */
+export function outputFailure(): string | undefined {
+  const error = outputs?.standard.closed.reason as NodeJS.ErrnoException | undefined;
+  return error?.code === "EPIPE" || error?.code === "EIO" ? undefined : error?.message;
+}
 
 /** Ends the program soon, even if its output was not read. */
 export function endSoon(): void {

@@ -3,37 +3,41 @@ import { readFileSync } from "node:fs";
 import { receiptHash, receiptKey, receiptKeys, verifyChain } from "../client/receipts.ts";
 import type { ChainVerdict, ReceiptKey } from "../client/receipts.ts";
 import { decodeReceipt } from "../time/receipt.ts";
+import { command } from "./command.ts";
+import type { Invocation } from "./command.ts";
 import { CommandError, UsageError } from "./errors.ts";
-import { readFlags, readUrl, tokenOf } from "./flags.ts";
+import { readUrl, tokenOf } from "./flags.ts";
 import { askJson } from "./http.ts";
 import { print } from "./output.ts";
 import { regionsOf } from "./regions.ts";
 
-const help = `Signed receipts of the time, chained.
+const flags = {
+  from: { value: "URL", about: "the deployment. verify takes the keys from it" },
+  regions: { value: "A,B,C", about: "for collect: the regions to ask" },
+  rounds: { value: "N", about: "for collect: how often each region is asked" },
+  key: { value: "X", about: "for verify: the public key, 32 bytes in base64url, from a source that you trust" },
+};
 
-  synod receipts collect --from URL [--regions A,B,C] [--rounds N]
-  synod receipts verify FILE [--key X | --from URL]
-
-collect asks each region in turn, as often as --rounds says (2), each time signing the hash of the receipt before, and
+export const receipts = command({
+  name: "receipts",
+  about: "collect or verify a chain of signed receipts of the time",
+  usage: ["collect|verify", "collect --from URL [--regions A,B,C] [--rounds N]", "verify FILE [--key X | --from URL]"],
+  verbs: ["collect", "verify"],
+  words: [1, 2],
+  flags,
+  notes: `collect asks each region in turn, as often as --rounds says (2), each time signing the hash of the receipt before, and
 prints the chain with its keys as JSON. Without --regions: those that /time/regions names.
 
 verify reads such a file ("-" is standard input). Exit code 0: every receipt is signed and linked to the previous one, and
 no two contradict each other. 3: two do, which proves that a clock was further off than it claimed. 1: the chain is invalid.
-
-  --key X     the public key, 32 bytes in base64url, from a source that you trust
-  --from URL  take the keys from that deployment. Without both, the keys in the file are used
-  SYNOD_TOKEN the bearer token, if the deployment asks for one
-`;
+Without --key and --from, the keys in the file are used. SYNOD_TOKEN in the environment is the bearer token.`,
+  run,
+});
 
 /** Exit code when two receipts contradict each other. */
 const contradictionCode = 3;
 
-export async function receipts(args: readonly string[]): Promise<number> {
-  const { help: wanted, values, words } = readFlags(["from", "regions", "rounds", "key"], args, 2);
-  if (wanted) {
-    print(help);
-    return 0;
-  }
+async function run({ values, words }: Invocation<keyof typeof flags>): Promise<number> {
   const [action, file] = words;
   if (action === "collect" && file === undefined && values.key === undefined) {
     await collect(readUrl("--from", values.from), values.regions, readRounds(values.rounds));

@@ -16,6 +16,7 @@ export interface TransportOptions {
   readonly namespace?: string | undefined;
   readonly timeout?: number | undefined;
   readonly fetch?: Fetch | undefined;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
 /** What a second execution of the request does. `once`: the request gets an idempotency key. */
@@ -67,10 +68,10 @@ export class Transport {
   readonly #fetch: Fetch;
 
   /** @throws {SynodError} that names the wrong option. */
-  constructor(url: string, { token, namespace, timeout = 15, fetch: given }: TransportOptions) {
+  constructor(url: string, { token, namespace, timeout = 15, fetch: given, headers = {} }: TransportOptions) {
     this.#base = baseOf(url);
     this.#prefix = namespace === undefined ? "" : `/ns/${segment(namespace, "a namespace")}`;
-    this.#headers = token === undefined ? {} : { authorization: `Bearer ${tokenIn(token)}` };
+    this.#headers = token === undefined ? headers : { ...headers, authorization: `Bearer ${tokenIn(token)}` };
     if (!(timeout > 0)) throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
     this.timeoutMs = timeout * 1000;
     this.#fetch = given === undefined ? async (to, init) => fetch(to, init) : async (to, init) => given(to, init);
@@ -117,6 +118,7 @@ export class Transport {
         // An earlier attempt may still take effect, unless this answer is final for the idempotency key.
         wasUnknown ||= !settled;
         if (!mayRepeat || performance.now() + afterMs >= until) {
+          if (!isWrite && error.outcome === "unknown") throw withOutcome(error, undefined);
           throw wasUnknown && retryable ? withOutcome(error, "unknown") : error;
         }
         await pause(afterMs, this.lifetime, signal);
@@ -179,7 +181,7 @@ const wrongAddress: ReadonlyMap<string, string> = new Map([
   ["DEPTH_ZERO_SELF_SIGNED_CERT", ": add the certificate to those that this machine trusts"],
 ]);
 
-function withOutcome(error: SynodError, outcome: Outcome): SynodError {
+function withOutcome(error: SynodError, outcome: Outcome | undefined): SynodError {
   const { code, message, status, retryable, details, cause } = error;
   return new SynodError(code, message, { status, retryable, outcome, details, cause });
 }

@@ -1,24 +1,27 @@
-/** `synod`, the command line: run from source and as it is built, against a real Synod. */
-import { spawn, spawnSync } from "node:child_process";
+/** `synod`, the command line: as it is built, in one file, against a real Synod. */
+import { spawn } from "node:child_process";
 import { generateKeyPairSync, sign } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { bundleCommand } from "../../scripts/package/bundles.ts";
 import { startSingle, type Single } from "../../scripts/runtime/single.ts";
 import { receiptHash } from "../../src/client/receipts.ts";
 import { decodeReceipt, receiptJson, statementBytes } from "../../src/time/receipt.ts";
 import { freeUdpPort } from "../interop/ntp/tools.ts";
 import { served } from "../support/served.ts";
 
-const root = resolve(import.meta.dirname, "../..");
+let command: string;
 let directory: string;
 let synod: Single;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "synod-cli-"));
+  command = join(directory, "synod.mjs");
+  await bundleCommand(command);
   synod = await startSingle({ dataDir: join(directory, "data"), port: 0 });
 });
 
@@ -34,7 +37,7 @@ interface Ran {
 }
 
 async function run(args: readonly string[], environment: NodeJS.ProcessEnv = {}, input = ""): Promise<Ran> {
-  const child = spawn(process.execPath, [join(root, "src/cli/main.ts"), ...args], {
+  const child = spawn(process.execPath, [command, ...args], {
     env: { ...process.env, ...environment },
   });
   const printed = { stdout: "", stderr: "" };
@@ -53,16 +56,8 @@ interface Chain {
 describe("synod", () => {
   it.each([
     [[], 2, "stdout", "synod ntp --listen"],
-    [["--help"], 0, "stdout", "synod ntp --listen"],
     [["ntp", "--help"], 0, "stdout", "--listen ADDRESS:PORT"],
-    [["receipts", "--help"], 0, "stdout", "synod receipts collect"],
-    [["nonsense"], 2, "stderr", 'synod: "nonsense" is no command'],
-    [["__proto__"], 2, "stderr", "is no command"],
-    [["ntp"], 2, "stderr", "--from is needed"],
-    [["ntp", "--from", "http://127.0.0.1:1", "--listen", "x"], 2, "stderr", "--listen must be"],
-    [["ntp", "--from", "http://127.0.0.1:1", "--regions", "a,,b"], 2, "stderr", "--regions must be names"],
-    [["receipts"], 2, "stderr", "(see --help)"],
-    [["receipts", "collect", "--from", "http://127.0.0.1:1", "--rounds", "0"], 2, "stderr", "--rounds must be"],
+    [["__proto__"], 2, "stderr", 'synod: "__proto__" is no command'],
     [["receipts", "collect", "--from", "http://127.0.0.1:1"], 1, "stderr", "cannot be reached"],
     [["receipts", "verify", "/nowhere"], 1, "stderr", "cannot be read"],
   ] as const)("%j ends with %i", async (args, code, where, text) => {
@@ -71,19 +66,12 @@ describe("synod", () => {
     expect(ran[where]).toContain(text);
     if (where === "stderr") expect(ran.stderr.trimEnd().split("\n")).toHaveLength(1);
   });
-
-  it("is built into one file that needs nothing else", () => {
-    const built = spawnSync(process.execPath, [join(root, "scripts/build.ts"), join(directory, "synod.mjs")]);
-    expect(built.stderr.toString()).toBe("");
-    const ran = spawnSync(join(directory, "synod.mjs"), ["--help"], { encoding: "utf8", cwd: directory });
-    expect([ran.status, ran.stdout.split("\n")[0]]).toEqual([0, "synod: coordination and time from Durable Objects."]);
-  });
 });
 
 describe("synod ntp", () => {
   it("refuses a port that is taken, and ends cleanly when asked", async () => {
     const listen = `127.0.0.1:${await freeUdpPort()}`;
-    const args = [join(root, "src/cli/main.ts"), "ntp", "--from", synod.url, "--listen", listen];
+    const args = [command, "ntp", "--from", synod.url, "--listen", listen];
     const first = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
     let said = "";
     first.stderr.on("data", (bytes: Buffer) => (said += bytes.toString()));
@@ -97,7 +85,7 @@ describe("synod ntp", () => {
 
   it("ends cleanly while it waits for its deployment", async () => {
     const listen = `127.0.0.1:${await freeUdpPort()}`;
-    const args = [join(root, "src/cli/main.ts"), "ntp", "--from", "http://127.0.0.1:1", "--listen", listen];
+    const args = [command, "ntp", "--from", "http://127.0.0.1:1", "--listen", listen];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] });
     await once(child.stderr, "data");
     const closed = once(child, "close");

@@ -90,7 +90,7 @@ describe("synod kv", () => {
     expect(refused).toMatchObject({ code: 1, stdout: "" });
     expect(refused.stderr).toContain("precondition-failed");
     const [listed, missing, wrong] = await Promise.all([
-      run(["kv", "list", "--json"]),
+      run(["kv", "list", "a", "--json"]),
       run(["kv", "get", "none"]),
       run(["kv", "put", "a", "two", "--if", "maybe"]),
     ]);
@@ -105,6 +105,32 @@ describe("synod kv", () => {
     proxy.close();
     expect(code).toBe(3);
     expect(stderr).toMatch(/^synod: .* (cannot be reached|did not answer).*\n$/);
+  });
+});
+
+describe("synod txn", () => {
+  const swap = '{"if":[{"key":"t","version":{"equal":0}}],"then":[{"put":{"key":"t","value":"1"}}]}';
+
+  it("commits once if the answer is lost, and says with exit code 1 that a comparison failed", async () => {
+    const proxy = await FaultyProxy.start(server.url);
+    proxy.faultOf = () => (proxy.requests.length === 1 ? "lose" : undefined);
+    const first = await run(["txn"], { input: `\ufeff${swap}`, url: proxy.url });
+    proxy.close();
+    expect([first.code, JSON.parse(first.stdout)]).toMatchObject([0, { succeeded: true }]);
+    const second = await run(["txn", "--json"], { input: Buffer.from(`\ufeff${swap}`, "utf16le") });
+    expect([second.code, JSON.parse(second.stdout)]).toMatchObject([1, { succeeded: false }]);
+  });
+
+  it("reads but does not write under a lost lock, and names the place of a mistake", async () => {
+    const env = { SYNOD_LOCK: "gone;5" };
+    const [read, written, wrong] = await Promise.all([
+      run(["txn"], { env, input: '{"then":[{"get":{"key":"put"}}]}' }),
+      run(["txn"], { env, input: `{"then":[{"txn":${swap}}]}` }),
+      run(["txn"], { input: '{"then":[{"put":{"key":"t","valeu":"1"}}]}' }),
+    ]);
+    expect([read.code, written.code, wrong.code]).toEqual([0, 1, 2]);
+    expect(written.stderr).toContain("lock-lost");
+    expect(wrong.stderr).toContain("valeu");
   });
 });
 
@@ -148,6 +174,13 @@ describe("synod lock", () => {
 });
 
 describe("synod watch", () => {
+  it("ends with the reader of its output", async () => {
+    await synod.put("piped", "1");
+    const { child, ended } = start(["watch", "piped", "--initial"]);
+    child.stdout.destroy();
+    expect(await ended).toMatchObject({ code: 0, stderr: "" });
+  });
+
   it("runs a command for each change, and continues there after a restart", async () => {
     await synod.put("jobs/1", "first");
     const state = join(directory, "state");

@@ -1,45 +1,67 @@
 /** `synod decide`, `synod time`, `synod services` and `synod status`: one question, one answer. */
-import { UsageError } from "../errors.ts";
-import { readFlags } from "../flags.ts";
+import { command } from "../command.ts";
+import { CommandError } from "../errors.ts";
 import { print } from "../output.ts";
-import { clientFlags, clientHelp, clientOf, explained, line, printed } from "./client.ts";
+import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line, shownValue } from "./client.ts";
 
-type Command = (args: readonly string[]) => Promise<number>;
+export const decide = command({
+  name: "decide",
+  about: "propose a value, and print the one that is chosen for ever",
+  usage: ["ID [VALUE]"],
+  words: [1, 2],
+  flags: { json: { about: "print JSON, which says whether this proposal was chosen" }, ...connectionFlags },
+  notes: `Without VALUE it proposes nothing, and the exit code is 1 if no value was chosen yet.\n${connectionNotes}`,
+  run: async ({ values, switches, words: [id = "", value] }) =>
+    explained(async () => {
+      const synod = clientOf(values);
+      const chosen = value === undefined ? await synod.decision(id) : await synod.decide(id, value);
+      if (chosen === null) throw new CommandError(`no value was chosen for ${id} yet`);
+      const yours = "yours" in chosen && chosen.yours;
+      print(switches.has("json") ? line({ ...shownValue(chosen), yours }) : `${chosen.text()}\n`);
+      return 0;
+    }),
+});
 
-const command =
-  (
-    usage: string,
-    words: number,
-    answer: (client: ReturnType<typeof clientOf>, words: readonly string[]) => Promise<string>,
-  ): Command =>
-  async (args) => {
-    const flags = readFlags([...clientFlags], args, words);
-    if (flags.help) return printed(`${usage}\n\n${clientHelp}`);
-    if (flags.words.length < words) throw new UsageError(`${usage.split("\n").at(-1)?.trim()} (see --help)`);
-    print(await explained(async () => answer(clientOf(flags.values), flags.words)));
-    return 0;
-  };
+export const time = command({
+  name: "time",
+  about: "print the bounds of the true time, in ms since 1970",
+  usage: [""],
+  flags: { ...alwaysJson, ...connectionFlags },
+  notes: connectionNotes,
+  run: async ({ values }) => printLines(async () => [await clientOf(values).now()]),
+});
 
-export const decide = command(
-  "synod decide: proposes a value, and prints the one that was chosen for ever.\n\n  synod decide ID VALUE",
-  2,
-  async (synod, [id = "", value = ""]) => `${(await synod.decide(id, value)).value}\n`,
-);
+export const services = command({
+  name: "services",
+  about: "print the healthy instances of a service, one in each line",
+  usage: ["NAME"],
+  words: [1, 1],
+  flags: {
+    tags: { value: "A,B", about: "only instances with all of these tags" },
+    near: { value: "REGION", about: "the region to sort by (the nearest)" },
+    ...alwaysJson,
+    ...connectionFlags,
+  },
+  notes: `The exit code is 1 if there is none.\n${connectionNotes}`,
+  run: async ({ values, words: [name = ""] }) =>
+    printLines(async () => {
+      const options = { tags: values.tags?.split(","), near: values.near };
+      const instances = await clientOf(values).service(name, options).instances();
+      if (instances.length === 0) throw new CommandError(`no healthy instance of ${name} was found`);
+      return instances;
+    }),
+});
 
-export const time = command(
-  "synod time: prints the bounds of the true time as JSON, in ms since 1970.\n\n  synod time",
-  0,
-  async (synod) => line(await synod.now()),
-);
+export const status = command({
+  name: "status",
+  about: "print the state of replicas, acceptors and clocks",
+  usage: [""],
+  flags: { ...alwaysJson, ...connectionFlags },
+  notes: connectionNotes,
+  run: async ({ values }) => printLines(async () => [await clientOf(values).status()]),
+});
 
-export const services = command(
-  "synod services: prints the healthy instances of a service, one JSON object in each line.\n\n  synod services NAME",
-  1,
-  async (synod, [name = ""]) => (await synod.service(name).instances()).map(line).join(""),
-);
-
-export const status = command(
-  "synod status: prints the state of replicas, acceptors and clocks as JSON.\n\n  synod status",
-  0,
-  async (synod) => line(await synod.status()),
-);
+async function printLines(ask: () => Promise<readonly object[]>): Promise<number> {
+  print((await explained(ask)).map(line).join(""));
+  return 0;
+}

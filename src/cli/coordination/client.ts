@@ -1,13 +1,28 @@
 /** What the commands of the client library share: flags, the client, output, and exit codes. */
 import { Synod, SynodError } from "../../client/index.ts";
 import type { Entry, Value } from "../../client/index.ts";
+import { Transport } from "../../client/transport.ts";
+import type { TransportOptions } from "../../client/transport.ts";
 import { base64Of, textOf } from "../../support/bytes.ts";
+import type { Flag } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
-import { tokenOf } from "../flags.ts";
+import { readNumber, tokenOf } from "../flags.ts";
 import { print } from "../output.ts";
 
+export const connectionFlags = {
+  url: { value: "URL", about: "the address of Synod (SYNOD_URL)" },
+  namespace: { value: "NAME", about: "the namespace (SYNOD_NAMESPACE, or default)" },
+  timeout: { value: "SECONDS", about: "until a request fails, with all its retries (15)" },
+} as const satisfies Record<string, Flag>;
+type ClientValues = Readonly<Partial<Record<keyof typeof connectionFlags, string>>>;
+
+export const connectionNotes = `SYNOD_TOKEN in the environment is the bearer token.
+Exit codes: 0 yes, 1 no, 2 wrong usage or token, 3 Synod cannot be reached or has no majority.`;
+
+/** For commands without another format, so that a script can pass `--json` to all. */
+export const alwaysJson = { json: { about: "print JSON, which this command always does" } } as const;
+
 export const clientFlags = ["url", "namespace", "timeout"] as const;
-type ClientValues = Readonly<Partial<Record<(typeof clientFlags)[number], string>>>;
 
 export const clientHelp = `  --url URL          the address of Synod (SYNOD_URL)
   --namespace NAME   (SYNOD_NAMESPACE, or default)
@@ -22,7 +37,21 @@ class Unavailable extends CommandError {
   override readonly exitCode = 3;
 }
 
-export function clientOf(values: ClientValues, isWriting = false): Synod {
+/** @param isWriting requests carry the token of a surrounding lock, election or job. */
+export const clientOf = (values: ClientValues, isWriting = false): Synod => new Synod(...settingsOf(values, isWriting));
+
+/** The client's transport, for routes without a method. */
+export const transportOf = (values: ClientValues, isWriting = false): Transport =>
+  new Transport(...settingsOf(values, isWriting));
+
+/** The environment of a program that a command runs. Its own `synod` reaches the same store. */
+export const environmentOf = ({ url, namespace }: ClientValues): NodeJS.ProcessEnv => ({
+  ...process.env,
+  ...(url === undefined ? {} : { SYNOD_URL: url }),
+  ...(namespace === undefined ? {} : { SYNOD_NAMESPACE: namespace }),
+});
+
+function settingsOf(values: ClientValues, isWriting: boolean): [url: string, options: TransportOptions] {
   const { SYNOD_URL: url = "", SYNOD_NAMESPACE: namespace = "" } = process.env;
   const target = values.url ?? url;
   if (target === "")
@@ -30,18 +59,18 @@ export function clientOf(values: ClientValues, isWriting = false): Synod {
   const options = {
     token: tokenOf(process.env),
     namespace: values.namespace ?? (namespace === "" ? undefined : namespace),
-    timeout: values.timeout === undefined ? undefined : Number(values.timeout),
+    timeout: readNumber("--timeout", values.timeout),
+    headers: isWriting ? guardIn(process.env) : {},
   };
-  const guard = isWriting ? guardIn(process.env) : {};
-  return new Synod(target, {
-    ...options,
-    fetch: async (to, init) =>
-      fetch(to, { ...init, headers: { ...(init.headers as Readonly<Record<string, string>>), ...guard } }),
-  });
+  return [target, options];
 }
 
 /** Inside `synod lock`, `elect` and `work`, writes are refused when the lock or the job is lost. */
-function guardIn({ SYNOD_LOCK: lock, SYNOD_ELECTION: election, SYNOD_JOB: job }: NodeJS.ProcessEnv) {
+function guardIn({
+  SYNOD_LOCK: lock,
+  SYNOD_ELECTION: election,
+  SYNOD_JOB: job,
+}: NodeJS.ProcessEnv): Readonly<Record<string, string>> {
   if (job !== undefined && job !== "") return { "if-attempt": job };
   if (lock !== undefined && lock !== "") return { "if-lock": lock };
   return election === undefined || election === "" ? {} : { "if-election": election };
@@ -53,25 +82,34 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
     return await work();
   } catch (error) {
     if (!SynodError.is(error)) throw error;
-    const { code, message, status, retryable } = error;
-    const text = `${message} (${code})`;
-    if (code === "invalid-argument" || status === 400) throw new UsageError(text);
-    const isAway = code === "network" || code === "deadline" || (retryable && status >= 500);
-    throw isAway ? new Unavailable(text) : new CommandError(text);
+    const { code, message, status, retryable, outcome } = error;
+    const doubt = outcome === "unknown" ? "; the write may have been applied" : "";
+    const text = `${message.replace("option `token`", "set SYNOD_TOKEN")} (${code}${doubt})`;
+    // Exit code 1 would read as "the key does not exist".
+    const isWrong = ["invalid-argument", "unauthorized", "not-synod", "not-found"].includes(code) || status === 400;
+    if (isWrong) throw new UsageError(text);
+    const isAway = code === "network" || code === "deadline" || status >= 500 || (retryable && status === 429);
+    throw isAway ? new Unavailable(text) : new CommandError(text, { cause: error });
   }
 }
 
 /** The value as the API shows it: text, or base64 with `encoding`. */
-function shownValue({ bytes }: Value): object {
+export function shownValue({ bytes }: Value): object {
   const text = textOf(bytes);
   return text === null ? { value: base64Of(bytes), encoding: "base64" } : { value: text };
 }
 
-export const shownEntry = (entry: Entry): object => {
-  const text = textOf(entry.keyBytes);
-  const key = text === null ? { key: base64Of(entry.keyBytes), keyEncoding: "base64" } : { key: text };
-  return { ...key, ...shownValue(entry), revision: entry.revision, version: entry.version };
-};
+export function shownKey(bytes: Uint8Array): object {
+  const text = textOf(bytes);
+  return text === null ? { key: base64Of(bytes), keyEncoding: "base64" } : { key: text };
+}
+
+export const shownEntry = (entry: Entry): object => ({
+  ...shownKey(entry.keyBytes),
+  ...shownValue(entry),
+  revision: entry.revision,
+  version: entry.version,
+});
 
 /** Prints a help text. @returns the exit code. */
 export function printed(help: string): number {

@@ -7,57 +7,65 @@ import type { ChildProcess } from "node:child_process";
 import { constants } from "node:os";
 import { SynodError } from "../../client/index.ts";
 import type { Lock, Seat } from "../../client/index.ts";
+import { command } from "../command.ts";
+import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
-import { readFlags } from "../flags.ts";
+import { readNumber } from "../flags.ts";
 import { log } from "../output.ts";
-import { clientFlags, clientHelp, clientOf, explained, printed } from "./client.ts";
+import { clientOf, connectionFlags, environmentOf, explained } from "./client.ts";
 
-const codes = `The exit code is the command's own, or 128 and the number of the signal that ended it.
-124: not acquired in time. 125: lost. 126: the command cannot run. 127: it does not exist.
-`;
-const lockHelp = `synod lock: runs a command while it holds a lock.
-
-  synod lock NAME [flags] -- COMMAND [ARGUMENT...]
-
-  --ttl SECONDS      until the lock ends if this machine fails (15)
-  --wait SECONDS     how long to wait for it (0)
-  --owner TEXT       what other clients see
-${clientHelp}
-${codes}The command gets SIGTERM when the lock is lost. Its own synod kv put and delete are refused then.
-`;
-const electHelp = `synod elect: runs a command while it leads an election.
-
-  synod elect NAME --value VALUE [flags] -- COMMAND [ARGUMENT...]
-
-  --value VALUE      what other clients read as the leader
-  --ttl SECONDS      until the leadership ends if this machine fails (15)
-  --wait SECONDS     how long to wait for it (for ever)
-${clientHelp}
-${codes}The command gets SIGTERM when it no longer leads. Its own synod kv put and delete are refused then.
-`;
+const notes = `After a loss the command gets SIGTERM, then SIGKILL. Its own synod kv and synod txn cannot write any more.
+SYNOD_TOKEN in the environment is the bearer token.
+The exit code is the command's own, or 128 plus the number of the signal that ended it. 2: wrong usage or token.
+124: not acquired in time. 125: lost, or Synod cannot be reached. 126: the command cannot run. 127: it does not exist.`;
 
 const passedOn = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const usualTtl = 15;
 
-export const lock = async (args: readonly string[]): Promise<number> => hold("lock", args);
-export const elect = async (args: readonly string[]): Promise<number> => hold("elect", args);
+export const lock = command({
+  name: "lock",
+  about: "run a command while holding a lock",
+  usage: ["NAME -- COMMAND"],
+  words: [1, 1],
+  programAfter: "--",
+  flags: {
+    ttl: { value: "SECONDS", about: `until the lock ends if this machine fails (${usualTtl})` },
+    wait: { value: "SECONDS", about: "how long to wait for it (0)" },
+    owner: { value: "TEXT", about: "what other clients see" },
+    ...connectionFlags,
+  },
+  notes,
+  run: async (invocation) => hold("lock", invocation),
+});
 
-async function hold(kind: "lock" | "elect", args: readonly string[]): Promise<number> {
-  const end = args.includes("--") ? args.indexOf("--") : args.length;
-  const flags = readFlags([...clientFlags, "ttl", "wait", "owner", "value"], args.slice(0, end), 1);
-  if (flags.help) return printed(kind === "lock" ? lockHelp : electHelp);
-  const { values, words } = flags;
-  const [name] = words;
-  const [command, ...rest] = args.slice(end + 1);
-  if (name === undefined || command === undefined) throw new UsageError(`synod ${kind} NAME -- COMMAND (see --help)`);
+export const elect = command({
+  name: "elect",
+  about: "run a command while leading an election",
+  usage: ["NAME --value VALUE -- COMMAND"],
+  words: [1, 1],
+  programAfter: "--",
+  flags: {
+    value: { value: "VALUE", about: "what other clients read as the leader" },
+    ttl: { value: "SECONDS", about: `until the leadership ends if this machine fails (${usualTtl})` },
+    wait: { value: "SECONDS", about: "how long to wait for it (for ever)" },
+    ...connectionFlags,
+  },
+  notes,
+  run: async (invocation) => hold("elect", invocation),
+});
+
+type Given = Invocation<"ttl" | "wait" | "owner" | "value" | keyof typeof connectionFlags>;
+
+async function hold(kind: "lock" | "elect", { values, words: [name = ""], program }: Given): Promise<number> {
+  const [file = "", ...rest] = program;
   if (kind === "elect" && values.value === undefined) throw new UsageError("--value is needed (see --help)");
-  const ttl = Number(values.ttl ?? usualTtl);
+  const ttl = readNumber("--ttl", values.ttl) ?? usualTtl;
   const waiting = new AbortController();
   const stop = (signal: NodeJS.Signals): void => waiting.abort(signal);
   for (const signal of passedOn) process.once(signal, stop);
   let held: Lock | Seat;
   try {
-    const wait = values.wait === undefined ? undefined : Number(values.wait);
+    const wait = readNumber("--wait", values.wait);
     const options = { ttl, wait, signal: waiting.signal };
     held = await explained(async () => {
       const synod = clientOf(values);
@@ -67,15 +75,15 @@ async function hold(kind: "lock" | "elect", args: readonly string[]): Promise<nu
     });
   } catch (error) {
     if (waiting.signal.aborted) return numberOf(waiting.signal.reason as NodeJS.Signals);
-    if (!(error instanceof CommandError) || error instanceof UsageError || error.exitCode !== 1) throw error;
+    if (!(error instanceof CommandError) || error instanceof UsageError) throw error;
     log(`synod: ${error.message}`);
-    return 124;
+    return SynodError.is(error.cause, "lock-held") || SynodError.is(error.cause, "not-elected") ? 124 : 125;
   } finally {
     for (const signal of passedOn) process.removeListener(signal, stop);
   }
   const variable = kind === "lock" ? "SYNOD_LOCK" : "SYNOD_ELECTION";
-  const env = { ...process.env, [variable]: `${encodeURIComponent(name)};${held.token}` };
-  const code = await run(spawn(command, rest, { stdio: "inherit", env }), held, ttl);
+  const env = { ...environmentOf(values), [variable]: `${encodeURIComponent(name)};${held.token}` };
+  const code = await run(spawn(file, rest, { stdio: "inherit", env }), held, ttl);
   await held.release();
   return code;
 }

@@ -6,38 +6,55 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Change } from "../../client/index.ts";
+import { command } from "../command.ts";
+import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
-import { readFlags } from "../flags.ts";
-import { print } from "../output.ts";
-import { clientFlags, clientHelp, clientOf, explained, line, printed, shownEntry } from "./client.ts";
+import { deliver } from "../output.ts";
+import {
+  alwaysJson,
+  clientOf,
+  connectionFlags,
+  connectionNotes,
+  environmentOf,
+  explained,
+  line,
+  shownEntry,
+  shownKey,
+} from "./client.ts";
 
-const help = `synod watch: changes of keys, one JSON object in each line.
+const flags = {
+  prefix: { value: "PREFIX", about: "all keys that begin with it" },
+  initial: { about: "begin with the existing keys" },
+  relist: { about: 'if changes were missed: report {"type":"reset"} and the existing keys, instead of ending' },
+  state: { value: "FILE", about: "continue after the last change that was handled" },
+  exec: { value: "COMMAND", about: "run it for each change, in order, with the JSON on its standard input" },
+  ...alwaysJson,
+  ...connectionFlags,
+};
 
-  synod watch KEY [flags]
-  synod watch --prefix PREFIX [flags] --exec COMMAND [ARGUMENT...]
+export const watch = command({
+  name: "watch",
+  about: "print changes of keys, or run a command for each",
+  usage: ["KEY [--exec COMMAND]", "--prefix PREFIX [--exec COMMAND]"],
+  words: [0, 1],
+  programAfter: "--exec",
+  flags,
+  notes: `All arguments after --exec belong to the command. The watch ends if the command fails.\n${connectionNotes}`,
+  run,
+});
 
-  --exec COMMAND     runs the command for each change, in order, with the JSON on its standard input. Ends if it fails
-  --state FILE       continues after the last change that was handled
-  --initial          begins with the existing keys
-${clientHelp}`;
-
-export async function watch(args: readonly string[]): Promise<number> {
-  const end = args.includes("--exec") ? args.indexOf("--exec") : args.length;
-  const flags = readFlags([...clientFlags, "prefix", "state"], args.slice(0, end), 1, ["initial"]);
-  if (flags.help) return printed(help);
-  const { prefix, state } = flags.values;
-  const [key] = flags.words;
+async function run({ values, switches, words, program }: Invocation<keyof typeof flags>): Promise<number> {
+  const { prefix, state } = values;
+  const [key] = words;
   if ((key === undefined) === (prefix === undefined)) throw new UsageError("watch either a KEY or a --prefix");
-  const command = args.slice(end + 1);
-  if (end < args.length && command.length === 0) throw new UsageError("--exec needs a command");
-  const place = state !== undefined && existsSync(state) ? readFileSync(state, "utf8").trim() : undefined;
+  const place = state === undefined ? undefined : placeIn(state);
   return explained(async () => {
     const watched = key === undefined ? { prefix: prefix ?? "" } : { key };
-    const options = { initial: flags.switches.has("initial"), place };
-    for await (const change of clientOf(flags.values).watch(watched, options)) {
+    const options = { initial: switches.has("initial"), relist: switches.has("relist"), place };
+    for await (const change of clientOf(values).watch(watched, options)) {
       const text = line(shown(change));
-      if (command.length === 0) print(text);
-      else await handle(command, text);
+      if (program.length > 0) await handle(program, text, environmentOf(values));
+      else if (!(await deliver(text))) break;
       if (state !== undefined && change.place !== null) keep(state, change.place);
     }
     return 0;
@@ -46,12 +63,12 @@ export async function watch(args: readonly string[]): Promise<number> {
 
 function shown(change: Change): object {
   if (change.type === "reset") return { type: change.type };
-  const { type, key, revision } = change;
-  return type === "put" ? { type, ...shownEntry(change.entry) } : { type, key, revision };
+  const { type, keyBytes, revision } = change;
+  return type === "put" ? { type, ...shownEntry(change.entry) } : { type, ...shownKey(keyBytes), revision };
 }
 
-async function handle([command = "", ...args]: readonly string[], text: string): Promise<void> {
-  const child = spawn(command, args, { stdio: ["pipe", "inherit", "inherit"] });
+async function handle([command = "", ...args]: readonly string[], text: string, env: NodeJS.ProcessEnv): Promise<void> {
+  const child = spawn(command, args, { stdio: ["pipe", "inherit", "inherit"], env });
   // A command may end without reading its input.
   child.stdin.on("error", () => undefined);
   child.stdin.end(text);
@@ -63,8 +80,25 @@ async function handle([command = "", ...args]: readonly string[], text: string):
   }
 }
 
+function placeIn(file: string): string | undefined {
+  const place = withFile(file, () => (existsSync(file) ? readFileSync(file, "utf8").trim() : ""));
+  if (place === "") return undefined;
+  if (/^\d\S*$/.test(place)) return place;
+  throw new UsageError(`${file} is not a state file of synod watch: choose another file`);
+}
+
 /** Replaces the file as a whole, so that a crash leaves no half. */
 function keep(file: string, place: string): void {
-  writeFileSync(`${file}.new`, `${place}\n`);
-  renameSync(`${file}.new`, file);
+  withFile(file, () => {
+    writeFileSync(`${file}.new`, `${place}\n`, { flush: true });
+    renameSync(`${file}.new`, file);
+  });
+}
+
+function withFile<Result>(file: string, work: () => Result): Result {
+  try {
+    return work();
+  } catch (error) {
+    throw new UsageError(`--state ${file} cannot be used: ${(error as Error).message}`);
+  }
 }

@@ -2,33 +2,34 @@
 import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { ednsUdpBytes, messageBytes } from "../../wire/dns-message.ts";
+import { command } from "../command.ts";
+import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
-import { readEndpoint, readFlags, readUrl, tokenOf } from "../flags.ts";
+import { readEndpoint, readUrl, tokenOf } from "../flags.ts";
 import * as output from "../output.ts";
 import { Bridge } from "./bridge.ts";
 import { bridgeLimits } from "./limits.ts";
 import { serveDns } from "./server.ts";
 import { upstreamOf } from "./upstream.ts";
 
-const help = `Answers DNS clients from Synod's registry.
+const flags = {
+  from: { value: "URL,URL", about: "the deployment to ask, over HTTP; further ones are asked when it does not answer" },
+  listen: { value: "ADDRESS:PORT", about: "where to answer DNS, over UDP and TCP (127.0.0.1:5300)" },
+  namespace: { value: "NAME", about: "the namespace of the registry (default)" },
+  "token-file": { value: "FILE", about: "contains the bearer token, if the deployment needs one (SYNOD_TOKEN)" },
+};
 
-  synod dns --from URL[,URL...] [--listen ADDRESS:PORT] [--namespace NAME] [--token-file FILE]
+export const dns = command({
+  name: "dns",
+  about: "answer DNS clients (dig, resolvers) from Synod's registry",
+  usage: ["--listen 127.0.0.1:5300 --from URL"],
+  flags,
+  notes: `It answers for the zones synod and consul and refuses all others, so configure your resolver to ask it for these only. Answers
+are cached for their ttl. When no deployment answers, the answer is SERVFAIL.`,
+  run,
+});
 
-  --from URL,URL         the deployment to ask, over HTTP; further ones are asked when it does not answer
-  --listen ADDRESS:PORT  where to answer DNS, over UDP and TCP (127.0.0.1:5300)
-  --namespace NAME       the namespace of the registry (default)
-  --token-file FILE      contains the bearer token, if the deployment needs one; default: SYNOD_TOKEN
-
-It answers for the zones synod and consul and refuses all others, so configure your resolver to ask it for these only. Answers
-are cached for their ttl. When no deployment answers, the answer is SERVFAIL.
-`;
-
-export async function dns(args: readonly string[]): Promise<number> {
-  const { help: wanted, values } = readFlags(["listen", "from", "namespace", "token-file"], args);
-  if (wanted) {
-    output.print(help);
-    return 0;
-  }
+async function run({ values }: Invocation<keyof typeof flags>): Promise<number> {
   const listen = readEndpoint("--listen", values.listen ?? "127.0.0.1:5300");
   const from = upstreamsIn(values.from);
   const path = pathOf(values.namespace);

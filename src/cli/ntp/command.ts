@@ -1,31 +1,31 @@
 /** `synod ntp`: answers NTP clients over UDP with a deployment's time. Never sets a clock: that is chronyd's task. */
 import type { Conclusion } from "../../time/estimator.ts";
+import { command } from "../command.ts";
+import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
-import { readEndpoint, readFlags, readUrl, tokenOf } from "../flags.ts";
+import { readEndpoint, readUrl, tokenOf } from "../flags.ts";
 import * as output from "../output.ts";
 import { regionsOf } from "../regions.ts";
 import { serveNtp } from "./server.ts";
 import { Upstream } from "./upstream.ts";
 
-const help = `Answers NTP clients with Synod's time.
+const flags = {
+  from: { value: "URL", about: "the deployment to ask, over HTTP" },
+  listen: { value: "ADDRESS:PORT", about: "where to answer NTP, over UDP (127.0.0.1:11123)" },
+  regions: { value: "A,B,C", about: "the regions whose clocks are asked; most must agree (all of /time/regions)" },
+};
 
-  synod ntp --from URL [--listen ADDRESS:PORT] [--regions A,B,C]
+export const ntp = command({
+  name: "ntp",
+  about: "answer NTP clients (chronyd, ntpdig) with Synod's time",
+  usage: ["--listen 127.0.0.1:11123 --from URL"],
+  flags,
+  notes: `While most of the regions do not agree, the answers say "not synchronised" (leap 3). Clients that ask too often get RATE.
+This program never sets the machine's clock. SYNOD_TOKEN in the environment is the bearer token.`,
+  run,
+});
 
-  --from URL             the deployment to ask, over HTTP
-  --listen ADDRESS:PORT  where to answer NTP, over UDP (127.0.0.1:11123)
-  --regions A,B,C        the regions whose clocks are asked; most must agree (all of /time/regions)
-  SYNOD_TOKEN            the bearer token, if the deployment needs one
-
-While most of the regions do not agree, the answers say "not synchronised" (leap 3). Clients that ask too often get RATE.
-This program never sets the machine's clock.
-`;
-
-export async function ntp(args: readonly string[]): Promise<number> {
-  const { help: wanted, values } = readFlags(["listen", "from", "regions"], args);
-  if (wanted) {
-    output.print(help);
-    return 0;
-  }
+async function run({ values }: Invocation<keyof typeof flags>): Promise<number> {
   const listen = readEndpoint("--listen", values.listen ?? "127.0.0.1:11123");
   const from = readUrl("--from", values.from);
   const token = tokenOf(process.env);

@@ -1,0 +1,87 @@
+/**
+ * The declaration of one command of `synod`. Its help text, the validation of its command line and its shell completion
+ * are all derived from it. `commands.ts` lists the declarations.
+ */
+import { UsageError } from "./errors.ts";
+import { readFlags } from "./flags.ts";
+import { print } from "./output.ts";
+
+export interface Flag {
+  /** The placeholder of the value, such as `SECONDS`. Absent: the flag takes no value. */
+  readonly value?: string;
+  readonly about: string;
+  /** Values that completion offers. */
+  readonly offers?: readonly string[];
+}
+
+/** A command line that fits the declaration. */
+export interface Invocation<Name extends string> {
+  readonly values: Readonly<Partial<Record<Name, string>>>;
+  /** The given flags without a value. */
+  readonly switches: ReadonlySet<string>;
+  readonly words: readonly string[];
+  /** The program to run, with its arguments. */
+  readonly program: readonly string[];
+}
+
+export interface Command<Name extends string = string> {
+  readonly name: string;
+  /** What it does, in the imperative, for the list of commands. */
+  readonly about: string;
+  /** Its forms, without `synod NAME`. The list of commands shows the first. */
+  readonly usage: readonly [string, ...string[]];
+  /** The first word must be one of these. */
+  readonly verbs?: readonly string[];
+  /** How many arguments without a flag it takes, the verb included. Default: none. */
+  readonly words?: readonly [least: number, most: number];
+  readonly flags: Readonly<Record<Name, Flag>>;
+  /** The arguments after this one are a program. After `--` the program is required. */
+  readonly programAfter?: "--" | "--exec";
+  /** The end of the help text. */
+  readonly notes?: string;
+  /** @returns the exit code. */
+  run(invocation: Invocation<Name>): Promise<number>;
+}
+
+/** Infers the names of the flags for `run`. */
+export const command = <Name extends string>(declared: Command<Name>): Command => declared;
+
+/** Validates the arguments and runs the command, or prints its help. @returns the exit code. */
+export async function invoke(declared: Command, args: readonly string[]): Promise<number> {
+  const { name, usage, verbs, flags, programAfter, words: [least, most] = [0, 0] } = declared;
+  const end = programAfter !== undefined && args.includes(programAfter) ? args.indexOf(programAfter) : args.length;
+  const names = Object.keys(flags).filter((flag) => `--${flag}` !== programAfter);
+  const withValue = names.filter((flag) => flags[flag]?.value !== undefined);
+  const switches = names.filter((flag) => !withValue.includes(flag));
+  const { help, ...given } = readFlags(withValue, args.slice(0, end), most, switches);
+  if (help) {
+    print(helpOf(declared));
+    return 0;
+  }
+  const [verb] = given.words;
+  if (verb !== undefined && verbs?.includes(verb) === false) {
+    throw new UsageError(`"synod ${name} ${verb}" is no command: choose from ${verbs.join(", ")} (see --help)`);
+  }
+  const program = args.slice(end + 1);
+  const needsProgram = programAfter === "--" || end < args.length;
+  if (given.words.length < least || (needsProgram && (program[0] ?? "") === "")) {
+    throw new UsageError(`an argument is missing: synod ${name} ${usage[0]} (see --help)`);
+  }
+  return declared.run({ ...given, program });
+}
+
+function helpOf({ name, about, usage, flags, notes = "" }: Command): string {
+  const parts = [
+    `synod ${name}: ${about}.`,
+    usage.map((form) => `  synod ${name} ${form}`.trimEnd()).join("\n"),
+    columns(Object.entries(flags).map(([flag, one]) => [`--${flag} ${one.value ?? ""}`, one.about])),
+    notes,
+  ];
+  return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
+}
+
+/** Indented lines with two aligned columns. */
+export function columns(rows: readonly (readonly [string, string])[]): string {
+  const width = Math.max(...rows.map(([left]) => left.length));
+  return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`).join("\n");
+}

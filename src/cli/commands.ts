@@ -1,0 +1,30 @@
+/** The table of all commands of `synod`, in the order of its help. Each one is declared in its own module. */
+import type { Command } from "./command.ts";
+import { completion } from "./completion.ts";
+import { decide, services, status, time } from "./coordination/ask.ts";
+import { elect, lock } from "./coordination/hold.ts";
+import { enqueue, work } from "./coordination/job-commands.ts";
+import { kv } from "./coordination/kv.ts";
+import { txn } from "./coordination/txn.ts";
+import { watch } from "./coordination/watch.ts";
+import { dns } from "./dns/command.ts";
+import { ntp } from "./ntp/command.ts";
+import { receipts } from "./receipts.ts";
+
+export const commands: readonly Command[] = [
+  kv,
+  txn,
+  watch,
+  lock,
+  elect,
+  enqueue,
+  work,
+  services,
+  decide,
+  time,
+  status,
+  ntp,
+  dns,
+  receipts,
+  completion(() => commands),
+];

@@ -1,0 +1,52 @@
+/** `synod txn`: sends a transaction in the JSON of `POST /txn`. The server validates it, and names the place of a mistake. */
+import { limits } from "../../support/limits.ts";
+import { command } from "../command.ts";
+import { readInput } from "../input.ts";
+import { print } from "../output.ts";
+import { alwaysJson, connectionFlags, connectionNotes, explained, line, transportOf } from "./client.ts";
+
+export const txn = command({
+  name: "txn",
+  about: "compare and change several keys atomically",
+  usage: ["[FILE]"],
+  words: [0, 1],
+  flags: { ...alwaysJson, ...connectionFlags },
+  notes: `FILE, or standard input, has the JSON of POST /txn:
+
+  {"if":[{"key":"a","value":{"equal":"1"}}],"then":[{"put":{"key":"a","value":"2"}}],"else":[{"get":{"key":"a"}}]}
+
+The exit code is 1 if a comparison failed. Inside synod lock and synod elect, writes are refused when the lock is lost.
+${connectionNotes}`,
+  run: async ({ values, words: [file = "-"] }) =>
+    explained(async () => {
+      const body = asUtf8(await readInput(file, limits.operationsBodyBytes));
+      const isWriting = !onlyReads(body);
+      const { json } = await transportOf(values, isWriting).send({
+        method: "POST",
+        path: "/txn",
+        headers: { "content-type": "application/json" },
+        body,
+        repeatable: isWriting ? "once" : "reads",
+      });
+      print(line(json));
+      return (json as { readonly succeeded: boolean }).succeeded ? 0 : 1;
+    }),
+});
+
+/** PowerShell writes files as UTF-16 with a byte-order mark. */
+const asUtf8 = (bytes: Uint8Array): Uint8Array =>
+  bytes[0] === 0xff && bytes[1] === 0xfe ? Buffer.from(new TextDecoder("utf-16le").decode(bytes)) : bytes;
+
+/** Synod refuses a lock's token on a read. A body that cannot be parsed counts as a write. */
+function onlyReads(body: Uint8Array): boolean {
+  let writes = false;
+  try {
+    JSON.parse(new TextDecoder().decode(body), (member, value: unknown) => {
+      writes ||= member === "put" || member === "delete";
+      return value;
+    });
+  } catch {
+    return false;
+  }
+  return !writes;
+}

@@ -1,0 +1,23 @@
+/** Reads the input of a command from a file or from standard input, up to a limit. */
+import { createReadStream } from "node:fs";
+import { UsageError } from "./errors.ts";
+import { log } from "./output.ts";
+
+/** @param file `-` is standard input. @throws {UsageError} as soon as there are more than `mostBytes`. */
+export async function readInput(file: string, mostBytes: number): Promise<Uint8Array> {
+  const name = file === "-" ? "standard input" : file;
+  if (file === "-" && process.stdin.isTTY) log("synod: reading standard input; Ctrl-D ends it");
+  const parts: Uint8Array[] = [];
+  let size = 0;
+  try {
+    for await (const part of (file === "-" ? process.stdin : createReadStream(file)) as AsyncIterable<Uint8Array>) {
+      parts.push(part);
+      size += part.length;
+      if (size > mostBytes) break;
+    }
+  } catch (error) {
+    throw new UsageError(`${name} cannot be read: ${(error as Error).message}`);
+  }
+  if (size > mostBytes) throw new UsageError(`${name} has more than the limit of ${mostBytes} bytes`);
+  return Buffer.concat(parts);
+}

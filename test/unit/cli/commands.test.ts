@@ -1,0 +1,45 @@
+/** The table of commands: what it refuses before a command runs, and what it offers to a shell. */
+import { expect, it } from "vitest";
+import { invoke } from "../../../src/cli/command.ts";
+import { commands } from "../../../src/cli/commands.ts";
+import { completionsOf } from "../../../src/cli/completion.ts";
+
+it.each([
+  ["kv", "an argument is missing: synod kv get|put"],
+  ["kv set a", "choose from get, put, delete, list"],
+  ["kv delete a b", '"b" is one argument too many'],
+  ["lock a", "an argument is missing: synod lock NAME -- COMMAND"],
+  ["lock a --value b -- true", "Unknown option '--value'"],
+  ["lock a --ttl 5m -- true", '--ttl must be a number without a unit, as 30, not "5m"'],
+  ["watch a --exec", "an argument is missing"],
+  ["watch a --state package.json", "package.json is not a state file"],
+  ["txn /dev/zero", "/dev/zero has more than the limit"],
+  ["ntp", "--from is needed"],
+  ["ntp --from http://127.0.0.1:1 --listen x", "--listen must be"],
+  ["ntp --from http://127.0.0.1:1 --regions a,,b", "--regions must be names"],
+  ["receipts", "(see --help)"],
+  ["receipts collect --from http://127.0.0.1:1 --rounds 0", "--rounds must be"],
+])("synod %s is wrong usage", async (text, message) => {
+  const [name, ...args] = text.split(" ");
+  const ran = commands.filter((one) => one.name === name).map(async (one) => invoke(one, args));
+  await expect(Promise.all(ran)).rejects.toMatchObject({
+    exitCode: 2,
+    message: expect.stringContaining(message) as string,
+  });
+});
+
+it.each([
+  ["tx", ["txn"]],
+  ["help lo", ["lock"]],
+  ["kv ", ["get", "put", "delete", "list"]],
+  ["kv --json p", ["put"]],
+  ["kv put ", []],
+  ["kv put a --if ", ["absent", "present"]],
+  ["lock a --t", ["--ttl", "--timeout"]],
+  ["lock a --ttl 5 --t", ["--timeout"]],
+  ["lock a -- ls --t", []],
+  ["nonsense ", []],
+])("completes `synod %s`", (text, expected) => {
+  const words = text.split(" ");
+  expect(completionsOf(commands, words.slice(0, -1), words.at(-1) ?? "")).toEqual(expected);
+});
