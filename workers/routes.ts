@@ -7,6 +7,8 @@ import { pipelineRoutes } from "./api/keys/pipeline-route.ts";
 import { transactionRoutes } from "./api/keys/txn.ts";
 import { attemptRoutes } from "./api/jobs/attempts.ts";
 import { queueRoutes } from "./api/jobs/queues.ts";
+import { runRoutes } from "./api/jobs/runs.ts";
+import { workflowRoutes } from "./api/jobs/workflows.ts";
 import { electionRoutes } from "./api/locks/elections.ts";
 import { leaseRoutes } from "./api/locks/leases.ts";
 import { lockRoutes } from "./api/locks/locks.ts";
@@ -28,6 +30,8 @@ const routed: readonly Served[] = [
   ...electionRoutes,
   ...queueRoutes,
   ...attemptRoutes,
+  ...workflowRoutes,
+  ...runRoutes,
   ...compactionRoutes,
   ...watchRoutes,
   ...decisionRoutes,

@@ -55,6 +55,10 @@ export type ApiErrorCode =
   | "result-too-large"
   | "revision-compacted"
   | "revision-in-future"
+  | "run-conflict"
+  | "run-key-reused"
+  | "run-not-found"
+  | "step-not-found"
   | "time-key-not-set"
   | "token-not-set"
   | "too-large"
@@ -67,6 +71,7 @@ export type ApiErrorCode =
   | "unsupported-encoding"
   | "unsupported-media-type"
   | "upgrade-required"
+  | "workflow-not-found"
   | "wrong-regions";
 
 /** The codes of the client itself. */

@@ -10,6 +10,7 @@ import type { Applier } from "./applier.ts";
 import type { Barriers, Completed } from "./barriers.ts";
 import { RequestPacing } from "./request-pacing.ts";
 import type { Expiry } from "./expiry.ts";
+import type { JobTimers } from "./job-timers.ts";
 import type { Leadership } from "./leadership.ts";
 import type { Failure, ReadRequest } from "./messages.ts";
 import { answer } from "./query.ts";
@@ -22,6 +23,8 @@ export type Reader =
   | { readonly type: "locate" }
   /** Brings the state up to date before leases are ended. */
   | { readonly type: "expiry" }
+  /** The same before timers of jobs are fired. */
+  | { readonly type: "timers"; readonly timers: Pick<JobTimers, "confirmed" | "postponed"> }
   /** Watches wait here, so the replica must learn new values even if no peer sends them. */
   | { readonly type: "watches" };
 
@@ -117,6 +120,7 @@ export class Readers {
       for (const reader of readers) {
         if (reader.type === "client") this.#serveConfirmed(step, reader.handle, reader.request);
         else if (reader.type === "expiry") this.#expiry.confirmed();
+        else if (reader.type === "timers") reader.timers.confirmed();
       }
     }
     if (!othersMayHelp) return;
@@ -199,6 +203,9 @@ export class Readers {
         }
         case "expiry":
           this.#expiry.postponed(step.now);
+          break;
+        case "timers":
+          reader.timers.postponed(step.now);
           break;
         case "locate":
           this.#leadership.notLocated(step);

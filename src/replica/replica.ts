@@ -14,6 +14,7 @@ import { SteadyTime } from "../support/steady-time.ts";
 import type { InitializationResult } from "../paxos/initialization.ts";
 import { encodeCommand, fitsBatch } from "../store/command-codec.ts";
 import { SEMANTICS, semanticsOf } from "../store/command.ts";
+import type { Command } from "../store/command.ts";
 import type { Store } from "../store/store.ts";
 import { Applier } from "./applier.ts";
 import { AcceptorGroup } from "./acceptor-group.ts";
@@ -25,6 +26,7 @@ import { commandKey, CommandQueue, deadlineIn, decodeCommands } from "./command-
 import type { StorePosition } from "./command-queue.ts";
 import { commandOf } from "./commands.ts";
 import { Expiry } from "./expiry.ts";
+import { JobTimers } from "./job-timers.ts";
 import { KnownOutcomes } from "./known-outcomes.ts";
 import { Leadership } from "./leadership.ts";
 import { Log } from "./log.ts";
@@ -40,6 +42,7 @@ import { SnapshotShelf } from "./snapshot-shelf.ts";
 import type { Start, Trimming } from "./start.ts";
 import { Calls, Step } from "./step.ts";
 import type { Event, Purpose, StepEffects } from "./step.ts";
+import { sourceOf, statusOf } from "./views.ts";
 import { Watches } from "./watches.ts";
 
 export class Replica {
@@ -57,6 +60,7 @@ export class Replica {
   readonly #peers: Peers;
   readonly #catchUp: CatchUp;
   readonly #expiry: Expiry;
+  readonly #timers: JobTimers;
   readonly #shelf: SnapshotShelf;
   readonly #applier: Applier;
   readonly #readers: Readers;
@@ -81,6 +85,7 @@ export class Replica {
     this.#forms = new NewForms(this.#peers, store);
     this.#known = new KnownOutcomes(store, this.#group.clock);
     this.#expiry = new Expiry(start.expiryGuard ?? null);
+    this.#timers = new JobTimers(start, this.#leadership, this.#group.clock);
     this.#shelf = new SnapshotShelf(store);
     this.#applier = new Applier(store, this.#log);
     this.#readers = new Readers(store, this.#applier, this.#barriers, this.#leadership, this.#expiry);
@@ -99,7 +104,7 @@ export class Replica {
     this.#moveOn(step);
     this.#watches.drive(step, this.#applier.ageAt(step.now));
     this.#batches.collect(step);
-    return step.effects(this.#expiry.alarmAt(this.#store, this.#leadership.leading, step));
+    return step.effects(this.#timers.alarmAt(step, this.#expiry.alarmAt(this.#store, this.#leadership.leading, step)));
   }
 
   /** The log's time, or null if neither the acceptors' clocks nor a leader have reported it. */
@@ -158,8 +163,11 @@ export class Replica {
       case "batch":
         for (const [own, one] of this.#batches.open(handle, request)) this.#client(step, own, one, from);
         return;
-      case "status":
-        return step.reply(handle, { type: "status", status: this.#status(request.digest) });
+      case "status": {
+        const own = { region: this.#place.region, waiting: this.#queue.size, halted: this.#applier.halted };
+        const status = statusOf(this.#store, this.#leadership, own, request.digest);
+        return step.reply(handle, { type: "status", status });
+      }
       default:
         return assertNever(request, "client request");
     }
@@ -185,15 +193,6 @@ export class Replica {
     if (this.#queue.addClient(commandKey(command), queued, until, handle) === "full") {
       step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
     }
-  }
-
-  #status(wantsDigest: boolean) {
-    const { leading, leader } = this.#leadership;
-    const { appliedSlot: applied, revision, logTime, firstKeptSlot: firstKept } = this.#store;
-    const [waiting, digest] = [this.#queue.size, wantsDigest ? this.#store.digest() : null];
-    const { region } = this.#place;
-    const { halted } = this.#applier;
-    return { region, applied, revision, logTime, firstKept, leading, leader, waiting, halted, digest };
   }
 
   // --- peers ---
@@ -258,15 +257,7 @@ export class Replica {
   }
 
   #source(): Source {
-    const store = this.#store;
-    return {
-      applied: store.appliedSlot,
-      leading: this.#leadership.leading,
-      entriesFrom(from) {
-        const kept = store.batchesFrom(from, limits.messagePageBytes, limits.messagePageRows);
-        return kept === "gone" ? null : kept;
-      },
-    };
+    return sourceOf(this.#store, this.#leadership.leading);
   }
 
   // --- answers ---
@@ -360,6 +351,7 @@ export class Replica {
     this.#findMembers(step);
     this.#readers.start(step);
     this.#endLeases(step);
+    this.#fireTimers(step);
     const closing = this.#chaseTarget(step);
     // A replica with an incomplete snapshot cannot lead. It can still forward to another leader.
     if (this.#store.loading && this.#log.phase !== "idle") this.#log.stepDown();
@@ -450,9 +442,18 @@ export class Replica {
       this.#random,
     );
     if (ends === "confirm") return this.#barriers.join({ type: "expiry" });
-    for (const command of ends.map((one) => this.#forms.ending(one))) {
-      const encoded = { encoded: encodeCommand(command), semantics: semanticsOf(command) };
-      this.#queue.addClient(commandKey(command), encoded, instant(step.now + limits.writeMs), null);
-    }
+    for (const command of ends) this.#propose(step, this.#forms.ending(command));
+  }
+
+  #fireTimers(step: Step): void {
+    const due = this.#timers.drive(step);
+    if (due === "confirm") return this.#barriers.join({ type: "timers", timers: this.#timers });
+    for (const command of due) this.#propose(step, command);
+  }
+
+  /** Adds a command for which no client waits. */
+  #propose(step: Step, command: Command): void {
+    const encoded = { encoded: encodeCommand(command), semantics: semanticsOf(command) };
+    this.#queue.addClient(commandKey(command), encoded, instant(step.now + limits.writeMs), null);
   }
 }

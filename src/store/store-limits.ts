@@ -17,6 +17,9 @@ export interface StoreLimits {
   readonly snapshotPageBytes: number;
   readonly maxSkewMs: number;
   readonly endedJobs: number;
+  readonly waitingJobs: number;
+  readonly openParts: number;
+  readonly jobCommandKeys: number;
 }
 
 export const storeLimits: StoreLimits = limits;

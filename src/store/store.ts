@@ -11,7 +11,7 @@ import { prefixEnd } from "../support/bytes.ts";
 import { migrate } from "../support/formats.ts";
 import type { Sql } from "../support/sql.ts";
 import { AppliedSemantics } from "./applied-semantics.ts";
-import { SEMANTICS } from "./command.ts";
+import { oldestSemantics, SEMANTICS } from "./command.ts";
 import type { Batch, Command, Entry, Operation, Outcome, Refusal } from "./command.ts";
 import { ChangeLog, mostTouched } from "./change-log.ts";
 import type { Touched } from "./change-log.ts";
@@ -21,7 +21,8 @@ import type { KeptBatch } from "./latest-batches.ts";
 import type { Malformed } from "./json-shape.ts";
 import { findJobs } from "./jobs/listing.ts";
 import type { JobsFound, JobsWanted } from "./jobs/listing.ts";
-import { JobOrder } from "./jobs/order.ts";
+import { JobOrder, wholeNamespace } from "./jobs/order.ts";
+import type { TimerList } from "./jobs/order.ts";
 import { Keys } from "./keys.ts";
 import type { PageBounds, Span } from "./keys.ts";
 import { Leases } from "./leases.ts";
@@ -334,6 +335,18 @@ export class Store {
   /** One page of the jobs of a queue. */
   jobs(wanted: JobsWanted): JobsFound {
     return this.#exists ? findJobs(this.#tables, wanted) : { jobs: [], next: null };
+  }
+
+  /** The log time of the first timer in a list. Infinity if there is none. Reads no row unless the timers have changed. */
+  firstTimer(list: TimerList): number {
+    return this.#exists && this.provenSemantics > oldestSemantics ? this.#tables.jobOrder.firstTimer(list) : Infinity;
+  }
+
+  /** The names of the timers that are due at a log time, the earliest first. */
+  dueTimers(list: TimerList, at: number, limit: number): readonly string[] {
+    if (this.firstTimer(list) > at) return [];
+    const first = this.#tables.jobOrder.page(wholeNamespace, list, { after: null, limit });
+    return first.filter(({ rank }) => rank <= at).map(({ name }) => name);
   }
 
   /** At most `limit` keys of a lease, in order. */

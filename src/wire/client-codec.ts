@@ -7,6 +7,7 @@ import { encodeCommand } from "../store/command-codec.ts";
 import { SEMANTICS } from "../store/command.ts";
 import type { EventQuery, StoreEvent } from "../store/events.ts";
 import { isQueueName } from "../store/jobs/keys.ts";
+import { jobLists } from "../store/jobs/listing.ts";
 import { packOutcome, refusals } from "../store/outcome-codec.ts";
 import {
   packEntry,
@@ -74,7 +75,7 @@ const query = v.variant("type", [
   v.strictObject({
     type: v.literal("jobs"),
     queue: readBy((value) => (isQueueName(value) ? value : null), "a queue's name"),
-    which: v.picklist(["waiting", "running", "done", "dead", "cancelled", "oldest"]),
+    which: v.picklist(jobLists),
     after: v.nullable(text(4096)),
     limit: pageLimit,
   }),

@@ -34,6 +34,7 @@ function membersAt(schema: unknown, path: Path): readonly string[] {
   if (type === "lazy" && typeof getter === "function") return membersAt(Reflect.apply(getter, undefined, []), path);
   const [first, ...rest] = path;
   if (isObject(entries)) return first === undefined ? Object.keys(entries) : membersAt(entries[first], rest);
+  if (type === "record" && first !== undefined) return membersAt(schema["value"], rest);
   return item !== undefined && first !== undefined ? membersAt(item, rest) : [];
 }
 

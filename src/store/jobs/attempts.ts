@@ -122,13 +122,14 @@ export function leaseEnded(work: JobWork, lease: LeaseId, leases: Leases): numbe
   for (const key of keys) {
     const { queue: name, rest: job } = partsOf(key) ?? { queue: "", rest: "" };
     const record = work.job(name, job);
-    const message = "lease-expired: the worker did not report in time";
-    if (record !== null) failed(work, work.queue(name), job, record, { message, retry: true, afterMs: null });
+    const failure = { message: "lease-expired: the worker did not report in time", retry: true, afterMs: null };
+    // Without its token, a late report is not taken for a repeated one.
+    if (record !== null) failed(work, work.queue(name), job, { ...record, token: 0 }, failure);
   }
   return keys.length;
 }
 
-export function cancel(work: JobWork, { queue: name, job }: Of<"cancel">): JobAnswer {
+export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "type">): JobAnswer {
   const record = work.job(name, job);
   if (record === null) return { type: "changed", state: null };
   const queue = work.queue(name);
@@ -149,7 +150,8 @@ export function retry(work: JobWork, { queue: name, job }: Of<"retry">): JobAnsw
   const record = work.job(name, job);
   if (record === null) return { type: "changed", state: null };
   const hasFailed = record.state === "dead" || record.state === "cancelled";
-  if (!hasFailed) return { type: "changed", state: shownState(record) };
+  // A job of a run is retried with its run, which has recorded its end.
+  if (!hasFailed || record.part !== null) return { type: "changed", state: shownState(record) };
   const queue = work.queue(name);
   // Its time to start begins again.
   const again = { state: "waiting", attempts: 0, createdAt: work.now, readyAt: 0, endedAt: 0 } as const;

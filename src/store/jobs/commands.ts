@@ -5,14 +5,16 @@
 import { assertNever } from "../../support/assert.ts";
 import { revision } from "../../support/brand.ts";
 import type { Revision } from "../../support/brand.ts";
-import { utf8Length } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { isList, isTuple, isWhole, malformed } from "../json-shape.ts";
 import type { Malformed } from "../json-shape.ts";
 import type { Transaction } from "../transaction.ts";
 import { packTransaction, readTransaction } from "../transaction-codec.ts";
+import { packRunAnswer, packRunCommand, readRunAnswer, readRunCommand } from "../workflows/commands.ts";
+import type { RunAnswer, RunCommand } from "../workflows/commands.ts";
 import { isJobName, isQueueName } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import { isJson, isShort } from "./shapes.ts";
 
 export interface NewJob {
   /** JSON text. */
@@ -60,7 +62,8 @@ export type JobCommand =
       readonly writes?: Transaction;
     }
   | { readonly type: "cancel"; readonly queue: string; readonly job: JobName }
-  | { readonly type: "retry"; readonly queue: string; readonly job: JobName };
+  | { readonly type: "retry"; readonly queue: string; readonly job: JobName }
+  | { readonly type: "run"; readonly command: RunCommand };
 
 /** `created` false: the queue already had a job with this key. `conflict`: and it is another job. */
 export type Added = { readonly job: JobName; readonly created: boolean; readonly conflict: boolean };
@@ -80,7 +83,8 @@ export type JobAnswer =
     }
   | { readonly type: "reported"; readonly reports: readonly Reported[] }
   /** The state after the command. Null: the job does not exist. */
-  | { readonly type: "changed"; readonly state: ChangedState | null };
+  | { readonly type: "changed"; readonly state: ChangedState | null }
+  | RunAnswer;
 
 export const changedStates = ["waiting", "running", "cancelling", "done", "dead", "cancelled"] as const;
 export type ChangedState = (typeof changedStates)[number];
@@ -105,6 +109,8 @@ export function packJobCommand(command: JobCommand): readonly unknown[] {
       return ["x", command.queue, command.job];
     case "retry":
       return ["y", command.queue, command.job];
+    case "run":
+      return ["w", ...packRunCommand(command.command)];
     default:
       return assertNever(command, "job command");
   }
@@ -139,6 +145,8 @@ export function packJobAnswer(answer: JobAnswer): readonly unknown[] {
       return ["r", answer.reports.map((one) => reported.indexOf(one))];
     case "changed":
       return ["x", answer.state];
+    case "run":
+      return ["w", ...packRunAnswer(answer)];
     default:
       return assertNever(answer, "job answer");
   }
@@ -169,18 +177,16 @@ export function readJobCommand(value: unknown): JobCommand | Malformed {
     case "y":
       if (!isTuple(value, 3) || !isQueueName(first) || !isJobName(second)) return malformed("job");
       return { type: kind === "x" ? "cancel" : "retry", queue: first, job: second };
+    case "w": {
+      const command = readRunCommand(value.slice(1));
+      return command === null ? malformed("run command") : { type: "run", command };
+    }
     default:
       return malformed("unknown job command");
   }
 }
 
 const isNameOrNull = (value: unknown): value is string | null => value === null || isShort(value, 256);
-const isShort = (value: unknown, most: number): value is string =>
-  typeof value === "string" && value.length <= most && value.isWellFormed();
-
-/** JSON text. Gateways check that, and the store does not read it. */
-const isJson = (value: unknown): value is string =>
-  isShort(value, limits.jobDataBytes) && value !== "" && utf8Length(value) <= limits.jobDataBytes;
 
 function readNew(value: unknown): NewJob | null {
   if (!isTuple(value, 6)) return null;
@@ -263,6 +269,8 @@ export function readJobAnswer(value: unknown): JobAnswer | null {
       const state = first === null ? null : changedStates.find((one) => one === first);
       return isTuple(value, 2) && state !== undefined ? { type: "changed", state } : null;
     }
+    case "w":
+      return readRunAnswer(value.slice(1));
     default:
       return null;
   }

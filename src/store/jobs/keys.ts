@@ -4,7 +4,7 @@
  */
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
 import { leaseId, revision } from "../../support/brand.ts";
-import { byteString, utf8 } from "../../support/bytes.ts";
+import { byteString, bytesOf, isAscii, textOf, utf8 } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 
 /** The last part of a job's key: the revision that created it, and its index in that request. Sorts by age. */
@@ -13,7 +13,7 @@ export type JobName = string;
 const revisionDigits = 16;
 const indexDigits = 4;
 
-const within = (letter: string, queue: string, rest: string): ByteString =>
+export const within = (letter: string, queue: string, rest: string): ByteString =>
   `j${letter}${queue}\0${byteString(utf8(rest))}` as ByteString;
 
 /** The counts of a queue and the state of its order. */
@@ -37,8 +37,9 @@ export function partsOf(
   key: ByteString,
 ): { readonly kind: string; readonly queue: string; readonly rest: string } | null {
   if (!key.startsWith("j")) return null;
-  const [queue = "", rest = ""] = key.slice(2).split("\0", 2);
-  return { kind: key.charAt(1), queue, rest };
+  const [queue = ""] = key.slice(2).split("\0", 1);
+  const rest = key.slice(queue.length + 3);
+  return { kind: key.charAt(1), queue, rest: isAscii(rest) ? rest : (textOf(bytesOf(rest)) ?? "") };
 }
 
 // --- ids ---

@@ -5,16 +5,23 @@
 import { isJobName, leasesOf, partsOf, recordKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { oldestOf } from "./queues.ts";
-import type { JobState } from "./record.ts";
 import type { StoreTables } from "../tables.ts";
 import type { ByteString } from "../../support/brand.ts";
 import type { Entry } from "../command.ts";
 import { isList, isWhole, parseJson } from "../json-shape.ts";
+import { runKey } from "../workflows/keys.ts";
+import { runStates } from "../workflows/record.ts";
+import type { RunState } from "../workflows/record.ts";
+
+export const jobLists = [
+  ...(["waiting", "running", "done", "dead", "cancelled", "oldest"] as const),
+  ...runStates.map((state) => `${state} runs` as const),
+];
 
 export interface JobsWanted {
   readonly queue: string;
-  /** "oldest": of the ready jobs, the one that has waited longest. */
-  readonly which: JobState | "oldest";
+  /** "oldest": of the ready jobs, the one that has waited longest. For runs, `queue` is their workflow. */
+  readonly which: (typeof jobLists)[number];
   /** `next` of the previous page. */
   readonly after: string | null;
   readonly limit: number;
@@ -34,10 +41,14 @@ interface Listed {
 export function findJobs(tables: Pick<StoreTables, "keys" | "leases" | "jobOrder">, wanted: JobsWanted): JobsFound {
   const { queue, which, limit } = wanted;
   const listed = which === "oldest" ? oldest(tables, queue) : pageOf(tables, { ...wanted, limit: limit + 1 });
-  const jobs = listed.slice(0, limit).map(({ job }) => tables.keys.current(recordKey(queue, job)));
+  const keyOf = (name: JobName): ByteString =>
+    isOfRuns(which) ? runKey({ workflow: queue, run: name }) : recordKey(queue, name);
+  const jobs = listed.slice(0, limit).map(({ job }) => tables.keys.current(keyOf(job)));
   const last = listed.length > limit ? listed[limit - 1] : undefined;
   return { jobs: jobs.filter((one) => one !== null), next: last === undefined ? null : JSON.stringify(last.place) };
 }
+
+const isOfRuns = (which: JobsWanted["which"]): which is `${RunState} runs` => which.endsWith(" runs");
 
 const oldest = ({ jobOrder }: Pick<StoreTables, "jobOrder">, queue: string): readonly Listed[] => {
   const found = oldestOf(jobOrder, queue);
@@ -49,7 +60,15 @@ function pageOf(
   { queue, which, after, limit }: JobsWanted,
 ): readonly Listed[] {
   const place = after === null ? null : placeIn(after);
-  if (which !== "running") return which === "oldest" ? [] : jobOrder.listed(queue, which, place, limit);
+  if (isOfRuns(which)) {
+    const [rank, name] = place ?? [];
+    const last = typeof rank === "number" && isJobName(name) ? { rank, name } : null;
+    const runs = jobOrder.page(queue, "runs", { group: which.replace(" runs", ""), after: last, limit });
+    return runs.map((one) => ({ job: one.name, place: [one.rank, one.name] }));
+  }
+  if (which === "oldest") return [];
+  // The cursor of another list has another length.
+  if (which !== "running") return jobOrder.listed(queue, which, place?.length === 4 ? place : null, limit);
   const prefix = leasesOf(queue);
   const [lease = prefix, key = ""] = (place ?? []).map(String);
   const ties = leases.tiesAfter({ lease, key: (key === "" ? "\0" : key) as ByteString }, limit);

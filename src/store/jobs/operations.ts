@@ -10,6 +10,8 @@ import type { BatchContext, KeyChanges } from "../key-changes.ts";
 import type { StoreTables } from "../tables.ts";
 import type { Transaction } from "../transaction.ts";
 import type { Chosen } from "../transactions.ts";
+import { settleParts } from "../workflows/progress.ts";
+import { applyToRun } from "../workflows/runs.ts";
 import { cancel, isValid, leaseEnded, report, retry } from "./attempts.ts";
 import type { JobAnswer, JobCommand } from "./commands.ts";
 import { addJobs, claimJobs } from "./queues.ts";
@@ -44,6 +46,7 @@ export class JobOperations {
     const answer = this.#apply(work, command, context);
     if (answer === "queue-full") return this.#refused("jobs-full", context);
     if (writes !== null) this.#transactions.apply(writes, work.at, context);
+    settleParts(work);
     work.finish();
     return { type: "jobs", answer, revision: context.revision };
   }
@@ -52,6 +55,7 @@ export class JobOperations {
   leaseEnded(lease: LeaseId, context: BatchContext): number {
     const work = new JobWork(this.#tables, this.#changes, context);
     const jobs = leaseEnded(work, lease, this.#tables.leases);
+    settleParts(work);
     work.finish();
     return jobs;
   }
@@ -87,6 +91,8 @@ export class JobOperations {
         return cancel(work, command);
       case "retry":
         return retry(work, command);
+      case "run":
+        return applyToRun(work, command.command);
       default:
         return assertNever(command, "job command");
     }

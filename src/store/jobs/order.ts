@@ -1,6 +1,6 @@
 /**
- * The order of jobs: one row for each job that waits or has ended, and one for each group with ready jobs. All rows
- * follow from the records of jobs, queues and groups, so a snapshot does not contain them. Used by the store only.
+ * The order of jobs: one row for each job that waits or has ended, and one for each group with ready jobs. Runs and timers
+ * are listed here, too. All rows follow from records, so a snapshot does not contain them. Used by the store only.
  */
 import { numberIn, textIn } from "../../support/sql.ts";
 import type { Sql } from "../../support/sql.ts";
@@ -8,9 +8,28 @@ import type { JobName } from "./keys.ts";
 import type { GroupState, JobRecord, JobState, QueueState } from "./record.ts";
 import { limits } from "../../support/limits.ts";
 
-/** The lists of a queue. The numbers are stored. */
-export const lists = { ready: 0, delayed: 1, groups: 2, done: 3, dead: 4, cancelled: 5, parked: 6 } as const;
+/** The numbers are stored. */
+export const lists = {
+  // Of a queue.
+  ready: 0,
+  delayed: 1,
+  groups: 2,
+  done: 3,
+  dead: 4,
+  cancelled: 5,
+  parked: 6,
+  // Of a workflow, by state. Of a run, by step.
+  runs: 7,
+  openParts: 8,
+  // Of the whole namespace, by log time.
+  keptRuns: 9,
+  runTimers: 10,
+} as const;
 export type ListName = keyof typeof lists;
+export type TimerList = Extract<ListName, `${string}Timers`>;
+
+/** Owns the lists that belong to no queue, workflow or run. */
+export const wholeNamespace = "";
 
 /** A row: the position of a job, or of a group in the list `groups`. */
 export interface Place {
@@ -25,6 +44,18 @@ export interface Placed {
   /** The job's name, or that of a group. */
   readonly name: JobName;
 }
+
+export interface OrderRow extends Place, Placed {
+  readonly owner: string;
+}
+
+export const rowIn = (owner: string, list: ListName, rank: number, name: string, group = ""): OrderRow => ({
+  owner,
+  list,
+  group,
+  rank,
+  name,
+});
 
 /** Ready jobs with a high priority come first. */
 const rankOfPriority = (priority: number): number => limits.jobPriorityMax - priority;
@@ -64,6 +95,8 @@ function placeOfGroup({ rank, parked }: GroupState): Place | null {
 
 export class JobOrder {
   readonly #sql: Sql;
+  /** The first time in each list of timers, once it was read. A replica asks for it after every event. */
+  #firstTimers: Partial<Record<TimerList, number>> = {};
 
   constructor(sql: Sql) {
     this.#sql = sql;
@@ -81,6 +114,21 @@ export class JobOrder {
       "DELETE FROM job_order WHERE queue = ? AND list = ? AND grp = ? AND rank = ? AND name = ?",
       ...[queue, lists[list], group, rank, name],
     );
+  }
+
+  /** Replaces the rows of one record. Rows that stay the same are not written. */
+  replace(before: readonly OrderRow[], after: readonly OrderRow[]): void {
+    const without = (rows: readonly OrderRow[], others: readonly OrderRow[]): readonly OrderRow[] =>
+      rows.filter((row) => !others.some((other) => JSON.stringify(other) === JSON.stringify(row)));
+    const [removed, added] = [without(before, after), without(after, before)];
+    for (const row of removed) this.remove(row.owner, row, row.name);
+    for (const row of added) this.add(row.owner, row, row.name);
+    if ([...removed, ...added].some(({ list }) => list in this.#firstTimers)) this.#firstTimers = {};
+  }
+
+  /** The log time of the first timer. Infinity if there is none. */
+  firstTimer(list: TimerList): number {
+    return (this.#firstTimers[list] ??= this.first(wholeNamespace, list)?.rank ?? Infinity);
   }
 
   /** Lists a group that a snapshot's record names. */

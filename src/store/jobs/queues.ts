@@ -10,12 +10,12 @@ import { limits } from "../../support/limits.ts";
 import type { Leases } from "../leases.ts";
 import type { BatchContext } from "../key-changes.ts";
 import type { Added, JobAnswer, JobCommand, NewJob } from "./commands.ts";
-import { dataKey, jobName, leaseOfClaim, uniqueKey } from "./keys.ts";
+import { dataKey, leaseOfClaim, uniqueKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { placeOf, priorityRankOf, rankOfGroup } from "./order.ts";
 import type { JobOrder, Placed } from "./order.ts";
 import { jobOf, packJob } from "./record.ts";
-import type { JobRecord } from "./record.ts";
+import type { JobRecord, PartOfRun } from "./record.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
@@ -23,20 +23,22 @@ type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: 
 /** @returns "queue-full" if not all jobs have space. Then nothing is added. */
 export function addJobs(work: JobWork, { queue: name, jobs }: Of<"add">): JobAnswer | "queue-full" {
   const queue = work.queue(name);
-  if (queue.state.waiting + jobs.length > limits.waitingJobs) return "queue-full";
-  return { type: "added", jobs: jobs.map((job, index) => addJob(work, queue, job, index)) };
+  const room = work.roomIn(name);
+  const isNew = ({ key }: NewJob): boolean => key === null || work.named(name, key) === null;
+  if (jobs.length > room && jobs.filter(isNew).length > room) return "queue-full";
+  return { type: "added", jobs: jobs.map((job) => addJob(work, queue, job)) };
 }
 
-function addJob(work: JobWork, queue: OpenQueue, job: NewJob, index: number): Added {
+export function addJob(work: JobWork, queue: OpenQueue, job: NewJob, part: PartOfRun | null = null): Added {
+  const name = work.nextName();
   const { data, key, group, priority, delayMs, attemptsMax } = job;
   const known = key === null ? null : work.named(queue.name, key);
   if (known !== null) return { job: known, created: false, conflict: !isSame(work, queue, known, job) };
-  const name = jobName(work.at, index);
   const dataBytes = utf8Length(data);
   const isInline = dataBytes <= limits.jobInlineBytes;
   const record = jobOf({
     data: isInline ? data : null,
-    ...{ dataBytes, key, group, priority, attemptsMax, createdAt: work.now },
+    ...{ dataBytes, key, group, priority, attemptsMax, part, createdAt: work.now },
     readyAt: delayMs === 0 ? 0 : work.now + delayMs,
   });
   if (!isInline) work.put(dataKey(queue.name, name), utf8(data));
@@ -93,6 +95,8 @@ export function claimJobs(
   }
   work.forgetOld(queue, 2);
   const answer = { type: "claimed", jobs, leaseMs, token: jobs.length === 0 ? (0 as Revision) : work.at } as const;
+  // The end of an expired job may let its run add another one.
+  if (jobs.length === 0 && ended > 0) return { ...answer, next: work.now };
   return { ...answer, next: jobs.length === 0 ? nextTime(work, queue, free) : null };
 }
 

@@ -16,6 +16,14 @@ export interface JobError {
   readonly message: string;
 }
 
+/** The place of a job in a run of a workflow. */
+export interface PartOfRun {
+  /** The run's id. */
+  readonly run: string;
+  readonly step: string;
+  readonly index: number;
+}
+
 export interface JobRecord {
   readonly state: JobState;
   /** JSON text. Null: it is stored under the job's data key. */
@@ -34,7 +42,7 @@ export interface JobRecord {
   readonly attempts: number;
   /** Overrides the queue's setting. 0: it does not. */
   readonly attemptsMax: number;
-  /** The revision of the last claim. Only the attempt with this token can report. 0: never claimed. */
+  /** The revision of the last claim. Only the attempt with this token can report. 0: none can. */
   readonly token: number;
   readonly worker: string | null;
   /** Set by the worker. The next attempt gets the checkpoint. Both are JSON texts, or null. */
@@ -44,6 +52,7 @@ export interface JobRecord {
   readonly errors: readonly JobError[];
   /** Somebody has cancelled the job while it was running. */
   readonly cancelling: boolean;
+  readonly part: PartOfRun | null;
 }
 
 const newJob: JobRecord = {
@@ -65,6 +74,7 @@ const newJob: JobRecord = {
   progress: null,
   errors: [],
   cancelling: false,
+  part: null,
 };
 
 export interface QueueSettings {
@@ -138,11 +148,28 @@ function packed<Of extends object>(value: Of, defaults: Of): Uint8Array {
   return utf8(JSON.stringify(Object.fromEntries(changed)));
 }
 
-function unpacked<Of extends object>(value: Uint8Array, defaults: Of): Of {
+export function storedText(value: Uint8Array): string {
   const text = textOf(value);
   assert(text !== null, "a stored record is text");
-  return { ...defaults, ...(JSON.parse(text) as Partial<Of>) };
+  return text;
 }
+
+function unpacked<Of extends object>(value: Uint8Array, defaults: Of): Of {
+  return { ...defaults, ...(JSON.parse(storedText(value)) as Partial<Of>) };
+}
+
+/** The stored form of one kind of record. */
+export interface Form<Of> {
+  readonly defaults: Of;
+  readonly pack: (record: Of) => Uint8Array;
+  readonly read: (value: Uint8Array) => Of;
+}
+
+export const formOf = <Of extends object>(defaults: Of): Form<Of> => ({
+  defaults,
+  pack: (record) => packed(record, defaults),
+  read: (value) => unpacked(value, defaults),
+});
 
 export const packJob = (job: JobRecord): Uint8Array => packed(job, newJob);
 export const readJob = (value: Uint8Array): JobRecord => unpacked(value, newJob);

@@ -3,9 +3,11 @@
  * the order of their keys. Used while a snapshot is loaded.
  */
 import type { ByteString } from "../../support/brand.ts";
+import { partIn } from "../workflows/keys.ts";
+import { partForm, rowsOfPart, rowsOfRun, runForm } from "../workflows/record.ts";
 import { partsOf } from "./keys.ts";
 import { placeOf } from "./order.ts";
-import type { JobOrder } from "./order.ts";
+import type { JobOrder, OrderRow } from "./order.ts";
 import { newQueue, readGroup, readJob, readQueue } from "./record.ts";
 import type { QueueState } from "./record.ts";
 
@@ -22,6 +24,7 @@ export class JobsRestored {
     const parts = partsOf(key);
     if (parts === null) return;
     const { kind, queue, rest } = parts;
+    this.#order.replace([], rowsOf(kind, queue, rest, value));
     if (kind === "a") {
       const state = readQueue(value);
       this.#queues.set(queue, state);
@@ -39,9 +42,19 @@ export class JobsRestored {
     const parts = partsOf(key);
     if (parts === null) return;
     const { kind, queue, rest } = parts;
+    this.#order.replace(rowsOf(kind, queue, rest, value), []);
     if (kind === "b") this.#order.removeGroup(queue, rest, readGroup(value));
     if (kind !== "j") return;
     const place = placeOf(rest, readJob(value), this.#queues.get(queue) ?? newQueue);
     if (place !== null) this.#order.remove(queue, place, rest);
   }
+}
+
+/** The rows that follow from one record alone. */
+function rowsOf(kind: string, owner: string, rest: string, value: Uint8Array): readonly OrderRow[] {
+  if (kind === "r") return rowsOfRun({ workflow: owner, run: rest }, runForm.read(value));
+  const part = kind === "s" ? partIn(rest) : null;
+  return part === null
+    ? []
+    : rowsOfPart({ workflow: owner, run: part.run }, part.step, part.index, partForm.read(value));
 }

@@ -1,22 +1,24 @@
 /**
- * The changes of one command to job queues. All of them have one revision, and each key changes once (SPEC V1): the
- * states of queues and groups are written at the end. Keeps records and the order of jobs consistent. Used by
- * `queues.ts` and `attempts.ts`.
+ * The changes of one command to job queues. All of them have one revision, and each key changes once (SPEC V1): keys
+ * are written at the end, with their last values. Keeps records and the order of jobs consistent. Used by all commands
+ * of jobs, runs and schedules.
  */
-import { assert } from "../../support/assert.ts";
 import { revision } from "../../support/brand.ts";
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
-import { utf8 } from "../../support/bytes.ts";
+import { prefixEnd, utf8 } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
+import type { Entry } from "../command.ts";
 import type { BatchContext, KeyChanges } from "../key-changes.ts";
+import { allOf } from "../ranges.ts";
+import type { StoreLimits } from "../store-limits.ts";
 import type { StoreTables } from "../tables.ts";
-import { dataKey, groupKey, recordKey, settingsKey, stateKey, uniqueKey, wakeKey } from "./keys.ts";
+import { dataKey, groupKey, jobName, recordKey, settingsKey, stateKey, uniqueKey, wakeKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { placeOf, rankOfGroup, turnOfRank } from "./order.ts";
 import type { JobOrder } from "./order.ts";
 import { defaultSettings, newGroup, newQueue, packGroup, packJob, packQueue } from "./record.ts";
 import { readGroup, readJob, readQueue, readSettings } from "./record.ts";
-import type { GroupState, JobRecord, JobState, QueueSettings, QueueState } from "./record.ts";
+import type { GroupState, JobRecord, JobState, PartOfRun, QueueSettings, QueueState } from "./record.ts";
 
 /** A queue while a command changes it. */
 export interface OpenQueue {
@@ -29,6 +31,13 @@ export interface OpenQueue {
   readonly nextBefore: number;
 }
 
+/** A job of a run that is done, dead or cancelled. */
+export interface EndedPart {
+  readonly job: JobName;
+  readonly record: JobRecord;
+  readonly part: PartOfRun;
+}
+
 const empty = new Uint8Array(0);
 
 export class JobWork {
@@ -36,10 +45,17 @@ export class JobWork {
   readonly at: Revision;
   readonly now: number;
   readonly order: JobOrder;
+  readonly limits: StoreLimits;
   readonly #tables: StoreTables;
   readonly #changes: KeyChanges;
   readonly #context: BatchContext;
   readonly #queues = new Map<string, OpenQueue>();
+  /** The new values of keys. Null deletes a key. */
+  readonly #changed = new Map<ByteString, { readonly value: Uint8Array; readonly lease: LeaseId | null } | null>();
+  readonly #endedParts: EndedPart[] = [];
+  #names = 0;
+  /** What is left of `limits.jobCommandKeys`. */
+  #budget: number;
 
   constructor(tables: StoreTables, changes: KeyChanges, context: BatchContext) {
     this.#tables = tables;
@@ -48,13 +64,32 @@ export class JobWork {
     this.at = revision(context.revision + 1);
     this.now = context.now;
     this.order = tables.jobOrder;
+    this.limits = tables.limits;
+    this.#budget = context.changes.length > limits.deletedKeys ? 0 : tables.limits.jobCommandKeys;
+  }
+
+  /** True if work that can wait should be left to a later command. */
+  get isSpent(): boolean {
+    return this.#budget <= 0;
+  }
+
+  /** The name of the next job or run that this command creates. */
+  nextName(): JobName {
+    this.#names += 1;
+    return jobName(this.at, this.#names - 1);
+  }
+
+  /** How many more jobs may wait in the queue. */
+  roomIn(queue: string): number {
+    const state = this.#queues.get(queue)?.state ?? this.read(stateKey(queue), readQueue) ?? newQueue;
+    return Math.max(0, this.limits.waitingJobs - state.waiting);
   }
 
   queue(name: string): OpenQueue {
     const known = this.#queues.get(name);
     if (known !== undefined) return known;
-    const settings = this.#read(settingsKey(name), readSettings) ?? defaultSettings;
-    const state = this.#read(stateKey(name), readQueue) ?? newQueue;
+    const settings = this.read(settingsKey(name), readSettings) ?? defaultSettings;
+    const state = this.read(stateKey(name), readQueue) ?? newQueue;
     const open = { name, settings, state, groups: new Map<string, GroupState>() };
     const opened: OpenQueue = { ...open, wasAvailable: this.#isAvailable(open), nextBefore: this.nextDelayed(name) };
     this.#queues.set(name, opened);
@@ -75,16 +110,16 @@ export class JobWork {
   // --- jobs ---
 
   job(queue: string, job: JobName): JobRecord | null {
-    return this.#read(recordKey(queue, job), readJob);
+    return this.read(recordKey(queue, job), readJob);
   }
 
   dataOf(queue: string, job: JobName, record: JobRecord): Uint8Array | string {
-    return record.data ?? this.#read(dataKey(queue, job), (value) => value) ?? empty;
+    return record.data ?? this.read(dataKey(queue, job), (value) => value) ?? empty;
   }
 
   /** The job with this key of its client. */
   named(queue: string, key: string): JobName | null {
-    return this.#read(uniqueKey(queue, key), (value) => String.fromCharCode(...value));
+    return this.read(uniqueKey(queue, key), (value) => String.fromCharCode(...value));
   }
 
   /** Writes a new record, or the next state of one. */
@@ -102,15 +137,22 @@ export class JobWork {
       if (to) this.order.add(queue.name, to, job);
     }
     this.count(queue, before?.state ?? null, after.state);
+    if (after.part !== null && after.state !== "waiting" && after.state !== "running") {
+      this.#endedParts.push({ job, record: after, part: after.part });
+    }
+  }
+
+  takeEndedParts(): readonly EndedPart[] {
+    return this.#endedParts.splice(0);
   }
 
   /** Deletes an ended job with everything that belongs to it. */
   forget(queue: OpenQueue, job: JobName, record: JobRecord): void {
     const place = placeOf(job, record, queue.state);
     if (place !== null) this.order.remove(queue.name, place, job);
-    this.#delete(recordKey(queue.name, job));
-    if (record.data === null) this.#delete(dataKey(queue.name, job));
-    if (record.key !== null) this.#delete(uniqueKey(queue.name, record.key));
+    this.delete(recordKey(queue.name, job));
+    if (record.data === null) this.delete(dataKey(queue.name, job));
+    if (record.key !== null) this.delete(uniqueKey(queue.name, record.key));
     this.count(queue, record.state, null);
   }
 
@@ -120,16 +162,11 @@ export class JobWork {
     if (after !== null) queue.state = { ...queue.state, [after]: queue.state[after] + 1 };
   }
 
-  /** True if this command has written the job already. */
-  isWritten(queue: string, job: JobName): boolean {
-    return this.#changes.existing(recordKey(queue, job))?.modRevision === this.at;
-  }
-
   // --- groups ---
 
   group(queue: OpenQueue, name: string): GroupState {
     if (name === "") return queue.state.ungrouped;
-    return queue.groups.get(name) ?? this.#read(groupKey(queue.name, name), readGroup) ?? newGroup;
+    return queue.groups.get(name) ?? this.read(groupKey(queue.name, name), readGroup) ?? newGroup;
   }
 
   setGroup(queue: OpenQueue, name: string, group: GroupState): void {
@@ -189,50 +226,75 @@ export class JobWork {
     const oldest = this.order.page(queue.name, list, { after: null, limit: atMost });
     for (const [index, { rank, name }] of oldest.entries()) {
       if (index >= surplus && rank > this.now - keptMs) return;
-      const record = this.isWritten(queue.name, name) ? null : this.job(queue.name, name);
+      const record = this.hasChanged(recordKey(queue.name, name)) ? null : this.job(queue.name, name);
       if (record === null) return;
       this.forget(queue, name, record);
     }
   }
 
-  /** Writes the states of the queues, and wakes waiting claims if there is something new for them. */
+  /** Writes all keys, and wakes waiting claims if there is something new for them. */
   finish(): void {
     for (const queue of this.#queues.values()) {
       const { name, state, groups } = queue;
       this.#putIfChanged(stateKey(name), packQueue(state));
       for (const [group, one] of groups) {
         // A group without jobs needs no record.
-        if (one.running === 0 && one.rank === null && !one.parked) this.#delete(groupKey(name, group));
+        if (one.running === 0 && one.rank === null && !one.parked) this.delete(groupKey(name, group));
         else this.#putIfChanged(groupKey(name, group), packGroup(one));
       }
       const isNews = !queue.wasAvailable && this.#isAvailable(queue);
       if (isNews || this.nextDelayed(name) < queue.nextBefore) this.put(wakeKey(name), empty);
+    }
+    for (const [key, next] of this.#changed) {
+      const current = this.#changes.existing(key);
+      if (next !== null) this.#changes.put(key, current, next.value, next.lease, this.at, this.#context);
+      else if (current !== null) this.#changes.remove(key, current, this.at, this.#context);
+      if (next !== null || current !== null) this.#context.revision = this.at;
     }
   }
 
   // --- keys ---
 
   put(key: ByteString, value: Uint8Array, lease: LeaseId | null = null): void {
-    this.#changes.put(key, this.#changes.existing(key), value, lease, this.at, this.#context);
-    this.#context.revision = this.at;
+    this.#changed.set(key, { value, lease });
+    this.#spend(value);
   }
 
   /** A record that has only default values is not created. */
   #putIfChanged(key: ByteString, value: Uint8Array): void {
-    const known = this.#read(key, (before) => before) ?? utf8("{}");
+    const known = this.read(key, (before) => before) ?? utf8("{}");
     if (known.length !== value.length || known.some((byte, at) => byte !== value[at])) this.put(key, value);
   }
 
-  #delete(key: ByteString): void {
-    const current = this.#changes.existing(key);
-    if (current === null) return;
-    assert(current.modRevision !== this.at, "V1 a key changes once within a revision");
-    this.#changes.remove(key, current, this.at, this.#context);
-    this.#context.revision = this.at;
+  delete(key: ByteString): void {
+    this.#changed.set(key, null);
+    this.#spend(empty);
   }
 
-  #read<Of>(key: ByteString, as: (value: Uint8Array) => Of): Of | null {
-    const entry = this.#tables.keys.current(key);
-    return entry === null ? null : as(entry.value);
+  read<Of>(key: ByteString, as: (value: Uint8Array) => Of): Of | null {
+    const changed = this.#changed.get(key);
+    const value = (changed === undefined ? this.stored(key) : changed)?.value;
+    this.#spend(value ?? empty);
+    return value === undefined ? null : as(value);
+  }
+
+  hasChanged(key: ByteString): boolean {
+    return this.#changed.has(key);
+  }
+
+  /** The entry as it was before this command. */
+  stored(key: ByteString): Entry | null {
+    return this.#tables.keys.current(key);
+  }
+
+  /** The next keys with a prefix, as they were before this command. */
+  keysAfter(prefix: ByteString, after: ByteString, limit: number): readonly ByteString[] {
+    const span = { from: after, exclusive: true, until: prefixEnd(prefix) };
+    const selection = { ...allOf({ key: prefix, end: span.until }), skip: 0, keysOnly: true };
+    return this.#tables.keys.page(span, this.at, { limit, maxBytes: Infinity }, selection).rows.map(({ key }) => key);
+  }
+
+  #spend(value: Uint8Array): void {
+    this.#budget -= 1 + Math.floor(value.length / 1024);
   }
 }

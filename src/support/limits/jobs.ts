@@ -1,4 +1,4 @@
-/** Limits of job queues. */
+/** Limits of job queues, workflows and schedules. */
 import { KiB } from "./sizes.ts";
 
 const day = 86_400_000;
@@ -51,4 +51,24 @@ export const jobLimits = {
   deadJobsMs: 30 * day,
   /** How long a claim may wait for a job, in seconds. Proxies close silent connections soon after. */
   claimWaitSeconds: 60,
+
+  /** The steps of a workflow. A command that moves a run on reads the record of each. */
+  workflowSteps: 100,
+  /** The jobs of one step, and how many jobs of a run's lists wait or run at once: one command cancels them. */
+  stepParts: 1_000_000,
+  openParts: 1000,
+  /** The elements of one job, and their size. */
+  chunkElements: 10_000,
+  chunkBytes: 256 * KiB,
+  /** The results of earlier steps in the data of a job. With the run's input they fit one stored value. */
+  joinedParts: 1000,
+  joinedBytes: 384 * KiB,
+  /**
+   * The keys that a command reads or writes before it leaves runs to a timer. Each KiB counts as one more. Limits the time
+   * of applying it, and keeps the index in a job's id below 10,000.
+   */
+  jobCommandKeys: 6000,
+  /** The shortest time between two commands of timers, and the longest pause while no majority answers, in ms. */
+  jobTimerGapMs: 20,
+  jobTimerPauseMs: 16_000,
 } as const;

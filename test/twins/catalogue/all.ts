@@ -34,6 +34,7 @@ import { takeover } from "./takeover.ts";
 import { transactions } from "./transactions.ts";
 import { trimming } from "./trimming.ts";
 import { watches } from "./watches.ts";
+import { workflows } from "./workflows.ts";
 import { wire } from "./wire.ts";
 import { writeBehind } from "./write-behind.ts";
 
@@ -54,6 +55,7 @@ export const catalogue: readonly Twin[] = [
   ...transactions,
   ...locks,
   ...jobs,
+  ...workflows,
   ...watches,
   ...compaction,
   ...gateway,

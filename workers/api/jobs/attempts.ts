@@ -23,6 +23,7 @@ import { operationSchema, transactionIn } from "../../operations/transactions.ts
 import { readsThePast } from "../../../src/store/transaction.ts";
 import type { Transaction } from "../../../src/store/transaction.ts";
 import { jobIn, jsonTextOf, refuseRounded, shownJob } from "./job-json.ts";
+import { idIn } from "./requests.ts";
 
 const failedSchema = v.strictObject({
   message: v.optional(v.string(), ""),
@@ -86,7 +87,7 @@ const retryRoute = route({
   about: "run a dead or cancelled job again",
   headers: writeHeaders,
   answers: { 200: { about: "The state of the job after this", headers: writeAnswerHeaders } },
-  problems: [...writeCodes, "invalid-body", "job-not-found"],
+  problems: [...writeCodes, "invalid-body", "job-not-found", "run-conflict"],
 });
 
 export const attemptRoutes: readonly Served[] = [
@@ -105,8 +106,11 @@ async function report({ req, var: { context } }: RouteContext): Promise<Response
   const reports = value.attempts.map((one, at): Report => {
     return { ...jobIn(one.id), token: one.token, said: saidBy(one, `attempts.${at}`) };
   });
-  const twice = value.attempts.findIndex(({ id }, at) => value.attempts.findIndex((one) => one.id === id) !== at);
-  if (twice !== -1) throw invalid(`attempts.${twice}`, "this job is already in the list");
+  const seen = new Set<string>();
+  for (const [at, { id }] of value.attempts.entries()) {
+    if (seen.has(id)) throw invalid(`attempts.${at}`, "this job is already in the list");
+    seen.add(id);
+  }
   const asked = { method: "POST", path: "/attempts", condition: "always", body: bytes };
   const command = { type: "report", reports, ...writesIn(value.attempts) } as const;
   const { answer, headers } = await jobs.change(context, req.raw.headers, asked, command, "reported");
@@ -161,8 +165,6 @@ async function get({ req, var: { context } }: RouteContext, query: Query): Promi
   return jsonAnswer({ ...shownJob(found.job), revision: found.revision }, 200, found.headers);
 }
 
-const idIn = (sent: string): string => decodeURIComponent(sent.split("/")[2] ?? "");
-
 async function change({ req, var: { context } }: RouteContext, type: "cancel" | "retry"): Promise<Response> {
   const id = idIn(req.path);
   const { queue, job } = jobIn(id);
@@ -170,5 +172,8 @@ async function change({ req, var: { context } }: RouteContext, type: "cancel" | 
   const { answer, headers } = await jobs.change(context, req.raw.headers, asked, { type, queue, job }, "changed");
   if (answer.state === null)
     throw new Problem("job-not-found", "the queue has no such job, or has deleted it", { headers });
+  if (type === "retry" && (answer.state === "dead" || answer.state === "cancelled")) {
+    throw new Problem("run-conflict", "the job belongs to a run: use POST /runs/{id}/retry", { headers });
+  }
   return jsonAnswer({ id, state: answer.state }, 200, headers);
 }

@@ -21,8 +21,9 @@ export function jsonTextOf(value: unknown, at: string): string {
 export function refuseRounded(bytes: Uint8Array): void {
   const text = new TextDecoder().decode(bytes);
   if (!/[0-9]{16}/.test(text)) return;
-  for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[0-9]{16,}(?![0-9.eE])/g)) {
-    if (token.startsWith('"') || BigInt(token) === BigInt(Number(token))) continue;
+  for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[0-9][0-9.eE+-]*/g)) {
+    if (!/^[0-9]{16,}$/.test(token) || (Number.isFinite(Number(token)) && BigInt(token) === BigInt(Number(token))))
+      continue;
     throw invalid(token.slice(0, 40), "this number would be rounded: send it as text, in quotes");
   }
 }
@@ -44,6 +45,7 @@ export function shownJob({ queue, job, record, data }: FoundJob): object {
     state: shownState(record),
     ...(key === null ? {} : { key }),
     ...(group === "" ? {} : { group }),
+    ...record.part,
     priority,
     attempts,
     ...(record.state === "running" ? { token, worker } : {}),

@@ -5,16 +5,15 @@
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import type { NewJob } from "../../../src/store/jobs/commands.ts";
-import { isQueueName, jobId, settingsKey, stateKey } from "../../../src/store/jobs/keys.ts";
+import { jobId, settingsKey, stateKey } from "../../../src/store/jobs/keys.ts";
 import { defaultSettings, newQueue, packSettings, readQueue, readSettings } from "../../../src/store/jobs/record.ts";
 import type { QueueSettings } from "../../../src/store/jobs/record.ts";
 import { allOf } from "../../../src/store/ranges.ts";
 import { jsonAnswer } from "../../http/answers.ts";
 import { json, jsonBodyOf } from "../../http/bodies.ts";
-import { decodeCursor, encodeCursor } from "../../http/cursors.ts";
 import { handedOver } from "../../http/handover.ts";
 import { invalid, wholeSchema } from "../../http/members.ts";
-import { choiceParameter, readParameter, textParameter, wholeParameter } from "../../http/parameters.ts";
+import { choiceParameter } from "../../http/parameters.ts";
 import { Problem } from "../../http/problems.ts";
 import type { Query } from "../../http/query.ts";
 import { route, served } from "../../http/routes.ts";
@@ -30,21 +29,20 @@ import {
   writeHeaders,
 } from "../../replicas/route-parts.ts";
 import { write } from "../../replicas/writes.ts";
-import type { ByteString } from "../../../src/support/brand.ts";
 import { jsonTextOf, refuseRounded, shownJob } from "./job-json.ts";
+import {
+  attemptsSchema,
+  cursorOf,
+  keySchema,
+  nameIn,
+  orderMembers,
+  pageIn,
+  pageParameters,
+  shortText,
+} from "./requests.ts";
 
 const queuePath = "/queues/{queue}";
 const segments = { queue: { about: "The queue: 1 to 64 letters, digits, and characters of . _ -" } };
-
-const shortText = (what: string, bytes: number) =>
-  v.pipe(
-    v.string(),
-    v.minLength(1),
-    v.check(
-      (text) => text.isWellFormed() && new TextEncoder().encode(text).length <= bytes,
-      `${what} has 1 to ${bytes} bytes`,
-    ),
-  );
 
 const settingsSchema = v.strictObject({
   lease: v.optional(wholeSchema(limits.jobLeaseSecondsMin, limits.jobLeaseSecondsMax), limits.jobLeaseSeconds),
@@ -56,11 +54,10 @@ const settingsSchema = v.strictObject({
 
 const jobMembers = {
   data: v.optional(v.unknown(), null),
-  key: v.optional(shortText("a key", limits.jobKeyBytes)),
-  group: v.optional(shortText("a group", limits.jobGroupBytes)),
-  priority: v.optional(wholeSchema(0, limits.jobPriorityMax), limits.jobPriority),
+  key: keySchema,
+  ...orderMembers,
   delay: v.optional(wholeSchema(0, limits.jobDelaySecondsMax), 0),
-  attempts: v.optional(wholeSchema(1, limits.jobAttemptsMax)),
+  attempts: attemptsSchema,
 };
 const jobSchema = v.strictObject(jobMembers);
 const most = `one request adds 1 to ${limits.jobsPerRequest} jobs`;
@@ -82,11 +79,6 @@ const stateParameter = choiceParameter("state", "Only jobs in this state; `waiti
   "dead",
   "cancelled",
 ]);
-const limitParameter = wholeParameter("limit", "Jobs in one page; by default 100", 1, limits.pageKeys);
-const cursorParameter = readParameter(
-  textParameter("cursor", "Continues after the page that returned it", limits.queryCharacters),
-  (text) => decodeCursor(text).after,
-);
 
 const showRoute = route({
   method: "GET",
@@ -132,7 +124,7 @@ const listRoute = route({
   path: `${queuePath}/jobs`,
   segments,
   about: "the jobs of a queue by state, page by page",
-  parameters: [stateParameter, limitParameter, cursorParameter, ...consistencyParameters],
+  parameters: [stateParameter, ...pageParameters, ...consistencyParameters],
   answers: { 200: { about: "A page of jobs, and the cursor of the next one", headers: readAnswerHeaders } },
   problems: [...readCodes, "invalid-cursor"],
 });
@@ -155,12 +147,7 @@ export const queueRoutes: readonly Served[] = [
   served(claimRoute, claim),
 ];
 
-function queueOf({ req }: RouteContext): string {
-  const name = req.path.split("/")[2];
-  if (isQueueName(name)) return name;
-  const detail = `a queue's name has 1 to ${limits.queueNameCharacters} letters, digits, and inner characters of . _ -`;
-  throw new Problem("invalid-name", detail);
-}
+const queueOf = ({ req }: RouteContext): string => nameIn(req.path, "a queue");
 
 const shownSettings = ({ leaseMs, attempts, concurrency, perGroup, startWithinMs }: QueueSettings) => ({
   lease: leaseMs / 1000,
@@ -220,7 +207,7 @@ async function add(c: RouteContext): Promise<Response> {
   const { bytes, value } = await jsonBodyOf(c.req.raw, addRoute.body);
   refuseRounded(bytes);
   const { jobs: several, ...one } = value;
-  const isMixed = several !== undefined && Object.keys(jobMembers).some((name) => sentMember(bytes, name));
+  const isMixed = several !== undefined && sentMembers(bytes) > 1;
   if (isMixed) throw invalid("jobs", "takes the members of each job inside the list, not beside it");
   const sent = (several ?? [one]).map((job, at) => newJob(job, several === undefined ? "data" : `jobs.${at}.data`));
   const asked = { method: "POST", path: `/queues/${queue}/jobs`, condition: "always", body: bytes };
@@ -237,17 +224,16 @@ async function add(c: RouteContext): Promise<Response> {
   throw new Problem("job-key-reused", `the queue has another job with this key: ${id}`, { headers, extra: { id } });
 }
 
-/** Whether the outermost object of the body has this member. */
-const sentMember = (bytes: Uint8Array, name: string): boolean =>
-  Object.hasOwn(JSON.parse(new TextDecoder().decode(bytes)) as object, name);
+/** The number of members in the outermost object of the body. */
+const sentMembers = (bytes: Uint8Array): number =>
+  Object.keys(JSON.parse(new TextDecoder().decode(bytes)) as object).length;
 
 async function list(c: RouteContext, query: Query): Promise<Response> {
   const queue = queueOf(c);
   const which = query.get(stateParameter) ?? "waiting";
-  const limit = query.get(limitParameter) ?? limits.defaultPageKeys;
-  const wanted = { queue, which, after: query.get(cursorParameter), limit };
+  const wanted = { queue, which, ...pageIn(query) };
   const { jobs: found, next, revision, headers } = await jobs.listJobs(c.var.context, consistencyIn(query), wanted);
-  const cursor = next === null ? null : encodeCursor({ revision, after: next as ByteString });
+  const cursor = cursorOf(revision, next);
   return jsonAnswer({ jobs: found.map(shownInList), cursor, revision }, 200, headers);
 }
 

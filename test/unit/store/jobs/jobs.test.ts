@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { recordKey, wakeKey } from "../../../../src/store/jobs/keys.ts";
 import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { key, put } from "../driver.ts";
+import { key, loadFrom, put } from "../driver.ts";
 import { putStep, transaction } from "../transactions.ts";
 import { beat, done, failed, Jobs, newJob, released } from "./driver.ts";
 
@@ -31,6 +31,7 @@ describe("jobs", () => {
     jobs.now += 40_000;
     jobs.expire();
     expect(jobs.job(job)).toMatchObject({ state: "waiting", attempts: 1, errors: [{ attempt: 1 }] });
+    expect(jobs.report(job, first.token, failed({ retry: false }))).toBe("lost");
     jobs.now += 10_000;
     const second = jobs.claim();
     expect(second.jobs).toEqual([job]);
@@ -347,6 +348,19 @@ describe("a queue", () => {
     expect(woken()).toBe(3);
     jobs.add({ delayMs: 6000 });
     expect(woken()).toBe(3);
+  });
+
+  test("[L2] has the same groups after a snapshot, whatever their names are", () => {
+    const jobs = new Jobs();
+    jobs.add({ group: "Müller" }, { group: "a\0b" });
+    expect(loadFrom(jobs).store.digest()).toBe(jobs.store.digest());
+  });
+
+  test("that is full refuses new jobs, and still finds those that it has", () => {
+    const jobs = new Jobs({ limits: { waitingJobs: 1 } });
+    const first = jobs.add({ key: "a" });
+    expect(() => jobs.add({ key: "b" })).toThrow("jobs-full");
+    expect([jobs.add({ key: "a" }), jobs.claim(5).jobs]).toEqual([first, first]);
   });
 
   test("is paused by a concurrency of 0", () => {

@@ -1,0 +1,27 @@
+/** What a replica shows of its store: its status to gateways, and its batches to peers. Reads only. */
+import { limits } from "../support/limits.ts";
+import type { Store } from "../store/store.ts";
+import type { ClientReply } from "./messages.ts";
+import type { Source } from "./peers.ts";
+
+type Status = Extract<ClientReply, { readonly type: "status" }>["status"];
+
+export function statusOf(
+  store: Store,
+  { leading, leader }: Pick<Status, "leading" | "leader">,
+  { region, waiting, halted }: Pick<Status, "region" | "waiting" | "halted">,
+  wantsDigest: boolean,
+): Status {
+  const { appliedSlot: applied, revision, logTime, firstKeptSlot: firstKept } = store;
+  const digest = wantsDigest ? store.digest() : null;
+  return { region, applied, revision, logTime, firstKept, leading, leader, waiting, halted, digest };
+}
+
+export const sourceOf = (store: Store, leading: boolean): Source => ({
+  applied: store.appliedSlot,
+  leading,
+  entriesFrom(from) {
+    const kept = store.batchesFrom(from, limits.messagePageBytes, limits.messagePageRows);
+    return kept === "gone" ? null : kept;
+  },
+});

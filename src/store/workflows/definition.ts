@@ -1,0 +1,68 @@
+/** The stored form of a workflow: its steps, each after those that it needs. Gateways validate it (`src/jobs/graph.ts`). */
+import { storedText } from "../jobs/record.ts";
+
+/** Names a value: `input` or a step, and then the members that lead to the value. */
+export type Path = readonly [source: string, ...members: string[]];
+
+export const inputName = "input";
+
+interface Named {
+  readonly name: string;
+  /** Steps that must be done first. Jobs get their results. */
+  readonly after: readonly string[];
+}
+
+export interface Each {
+  readonly path: Path;
+  /** The elements of one job. Null: one, which is not put into a list. */
+  readonly chunk: number | null;
+  /** How many jobs may fail. */
+  readonly tolerate: number;
+  /** How many jobs may wait or run at the same time. */
+  readonly concurrency: number;
+  /** Elements with the same value of this member share one job. */
+  readonly key: string | null;
+}
+
+export interface JobStep extends Named {
+  readonly type: "jobs";
+  readonly queue: string;
+  /** 0: as the queue says. */
+  readonly attemptsMax: number;
+  /** Null: the step is one job. */
+  readonly each: Each | null;
+}
+
+export type WaitingStep =
+  | (Named & { readonly type: "event"; readonly event: string; readonly withinMs: number | null })
+  | (Named & { readonly type: "sleep"; readonly sleepMs: number })
+  | (Named & { readonly type: "until"; readonly path: Path });
+
+export type StepDefinition = JobStep | WaitingStep;
+
+export const hasEach = (step: StepDefinition): boolean => step.type === "jobs" && step.each !== null;
+
+/** The path in `each` or `until`, or null. */
+export function pathOf(step: StepDefinition): Path | null {
+  if (step.type === "jobs") return step.each?.path ?? null;
+  return step.type === "until" ? step.path : null;
+}
+
+/** The steps that must be done before this one starts. */
+export function needsOf(step: StepDefinition): readonly string[] {
+  const source = pathOf(step)?.[0] ?? inputName;
+  return source === inputName ? step.after : [...step.after, source];
+}
+
+export const readSteps = (value: Uint8Array): readonly StepDefinition[] =>
+  JSON.parse(storedText(value)) as readonly StepDefinition[];
+
+/** @returns undefined if there is no such member. */
+export function valueAt(value: unknown, members: readonly string[]): unknown {
+  let found = value;
+  for (const member of members) {
+    if (typeof found !== "object" || found === null || !Object.hasOwn(found, member)) return undefined;
+    found = Reflect.get(found, member);
+  }
+  return found;
+}

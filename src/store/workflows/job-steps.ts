@@ -1,0 +1,134 @@
+/**
+ * Steps that consist of jobs: adds their jobs, records how each ended, and joins the results in the order of the list.
+ * A step is done only when all of its parts have ended (SPEC J5). A long list gets its jobs while earlier ones end.
+ */
+import { utf8, utf8Length } from "../../support/bytes.ts";
+import { limits } from "../../support/limits.ts";
+import { cancel } from "../jobs/attempts.ts";
+import { addJob } from "../jobs/queues.ts";
+import type { EndedPart } from "../jobs/work.ts";
+import { parseJson } from "../json-shape.ts";
+import { hasEach, valueAt } from "./definition.ts";
+import type { JobStep } from "./definition.ts";
+import { Elements, tooManyParts } from "./elements.ts";
+import type { Chunk } from "./elements.ts";
+import { jobData, sharedData } from "./job-data.ts";
+import { elementKey, runId } from "./keys.ts";
+import type { OpenRun } from "./open-run.ts";
+
+export function continueJobs(run: OpenRun, step: JobStep): void {
+  const { failed, error } = run.step(step.name);
+  const fault = failed > (step.each?.tolerate ?? 0) ? (error ?? "") : addParts(run, step);
+  if (fault !== null) return run.failStep(step.name, fault);
+  const { cursor, open } = run.step(step.name);
+  if (cursor !== null || open > 0) return;
+  if (step.each === null) run.completeStep(step.name, run.resolvedPart(step.name, 0).result);
+  else join(run, step.name);
+}
+
+/** How many jobs of the step may be open. The steps of a run share a limit, which bounds the time to cancel it. */
+function windowOf(run: OpenRun, { each }: JobStep): number {
+  if (each === null) return 1;
+  const sharing = run.definitions.filter((one) => hasEach(one) && run.step(one.name).state === "running").length;
+  return Math.min(each.concurrency, Math.ceil(run.work.limits.openParts / sharing));
+}
+
+const onlyChunk: Chunk = { elements: ["null"], next: null };
+
+/** @returns why the step fails, or null. */
+function addParts(run: OpenRun, step: JobStep): string | null {
+  const source = step.each === null ? null : new Elements(run, step.each);
+  const window = windowOf(run, step);
+  let { cursor, parts, open, done } = run.step(step.name);
+  let shared: string | null = null;
+  const stop = (fault: string | null): string | null => {
+    // J7: a timer continues what did not fit into this command.
+    const wakeAt = cursor !== null && open < window ? run.work.now : null;
+    run.changeStep(step.name, { cursor, parts, open, done, wakeAt });
+    return fault;
+  };
+  // At least one chunk, so that every command makes progress.
+  for (let isFirst = true; cursor !== null && open < window && (isFirst || !run.work.isSpent); isFirst = false) {
+    const chunk = source?.at(cursor) ?? onlyChunk;
+    if (typeof chunk === "string") return stop(chunk);
+    cursor = chunk.next;
+    if (chunk.elements.length === 0) continue;
+    if (parts === limits.stepParts) return stop(tooManyParts);
+    const first = firstWithKey(run, step, parts, chunk);
+    if (typeof first === "string") return stop(first);
+    if (first !== parts) run.writePart(step.name, parts, null, { sameAs: first });
+    // A retry keeps the results of parts that are done.
+    else if (run.part(step.name, parts)?.state === "done") done += 1;
+    else {
+      shared ??= sharedData(run, step);
+      addPart(run, step, parts, jobData(step, shared, parts, chunk.elements));
+      open += 1;
+    }
+    parts += 1;
+  }
+  return stop(null);
+}
+
+/** @returns the index of the first part with this element's key, or why the step fails. */
+function firstWithKey(run: OpenRun, { name, each }: JobStep, index: number, { elements }: Chunk): number | string {
+  if (each === null || each.key === null) return index;
+  const value = valueAt(parseJson(elements.join()), [each.key]);
+  const text = typeof value === "string" || typeof value === "number" ? String(value) : null;
+  if (text === null || !text.isWellFormed() || utf8Length(text) > limits.jobKeyBytes) {
+    return `element ${index} needs the member ${each.key}: a number, or text of at most ${limits.jobKeyBytes} bytes`;
+  }
+  const key = elementKey(run.name, run.round(name), text);
+  const known = run.text(key);
+  if (known === null) run.work.put(key, utf8(String(index)));
+  return known === null ? index : Number(known);
+}
+
+function addPart(run: OpenRun, { name: step, queue, attemptsMax }: JobStep, index: number, data: string): void {
+  const { work, record } = run;
+  const wanted = { data, key: null, group: record.group, priority: record.priority, delayMs: 0, attemptsMax };
+  const { job } = addJob(work, work.queue(queue), wanted, { run: runId(run.name), step, index });
+  run.writePart(step, index, null, { state: "open", job });
+}
+
+function join(run: OpenRun, step: string): void {
+  const { parts } = run.step(step);
+  const results: string[] = [];
+  const errors: string[] = [];
+  // Two pairs of brackets.
+  let bytes = 4;
+  for (let index = 0; index < parts; index += 1) {
+    const { result, error: message } = run.resolvedPart(step, index);
+    const error = message === null ? "" : JSON.stringify({ index, message });
+    bytes += utf8Length(result) + utf8Length(error) + 2;
+    if (parts > limits.joinedParts || bytes > limits.joinedBytes) return run.changeStep(step, { state: "done" });
+    results.push(result);
+    if (error !== "") errors.push(error);
+  }
+  run.completeStep(step, `[${results.join()}]`, errors.length === 0 ? null : `[${errors.join()}]`);
+}
+
+/** Records the end of a job, unless its part was cancelled or has another job by now. */
+export function partEnded(run: OpenRun, { job, record, part: { step, index } }: EndedPart): void {
+  const before = run.part(step, index);
+  if (before?.state !== "open" || before.job !== job) return;
+  const { open, done, failed } = run.step(step);
+  if (record.state === "done") {
+    run.writePart(step, index, before, { state: "done", job, result: record.result ?? "null" });
+    return run.changeStep(step, { open: open - 1, done: done + 1 });
+  }
+  const error = record.state === "dead" ? (record.errors.at(-1)?.message ?? "") : "the job was cancelled";
+  run.writePart(step, index, before, { state: "failed", job, error });
+  run.changeStep(step, { open: open - 1, failed: failed + 1, error });
+}
+
+/** Cancels the jobs of the step that wait or run. */
+export function cancelParts(run: OpenRun, { name: step, queue }: JobStep): void {
+  const { open } = run.step(step);
+  if (open === 0) return;
+  const listed = run.work.order.page(runId(run.name), "openParts", { group: step, after: null, limit: open });
+  for (const { rank: index, name: job } of listed) {
+    run.writePart(step, index, run.part(step, index), { state: "cancelled", job });
+    cancel(run.work, { queue, job });
+  }
+  run.changeStep(step, { open: 0 });
+}

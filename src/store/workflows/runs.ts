@@ -1,0 +1,106 @@
+/** Applies the commands of runs: start, event, cancel, retry and wake. Part of the store, so it depends on the log only (SPEC L3). */
+import { assert } from "../../support/assert.ts";
+import { utf8 } from "../../support/bytes.ts";
+import { wholeNamespace } from "../jobs/order.ts";
+import { storedText } from "../jobs/record.ts";
+import type { JobWork } from "../jobs/work.ts";
+import type { NewRun, RunAnswer, RunCommand, Verdict } from "./commands.ts";
+import { inputName, needsOf, readSteps } from "./definition.ts";
+import { eventKey, inputKey, pinnedKey, runOfId, uniqueRunKey, workflowKey } from "./keys.ts";
+import { OpenRun } from "./open-run.ts";
+import { advance, endRun } from "./progress.ts";
+import { runForm, stepForm } from "./record.ts";
+import { deleteSome } from "./retention.ts";
+
+const nothing: RunAnswer = { type: "run", found: null };
+
+const answer = (run: OpenRun, verdict: Verdict): RunAnswer => ({
+  type: "run",
+  found: { run: run.name.run, state: run.record.state, verdict },
+});
+
+export function applyToRun(work: JobWork, command: RunCommand): RunAnswer | "queue-full" {
+  if (command.type === "start") return startRun(work, command);
+  if (command.type === "wake") return wake(work);
+  const run = OpenRun.find(work, command);
+  if (run === null || run.record.deletedTo !== null) return nothing;
+  switch (command.type) {
+    case "event":
+      return answer(run, receive(run, command.event, command.data));
+    case "cancel":
+      return answer(run, cancel(run));
+    case "retry":
+      return answer(run, retry(run, command.from));
+  }
+}
+
+/** @returns "queue-full" if a queue of the workflow is full. Runs that have started may still add their jobs. */
+export function startRun(work: JobWork, wanted: NewRun): RunAnswer | "queue-full" {
+  const { workflow, input, key, group, priority } = wanted;
+  const named = key === null ? null : work.read(uniqueRunKey(workflow, key), storedText);
+  const known = named === null ? null : OpenRun.find(work, { workflow, run: named });
+  if (known !== null) return answer(known, isSame(known, wanted) ? "unchanged" : "conflict");
+  const stored = work.stored(workflowKey(workflow));
+  if (stored === null) return nothing;
+  if (readSteps(stored.value).some((step) => step.type === "jobs" && work.roomIn(step.queue) < 1)) return "queue-full";
+  const name = { workflow, run: work.nextName() };
+  const record = { ...runForm.defaults, version: stored.version, key, group, priority, createdAt: work.now };
+  const run = OpenRun.create(work, name, record);
+  work.put(pinnedKey(name), stored.value);
+  work.put(inputKey(name), utf8(input));
+  if (key !== null) work.put(uniqueRunKey(workflow, key), utf8(name.run));
+  advance(run);
+  return answer(run, "changed");
+}
+
+const isSame = (run: OpenRun, { input, group, priority }: NewRun): boolean =>
+  run.record.group === group && run.record.priority === priority && run.resultOf(inputName) === input;
+
+/** An event is kept, so it may arrive before its step waits. */
+function receive(run: OpenRun, event: string, data: string): Verdict {
+  if (!run.definitions.some((step) => step.type === "event" && step.event === event)) return "unknown";
+  const known = run.text(eventKey(run.name, event));
+  if (known !== null) return known === data ? "unchanged" : "conflict";
+  if (run.record.state !== "running") return "wrong-state";
+  run.work.put(eventKey(run.name, event), utf8(data));
+  advance(run);
+  return "changed";
+}
+
+function cancel(run: OpenRun): Verdict {
+  if (run.record.state !== "running") return "unchanged";
+  endRun(run, "cancelled", null);
+  return "changed";
+}
+
+/** Steps that are not done go through their lists again, and keep the parts that are done. */
+function retry(run: OpenRun, from: string | null): Verdict {
+  if (from !== null && !run.definitions.some(({ name }) => name === from)) return "unknown";
+  if (run.record.state === "running" || (run.record.state === "done" && from === null)) return "wrong-state";
+  const anew = new Set<string>();
+  for (const step of run.definitions) {
+    const { state, round } = run.step(step.name);
+    if (step.name === from || needsOf(step).some((one) => anew.has(one))) {
+      anew.add(step.name);
+      run.changeStep(step.name, { ...stepForm.defaults, round: round + 1 });
+      // The event was about results that are now replaced.
+      if (step.type === "event") run.work.delete(eventKey(run.name, step.event));
+    } else if (state !== "done") run.changeStep(step.name, { ...stepForm.defaults, round });
+  }
+  run.change({ state: "running", endedAt: 0, error: null });
+  advance(run);
+  return "changed";
+}
+
+function wake(work: JobWork): RunAnswer {
+  while (!work.isSpent) {
+    const timer = work.order.first(wholeNamespace, "runTimers");
+    if (timer === null || timer.rank > work.now) break;
+    const name = runOfId(timer.name);
+    const run = name === null ? null : OpenRun.find(work, name);
+    assert(run !== null, "J7 a timer belongs to a run");
+    if (run.record.deletedTo === null) advance(run);
+    else deleteSome(run);
+  }
+  return nothing;
+}

@@ -1,0 +1,77 @@
+/** Twins of workflows: steps that start too early, twice or never. */
+import type { Twin } from "../twin.ts";
+
+const shared = { area: "jobs", check: "test/unit/store/workflows/workflows.test.ts" } as const;
+
+export const workflows: readonly Twin[] = [
+  {
+    ...shared,
+    name: "merges-before-the-last-part",
+    rule: "J5",
+    wrong: "A step is done when all of its jobs were added, while some still run.",
+    file: "src/store/workflows/job-steps.ts",
+    find: "if (cursor !== null || open > 0) return;",
+    replace: "if (cursor !== null || (open > 0 && step.each === null)) return;",
+    expected: /\[J5\] starts when all parts have ended/,
+  },
+  {
+    ...shared,
+    name: "takes-a-failed-attempt-for-a-failed-part",
+    rule: "J5",
+    wrong: "A part counts as ended while its job waits for another attempt.",
+    file: "src/store/jobs/work.ts",
+    find: 'after.part !== null && after.state !== "waiting" &&',
+    replace: "after.part !== null && before !== null &&",
+    expected: /\[J5\] waits for the second attempt/,
+  },
+  {
+    ...shared,
+    name: "takes-the-result-of-a-replaced-part",
+    rule: "J5",
+    wrong: "The late result of a cancelled job fills the place of the job that replaced it.",
+    file: "src/store/workflows/job-steps.ts",
+    find: " || before.job !== job) return;",
+    replace: ") return;",
+    expected: /\[J5\] that was cancelled/,
+  },
+  {
+    ...shared,
+    name: "retries-a-running-run",
+    rule: "J5",
+    wrong: "Two retries at once start a step twice.",
+    file: "src/store/workflows/runs.ts",
+    find: 'if (run.record.state === "running" || (',
+    replace: "if ((",
+    expected: /\[J5\] that is retried twice/,
+  },
+  {
+    ...shared,
+    name: "follows-the-newest-workflow",
+    rule: "J6",
+    wrong: "A deployment changes the steps of runs that have started.",
+    file: "src/store/workflows/open-run.ts",
+    find: "this.work.read(pinnedKey(this.name), readSteps)",
+    replace: 'this.work.read(("jw" + this.name.workflow) as ByteString, readSteps)',
+    expected: /\[J6\]/,
+  },
+  {
+    ...shared,
+    name: "hides-a-lost-worker-from-its-run",
+    rule: "J7",
+    wrong: "A run waits for ever for a job that died with its last worker.",
+    file: "src/store/jobs/operations.ts",
+    find: "this.#tables.leases); settleParts(work);",
+    replace: "this.#tables.leases);",
+    expected: /\[J7\] fails when a job loses its worker/,
+  },
+  {
+    ...shared,
+    name: "restores-no-timers",
+    rule: "J7",
+    wrong: "A replica that has loaded a snapshot never continues the runs in it.",
+    file: "src/store/jobs/restore.ts",
+    find: "this.#order.replace([], rowsOf(kind, queue, rest, value));",
+    replace: "",
+    expected: /\[J7\] is continued by a timer/,
+  },
+];

@@ -1,0 +1,86 @@
+/** Defines a workflow as a client would write it, starts runs, and works on their jobs. */
+import * as v from "valibot";
+import type { Said } from "../../../../src/store/jobs/commands.ts";
+import { dataKey } from "../../../../src/store/jobs/keys.ts";
+import { storedText } from "../../../../src/store/jobs/record.ts";
+import type { RunAnswer, RunCommand } from "../../../../src/store/workflows/commands.ts";
+import { runKey, stepKey, workflowKey } from "../../../../src/store/workflows/keys.ts";
+import type { RunName } from "../../../../src/store/workflows/keys.ts";
+import { runForm, stepForm } from "../../../../src/store/workflows/record.ts";
+import type { RunRecord, StepRecord } from "../../../../src/store/workflows/record.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
+import { stepsIn, workflowSchema } from "../../../../workers/api/jobs/workflow-json.ts";
+import { done, Jobs } from "../jobs/driver.ts";
+
+/** All steps of the tests use the driver's queue. */
+export const queue = "encode";
+export const workflow = "video";
+
+/** A claimed job with the members of its data. */
+export interface Task {
+  readonly job: string;
+  readonly token: number;
+  readonly step: string;
+  readonly input: unknown;
+  readonly results: Readonly<Record<string, unknown>>;
+  readonly index?: number;
+  readonly item?: unknown;
+  readonly items?: readonly unknown[];
+}
+
+export class Flows extends Jobs {
+  define(steps: object): this {
+    const value = utf8(JSON.stringify(stepsIn(v.parse(workflowSchema, { steps }).steps)));
+    this.one({ type: "put", key: workflowKey(workflow), value, condition: { type: "always" }, keepIfEqual: true });
+    return this;
+  }
+
+  send(command: RunCommand): RunAnswer["found"] {
+    return this.answer({ type: "run", command }, "run").found;
+  }
+
+  start(input: unknown = null, key: string | null = null): RunName {
+    const found = this.send({ type: "start", workflow, input: JSON.stringify(input), key, group: "", priority: 5 });
+    return { workflow, run: found?.run ?? "" };
+  }
+
+  run(name: RunName): RunRecord | null {
+    const entry = this.store.get(runKey(name));
+    return entry === null ? null : runForm.read(entry.value);
+  }
+
+  step(name: RunName, step: string): StepRecord {
+    const entry = this.store.get(stepKey(name, step));
+    return entry === null ? stepForm.defaults : stepForm.read(entry.value);
+  }
+
+  /** Continues the runs whose time has come, as a replica would. */
+  wake(): void {
+    while (this.store.firstTimer("runTimers") <= this.now) this.send({ type: "wake" });
+  }
+
+  tasks(max = 100): readonly Task[] {
+    const { jobs, token } = this.claim(max);
+    return jobs.map((job) => {
+      const text = this.job(job).data ?? storedText(this.store.get(dataKey(queue, job))?.value ?? utf8(""));
+      return { ...(JSON.parse(text) as Task), job, token };
+    });
+  }
+
+  end(task: Task | undefined, said: Said = done()): string {
+    if (task === undefined) throw new Error("no job was claimed");
+    return this.report(task.job, task.token, said);
+  }
+
+  /** Works until no job is ready. @returns the last job. */
+  work(handler: (task: Task) => Said = () => done()): Task | undefined {
+    for (let last: Task | undefined; ;) {
+      this.wake();
+      const tasks = this.tasks();
+      if (tasks.length === 0) return last;
+      const reports = tasks.map((task) => ({ queue, job: task.job, token: task.token, said: handler(task) }));
+      this.answer({ type: "report", reports }, "reported");
+      last = tasks.at(-1);
+    }
+  }
+}

@@ -1,0 +1,83 @@
+/** What the requests for queues, workflows and schedules share: names in paths, members of bodies, and pages. Pure. */
+import * as v from "valibot";
+import type { Revision } from "../../../src/support/brand.ts";
+import { byteString, bytesOf, textOf, utf8, utf8Length } from "../../../src/support/bytes.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { isQueueName } from "../../../src/store/jobs/keys.ts";
+import { decodeCursor, encodeCursor } from "../../http/cursors.ts";
+import type { Asked } from "../../http/identity.ts";
+import { wholeSchema } from "../../http/members.ts";
+import { readParameter, textParameter, wholeParameter } from "../../http/parameters.ts";
+import { Problem } from "../../http/problems.ts";
+import type { Query } from "../../http/query.ts";
+import type { PageWanted } from "../../operations/job-records.ts";
+
+const nameRule = `1 to ${limits.queueNameCharacters} letters, digits, and inner characters of . _ -`;
+
+/** @param what for example "a queue". @throws {Problem} if that segment of the path is not a name. */
+export function nameIn(path: string, what: string, segment = 2): string {
+  const name = path.split("/")[segment];
+  if (isQueueName(name)) return name;
+  throw new Problem("invalid-name", `${what}'s name has ${nameRule}`);
+}
+
+/** The id of a job or run in a path. The colon is its only character that clients escape. */
+export const idIn = (path: string): string => (path.split("/")[2] ?? "").replace(/%3A/i, ":");
+
+export const nameSchema = v.pipe(v.string(), v.check<string, string>(isQueueName, `a name has ${nameRule}`));
+
+export const shortText = (what: string, bytes: number): v.GenericSchema<string> =>
+  v.pipe(
+    v.string(),
+    v.minLength(1),
+    v.check((text) => text.isWellFormed() && utf8Length(text) <= bytes, `${what} has 1 to ${bytes} bytes`),
+  );
+
+export const keySchema = v.optional(shortText("a key", limits.jobKeyBytes));
+export const attemptsSchema = v.optional(wholeSchema(1, limits.jobAttemptsMax));
+
+/** The members that decide when a job is claimed. */
+export const orderMembers = {
+  group: v.optional(shortText("a group", limits.jobGroupBytes)),
+  priority: v.optional(wholeSchema(0, limits.jobPriorityMax), limits.jobPriority),
+};
+
+/** An object whose names the client chooses. Valibot's `record` alone takes lists, and drops three names silently. */
+export const recordSchema = <Value>(
+  name: v.GenericSchema<string>,
+  value: v.GenericSchema<unknown, Value>,
+): v.GenericSchema<unknown, Record<string, Value>> =>
+  v.pipe(
+    v.custom<Record<string, unknown>>(
+      (sent) => typeof sent === "object" && sent !== null && !Array.isArray(sent),
+      "must be an object",
+    ),
+    v.check(
+      (sent) => !["__proto__", "constructor", "prototype"].some((one) => Object.hasOwn(sent, one)),
+      "the names __proto__, constructor and prototype are reserved",
+    ),
+    v.record(name, value),
+  );
+
+export const askedOf = (method: string, path: string, body: Uint8Array = new Uint8Array(0)): Asked => ({
+  method,
+  path,
+  condition: "always",
+  body,
+});
+
+const limitParameter = wholeParameter("limit", "Entries in one page; by default 100", 1, limits.pageKeys);
+const cursorParameter = readParameter(
+  textParameter("cursor", "Continues after the page that returned it", limits.queryCharacters),
+  (text) => textOf(bytesOf(decodeCursor(text).after)),
+);
+
+export const pageParameters = [limitParameter, cursorParameter];
+
+export const pageIn = (query: Query): PageWanted => ({
+  after: query.get(cursorParameter),
+  limit: query.get(limitParameter) ?? limits.defaultPageKeys,
+});
+
+export const cursorOf = (revision: Revision, next: string | null): string | null =>
+  next === null ? null : encodeCursor({ revision, after: byteString(utf8(next)) });
