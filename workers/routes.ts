@@ -8,6 +8,7 @@ import { transactionRoutes } from "./api/keys/txn.ts";
 import { attemptRoutes } from "./api/jobs/attempts.ts";
 import { queueRoutes } from "./api/jobs/queues.ts";
 import { runRoutes } from "./api/jobs/runs.ts";
+import { scheduleRoutes } from "./api/jobs/schedules.ts";
 import { workflowRoutes } from "./api/jobs/workflows.ts";
 import { electionRoutes } from "./api/locks/elections.ts";
 import { leaseRoutes } from "./api/locks/leases.ts";
@@ -32,6 +33,7 @@ const routed: readonly Served[] = [
   ...attemptRoutes,
   ...workflowRoutes,
   ...runRoutes,
+  ...scheduleRoutes,
   ...compactionRoutes,
   ...watchRoutes,
   ...decisionRoutes,

@@ -40,7 +40,7 @@ const layers: readonly Layer[] = [
   { folder: "src/store/", mayImport: ["src/support/"], packages: [] },
   { folder: "src/time/", mayImport: ["src/support/"], packages: [] },
   { folder: "src/registry/", mayImport: ["src/store/", "src/support/"], packages: ["ipaddr.js"] },
-  { folder: "src/jobs/", mayImport: ["src/store/", "src/support/"], packages: [] },
+  { folder: "src/jobs/", mayImport: ["src/store/", "src/support/"], packages: ["croner"] },
   {
     folder: "src/wire/",
     mayImport: ["src/paxos/", "src/store/", "src/registry/", "src/replica/messages.ts", "src/support/"],
@@ -48,7 +48,7 @@ const layers: readonly Layer[] = [
   },
   {
     folder: "src/replica/",
-    mayImport: ["src/paxos/", "src/store/", "src/registry/", "src/support/"],
+    mayImport: ["src/paxos/", "src/store/", "src/registry/", "src/jobs/", "src/support/"],
     packages: [],
   },
   { folder: "src/client/", mayImport: ["src/wire/", "src/time/", "src/support/"], packages: ["valibot"] },

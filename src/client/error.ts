@@ -58,6 +58,7 @@ export type ApiErrorCode =
   | "run-conflict"
   | "run-key-reused"
   | "run-not-found"
+  | "schedule-not-found"
   | "step-not-found"
   | "time-key-not-set"
   | "token-not-set"

@@ -1,5 +1,5 @@
 /**
- * Proposes the commands that continue runs when their time has come (SPEC J7). The leader does so
+ * Proposes the commands that continue runs and fire schedules when their time has come (SPEC J7, J8). The leader does so
  * first, and the other replicas a little later if it has not. The store judges each command by log time, so one that
  * is early or repeated changes nothing. Without a timer in the store there is no alarm.
  */
@@ -8,6 +8,7 @@ import type { Instant, RequestId } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import { randomIdentity } from "../support/random.ts";
 import type { Random } from "../support/random.ts";
+import { dueSchedules } from "../jobs/plan.ts";
 import type { Command } from "../store/command.ts";
 import type { JobCommand } from "../store/jobs/commands.ts";
 import type { Store } from "../store/store.ts";
@@ -59,7 +60,7 @@ export class JobTimers {
   }
 
   get #due(): number {
-    return this.#store.firstTimer("runTimers");
+    return Math.min(this.#store.firstTimer("runTimers"), this.#store.firstTimer("scheduleTimers"));
   }
 
   /** A replica that has just started knows no leader. Its alarm was set with the delay of that time. */
@@ -89,7 +90,10 @@ export class JobTimers {
   }
 
   #dueAt(passed: number): readonly JobCommand[] {
-    return this.#store.dueTimers("runTimers", passed, 1).map(() => ({ type: "run", command: { type: "wake" } }));
+    const fires = dueSchedules(this.#store, passed).map((command): JobCommand => ({ type: "schedule", command }));
+    return this.#store.firstTimer("runTimers") > passed
+      ? fires
+      : [...fires, { type: "run", command: { type: "wake" } }];
   }
 
   confirmed(): void {

@@ -45,6 +45,7 @@ const kinds = {
   "revision-compacted": { status: 410, title: "The revision was compacted" },
   "job-not-found": { status: 404, title: "The job does not exist" },
   "workflow-not-found": { status: 404, title: "The workflow does not exist" },
+  "schedule-not-found": { status: 404, title: "The schedule does not exist" },
   "run-not-found": { status: 404, title: "The run does not exist" },
   "step-not-found": { status: 404, title: "The run has no such step" },
   "run-conflict": { status: 409, title: "The state of the run does not allow this" },

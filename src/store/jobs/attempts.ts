@@ -12,6 +12,7 @@ import { leaseOfClaim, partsOf } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { revision } from "../../support/brand.ts";
 import type { JobRecord } from "./record.ts";
+import { shareOf } from "./share.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
@@ -108,10 +109,7 @@ function failed(
 
 /** Doubles with each attempt. A hash spreads the retries of jobs that failed together, equally on all replicas. */
 function retryPause(job: JobName, attempts: number): number {
-  let hash = attempts;
-  for (let at = 0; at < job.length; at += 1) hash = Math.imul(hash ^ job.charCodeAt(at), 0x01000193);
-  hash = Math.imul(hash ^ (hash >>> 15), 0x5f356495);
-  const share = 0.5 + ((hash ^ (hash >>> 13)) >>> 0) / 2 ** 33;
+  const share = 0.5 + shareOf(job, attempts) / 2;
   const pauseMs = Math.min(limits.retryMostMs, limits.retryFirstMs * 2 ** Math.min(attempts - 1, 20));
   return Math.round(pauseMs * share);
 }

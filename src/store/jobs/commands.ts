@@ -8,6 +8,13 @@ import type { Revision } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { isList, isTuple, isWhole, malformed } from "../json-shape.ts";
 import type { Malformed } from "../json-shape.ts";
+import {
+  packScheduleAnswer,
+  packScheduleCommand,
+  readScheduleAnswer,
+  readScheduleCommand,
+} from "../schedules/commands.ts";
+import type { ScheduleAnswer, ScheduleCommand } from "../schedules/commands.ts";
 import type { Transaction } from "../transaction.ts";
 import { packTransaction, readTransaction } from "../transaction-codec.ts";
 import { packRunAnswer, packRunCommand, readRunAnswer, readRunCommand } from "../workflows/commands.ts";
@@ -63,7 +70,8 @@ export type JobCommand =
     }
   | { readonly type: "cancel"; readonly queue: string; readonly job: JobName }
   | { readonly type: "retry"; readonly queue: string; readonly job: JobName }
-  | { readonly type: "run"; readonly command: RunCommand };
+  | { readonly type: "run"; readonly command: RunCommand }
+  | { readonly type: "schedule"; readonly command: ScheduleCommand };
 
 /** `created` false: the queue already had a job with this key. `conflict`: and it is another job. */
 export type Added = { readonly job: JobName; readonly created: boolean; readonly conflict: boolean };
@@ -84,7 +92,8 @@ export type JobAnswer =
   | { readonly type: "reported"; readonly reports: readonly Reported[] }
   /** The state after the command. Null: the job does not exist. */
   | { readonly type: "changed"; readonly state: ChangedState | null }
-  | RunAnswer;
+  | RunAnswer
+  | ScheduleAnswer;
 
 export const changedStates = ["waiting", "running", "cancelling", "done", "dead", "cancelled"] as const;
 export type ChangedState = (typeof changedStates)[number];
@@ -111,6 +120,8 @@ export function packJobCommand(command: JobCommand): readonly unknown[] {
       return ["y", command.queue, command.job];
     case "run":
       return ["w", ...packRunCommand(command.command)];
+    case "schedule":
+      return ["s", ...packScheduleCommand(command.command)];
     default:
       return assertNever(command, "job command");
   }
@@ -147,6 +158,8 @@ export function packJobAnswer(answer: JobAnswer): readonly unknown[] {
       return ["x", answer.state];
     case "run":
       return ["w", ...packRunAnswer(answer)];
+    case "schedule":
+      return ["s", ...packScheduleAnswer(answer)];
     default:
       return assertNever(answer, "job answer");
   }
@@ -180,6 +193,10 @@ export function readJobCommand(value: unknown): JobCommand | Malformed {
     case "w": {
       const command = readRunCommand(value.slice(1));
       return command === null ? malformed("run command") : { type: "run", command };
+    }
+    case "s": {
+      const command = readScheduleCommand(value.slice(1));
+      return command === null ? malformed("schedule command") : { type: "schedule", command };
     }
     default:
       return malformed("unknown job command");
@@ -271,6 +288,8 @@ export function readJobAnswer(value: unknown): JobAnswer | null {
     }
     case "w":
       return readRunAnswer(value.slice(1));
+    case "s":
+      return readScheduleAnswer(value.slice(1));
     default:
       return null;
   }

@@ -7,6 +7,7 @@ import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { Outcome, Refusal } from "../command.ts";
 import type { BatchContext, KeyChanges } from "../key-changes.ts";
+import { applyToSchedule } from "../schedules/schedules.ts";
 import type { StoreTables } from "../tables.ts";
 import type { Transaction } from "../transaction.ts";
 import type { Chosen } from "../transactions.ts";
@@ -93,6 +94,8 @@ export class JobOperations {
         return retry(work, command);
       case "run":
         return applyToRun(work, command.command);
+      case "schedule":
+        return applyToSchedule(work, command.command);
       default:
         return assertNever(command, "job command");
     }

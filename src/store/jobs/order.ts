@@ -24,6 +24,7 @@ export const lists = {
   // Of the whole namespace, by log time.
   keptRuns: 9,
   runTimers: 10,
+  scheduleTimers: 11,
 } as const;
 export type ListName = keyof typeof lists;
 export type TimerList = Extract<ListName, `${string}Timers`>;

@@ -3,6 +3,7 @@
  * the order of their keys. Used while a snapshot is loaded.
  */
 import type { ByteString } from "../../support/brand.ts";
+import { rowsOfSchedule, scheduleForm } from "../schedules/record.ts";
 import { partIn } from "../workflows/keys.ts";
 import { partForm, rowsOfPart, rowsOfRun, runForm } from "../workflows/record.ts";
 import { partsOf } from "./keys.ts";
@@ -52,6 +53,7 @@ export class JobsRestored {
 
 /** The rows that follow from one record alone. */
 function rowsOf(kind: string, owner: string, rest: string, value: Uint8Array): readonly OrderRow[] {
+  if (kind === "t") return rowsOfSchedule(owner, scheduleForm.read(value));
   if (kind === "r") return rowsOfRun({ workflow: owner, run: rest }, runForm.read(value));
   const part = kind === "s" ? partIn(rest) : null;
   return part === null

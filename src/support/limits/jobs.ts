@@ -71,4 +71,14 @@ export const jobLimits = {
   /** The shortest time between two commands of timers, and the longest pause while no majority answers, in ms. */
   jobTimerGapMs: 20,
   jobTimerPauseMs: 16_000,
+
+  /** A cron pattern, and the name of a time zone. A list of all minutes and hours fits. */
+  cronBytes: 512,
+  jitterSecondsMax: 86_400,
+  /** The planned times that one batch starts, and that one preview shows: limits the time of computing them. */
+  plannedAtOnce: 100,
+  /** A planned time that is later than this counts as missed. A change of the leader takes less. */
+  missedAfterMs: 60_000,
+  /** The pause after a replica could not compute the next planned time. */
+  planAgainMs: 60_000,
 } as const;

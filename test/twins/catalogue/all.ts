@@ -28,6 +28,7 @@ import { proposer } from "./proposer.ts";
 import { reads } from "./reads.ts";
 import { registry } from "./registry.ts";
 import { remembered } from "./remembered.ts";
+import { schedules } from "./schedules.ts";
 import { snapshot } from "./snapshot.ts";
 import { storage } from "./storage.ts";
 import { takeover } from "./takeover.ts";
@@ -56,6 +57,7 @@ export const catalogue: readonly Twin[] = [
   ...locks,
   ...jobs,
   ...workflows,
+  ...schedules,
   ...watches,
   ...compaction,
   ...gateway,

@@ -1,0 +1,79 @@
+/** The key and the stored form of a schedule, and the timer that follows from it. Gateways and replicas read it, too. */
+import type { ByteString } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
+import { rowIn, wholeNamespace } from "../jobs/order.ts";
+import type { OrderRow } from "../jobs/order.ts";
+import { formOf } from "../jobs/record.ts";
+import { shareOf } from "../jobs/share.ts";
+
+export const schedulesPrefix = "jt" as ByteString;
+export const scheduleKey = (schedule: string): ByteString => `${schedulesPrefix}${schedule}` as ByteString;
+
+export const missedPolicies = ["latest", "skip", "all"] as const;
+export const overlapPolicies = ["allow", "skip", "replace"] as const;
+
+/** What a schedule starts: a job in a queue, or a run of a workflow. */
+export interface Target {
+  readonly kind: "job" | "run";
+  /** The queue or the workflow. */
+  readonly name: string;
+  /** JSON text. */
+  readonly data: string;
+  readonly group: string;
+  readonly priority: number;
+  /** 0: as the queue says. */
+  readonly attemptsMax: number;
+}
+
+export interface ScheduleSettings {
+  /** The store does not interpret these two, because regions may have different time zone data (SPEC L3). */
+  readonly cron: string;
+  readonly zone: string;
+  readonly missed: (typeof missedPolicies)[number];
+  readonly overlap: (typeof overlapPolicies)[number];
+  readonly jitterMs: number;
+  readonly target: Target;
+}
+
+export type SkipReason = "missed" | "overlap" | "queue-full" | "workflow-not-found" | "key-reused";
+
+/** All times are log times, in ms. */
+export interface ScheduleRecord extends ScheduleSettings {
+  /** J8: no planned time up to this one starts anything any more. It never goes back. */
+  readonly settledTo: number;
+  /** The next planned time. Null: no replica has computed it yet. */
+  readonly next: number | null;
+  readonly wakeAt: number;
+  readonly started: number;
+  /** Without the missed times, which are not enumerated. */
+  readonly skipped: number;
+  readonly last: { readonly at: number; readonly kind: Target["kind"]; readonly id: string } | null;
+  readonly lastSkipped: { readonly at: number; readonly reason: SkipReason } | null;
+}
+
+export const scheduleForm = formOf<ScheduleRecord>({
+  cron: "",
+  zone: "UTC",
+  missed: "latest",
+  overlap: "allow",
+  jitterMs: 0,
+  target: { kind: "job", name: "", data: "null", group: "", priority: limits.jobPriority, attemptsMax: 0 },
+  settledTo: 0,
+  next: null,
+  wakeAt: 0,
+  started: 0,
+  skipped: 0,
+  last: null,
+  lastSkipped: null,
+});
+
+export const rowsOfSchedule = (schedule: string, record: ScheduleRecord | null): readonly OrderRow[] =>
+  record === null ? [] : [rowIn(wholeNamespace, "scheduleTimers", record.wakeAt, schedule)];
+
+/** How long after each planned time the schedule starts its job, in ms. A hash of the name makes it equal on all replicas. */
+export function offsetOf(schedule: string, { jitterMs }: Pick<ScheduleSettings, "jitterMs">): number {
+  return Math.floor(shareOf(schedule, 0) * jitterMs);
+}
+
+/** A planned time as it appears in keys and answers. */
+export const plannedText = (at: number): string => new Date(at).toISOString().replace(".000", "");

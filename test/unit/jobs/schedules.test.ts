@@ -1,0 +1,118 @@
+import { describe, expect, test } from "vitest";
+import { dueSchedules } from "../../../src/jobs/plan.ts";
+import { offsetOf, plannedText } from "../../../src/store/schedules/record.ts";
+import { loadFrom } from "../store/driver.ts";
+import { queue, workflow } from "../store/workflows/driver.ts";
+import { Schedules, target } from "./driver.ts";
+
+/** So many hours after the beginning of Monday, 4 January 2027. */
+const hour = (n: number): number => Date.UTC(2027, 0, 4) + Math.round(n * 3_600_000);
+const hours = (...all: readonly number[]): readonly string[] => all.map((n) => plannedText(hour(n)));
+const begun = (limits = {}): Schedules => new Schedules({ limits }).at(hour(0));
+
+describe("a planned time", () => {
+  test("[J8] that two replicas propose starts one job, also if the queue has deleted the first", () => {
+    const schedules = begun({ endedJobs: 0 }).put().at(hour(1));
+    const late = dueSchedules(schedules.store, hour(1));
+    schedules.runUntil(hour(1));
+    expect(schedules.planned()).toEqual(hours(1));
+    schedules.work();
+    schedules.propose(late);
+    expect([schedules.state.done, schedules.planned(), schedules.record?.started]).toEqual([0, [], 1]);
+  });
+
+  test("[J8] does not come early for a replica whose clock is ahead", () => {
+    const schedules = begun()
+      .put()
+      .at(hour(1) - 1);
+    schedules.propose(dueSchedules(schedules.store, hour(1.2)));
+    expect(schedules.planned()).toEqual([]);
+  });
+
+  test("[J8] of a replaced or deleted pattern starts nothing", () => {
+    const schedules = begun().put();
+    const late = dueSchedules(schedules.store, hour(1));
+    schedules.put({ cron: "@daily" }).at(hour(1)).propose(late);
+    schedules.runUntil(hour(24));
+    schedules.propose([{ type: "delete", schedule: "nightly" }]);
+    expect([schedules.planned(), schedules.store.firstTimer("scheduleTimers")]).toEqual([hours(24), Infinity]);
+  });
+
+  test("[J8] that is due survives a deployment that sets the schedule again", () => {
+    expect(begun().put().at(hour(1)).put({ overlap: "skip" }).planned()).toEqual(hours(1));
+  });
+
+  test("[J8] of a weekly schedule survives daily restarts and a snapshot", () => {
+    const schedules = new Schedules({}, loadFrom(begun().put({ cron: "@weekly" })).sql);
+    for (let day = 1; day <= 14; day += 1) {
+      schedules.reopen();
+      schedules.runUntil(hour(24 * day));
+    }
+    expect(schedules.planned()).toEqual(hours(6 * 24, 13 * 24));
+  });
+});
+
+describe("after an outage", () => {
+  test.each([
+    ["skip", [6]],
+    ["latest", [5, 6]],
+    ["all", [1, 2, 3, 4, 5, 6]],
+  ] as const)("with missed: %s the jobs are those of the hours %j", (missed, expected) => {
+    const schedules = begun().put({ missed }).at(hour(5.5));
+    schedules.runUntil(hour(6));
+    expect(schedules.planned()).toEqual(hours(...expected));
+    expect(schedules.record?.lastSkipped).toEqual(missed === "all" ? null : { at: hour(1), reason: "missed" });
+  });
+
+  test.each([10, 24 * 3650])("of %d hours there is one late job, and then one each minute", (n) => {
+    const schedules = begun()
+      .put({ cron: "* * * * *" })
+      .at(hour(n) + 59_000);
+    schedules.runUntil(hour(n + 2 / 60));
+    expect(schedules.planned()).toEqual(hours(n, n + 1 / 60, n + 2 / 60));
+  });
+
+  test("[J8] all missed times come, also if they need several commands", () => {
+    const schedules = begun().put({ missed: "all" }).at(hour(110));
+    schedules.runUntil(hour(110));
+    expect(schedules.planned()).toEqual(hours(...Array.from({ length: 110 }, (_, n) => n + 1)));
+  });
+});
+
+describe.each([target, { ...target, kind: "run", name: workflow } as const])("a schedule of a $kind", (target) => {
+  test.each([
+    ["allow", { waiting: 2, cancelled: 0 }, 3],
+    ["skip", { waiting: 1, cancelled: 0 }, 2],
+    ["replace", { waiting: 1, cancelled: 1 }, 3],
+  ] as const)("with overlap: %s leaves %j", (overlap, counts, started) => {
+    const schedules = begun().define({ only: { queue } }).put({ overlap, target });
+    schedules.runUntil(hour(2));
+    expect(schedules.state).toMatchObject(counts);
+    schedules.work();
+    schedules.runUntil(hour(3));
+    expect(schedules.record).toMatchObject({ started, skipped: 3 - started, last: { at: hour(3) } });
+  });
+
+  test("says that its queue was full", () => {
+    const schedules = begun({ waitingJobs: 1 }).define({ only: { queue } }).put({ target });
+    schedules.runUntil(hour(2));
+    expect(schedules.record).toMatchObject({ started: 1, lastSkipped: { at: hour(2), reason: "queue-full" } });
+  });
+});
+
+test("jitter spreads 1,000 schedules, and each keeps its offset", () => {
+  const jitter = { jitterMs: 300_000 };
+  const offsets = Array.from({ length: 1000 }, (_, n) => offsetOf(`customer-${n}`, jitter));
+  const tenths = [...Map.groupBy(offsets, (ms) => Math.floor(ms / 30_000)).values()];
+  expect(tenths.map(({ length }) => length > 70 && length < 130)).toEqual(Array(10).fill(true));
+  const schedules = begun().put({ ...jitter, missed: "skip" });
+  schedules.runUntil(hour(2.5));
+  const created = schedules.claim(5).jobs.map((job) => schedules.job(job).createdAt - offsetOf("nightly", jitter));
+  expect(created).toEqual([hour(1), hour(2)]);
+});
+
+test("a zone that this replica does not know holds up no other schedule", () => {
+  const schedules = begun().at(hour(0.9)).put({ zone: "Mars/Olympus" }).put({}, "other");
+  schedules.runUntil(hour(1));
+  expect([schedules.planned(), schedules.record?.settledTo]).toEqual([hours(1), hour(0.9)]);
+});

@@ -1,0 +1,20 @@
+/**
+ * Makes a majority of replicas apply what was written, and so set their alarms. A leader answers before the others have
+ * its batch. If it failed just then, no replica of an idle namespace would know of a new timer until the next request.
+ */
+import type { RequestContext } from "../context.ts";
+import { read } from "./reads.ts";
+
+/** Never throws, because the write was applied (SPEC U1). Ends when a majority has answered, or no further replica will. */
+export async function spread(context: RequestContext): Promise<void> {
+  const query = { type: "last-changes", ranges: [] } as const;
+  let missing = Math.floor(context.regions.length / 2) + 1;
+  return new Promise((resolve) => {
+    const reads = context.regions.map(async (region) => {
+      await read({ ...context, regions: [region] }, { type: "linearizable" }, query, "last-changes");
+      missing -= 1;
+      if (missing === 0) resolve();
+    });
+    context.afterwards(Promise.allSettled(reads).then(() => resolve()));
+  });
+}
