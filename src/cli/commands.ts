@@ -1,4 +1,5 @@
 /** The table of all commands of `synod`, in the order of its help. Each one is declared in its own module. */
+import { check } from "./check/command.ts";
 import type { Command } from "./command.ts";
 import { completion } from "./completion.ts";
 import { decide, services, status, time } from "./coordination/ask.ts";
@@ -20,6 +21,7 @@ export const commands: readonly Command[] = [
   enqueue,
   work,
   services,
+  check,
   decide,
   time,
   status,

@@ -6,12 +6,12 @@
  */
 import ipaddr from "ipaddr.js";
 import { limits } from "../support/limits.ts";
-import type { CheckDefinition } from "./model.ts";
+import type { CheckDefinition, Probe } from "./model.ts";
 
 export interface Allowed {
   /** SYNOD_CHECK_PRIVATE: checks may connect to loopback and private networks. */
   readonly allowPrivate: boolean;
-  /** SYNOD_CHECK_ADDRESSES: HTTP checks may name an IP address. A deployed Worker's `fetch` reaches host names only. */
+  /** SYNOD_CHECK_ADDRESSES: the runtime is local. A deployed Worker fetches no IP address, and cannot reach port 25. */
   readonly allowAddresses: boolean;
 }
 
@@ -76,16 +76,33 @@ export function targetFault(definition: CheckDefinition): string | null {
   return definition.kind === "tcp" ? (timing(definition) ?? hostFault(tcpHost(definition))) : null;
 }
 
+/** The platform connects to no mail server. */
+const smtpPort = 25;
+
 /** @returns why this deployment does not connect to the target of a well-formed check. */
-export function unreachable(definition: CheckDefinition, allowed: Allowed): string | null {
-  const isHttp = definition.kind === "http";
-  if (!isHttp && definition.kind !== "tcp") return null;
-  const hostname = isHttp ? (parse(definition.url)?.hostname ?? null) : tcpHost(definition);
-  if (hostname === null) return null;
-  if (!ipaddr.isValid(hostname.replace(/^\[|\]$/g, ""))) return nameOf(hostname, allowed);
-  const why = addressOf(hostname.replace(/^\[|\]$/g, ""), allowed);
-  if (why !== null || !isHttp || allowed.allowAddresses) return why;
-  return `its host ${hostname} is an IP address, and the platform sends HTTP requests to host names only`;
+export function unreachable(target: CheckDefinition | Probe, allowed: Allowed): string | null {
+  const host = hostOf(target);
+  if (host === null) return null;
+  const isAddress = ipaddr.isValid(host);
+  const why = isAddress ? addressOf(host, allowed) : nameOf(host, allowed);
+  if (why !== null || allowed.allowAddresses) return why;
+  if (target.kind === "tcp") return target.port === smtpPort ? "the platform does not connect to port 25" : null;
+  return isAddress
+    ? `its host ${host} is an IP address, and the platform sends HTTP requests to host names only`
+    : null;
+}
+
+/** Whether not even `synod check` connects to the target. */
+export function isForbidden(definition: CheckDefinition): boolean {
+  const host = hostOf(definition) ?? "";
+  return ipaddr.isValid(host) && ["linkLocal", "multicast", "broadcast"].includes(ipaddr.process(host).range());
+}
+
+/** Without brackets. Null if the check is not of a kind that Synod runs. */
+function hostOf(target: CheckDefinition | Probe): string | null {
+  if (target.kind !== "http" && target.kind !== "tcp") return null;
+  const hostname = target.kind === "http" ? parse(target.url)?.hostname : tcpHost(target);
+  return hostname?.replace(/^\[|\]$/g, "") ?? null;
 }
 
 function timing({ timeoutMs }: Http | Tcp): string | null {
@@ -131,7 +148,7 @@ function headersOf(headers: Http["headers"]): string | null {
 }
 
 /** Parsed like the host of a URL, because the runtime that connects also reads `0x7f.1` as an IPv4 address. */
-function tcpHost({ host }: Tcp): string | null {
+function tcpHost({ host }: Pick<Tcp, "host">): string | null {
   const parsed = /^[0-9A-Za-z.:_-]+$/.test(host) ? parse(`http://${host.includes(":") ? `[${host}]` : host}/`) : null;
   return parsed === null ? null : parsed.hostname;
 }

@@ -2,12 +2,23 @@
  * Validation of health checks and their states, and the stored form of definitions. Called by the route handlers and by
  * `records.ts`. Durations are in ms here, and in seconds in the API.
  */
+import { assert } from "../support/assert.ts";
 import { limits } from "../support/limits.ts";
-import { inOrder, isOneOf, isPlainRecord, isText, isWhole, rejected, textPairs } from "./validation.ts";
+import {
+  inOrder,
+  isList,
+  isOneOf,
+  isPlainRecord,
+  isRejected,
+  isText,
+  isWhole,
+  rejected,
+  textPairs,
+} from "./validation.ts";
 import type { Rejected } from "./validation.ts";
 import { isAddress } from "./addresses.ts";
 import { checkName, instanceName, nodeName } from "./keys.ts";
-import type { CheckDefinition, CheckState, CheckStatus, Thresholds } from "./model.ts";
+import type { CheckDefinition, CheckState, CheckStatus, Probe, Thresholds } from "./model.ts";
 
 const checkKinds = ["ttl", "http", "tcp", "alias", "plain"] as const;
 export const checkStatuses = ["passing", "warning", "critical"] as const satisfies readonly CheckStatus[];
@@ -16,7 +27,7 @@ const common = ["kind", "check", "name", "notes", "deregisterAfterMs"];
 const active = ["intervalMs", "timeoutMs", "successBeforePassing", "failuresBeforeCritical"];
 /** The members of a definition, by kind. */
 const members: Readonly<Record<CheckDefinition["kind"], readonly string[]>> = {
-  ttl: [...common, "ttlMs"],
+  ttl: [...common, "ttlMs", "probe"],
   http: [...common, ...active, "url", "method", "headers", "body", "followsRedirects"],
   tcp: [...common, ...active, "host", "port"],
   alias: [...common, "node", "instance"],
@@ -64,11 +75,45 @@ export function checkDefinition(input: unknown): CheckDefinition | Rejected {
 type Base = Pick<CheckDefinition, "check" | "name" | "notes" | "deregisterAfterMs">;
 type Input = Readonly<Record<string, unknown>>;
 
-function ttlCheck(base: Base, { ttlMs }: Input): CheckDefinition | Rejected {
+function ttlCheck(base: Base, { ttlMs, probe: given }: Input): CheckDefinition | Rejected {
+  const probe = given === undefined ? null : probeIn(base, given);
+  if (probe !== null && isRejected(probe)) return probe;
   const most = limits.checkTtlSecondsMax;
   if (!isWhole(ttlMs, 1000, most * 1000)) return rejected(`a check's ttl must be from 1 to ${most} seconds`);
-  return { kind: "ttl", ...base, ttlMs };
+  return { kind: "ttl", ...base, ttlMs, ...(probe === null ? {} : { probe }) };
 }
+
+/** A probe has the members of a check, without its names. So the rules of checks validate most of it. */
+function probeIn(base: Base, input: unknown): Probe | Rejected {
+  if (!isPlainRecord(input) || !isOneOf(input["kind"], ["http", "tcp", "grpc", "command"])) {
+    return rejected("a host runs checks of the kinds http, tcp, grpc and command");
+  }
+  const { kind, skipVerify, service, tls, args, ...others } = input;
+  if (kind === "command") return commandProbe(base, input, args);
+  const own = checkDefinition({ ...base, ...others, kind: kind === "http" ? kind : "tcp" });
+  if (isRejected(own)) return own;
+  assert(own.kind === "http" || own.kind === "tcp", "a check keeps its kind");
+  const { check: _, name: __, notes: ___, ...target } = own;
+  const probe = { ...target, ...(skipVerify === true ? ({ skipVerify } as const) : {}) };
+  if (kind !== "grpc" || probe.kind !== "tcp") return probe;
+  if (isShort(service) && typeof tls === "boolean") return { ...probe, kind, service, tls };
+  return rejected(`a check's service must be text of at most ${limits.checkTextCharacters} characters`);
+}
+
+function commandProbe(base: Base, input: Input, args: unknown): Probe | Rejected {
+  const own = checkDefinition({ ...base, kind: "plain", deregisterAfterMs: input["deregisterAfterMs"] });
+  if (isRejected(own)) return own;
+  const timing = timingIn(input);
+  if ("type" in timing) return timing;
+  const most = limits.checkBodyCharacters;
+  if (!isList(args) || !args.every(isArgument) || (args[0] ?? "") === "" || args.join(" ").length > most) {
+    return rejected(`a check's args must be a program and its arguments, with at most ${most} characters together`);
+  }
+  return { kind: "command", deregisterAfterMs: own.deregisterAfterMs, ...timing, args };
+}
+
+const isArgument = (value: unknown): value is string =>
+  typeof value === "string" && value.isWellFormed() && !value.includes("\0");
 
 function httpCheck(base: Base, input: Input): CheckDefinition | Rejected {
   const timing = timingIn(input);

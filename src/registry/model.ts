@@ -43,21 +43,40 @@ interface Active extends CheckCommon, Thresholds {
   readonly timeoutMs: number;
 }
 
+/** What `synod check` runs on the host of a service (`probes.ts`). */
+export type Probe = Omit<Active, "check" | "name" | "notes"> & {
+  /** The certificate of the target is not verified. */
+  readonly skipVerify?: true;
+} & (
+    | HttpTarget
+    | TcpTarget
+    | (Omit<TcpTarget, "kind"> & { readonly kind: "grpc"; readonly service: string; readonly tls: boolean })
+    | { readonly kind: "command"; readonly args: readonly string[] }
+  );
+
+interface HttpTarget {
+  readonly kind: "http";
+  readonly url: string;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+  /** Present in checks of Consul's clients, unless they disable it. Other redirections are critical. */
+  readonly followsRedirects?: true;
+}
+
+interface TcpTarget {
+  readonly kind: "tcp";
+  readonly host: string;
+  readonly port: number;
+}
+
 export type CheckDefinition =
   /** Its owner must set the state again within `ttlMs`. Otherwise it becomes critical. */
-  | (CheckCommon & { readonly kind: "ttl"; readonly ttlMs: number })
+  | (CheckCommon & { readonly kind: "ttl"; readonly ttlMs: number; readonly probe?: Probe })
   /** An HTTP request: 2xx is passing, 429 warning, everything else critical. */
-  | (Active & {
-      readonly kind: "http";
-      readonly url: string;
-      readonly method: string;
-      readonly headers: Readonly<Record<string, string>>;
-      readonly body: string;
-      /** Present in checks of Consul's clients, unless they disable it. Other redirections are critical. */
-      readonly followsRedirects?: true;
-    })
+  | (Active & HttpTarget)
   /** A TCP connection: passing if it opens. */
-  | (Active & { readonly kind: "tcp"; readonly host: string; readonly port: number })
+  | (Active & TcpTarget)
   /** Copies the status of another instance, or of a node if `instance` is null. */
   | (CheckCommon & { readonly kind: "alias"; readonly node: NodeName; readonly instance: InstanceName | null })
   /** Set by a client, and kept until the next change: maintenance, external monitors. */

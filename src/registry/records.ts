@@ -205,7 +205,7 @@ export function encodeInstance(record: InstanceRecord, storesExpiry = false): Ui
 
 /** Whether version 0.1.0 cannot read the record. */
 export const hasNewMembers = ({ checks, spelling }: InstanceRecord): boolean =>
-  spelling !== undefined || checks.some((check) => check.kind === "http" && check.followsRedirects === true);
+  spelling !== undefined || checks.some((check) => "followsRedirects" in check || "probe" in check);
 
 /** The record without members that version 0.1.0 does not know. */
 export function olderRecord(record: InstanceRecord): InstanceRecord {
@@ -214,6 +214,10 @@ export function olderRecord(record: InstanceRecord): InstanceRecord {
 }
 
 function olderCheck(check: CheckDefinition): CheckDefinition {
+  if (check.kind === "ttl") {
+    const { probe: _, ...known } = check;
+    return known;
+  }
   if (check.kind !== "http") return check;
   const { followsRedirects: _, ...known } = check;
   return known;

@@ -20,6 +20,7 @@ import type {
   NodeRecord,
   Registration,
 } from "./model.ts";
+import { isSameProbe } from "./probes.ts";
 import { encodeInstance, encodeNode, encodeNodeCheck, encodeState, hasNewMembers, olderRecord } from "./records.ts";
 
 type Put = Extract<Operation, { readonly type: "put" }>;
@@ -137,10 +138,12 @@ function stateOf(
 }
 
 /** S8: the state of a check does not count for another kind. Those of ttl checks are told apart by their leases. */
-const changesKind = ({ earlier, stated = [] }: Registration, { check, kind }: CheckDefinition): boolean =>
-  kind !== "ttl" &&
-  !stated.includes(check) &&
-  earlier?.checks.some((other) => other.check === check && other.kind !== kind) === true;
+const changesKind = ({ earlier, stated = [] }: Registration, one: CheckDefinition): boolean =>
+  !stated.includes(one.check) &&
+  earlier?.checks.some(
+    (other) =>
+      other.check === one.check && ((one.kind !== "ttl" && other.kind !== one.kind) || !isSameProbe(other, one)),
+  ) === true;
 
 /** Replaces the states of checks whose kind changes, unless the instance was registered again in the meantime. */
 function replaceStates(registration: Registration): readonly Part[] {

@@ -49,6 +49,11 @@ export const corrections: readonly AnyCorrection[] = [
     reason: "a service that got a new name could not be registered until somebody removed the old one",
   },
   {
+    request: "consul registry: register with a script",
+    now: { status: 200, "headers.content-type": gone, "headers.x-content-type-options": gone, body: null },
+    reason: "a service with a command check could not be registered",
+  },
+  {
     request: "consul registry: node's maintenance",
     now: { status: 400, body: "~string" },
     reason: "it took the instances of all machines out of service",

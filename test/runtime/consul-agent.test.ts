@@ -163,9 +163,8 @@ describe("PUT /v1/agent/service/register", () => {
       ["a check of a file", withCheck({ HTTP: "file:///etc/passwd", Interval: "10s" }), 400, "http:// or https://"],
       ["a negative TTL", withCheck({ TTL: "-10s" }), 400, "TTL must be > 0"],
       ["an alias with a TTL", withCheck({ AliasService: "x", TTL: "1s" }), 400, "for Alias checks"],
-      ["a script", withCheck({ Args: ["sh"], Interval: "10s" }), 400, "Synod runs no checks of the kind Args"],
-      ["gRPC", withCheck({ GRPC: "x:1", Interval: "10s" }), 400, "Synod runs no checks of the kind GRPC"],
-      ["unverified certificates", withCheck({ ...http, TLSSkipVerify: true }), 400, "certificates are always verified"],
+      ["a script", withCheck({ Script: "true", Interval: "10s" }), 400, "Synod runs no checks of the kind Script"],
+      ["gRPC without a port", withCheck({ GRPC: "localhost", Interval: "10s" }), 400, "GRPC must be host:port"],
       ["no port", withCheck({ TCP: "checked.invalid", Interval: "10s" }), 400, "TCP must be host:port"],
       ["a strange header", withCheck({ ...http, Header: { a: "b" } }), 400, "must be a list of strings"],
       ["an unknown status", withCheck({ TTL: "1s", Status: "good" }), 400, "Status for checks must"],
@@ -179,8 +178,6 @@ describe("PUT /v1/agent/service/register", () => {
       ["a check's unknown member", withCheck({ TTL: "1s", Colour: 1 }), 400, 'unknown field "Check.Colour"'],
       ["a check's id that is none", withCheck({ TTL: "1s", CheckID: "a\nb" }), 400, "Invalid check ID"],
       ["a check's reserved id", withCheck({ TTL: "1s", CheckID: "serfHealth" }), 400, "reserved"],
-      ["thresholds of a TTL", withCheck({ TTL: "1s", FailuresBeforeCritical: 3 }), 400, "is for HTTP and TCP checks"],
-      ["a method of a TTL", withCheck({ TTL: "1s", Method: "PUT" }), 400, "is for HTTP checks"],
       [
         "a check twice",
         {

@@ -19,6 +19,7 @@ import type {
   NodeRecord,
   Registration,
 } from "../../src/registry/model.ts";
+import { asRegistered } from "../../src/registry/probes.ts";
 import * as operations from "../../src/registry/register.ts";
 import type { Consistency, ReadRequest, RegistryResult } from "../../src/replica/messages.ts";
 import type { Outcome } from "../../src/store/command.ts";
@@ -223,7 +224,7 @@ export interface CheckAddress {
   readonly of?: InstancePlace;
 }
 
-type Kind = InstanceView["checks"][number]["kind"];
+type Kind = ReturnType<typeof asRegistered>["kind"];
 /** The kinds that clients may set. */
 const settable: readonly Kind[] = ["ttl", "plain"];
 
@@ -244,8 +245,9 @@ export async function setCheck(
   const isOrdered = identity.order !== undefined;
   for (let attempt = isOrdered ? lastAttempt : 0; ; attempt += 1) {
     const { instance, definition } = await findCheck(context, address, kinds, attempt === 0);
-    if (!kinds.includes(definition.kind)) {
-      const detail = `the check ${definition.check} is of kind ${definition.kind}; only ${kinds.join(" and ")} can be set`;
+    const { kind } = asRegistered(definition);
+    if (!kinds.includes(kind)) {
+      const detail = `the check ${definition.check} is of kind ${kind}; only ${kinds.join(" and ")} can be set`;
       throw new Problem("check-not-settable", detail);
     }
     const isFirst = attempt === 0 || isOrdered;
@@ -279,7 +281,7 @@ async function findCheck(
   near: boolean,
 ): Promise<{ readonly instance: InstanceView | null; readonly definition: InstanceView["checks"][number] }> {
   const isExpected = (one: InstanceView["checks"][number] | undefined): boolean =>
-    near && one !== undefined && kinds.includes(one.kind);
+    near && one !== undefined && kinds.includes(asRegistered(one).kind);
   if (of !== undefined) {
     const isMeant = (one: InstanceView): boolean => one.service === of.service;
     const own = (one: InstanceView) => one.checks.find((each) => each.check === check);

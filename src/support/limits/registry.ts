@@ -47,6 +47,14 @@ export const registryLimits = {
   checkHeaderBytes: 4 * KiB,
   /** The timeout of an active check, in ms. Each check occupies one of few connections. */
   checkTimeoutMs: 60_000,
+  /** The result of a host check counts for so many intervals and one timeout, so that two reports may be lost; */
+  hostCheckIntervals: 3,
+  /** but at least this long, in ms: enough to restart `synod check`. */
+  hostCheckTtlMs: 15_000,
+  /** The results in one report of a host: with the longest outputs they fit in one body. */
+  hostResults: 32,
+  /** The pages of events that one wait for a host's checks reads: far fewer than the platform allows one request. */
+  hostListReads: 100,
   /** The redirections that an active check follows: as many as Go's client. */
   checkRedirects: 10,
   /** The active checks that one Checker runs at once: the platform opens this many connections for one event. */

@@ -11,10 +11,6 @@ export async function consulRegistry(client: Client): Promise<void> {
     Port: 81,
   });
   await client.send("register without a name", "PUT /v1/agent/service/register", { ID: "x" });
-  await client.send("register with a script", "PUT /v1/agent/service/register", {
-    ...web,
-    Check: { Args: ["x"], Interval: "10s" },
-  });
   await client.send("register in a mesh", "PUT /v1/agent/service/register", { ...web, Connect: { Native: true } });
   await client.send("pass", "PUT /v1/agent/check/pass/beat?note=fine");
   await client.send("warn", "PUT /v1/agent/check/warn/beat?note=slow");
@@ -68,4 +64,9 @@ export async function consulRegistry(client: Client): Promise<void> {
   await client.send("remove a service", "PUT /v1/agent/service/deregister/web-1");
   await client.send("remove it again", "PUT /v1/agent/service/deregister/web-1");
   await client.send("node's maintenance", "PUT /v1/agent/maintenance?enable=true");
+  // Last, because it changes the registry only in versions after 0.1.0.
+  await client.send("register with a script", "PUT /v1/agent/service/register", {
+    ...web,
+    Check: { Args: ["x"], Interval: "10s" },
+  });
 }

@@ -13,6 +13,7 @@ import { gateway } from "./gateway.ts";
 import { greedyClients } from "./greedy-clients.ts";
 import { healthChecks } from "./health-checks.ts";
 import { heldRows } from "./held-rows.ts";
+import { hostChecks } from "./host-checks.ts";
 import { identity } from "./identity.ts";
 import { jobs } from "./jobs.ts";
 import { learner } from "./learner.ts";
@@ -68,6 +69,7 @@ export const catalogue: readonly Twin[] = [
   ...found,
   ...registry,
   ...healthChecks,
+  ...hostChecks,
   ...pace,
   ...remembered,
   ...pipeline,

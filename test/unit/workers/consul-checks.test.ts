@@ -1,5 +1,7 @@
 /** Checks as Consul's clients register them, most of them next to the service, where Synod cannot call them. */
 import { describe, expect, it } from "vitest";
+import { httpResult } from "../../../src/registry/check-results.ts";
+import type { ActiveCheck } from "../../../src/registry/check-results.ts";
 import { ConsulGateway } from "./consul-gateway.ts";
 import type { ById, Json } from "./consul-gateway.ts";
 
@@ -54,12 +56,17 @@ describe("a check on an address that Synod does not call", () => {
 });
 
 describe("a check over HTTP", () => {
-  it("keeps a header that the platform sets itself", async () => {
-    const consul = new ConsulGateway();
-    const Header = { Host: ["shop.example"], "X-Forwarded-Proto": ["https"], "X-Own": ["1"] };
-    const Check = { HTTP: "http://127.0.0.1/", Interval: "10s", Header };
-    await consul.put(register, { Name: "web", Check });
-    const { "service:web": shown } = await consul.get<ById>("/v1/agent/checks");
-    expect(shown?.["Output"]).toContain("without Host, X-Forwarded-Proto: the platform sets such headers");
+  it("says which headers the platform does not send", () => {
+    const headers = { Host: "shop.example", "X-Forwarded-Proto": "https", "X-Own": "1" };
+    const check = { kind: "http", method: "GET", url: "http://127.0.0.1/", headers } as unknown as ActiveCheck;
+    expect(httpResult(check, 200, "OK", "").output).toContain("without Host, X-Forwarded-Proto: the platform sets");
   });
+});
+
+it("leaves port 25 to the host in a deployment", async () => {
+  const consul = new ConsulGateway();
+  const config = { ...consul.context.config, checkPrivate: true, checkAddresses: false };
+  consul.context = { ...consul.context, config };
+  await consul.put(register, { Name: "mail", Check: { TCP: "localhost:25", Interval: "10s" } });
+  expect((await consul.get<ById>("/v1/agent/checks"))["service:mail"]?.["Output"]).toMatch(/port 25.*synod check/);
 });

@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { agentNode } from "../../../src/registry/keys.ts";
+import { asRegistered } from "../../../src/registry/probes.ts";
 import { decodeInstance, encodeInstance } from "../../../src/registry/records.ts";
 import { regionName } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
@@ -16,7 +17,14 @@ import {
 } from "../../../workers/compat/consul/register-body.ts";
 import type { NewCheck, NewService } from "../../../workers/compat/consul/register-body.ts";
 
-const around = { node: agentNode, region: regionName("weur"), regions: ["weur", "enam"], address: "192.0.2.1" };
+const allowed = { allowPrivate: true, allowAddresses: true };
+const around = {
+  allowed,
+  node: agentNode,
+  region: regionName("weur"),
+  regions: ["weur", "enam"],
+  address: "192.0.2.1",
+};
 const members = (value: unknown): Members => new Members(parsed(utf8(JSON.stringify(value))));
 const service = (value: unknown): NewService => serviceOf(members(value), "Name", around);
 
@@ -109,7 +117,7 @@ describe("a check", () => {
     ["a removal", { TTL: "1s", DeregisterCriticalServiceAfter: "90m" }, { deregisterAfterMs: 5_400_000 }],
     ["none", { TTL: "1s", DeregisterCriticalServiceAfter: "0s" }, { deregisterAfterMs: null }],
   ])("of %s", (_, sent, expected) => {
-    expect(check(sent).definition).toMatchObject(expected);
+    expect(asRegistered(check(sent).definition)).toMatchObject(expected);
   });
 
   it("says what it is told to say, or that it is critical", () => {
@@ -202,7 +210,7 @@ describe("what a client sends", () => {
     fc.assert(
       fc.property(one([...ofCheck, "Name"]), (sent) => {
         try {
-          expect(checkOf(members(sent), owner).definition.check).toMatch(/./);
+          expect(checkOf(members(sent), owner, allowed, "").definition.check).toMatch(/./);
         } catch (error) {
           expect(error).toBeInstanceOf(ConsulError);
         }

@@ -10,10 +10,12 @@ import type {
   InstanceView,
   Thresholds,
 } from "../../../src/registry/model.ts";
+import { asRegistered, outputOf } from "../../../src/registry/probes.ts";
 
 const seconds = (ms: number): number => ms / 1000;
 
-function shownCheck(check: CheckDefinition) {
+function shownCheck(definition: CheckDefinition) {
+  const check = asRegistered(definition);
   const { check: id, kind, name, notes, deregisterAfterMs } = check;
   const common = {
     id,
@@ -21,10 +23,12 @@ function shownCheck(check: CheckDefinition) {
     ...(name === id ? {} : { name }),
     ...(notes === "" ? {} : { notes }),
     ...(deregisterAfterMs === null ? {} : { deregisterAfter: seconds(deregisterAfterMs) }),
+    // A host check has one too: how long a result counts.
+    ...(definition.kind === "ttl" ? { ttl: seconds(definition.ttlMs) } : {}),
+    ...("skipVerify" in check ? { skipVerify: true } : {}),
+    ...("followsRedirects" in check ? { followsRedirects: true } : {}),
   };
   switch (check.kind) {
-    case "ttl":
-      return { ...common, ttl: seconds(check.ttlMs) };
     case "http": {
       const { url, method, headers, body } = check;
       const asked = { ...(Object.keys(headers).length === 0 ? {} : { headers }), ...(body === "" ? {} : { body }) };
@@ -32,10 +36,17 @@ function shownCheck(check: CheckDefinition) {
     }
     case "tcp":
       return { ...common, host: check.host, port: check.port, ...shownTiming(check) };
+    case "grpc": {
+      const { host, port, service, tls } = check;
+      return { ...common, host, port, service, tls, ...shownTiming(check) };
+    }
+    case "command":
+      return { ...common, args: check.args, ...shownTiming(check) };
     case "alias": {
       const { node, instance } = check;
       return { ...common, ...(sameNode(node, agentNode) ? {} : { node }), ...(instance === null ? {} : { instance }) };
     }
+    case "ttl":
     case "plain":
       return common;
   }
@@ -53,7 +64,11 @@ const shownTiming = ({
   ...(failuresBeforeCritical === 0 ? {} : { failuresBeforeCritical }),
 });
 
-const shownView = ({ definition, status, output }: CheckView) => ({ ...shownCheck(definition), status, output });
+export const shownView = (view: CheckView) => ({
+  ...shownCheck(view.definition),
+  status: view.status,
+  output: outputOf(view),
+});
 
 function shownParts({ address, port, protocol, tags, meta, weights, ttlMs, region }: InstanceRecord) {
   return {

@@ -13,9 +13,11 @@ import type {
   Registration,
   ServiceName,
 } from "../../../src/registry/model.ts";
+import { awaitingState, checkFor } from "../../../src/registry/probes.ts";
 import { instanceRecord } from "../../../src/registry/records.ts";
 import { isRejected } from "../../../src/registry/validation.ts";
 import { invalid } from "../../http/members.ts";
+import { allowedIn } from "../../operations/checkers.ts";
 import type { RequestContext } from "../../context.ts";
 
 /** All instances of Synod's own API belong to one node. */
@@ -51,8 +53,20 @@ const checkSchema = v.variant(
       method: v.optional(v.unknown(), "GET"),
       headers: v.optional(v.unknown(), {}),
       body: v.optional(v.unknown(), ""),
+      skipVerify: v.optional(v.boolean()),
     }),
     v.strictObject({ kind: v.literal("tcp"), ...checkCommon, ...active, host: v.unknown(), port: v.unknown() }),
+    v.strictObject({
+      kind: v.literal("grpc"),
+      ...checkCommon,
+      ...active,
+      host: v.unknown(),
+      port: v.unknown(),
+      service: v.optional(v.string(), ""),
+      tls: v.optional(v.boolean(), false),
+      skipVerify: v.optional(v.boolean()),
+    }),
+    v.strictObject({ kind: v.literal("command"), ...checkCommon, ...active, args: v.array(v.string()) }),
     v.strictObject({
       kind: v.literal("alias"),
       ...checkCommon,
@@ -61,7 +75,7 @@ const checkSchema = v.variant(
     }),
     v.strictObject({ kind: v.literal("plain"), ...checkCommon }),
   ],
-  "a check's kind must be one of ttl, http, tcp, alias, plain",
+  "a check's kind must be one of ttl, http, tcp, grpc, command, alias, plain",
 );
 type CheckBody = v.InferOutput<typeof checkSchema>;
 
@@ -100,11 +114,17 @@ export function registrationOf(
   if (rest.address === "") throw invalid(where, "address must be an IP address or a host name (RFC 1123)");
   if (Array.isArray(rest.tags) && new Set(rest.tags).size < rest.tags.length)
     throw invalid(where, "a tag appears twice");
+  const allowed = allowedIn(context.config);
+  const definitions = checks.map((one, index) => {
+    const definition = checkFor(definitionOf(place, one, index + 1, checks.length), allowed);
+    if (isRejected(definition)) throw invalid(where, definition.reason);
+    return definition;
+  });
   const record = instanceRecord({
     ...rest,
     region,
     ttlMs: ttl === undefined ? null : ms(ttl),
-    checks: checks.map((one, index) => definitionOf(place, one, index + 1, checks.length)),
+    checks: definitions,
     taggedAddresses: {},
     enableTagOverride: false,
   });
@@ -119,13 +139,19 @@ export function registrationOf(
   const initial: Record<string, CheckState> = Object.create(null) as Record<string, CheckState>;
   for (const [index, check] of record.checks.entries()) {
     const said = initialOf(checks[index], where);
-    if (said !== null) initial[check.check] = said;
+    const state = awaitingState(check, allowed, place.node, record.address) ?? said;
+    if (state !== null) initial[check.check] = state;
   }
   return { place, record, initial, indexed: false, keepsRegion: body.region === undefined };
 }
 
 /** Converts a check to the registry's form. The registry validates it later. */
-function definitionOf({ instance }: InstancePlace, body: CheckBody, number: number, of: number): object {
+function definitionOf(
+  { instance }: InstancePlace,
+  body: CheckBody,
+  number: number,
+  of: number,
+): Record<string, unknown> {
   const { id, name, deregisterAfter, status: _, output: __, ...rest } = body;
   const check = id ?? ownCheck(instance, number, of);
   const deregisterAfterMs = deregisterAfter === undefined ? null : ms(deregisterAfter);
@@ -134,7 +160,7 @@ function definitionOf({ instance }: InstancePlace, body: CheckBody, number: numb
     const { ttl, ...others } = rest;
     return { ...others, ...common, ttlMs: ms(ttl) };
   }
-  if (rest.kind !== "http" && rest.kind !== "tcp") return { ...rest, ...common };
+  if (rest.kind === "alias" || rest.kind === "plain") return { ...rest, ...common };
   const { interval, timeout = Math.min(interval, usualTimeout), ...others } = rest;
   return { ...others, ...common, intervalMs: ms(interval), timeoutMs: ms(timeout) };
 }
@@ -150,8 +176,8 @@ function initialOf(body: CheckBody | undefined, at: string): CheckState | null {
 export const stateSchema = v.strictObject({ status: v.unknown(), output: v.optional(v.unknown(), "") });
 
 /** @throws {Problem} */
-export function stateOf(body: v.InferOutput<typeof stateSchema>): CheckState {
+export function stateOf(body: v.InferOutput<typeof stateSchema>, at = "the body"): CheckState {
   const state = checkState(body);
-  if (isRejected(state)) throw invalid("the body", state.reason);
+  if (isRejected(state)) throw invalid(at, state.reason);
   return state;
 }

@@ -30,6 +30,7 @@ import {
   writeCodes,
   writeHeaders,
 } from "../../replicas/route-parts.ts";
+import { nodeRoutes } from "./nodes.ts";
 import { shownInstance, shownRecord } from "./service-answers.ts";
 import { instanceSchema, placeOf, registrationOf, stateOf, stateSchema } from "./service-bodies.ts";
 import { bulkServed } from "./service-bulk.ts";
@@ -133,6 +134,7 @@ export const serviceRoutes: readonly Served[] = [
   served(maintainRoute, takeOut),
   served(resumeRoute, takeIn),
   served(checkRoute, say),
+  ...nodeRoutes,
 ];
 
 /** Reads the path as sent. `c.req.param` would decode it a second time. */

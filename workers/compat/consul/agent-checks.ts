@@ -3,6 +3,7 @@ import { checkName, instanceName } from "../../../src/registry/keys.ts";
 import { checkStatuses } from "../../../src/registry/checks.ts";
 import type { CheckStatus, InstanceName } from "../../../src/registry/model.ts";
 import { Problem } from "../../http/problems.ts";
+import { allowedIn } from "../../operations/checkers.ts";
 import { putNode, setCheck } from "../../operations/registry.ts";
 import type { Call, Endpoints, Handler } from "./call.ts";
 import { removeCheckOf } from "./catalog-register.ts";
@@ -12,7 +13,7 @@ import { filterIn, onNode } from "./lookups.ts";
 import type { Members } from "./json.ts";
 import { byPutOrGet } from "./put-or-get.ts";
 import { checkOf, stateOf } from "./register-body.ts";
-import { machineOf, putCheck } from "./registering.ts";
+import { instanceNow, machineOf, putCheck } from "./registering.ts";
 import { byMember, checkJson, instanceChecksJson, filterFields } from "./json-views.ts";
 
 const says =
@@ -43,7 +44,9 @@ async function register(call: Call): Promise<Response> {
   const instance = serviceIdIn(from);
   const name = from.text("Name") ?? "";
   if (name === "") throw new ConsulError(400, "Missing check name");
-  const check = checkOf(from, { node: call.agent, instance, id: null, name });
+  const of = instance === null ? null : await instanceNow(call.context, call.agent, instance);
+  const owner = { node: call.agent, instance, id: null, name };
+  const check = checkOf(from, owner, allowedIn(call.context.config), of?.address ?? "");
   from.ignore("ServiceName", "ServiceTags", "Node", "Definition", "Type", "CreateIndex", "ModifyIndex");
   from.end();
   if (instance === null) await putNode(call.context, { ...(await machineOf(call)), checks: [check] });

@@ -1,6 +1,7 @@
 /** Defaults for what a registration's body leaves out. */
 import { regionName } from "../../../src/support/brand.ts";
 import { assert } from "../../../src/support/assert.ts";
+import { allowedIn } from "../../operations/checkers.ts";
 import type { Call } from "./call.ts";
 import { callerOf } from "./register-body.ts";
 import type { RegistrationDefaults } from "./register-body.ts";
@@ -10,5 +11,11 @@ export function defaultsOf({ context, request, agent }: Call): RegistrationDefau
   const { regions } = context;
   const [nearest] = regions;
   assert(nearest !== undefined, "a deployment has regions");
-  return { node: agent, region: regionName(nearest), regions, address: callerOf(request.headers) };
+  return {
+    node: agent,
+    region: regionName(nearest),
+    regions,
+    address: callerOf(request.headers),
+    allowed: allowedIn(context.config),
+  };
 }

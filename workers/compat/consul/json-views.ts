@@ -5,6 +5,7 @@
 import { agentNode, maintenanceCheck, nodeMaintenanceCheck, sameNode } from "../../../src/registry/keys.ts";
 import { isIpv4, isIpv6 } from "../../../src/registry/addresses.ts";
 import type { LocatedCheck, CheckView, InstanceView, NodeView } from "../../../src/registry/model.ts";
+import { asRegistered, outputOf } from "../../../src/registry/probes.ts";
 import type { Field } from "./filter.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -107,10 +108,12 @@ export function catalogJson(instance: InstanceView, node: NodeView | null, datac
   };
 }
 
-const types: Readonly<Record<CheckView["definition"]["kind"], string>> = {
+const types: Readonly<Record<ReturnType<typeof asRegistered>["kind"], string>> = {
   ttl: "ttl",
   http: "http",
   tcp: "tcp",
+  grpc: "grpc",
+  command: "script",
   alias: "alias",
   plain: "",
 };
@@ -121,14 +124,14 @@ const durationText = (ms: number): string => (ms % 1000 === 0 ? `${ms / 1000}s` 
 type ShownCheck = Omit<LocatedCheck, "region"> & Pick<InstanceView, "spelling">;
 
 export function checkJson({ node, service, spelling, instance, tags, view }: ShownCheck): Json {
-  const { definition, status, output } = view;
-  const active = definition.kind === "http" || definition.kind === "tcp" ? definition : null;
+  const [definition, output] = [asRegistered(view.definition), outputOf(view)];
+  const active = "intervalMs" in definition ? definition : null;
   const maintained = isMaintenance(definition.check, instance);
   return {
     Node: node,
     CheckID: definition.check,
     Name: definition.name,
-    Status: status,
+    Status: view.status,
     // Consul shows the reason of a maintenance as notes.
     Notes: maintained ? output : definition.notes,
     Output: maintained ? "" : output,

@@ -12,11 +12,12 @@ import {
   checkName,
   instanceName,
   isMaintenanceName,
-  nodeName,
   ownCheck,
   sameNode,
   serviceName,
 } from "../../../src/registry/keys.ts";
+import type { Allowed } from "../../../src/registry/check-target.ts";
+import { awaitingState, checkFor } from "../../../src/registry/probes.ts";
 import { instanceRecord } from "../../../src/registry/records.ts";
 import { isRejected } from "../../../src/registry/validation.ts";
 import type {
@@ -29,6 +30,7 @@ import type {
   InstanceRecord,
   NodeName,
 } from "../../../src/registry/model.ts";
+import { kindOf } from "./check-kinds.ts";
 import { millisecondsOf } from "./durations.ts";
 import { ConsulError } from "./errors.ts";
 import type { Members } from "./json.ts";
@@ -61,6 +63,7 @@ export interface RegistrationDefaults {
   readonly regions: readonly string[];
   /** The address of a service without one; "" means the address of its node. */
   readonly address: string;
+  readonly allowed: Allowed;
 }
 
 // --- services ---
@@ -121,7 +124,12 @@ export function serviceOf(from: Members, nameMember: "Name" | "Service", default
   const sent = [...(single === undefined ? [] : [single]), ...(from.objects("Checks") ?? [])];
   const owner = { instance, name: `Service '${name}' check` };
   const checks = sent.map((one, at) => {
-    const check = checkOf(one, { ...owner, id: ownCheck(instance, at + 1, sent.length), node: defaults.node });
+    const check = checkOf(
+      one,
+      { ...owner, id: ownCheck(instance, at + 1, sent.length), node: defaults.node },
+      defaults.allowed,
+      record.address,
+    );
     one.end();
     return check;
   });
@@ -215,43 +223,21 @@ export interface CheckOwner {
   readonly name: string;
 }
 
-/** Kinds of checks that would have to run on the client's machine, or that need a protocol that Synod does not have. */
-const unsupportedKinds = [
-  "Args",
-  "ScriptArgs",
-  "Script",
-  "DockerContainerID",
-  "Shell",
-  "GRPC",
-  "UDP",
-  "OSService",
-  "H2PING",
-] as const;
-const unsupportedFlags = ["GRPCUseTLS", "H2PingUseTLS", "TLSSkipVerify"] as const;
-
 /**
  * A check in the form of the agent's API. The caller reads the members that do not belong to the check, and calls
  * `end`.
+ * @param address that of its instance, or "".
  * @throws {ConsulError} 400 for the first error.
  */
-export function checkOf(from: Members, owner: CheckOwner): NewCheck {
-  for (const name of unsupportedKinds) {
-    const value = from.value(name);
-    if (value === undefined || value === "" || (Array.isArray(value) && value.length === 0)) continue;
-    throw bad(`Invalid check: Synod runs no checks of the kind ${name}: TTL, HTTP, TCP and alias checks are there`);
-  }
-  for (const name of unsupportedFlags) {
-    if (from.flag(name) !== true) continue;
-    const why = name === "TLSSkipVerify" ? "certificates are always verified" : "not supported";
-    throw bad(`Invalid check: ${name}: ${why}`);
-  }
+export function checkOf(from: Members, owner: CheckOwner, allowed: Allowed, address: string): NewCheck {
   refuseDivisions(from);
   from.ignore("OutputMaxSize", "TLSServerName", "Token", "ExposedPort", "ProxyGRPC", "ProxyHTTP");
   const { status, said } = statusOf(from);
   const output = from.text("Output") ?? "";
-  const definition = checkDefinition({ ...commonOf(from, owner), ...kindOf(from, owner) });
+  const definition = checkFor({ ...commonOf(from, owner), ...kindOf(from, owner.node) }, allowed);
   if (isRejected(definition)) throw bad(`Invalid check: ${definition.reason}`);
-  return { definition, state: stateOf(status, output), isExplicit: said };
+  const awaiting = awaitingState(definition, allowed, owner.node, address);
+  return { definition, state: awaiting ?? stateOf(status, output), isExplicit: said && awaiting === null };
 }
 
 export function stateOf(status: CheckStatus, output: string): CheckState {
@@ -293,94 +279,6 @@ function commonOf(from: Members, { node, id, name }: CheckOwner) {
     notes: from.text("Notes") ?? "",
     deregisterAfterMs: after === 0n ? null : millisecondsOf(after),
   };
-}
-
-function kindOf(from: Members, { node }: CheckOwner): object {
-  const [ttl, interval] = [from.duration("TTL") ?? 0n, from.duration("Interval") ?? 0n];
-  const [http, tcp] = [from.text("HTTP") ?? "", from.text("TCP") ?? ""];
-  const [aliasNode, aliasService] = [from.text("AliasNode") ?? "", from.text("AliasService") ?? ""];
-  const isAlias = aliasNode !== "" || aliasService !== "";
-  const isActive = http !== "" || tcp !== "";
-  if (http !== "" && tcp !== "") throw bad("Invalid check: HTTP and TCP cannot both be specified");
-  if (interval > 0n && ttl > 0n) throw bad("Invalid check: Interval and TTL cannot both be specified");
-  if (isActive && interval <= 0n) throw bad("Invalid check: Interval must be > 0 for Script, HTTP, or TCP checks");
-  if (isAlias && (isActive || interval > 0n)) throw bad("Invalid check: Interval cannot be set for Alias checks");
-  if (isAlias && ttl !== 0n) throw bad("Invalid check: TTL must be not be set for Alias checks");
-  if (!isAlias && !isActive && ttl <= 0n) throw bad("Invalid check: TTL must be > 0 for TTL checks");
-  const active = isActive ? activeOf(from, interval) : notActive(from);
-  if (http !== "") return { kind: "http", ...active, ...httpOf(from, http) };
-  refuseOthers(from, ["Method", "Header", "Body"], "HTTP checks");
-  from.ignore("DisableRedirects");
-  if (tcp !== "") return { kind: "tcp", ...active, ...addressOf(tcp) };
-  if (!isAlias) return { kind: "ttl", ttlMs: millisecondsOf(ttl < second ? second : ttl) };
-  const alias = aliasNode === "" ? node : nodeName(aliasNode);
-  if (alias === null) throw bad(`Invalid AliasNode ${JSON.stringify(aliasNode.slice(0, 80))}`);
-  return { kind: "alias", node: alias, instance: aliasService === "" ? null : aliasService };
-}
-
-function refuseOthers(from: Members, names: readonly string[], of: string): void {
-  for (const name of names) {
-    const value = from.value(name);
-    const empty =
-      value === undefined || value === "" || (typeof value === "object" && Object.keys(value ?? {}).length === 0);
-    if (!empty) throw bad(`Invalid check: ${name} is for ${of}`);
-  }
-}
-
-const second = 1_000_000_000n;
-/** Consul's default timeout for checks. */
-const defaultTimeout = 10n * second;
-
-function activeOf(from: Members, asked: bigint) {
-  // Consul raises shorter intervals too, and logs a warning.
-  const interval = asked < second ? second : asked;
-  const timeout = from.duration("Timeout") ?? 0n;
-  if (timeout < 0n) throw bad("Invalid check: Timeout must not be negative");
-  const within = timeout === 0n ? defaultTimeout : timeout;
-  const critical = from.whole("FailuresBeforeCritical") ?? 0;
-  const warning = from.whole("FailuresBeforeWarning") ?? critical;
-  if (warning !== critical && warning !== 0) {
-    throw bad("Invalid check: FailuresBeforeWarning other than FailuresBeforeCritical is not supported");
-  }
-  return {
-    intervalMs: millisecondsOf(interval),
-    timeoutMs: millisecondsOf(within < interval ? within : interval),
-    successBeforePassing: from.whole("SuccessBeforePassing") ?? 0,
-    failuresBeforeCritical: critical,
-  };
-}
-
-/** Refuses members of active checks in other checks. Clients may send them with the value 0. */
-function notActive(from: Members): object {
-  for (const name of ["SuccessBeforePassing", "FailuresBeforeWarning", "FailuresBeforeCritical"]) {
-    if ((from.whole(name) ?? 0) !== 0) throw bad(`Invalid check: ${name} is for HTTP and TCP checks`);
-  }
-  if ((from.duration("Timeout") ?? 0n) !== 0n) throw bad("Invalid check: Timeout is for HTTP and TCP checks");
-  return {};
-}
-
-function httpOf(from: Members, url: string) {
-  const headers = (from.entries("Header") ?? []).map(([name, values]) => {
-    if (Array.isArray(values) && values.every((value) => typeof value === "string")) {
-      return [name, values.join(", ")] as const;
-    }
-    throw bad(`Invalid check: Header.${name.slice(0, 80)} must be a list of strings`);
-  });
-  const method = from.text("Method") ?? "";
-  return {
-    url,
-    method: method === "" ? "GET" : method.toUpperCase(),
-    headers: Object.fromEntries(headers),
-    body: from.text("Body") ?? "",
-    ...(from.flag("DisableRedirects") === true ? {} : { followsRedirects: true }),
-  };
-}
-
-function addressOf(text: string) {
-  const [, bracketed, plain, port] = /^(?:\[([^\]]*)\]|([^:]*)):([0-9]{1,5})$/.exec(text) ?? [];
-  const host = bracketed ?? plain;
-  if (host === undefined) throw bad(`Invalid check: TCP must be host:port, not ${JSON.stringify(text.slice(0, 80))}`);
-  return { host, port: Number(port) };
 }
 
 // --- checks of the catalog ---

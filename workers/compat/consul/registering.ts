@@ -6,6 +6,7 @@
 import { isActive } from "../../../src/registry/check-results.ts";
 import { expiredState } from "../../../src/registry/health.ts";
 import { agentNode, nodeKey, sameNode } from "../../../src/registry/keys.ts";
+import { hasFailed, isSameProbe } from "../../../src/registry/probes.ts";
 import { isRegisteredAs } from "../../../src/registry/register.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type {
@@ -73,7 +74,7 @@ function refuseOtherMachine(
   // An instance that does not answer may have moved: containers get another address with each start.
   const isDead = states.some(({ definition, status, output }) =>
     definition.kind === "ttl"
-      ? output === expiredState.output
+      ? output === expiredState.output || hasFailed(definition, { status, output })
       : isTended(config, definition) && isActive(definition) && status === "critical" && output !== "",
   );
   if (address === record.address || isDead) return;
@@ -240,13 +241,21 @@ function registrationOf(intended: Intended, existing: InstanceView | null): Regi
     place: { service: place.service, node: place.node, instance: place.instance },
     record: recordOf(record, checks),
     initial: Object.fromEntries(sent.map(({ definition, state }) => [definition.check, state])),
-    stated: set.filter((check) => changesState(check, existing)).map(({ definition }) => definition.check),
+    stated: sent
+      .filter((check) => changesProbe(check, existing) || (set.includes(check) && changesState(check, existing)))
+      .map(({ definition }) => definition.check),
     dropped: (existing?.checks ?? [])
       .map(({ check }) => check)
       .filter((one) => !checks.some(({ check }) => check === one)),
     indexed: true,
     condition: existing === null ? { type: "absent" } : { type: "unchanged-since", modRevision: existing.modRevision },
   };
+}
+
+/** S20: the result of a host check does not count for another check with its name, nor the other way round. */
+function changesProbe({ definition }: NewCheck, existing: InstanceView | null): boolean {
+  const before = existing?.checks.find(({ check }) => check === definition.check);
+  return before !== undefined && !isSameProbe(before, definition);
 }
 
 /** Whether the state of an existing check changes. That of a ttl check is always written, which renews it. */

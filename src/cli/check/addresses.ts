@@ -1,0 +1,40 @@
+/**
+ * Addresses that no check connects to, also behind a host name or a redirection. Clouds publish the credentials of a
+ * machine on link-local addresses, and every client of Synod can read the output of a check.
+ */
+import { lookup } from "node:dns";
+import { BlockList, isIP } from "node:net";
+import type { LookupFunction } from "node:net";
+
+/** The check was not run. */
+export class Refusal extends Error {}
+
+const forbidden = new BlockList();
+forbidden.addSubnet("169.254.0.0", 16);
+forbidden.addSubnet("fe80::", 10, "ipv6");
+// Metadata services outside of the link-local ranges: AWS over IPv6, and Alibaba Cloud.
+forbidden.addSubnet("fd00:ec2::", 32, "ipv6");
+forbidden.addAddress("100.100.100.200");
+
+export const refusalOf = (host: string): Refusal | null =>
+  isIP(host) !== 0 && forbidden.check(host, isIP(host) === 6 ? "ipv6" : "ipv4")
+    ? new Refusal(`${host} is link-local or a metadata service`)
+    : null;
+
+const guardedLookup: LookupFunction = (name, options, done) => {
+  lookup(name, options, (error, found, family) => {
+    if (error !== null) return done(error, "");
+    const addresses = typeof found === "string" ? [found] : found.map(({ address }) => address);
+    return done(addresses.map(refusalOf).find((one) => one !== null) ?? null, found, family);
+  });
+};
+
+/** Options for a connection to the host. @throws {Refusal} */
+export function guarded(host: string): { readonly lookup: LookupFunction } {
+  const refusal = refusalOf(host.replace(/^\[|\]$/g, ""));
+  if (refusal !== null) throw refusal;
+  return { lookup: guardedLookup };
+}
+
+export const authorityOf = ({ host, port }: { readonly host: string; readonly port: number }): string =>
+  `${host.includes(":") ? `[${host}]` : host}:${port}`;

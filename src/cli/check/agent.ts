@@ -1,0 +1,218 @@
+/**
+ * The loops of `synod check`: one follows the list of checks, one runs each check, and one reports. Only one report is
+ * sent at a time, so results arrive in order. Keeps nothing on disk: after a restart the list has all that is needed.
+ */
+import { SynodError } from "../../client/error.ts";
+import { moment, msSince, pause } from "../../client/limited.ts";
+import { backOff, segment } from "../../client/transport.ts";
+import type { Transport } from "../../client/transport.ts";
+import { limits } from "../../support/limits.ts";
+import type { Check, Result } from "./model.ts";
+import { Progress } from "./progress.ts";
+
+export interface AgentOptions {
+  readonly node: string;
+  /** Empty: all checks of the node. */
+  readonly addresses: readonly string[];
+  readonly run: (check: Check, stop: AbortSignal) => Promise<Result>;
+  readonly log: (line: string) => void;
+}
+
+interface Listed {
+  /** Null: unchanged. */
+  readonly checks: readonly Check[] | null;
+  readonly revision: number;
+}
+
+/** How long Synod holds a request for the list, in ms: less than proxies keep an idle connection. */
+const waitMs = 50_000;
+/** How often the whole list is read, in ms. A Synod whose data was replaced may not show that as a change. */
+const wholeListMs = 300_000;
+/** How long a report waits for the results of other checks, in ms. Also the shortest time between two lists. */
+const gatherMs = 200;
+
+const keyOf = ({ instance, id, version }: Check): string => JSON.stringify([instance, id, version]);
+
+export class Agent {
+  readonly #transport: Transport;
+  readonly #options: AgentOptions;
+  readonly #path: string;
+  readonly #running = new Map<string, { readonly progress: Progress; readonly stop: AbortController }>();
+  /** Aborts when Synod refuses a result as outdated. */
+  #outdated = new AbortController();
+  #isReporting = false;
+  /** The last logged line about each subject. */
+  readonly #logged = new Map<string, string>();
+
+  constructor(transport: Transport, options: AgentOptions) {
+    this.#transport = transport;
+    this.#options = options;
+    this.#path = `/nodes/${segment(options.node, "the node's name")}`;
+  }
+
+  /** Runs until the transport is closed. @throws {SynodError} if Synod refuses the first request. */
+  async run(): Promise<void> {
+    try {
+      await this.#followList().catch(unlessClosed);
+    } finally {
+      for (const { stop } of this.#running.values()) stop.abort();
+    }
+  }
+
+  async #followList(): Promise<never> {
+    let since: number | null = null;
+    let listedAt: number | null = null;
+    for (let failures = 0; ;) {
+      if (this.#outdated.signal.aborted || performance.now() - (listedAt ?? 0) > wholeListMs) since = null;
+      this.#outdated = new AbortController();
+      try {
+        const { checks, revision }: Listed = await this.#list(since);
+        [since, failures] = [revision, 0];
+        if (checks !== null) {
+          listedAt = performance.now();
+          this.#adopt(checks);
+        }
+      } catch (error) {
+        if (error === this.#outdated.signal.reason) continue;
+        if (!SynodError.is(error) || error.code === "closed" || (listedAt === null && !isTemporary(error))) throw error;
+        [since, failures] = [null, failures + 1];
+        this.#tell("list", `the list of checks cannot be read, trying again: ${error.message}`);
+      }
+      await this.#pause(gatherMs + backOff(failures));
+    }
+  }
+
+  async #list(since: number | null): Promise<Listed> {
+    const query = this.#options.addresses.map((address) => `address=${encodeURIComponent(address)}`);
+    if (since !== null) query.push(`since=${since}`, `wait=${waitMs / 1000}`);
+    const waiting = { waitMs, timeoutMs: waitMs + this.#transport.timeoutMs, signal: this.#outdated.signal };
+    const { json } = await this.#transport.send({
+      method: "GET",
+      path: `${this.#path}/checks?${query.join("&")}`,
+      repeatable: "reads",
+      // Synod may come back with other data.
+      final: ["network"],
+      ...(since === null ? {} : waiting),
+    });
+    return json as Listed;
+  }
+
+  /** Starts new checks and stops those that are gone. The others keep their progress. */
+  #adopt(checks: readonly Check[]): void {
+    const listed = new Map(checks.map((check) => [keyOf(check), check]));
+    for (const [key, { progress, stop }] of this.#running) {
+      if (listed.delete(key)) progress.forgetStored();
+      else {
+        stop.abort();
+        this.#running.delete(key);
+      }
+    }
+    for (const [key, check] of listed) {
+      const [progress, stop] = [new Progress(check), new AbortController()];
+      this.#running.set(key, { progress, stop });
+      this.#repeat(progress, stop.signal).catch((error: unknown) => stop.signal.aborted || unlessClosed(error));
+    }
+    const none = "no checks yet. The output of a check that is not called names the flags that find it";
+    this.#tell("list", checks.length === 0 ? none : `running ${checks.length} check${checks.length === 1 ? "" : "s"}`);
+  }
+
+  async #repeat(progress: Progress, stop: AbortSignal): Promise<never> {
+    const { check } = progress;
+    const intervalMs = check.interval * 1000;
+    for (;;) {
+      const startedAt = performance.now();
+      const result = await this.#observe(check, stop);
+      if (progress.ran(result, performance.now())) {
+        // The output comes from the service. Quotes keep its control characters out of the log.
+        const output = JSON.stringify(result.output.slice(0, 200));
+        this.#options.log(`${check.id} of ${check.instance ?? "the node"} is ${progress.unsent?.status}: ${output}`);
+      }
+      if (progress.isDue && !this.#isReporting) this.#reportAll().catch(unlessClosed);
+      // Checks with the same interval run at the same moments, and so share their reports. Timers may fire early.
+      const nextAt = (Math.floor((startedAt + gatherMs) / intervalMs) + 1) * intervalMs;
+      await this.#pause(Math.max(0, nextAt - performance.now()), stop);
+    }
+  }
+
+  /** S7: a run that ends long after its timeout shows that this process stood still. Its failure does not count. */
+  async #observe(check: Check, stop: AbortSignal): Promise<Result> {
+    for (let repeats = 0; ; repeats += 1) {
+      const began = moment();
+      const result = await this.#options.run(check, stop);
+      stop.throwIfAborted();
+      if (msSince(began) <= check.timeout * 1000 + limits.checkStallMs || repeats === limits.checkRepeats)
+        return result;
+    }
+  }
+
+  async #reportAll(): Promise<void> {
+    this.#isReporting = true;
+    for (let failures = 0; this.#isReporting;) {
+      await this.#pause(gatherMs + backOff(failures));
+      const unsent = [...this.#running.values()].map(({ progress }) => progress).filter((one) => one.unsent !== null);
+      let isStored = true;
+      while (unsent.length > 0) isStored = (await this.#report(unsent.splice(0, limits.hostResults))) && isStored;
+      failures = isStored ? 0 : failures + 1;
+      this.#isReporting = [...this.#running.values()].some(({ progress }) => progress.isDue);
+    }
+  }
+
+  /** @returns whether all were stored. */
+  async #report(all: readonly Progress[]): Promise<boolean> {
+    const reports = all.map(({ unsent }) => unsent);
+    const results = all.map(({ check: { instance, id, version }, unsent }) => ({ instance, id, version, ...unsent }));
+    const sentAt = performance.now();
+    const answers = await this.#send(results);
+    for (const [at, progress] of all.entries()) {
+      const report = reports[at] ?? null;
+      if (answers[at]?.status === 200 && report !== null) progress.stored(report, sentAt);
+      else progress.forgetStored();
+    }
+    if (answers.some(({ status }) => status === 404)) this.#outdated.abort();
+    const failure = answers.find(({ status }) => status !== 200 && status !== 404)?.problem?.detail;
+    if (failure !== undefined) this.#tell("results", `results cannot be reported, trying again: ${failure}`);
+    else if (this.#logged.has("results")) this.#tell("results", "results are reported again");
+    return answers.every(({ status }) => status === 200);
+  }
+
+  async #send(results: readonly object[]): Promise<readonly Stored[]> {
+    try {
+      const { json } = await this.#transport.send({
+        method: "POST",
+        path: `${this.#path}/results`,
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ results }),
+        // The next attempt carries newer results.
+        repeatable: "never",
+        final: ["network", "no-quorum"],
+      });
+      return (json as { readonly results: readonly Stored[] }).results;
+    } catch (error) {
+      if (!SynodError.is(error) || error.code === "closed") throw error;
+      return [{ status: 0, problem: { detail: error.message } }];
+    }
+  }
+
+  async #pause(ms: number, stop?: AbortSignal): Promise<void> {
+    return pause(ms, this.#transport.lifetime, stop);
+  }
+
+  #tell(subject: "list" | "results", line: string): void {
+    if (this.#logged.get(subject) !== line) this.#options.log(line);
+    this.#logged.set(subject, line);
+  }
+}
+
+/** Synod's answer to one result. */
+interface Stored {
+  readonly status: number;
+  readonly problem?: { readonly detail: string };
+}
+
+/** A name that does not resolve is temporary too: the host may be starting. */
+const isTemporary = ({ code, retryable, status }: SynodError): boolean =>
+  retryable || code === "network" || status >= 500;
+
+function unlessClosed(error: unknown): void {
+  if (!SynodError.is(error, "closed")) throw error;
+}

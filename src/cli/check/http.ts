@@ -1,0 +1,72 @@
+/** One run of an HTTP check. Uses `node:http`, because `fetch` neither sends a `Host` header nor connects to every port. */
+import { request as plainRequest } from "node:http";
+import type { IncomingMessage } from "node:http";
+import { request as tlsRequest } from "node:https";
+import { limits } from "../../support/limits.ts";
+import { guarded } from "./addresses.ts";
+import type { HttpTarget, Result } from "./model.ts";
+
+/** Headers that Node sets for the connection. */
+const framing = /^(connection|content-length|expect|transfer-encoding|upgrade)$/i;
+/** Headers that are not sent to another origin. */
+const ofOrigin = /^(authorization|cookie2?|host|www-authenticate)$/i;
+
+const without = (names: RegExp, headers: HttpTarget["headers"] = {}): Record<string, string> =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !names.test(name)));
+
+export async function runHttp(check: HttpTarget, signal: AbortSignal): Promise<Result> {
+  let target = check;
+  for (let redirects = 0; redirects <= limits.checkRedirects; redirects += 1) {
+    const response = await send(target, signal);
+    const next = check.followsRedirects === true ? redirected(target, response) : null;
+    if (next === null) return resultOf(response);
+    response.destroy();
+    target = next;
+  }
+  throw new Error(`more than ${limits.checkRedirects} redirections`);
+}
+
+async function send(
+  { url, method, headers, body, skipVerify }: HttpTarget,
+  signal: AbortSignal,
+): Promise<IncomingMessage> {
+  const { protocol, hostname } = new URL(url);
+  const length = body === undefined || body === "" ? {} : { "content-length": Buffer.byteLength(body) };
+  const options = {
+    ...guarded(hostname),
+    method,
+    headers: {
+      "user-agent": "synod-check",
+      accept: "text/plain, text/*, */*",
+      ...without(framing, headers),
+      ...length,
+    },
+    rejectUnauthorized: skipVerify !== true,
+    // A kept connection would hide that the service accepts no new ones.
+    agent: false,
+    signal,
+  };
+  return new Promise((resolve, reject) => {
+    (protocol === "https:" ? tlsRequest : plainRequest)(url, options, resolve).on("error", reject).end(body);
+  });
+}
+
+/** The next request, as Consul builds it. Null if the response is no redirection. */
+function redirected(target: HttpTarget, { statusCode = 0, headers: { location } }: IncomingMessage): HttpTarget | null {
+  if (![301, 302, 303, 307, 308].includes(statusCode) || location === undefined) return null;
+  const { href, origin } = new URL(location, target.url);
+  const headers = origin === new URL(target.url).origin ? {} : { headers: without(ofOrigin, target.headers) };
+  const request = statusCode >= 307 || target.method === "HEAD" ? {} : { method: "GET", body: "" };
+  return { ...target, ...headers, ...request, url: href };
+}
+
+async function resultOf(response: IncomingMessage): Promise<Result> {
+  const { statusCode: code = 0, statusMessage = "" } = response;
+  let body = "";
+  for await (const text of response.setEncoding("utf8")) {
+    body += String(text);
+    if (body.length >= limits.checkOutputCharacters) break;
+  }
+  const status = code >= 200 && code < 300 ? "passing" : code === 429 ? "warning" : "critical";
+  return { status, output: `${code} ${statusMessage} Output: ${body}` };
+}

@@ -1,0 +1,63 @@
+/** Runs one check within its timeout, and leaves no connection or process behind. Errors become its result. */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { limits } from "../../support/limits.ts";
+import { authorityOf, guarded, Refusal } from "./addresses.ts";
+import { runGrpc } from "./grpc.ts";
+import { runHttp } from "./http.ts";
+import type { Result, Target } from "./model.ts";
+import { runProgram } from "./program.ts";
+
+export async function runCheck(
+  check: Target & { readonly timeout: number },
+  allowsCommands: boolean,
+  stop: AbortSignal,
+): Promise<Result> {
+  const run = new AbortController();
+  const end = (): void => run.abort();
+  const late = once(run.signal, "abort").then((): Result => critical(`no answer within ${check.timeout} s`));
+  const timer = setTimeout(end, check.timeout * 1000);
+  stop.addEventListener("abort", end);
+  const result = await Promise.race([late, start(check, allowsCommands, run.signal).catch(failureOf)]);
+  clearTimeout(timer);
+  stop.removeEventListener("abort", end);
+  end();
+  const output = `${result.isRefused === true ? "not called" : titleOf(check)}: ${result.output}`;
+  return { ...result, output: output.slice(0, limits.checkOutputCharacters).toWellFormed() };
+}
+
+/** @param signal aborts after every run. */
+async function start(target: Target, allowsCommands: boolean, signal: AbortSignal): Promise<Result> {
+  switch (target.kind) {
+    case "http":
+      return runHttp(target, signal);
+    case "grpc":
+      return runGrpc(target, signal);
+    case "tcp": {
+      const socket = connect({ host: target.host, port: target.port, ...guarded(target.host), signal });
+      await once(socket, "connect");
+      socket.destroy();
+      return { status: "passing", output: "Success" };
+    }
+    case "command":
+      if (allowsCommands) return runProgram(target.args, signal);
+      throw new Refusal("`synod check` runs commands only with --commands");
+    default:
+      throw new Refusal("`synod check` does not know this kind of check: install a newer version");
+  }
+}
+
+function titleOf(target: Target): string {
+  if (target.kind === "http") return `HTTP ${target.method} ${target.url}`;
+  if (target.kind === "command") return target.args[0] ?? "";
+  return `${target.kind === "tcp" ? "TCP connect" : "gRPC"} ${authorityOf(target)}`;
+}
+
+const critical = (output: string): Result => ({ status: "critical", output });
+
+function failureOf(error: unknown): Result {
+  if (error instanceof Refusal) return { ...critical(error.message), isRefused: true };
+  // A name with several addresses gives one error for each.
+  const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [error];
+  return critical(errors.map((one) => (one instanceof Error ? one.message : String(one))).join(", "));
+}

@@ -1,0 +1,35 @@
+/** Twins of checks that a host runs: results that count for the wrong check, or for too long. */
+import type { Twin } from "../twin.ts";
+
+const common = { area: "registry", rule: "S20", check: "test/unit/workers/host-checks.test.ts" } as const;
+const file = "workers/operations/host-results.ts";
+
+export const hostChecks: readonly Twin[] = [
+  {
+    ...common,
+    name: "takes-a-host-result-of-any-version",
+    wrong: "A new instance passes because of a result for the one before it.",
+    file,
+    find: "if ((await versionOf(view.definition, found)) !== result.version) return null;",
+    replace: "",
+    expected: /has no result of an earlier definition/,
+  },
+  {
+    ...common,
+    name: "takes-a-host-result-after-a-change",
+    wrong: "A result that is on its way counts for the next definition.",
+    file,
+    find: "result.state, unchanged)",
+    replace: "result.state)",
+    expected: /has overtaken/,
+  },
+  {
+    ...common,
+    name: "removes-by-a-late-host-result",
+    wrong: "An instance is removed although its recovery is stored.",
+    file,
+    find: "[...unchanged, noNewerResult]",
+    replace: "unchanged",
+    expected: /removes its instance only after/,
+  },
+];

@@ -1,0 +1,128 @@
+/** The loops of `synod check` in virtual time, with a scripted Synod and scripted results. */
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { Agent } from "../../../src/cli/check/agent.ts";
+import type { Check, Result } from "../../../src/cli/check/model.ts";
+import { Progress } from "../../../src/cli/check/progress.ts";
+import type { Report } from "../../../src/cli/check/progress.ts";
+import { Transport } from "../../../src/client/transport.ts";
+
+const web: Check = {
+  kind: "command",
+  args: ["true"],
+  instance: "web",
+  id: "alive",
+  version: "1",
+  status: "critical",
+  interval: 1,
+  timeout: 1,
+  ttl: 15,
+};
+const passing: Result = { status: "passing", output: "up" };
+const failing: Result = { status: "critical", output: "down" };
+type Sent = Report & Pick<Check, "version">;
+
+class Scene {
+  checks: readonly Check[];
+  isDown = false;
+  result = (): Result => passing;
+  readonly reports: (readonly Sent[])[] = [];
+  readonly transport = new Transport("http://127.0.0.1", { fetch: async (url, init) => this.#answer(url, init) });
+  readonly ended: Promise<void>;
+
+  constructor(...checks: readonly Check[]) {
+    this.checks = checks;
+    const run = async (): Promise<Result> => Promise.resolve(this.result());
+    this.ended = new Agent(this.transport, { node: "web-1", addresses: [], run, log: () => undefined }).run();
+  }
+
+  async #answer(url: string, { body }: RequestInit): Promise<Response> {
+    await new Promise((resolve) => setTimeout(resolve, url.includes("since") ? 50_000 : 10));
+    if (this.isDown) throw new TypeError("fetch failed");
+    if (typeof body !== "string")
+      return Response.json({ checks: url.includes("since") ? null : this.checks, revision: 1 });
+    const { results } = JSON.parse(body) as { results: readonly Sent[] };
+    this.reports.push(results);
+    const isKnown = ({ version }: Sent): boolean => this.checks.some((check) => check.version === version);
+    return Response.json({ results: results.map((one) => ({ status: isKnown(one) ? 200 : 404 })) });
+  }
+
+  /** @returns the reports of the next seconds. */
+  async during(seconds: number): Promise<readonly (readonly Sent[])[]> {
+    await vi.advanceTimersByTimeAsync(seconds * 1000);
+    return this.reports.splice(0);
+  }
+}
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+it("renews all checks with one request, reports a change at once, and ends when it is closed", async () => {
+  const scene = new Scene(web, { ...web, id: "ready" });
+  expect((await scene.during(59.5)).map((one) => one.length)).toEqual(Array(10).fill(2));
+  await scene.during(1);
+  scene.result = () => failing;
+  expect(await scene.during(1)).toMatchObject([[failing, failing]]);
+  scene.transport.lifetime.close("stopped");
+  await scene.ended;
+  expect(await scene.during(60)).toEqual([]);
+});
+
+it("waits for a Synod that is down, and then reports only the newest result", async () => {
+  const scene = new Scene(web);
+  scene.isDown = true;
+  await scene.during(60);
+  scene.isDown = false;
+  expect(await scene.during(4)).toMatchObject([[passing]]);
+  scene.isDown = true;
+  await scene.during(60);
+  scene.result = () => failing;
+  await scene.during(2);
+  scene.isDown = false;
+  expect((await scene.during(3))[0]).toMatchObject([failing]);
+});
+
+it("reads the list again when a result is outdated", async () => {
+  const scene = new Scene(web);
+  await scene.during(1);
+  scene.checks = [{ ...web, version: "2" }];
+  expect((await scene.during(10)).at(-1)).toMatchObject([{ version: "2" }]);
+});
+
+it("[S7] repeats a run during which the machine slept", async () => {
+  const scene = new Scene(web);
+  scene.result = () => {
+    vi.setSystemTime(Date.now() + 60_000);
+    scene.result = () => passing;
+    return failing;
+  };
+  expect(await scene.during(2)).toMatchObject([[passing]]);
+});
+
+function reportsOf(check: Check, runs: readonly (readonly [number, Result])[]): readonly (Report | null)[] {
+  const progress = new Progress(check);
+  return runs.map(([second, result]) => {
+    progress.ran(result, second * 1000);
+    return progress.unsent;
+  });
+}
+
+it("changes the status after as many results in a row as the thresholds say", () => {
+  const results = [passing, failing, passing, passing, failing, failing, failing];
+  const reports = reportsOf({ ...web, successBeforePassing: 2, failuresBeforeCritical: 3 }, [...results.entries()]);
+  expect(reports.map((one) => one?.status[0]).join("")).toBe("cccpppc");
+});
+
+it("changes the output alone once a minute", () => {
+  const runs = [0, 59, 60].map((second) => [second, { ...passing, output: `at ${second}` }] as const);
+  expect(reportsOf(web, runs).map((one) => one?.output)).toEqual(["at 0", "at 0", "at 60"]);
+});
+
+it("[S7] counts only the time in which it saw the check fail", () => {
+  const seconds = (result: Result) =>
+    reportsOf(
+      web,
+      [0, 1, 600].map((second) => [second, result]),
+    ).map((one) => one?.criticalFor);
+  expect(seconds(failing)).toEqual([0, 1, 3]);
+  expect(seconds({ ...failing, isRefused: true })).toEqual([0, 0, 0]);
+});
