@@ -19,7 +19,9 @@ export class Lifetime {
 
   close(what: string): void {
     this.#reason ??= new SynodError("closed", what, { outcome: "not-applied" });
-    for (const end of [...this.#endings]) end(this.#reason);
+    // A write that is on its way may still take effect.
+    const interrupted = new SynodError("closed", what, { outcome: "unknown" });
+    for (const end of [...this.#endings]) end(interrupted);
   }
 }
 

@@ -3,9 +3,9 @@
  * of blocking the next attempt. The server waits at most 60 s: longer waits start again at the end of the queue.
  */
 import { randomIdentity } from "../support/random.ts";
-import { invalid, SynodError } from "./error.ts";
-import { msSince, pause } from "./limited.ts";
-import { renewal, Tenure } from "./tenure.ts";
+import { invalid } from "./error.ts";
+import { moment, msSince, pause } from "./limited.ts";
+import { releaseMs, renewal, Tenure } from "./tenure.ts";
 import type { Held } from "./tenure.ts";
 import { backOff, random, segment } from "./transport.ts";
 import type { Transport } from "./transport.ts";
@@ -73,7 +73,9 @@ async function acquire(
   for (;;) {
     const seconds = Math.min(longestWait, Math.max(0, Math.ceil((until - performance.now()) / 1000)));
     try {
-      const { json, sent } = await transport.send({
+      // A retry may only repeat the answer to the first attempt, where the time to live began.
+      const sent = moment();
+      const { json } = await transport.send({
         method: "POST",
         path,
         headers: { "content-type": "application/json" },
@@ -90,7 +92,7 @@ async function acquire(
       // The time to live began at an unknown moment of the wait.
       return { ...held, sent: (await renewal(transport, held, { signal })).sent };
     } catch (error) {
-      const mayWait = SynodError.is(error) && error.retryable && performance.now() < until;
+      const mayWait = transport.mayRetry(error) && performance.now() < until;
       if (!mayWait) throw error;
       // The server may refuse at once, instead of letting the client wait.
       await pause(backOff(3), transport.lifetime, signal);
@@ -100,10 +102,15 @@ async function acquire(
 
 async function leave(transport: Transport, name: string, own: string): Promise<void> {
   const path = `/locks/${segment(name, "the lock's name")}`;
-  const { json } = await transport.send({ method: "GET", path, repeatable: "reads" });
+  const { json } = await transport.send({ method: "GET", path, repeatable: "reads", timeoutMs: releaseMs });
   type Place = { readonly token: number; readonly owner: string };
   const { holder, waiting } = json as { readonly holder: Place | null; readonly waiting: readonly Place[] };
   const place = [holder, ...waiting].find((one) => one?.owner === own);
   if (place === undefined || place === null) return;
-  await transport.send({ method: "DELETE", path: `${path}/${place.token}`, repeatable: "same-effect" });
+  await transport.send({
+    method: "DELETE",
+    path: `${path}/${place.token}`,
+    repeatable: "same-effect",
+    timeoutMs: releaseMs,
+  });
 }

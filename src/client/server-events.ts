@@ -30,7 +30,7 @@ export async function* resumedEvents(
         yield one;
       }
     } catch (error) {
-      if (!SynodError.is(error) || !error.retryable) throw error;
+      if (!SynodError.is(error) || !transport.mayRetry(error)) throw error;
       afterMs = 1000 * Number(error.details["retryAfter"] ?? 0);
     }
     await pause(Math.max(afterMs, backOff(failures)), transport.lifetime, signal);
@@ -39,21 +39,23 @@ export async function* resumedEvents(
 
 async function* eventsOf(transport: Transport, signal: AbortSignal, path: string): AsyncGenerator<ServerEvent> {
   const { lifetime } = transport;
-  const late = (): SynodError => new SynodError("network", "the event stream is silent", { retryable: true });
+  const late = (): SynodError => new SynodError("deadline", "the event stream is silent", { retryable: true });
   const limits = { lifetime, signal, ms: silenceMs, late };
-  const body = await limited(limits, async (own) => {
-    const response = await transport.open(path, { headers: { accept: "text/event-stream" }, signal: own });
-    const isStream = response.headers.get("content-type")?.startsWith("text/event-stream") === true;
-    if (response.ok && isStream && response.body !== null) return response.body;
-    await transport.jsonIn(response);
-    throw new SynodError("not-synod", "the answer is no event stream: check the address");
-  });
-  const reader = body.getReader();
+  // Also closes the connection while the reader is busy, and this generator is suspended.
+  const connection = new AbortController();
+  let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
+  const close = (): void => {
+    reader?.cancel().catch(() => undefined);
+    connection.abort();
+  };
+  signal.addEventListener("abort", close);
   try {
+    const opened = await limited(limits, async () => open(transport, connection.signal, path));
+    reader = opened;
     const decoder = new TextDecoder();
     let text = "";
     for (;;) {
-      const read = async () => reader.read().catch((error: unknown) => Promise.reject(transport.unreachable(error)));
+      const read = async () => opened.read().catch((error: unknown) => Promise.reject(transport.unreachable(error)));
       const { done, value } = await limited(limits, read);
       if (done) return;
       text += decoder.decode(value, { stream: true });
@@ -66,8 +68,22 @@ async function* eventsOf(transport: Transport, signal: AbortSignal, path: string
       }
     }
   } finally {
-    reader.cancel().catch(() => undefined);
+    signal.removeEventListener("abort", close);
+    close();
   }
+}
+
+async function open(
+  transport: Transport,
+  signal: AbortSignal,
+  path: string,
+): Promise<ReadableStreamDefaultReader<Uint8Array>> {
+  const response = await transport.open(path, { headers: { accept: "text/event-stream" }, signal });
+  const isStream = response.headers.get("content-type")?.startsWith("text/event-stream") === true;
+  if (response.ok && isStream && response.body !== null)
+    return (response.body as ReadableStream<Uint8Array>).getReader();
+  await transport.jsonIn(response);
+  throw new SynodError("not-synod", "the answer is no event stream: check the address");
 }
 
 /** Synod sends one line of data for each event. @returns null for comments. */

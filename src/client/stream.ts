@@ -12,7 +12,11 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
   readonly #lifetime: Lifetime;
   readonly #signal: AbortSignal | undefined;
   readonly #generate: Generate<Item>;
-  #running: { readonly items: AsyncGenerator<Item, void>; readonly end: (reason: unknown) => void } | null = null;
+  #running: {
+    readonly items: AsyncGenerator<Item, void>;
+    readonly signal: AbortSignal;
+    readonly end: (reason: unknown) => void;
+  } | null = null;
   #isClosed = false;
 
   /** @internal Nothing starts before the first item is asked for. */
@@ -29,7 +33,9 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
   async next(): Promise<IteratorResult<Item, undefined>> {
     if (this.#isClosed) return { done: true, value: undefined };
     try {
-      const { done, value } = await this.#start().items.next();
+      const { items, signal } = this.#start();
+      signal.throwIfAborted();
+      const { done, value } = await items.next();
       if (done !== true) return { done: false, value: value as Item };
       this.#finish();
     } catch (error) {
@@ -62,7 +68,7 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
       this.#signal?.removeEventListener("abort", abort);
       controller.abort(reason);
     };
-    this.#running = { items: this.#generate(controller.signal), end };
+    this.#running = { items: this.#generate(controller.signal), signal: controller.signal, end };
     return this.#running;
   }
 

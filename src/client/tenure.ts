@@ -24,7 +24,7 @@ export interface Held {
 }
 
 /** How long leaving may take if the server does not answer. The place ends by itself anyway. */
-const releaseMs = 2_000;
+export const releaseMs = 2_000;
 
 export class Tenure extends Store {
   readonly name: string;
@@ -37,6 +37,7 @@ export class Tenure extends Store {
   #renewed: Moment;
   #timer: Timer | undefined;
   #isOver = false;
+  #reason: unknown;
   #releasing: Promise<boolean> | null = null;
 
   /** @internal */
@@ -55,18 +56,27 @@ export class Tenure extends Store {
       return this.#isOver;
     };
     Object.defineProperty(signal, "aborted", { get: isAborted, configurable: true });
+    Object.defineProperty(signal, "reason", {
+      get: () => (isAborted() ? this.#reason : undefined),
+      configurable: true,
+    });
     Object.defineProperty(signal, "throwIfAborted", {
       value: (): void => {
         if (isAborted()) throw signal.reason;
       },
       configurable: true,
     });
-    this.#schedule(held.ttlMs / 3);
+    this.#schedule(held.ttlMs / 3 - msSince(held.sent));
   }
 
   /** Aborts when the lock is lost or released. Pass it to all work that needs the lock. */
   get signal(): AbortSignal {
     return this.#controller.signal;
+  }
+
+  /** When `signal` aborts at the latest unless a renewal succeeds, in ms since 1970 by this machine's clock. */
+  get deadline(): number {
+    return Date.now() + this.#remainingMs;
   }
 
   /** Never rejects. @returns whether the lock was still held. */
@@ -81,6 +91,7 @@ export class Tenure extends Store {
 
   /** @internal Publishes a value. */
   protected async renewWith(body: string | undefined, signal?: AbortSignal): Promise<void> {
+    this.signal.throwIfAborted();
     const timeoutMs = Math.max(0, this.#remainingMs);
     const { sent } = await renewal(this.#transport, this.#held, { body, timeoutMs, signal: signal ?? this.signal });
     this.#renewed = sent;
@@ -101,6 +112,7 @@ export class Tenure extends Store {
   #end(reason: unknown): void {
     if (this.#isOver) return;
     this.#isOver = true;
+    this.#reason = reason;
     stopTimer(this.#timer);
     this.#forget();
     this.#controller.abort(reason);
@@ -118,7 +130,7 @@ export class Tenure extends Store {
     this.#timer = setTimeout(() => this.#check(), Math.max(0, this.#remainingMs) + 1);
     try {
       await this.renewWith(undefined);
-      this.#schedule(this.#held.ttlMs / 3);
+      this.#schedule(this.#held.ttlMs / 3 - msSince(this.#renewed));
     } catch (error) {
       const isLost = SynodError.is(error, "lock-lost") || SynodError.is(error, "lock-not-found");
       if (isLost) this.#end(lost(this.#held, error.message, error));

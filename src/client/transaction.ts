@@ -13,6 +13,9 @@ import { byteString } from "../support/bytes.ts";
 /** The API's limit for comparisons and for operations. */
 const mostParts = 128;
 
+/** Tells a prefix from a key. It is not a byte, so no key contains it. */
+const listMark = "\u0100";
+
 interface Read {
   readonly keys: readonly ShownEntry[];
   readonly revision: number;
@@ -57,7 +60,7 @@ export class Transaction {
     const { keys, revision } = await this.#read(selected);
     const entries = keys.map((shown) => new Entry(shown));
     // Finds new and changed keys. The comparisons of the single keys find deleted ones.
-    this.#comparisons.set(`${name}*`, { ...selected, modified: { less: revision + 1 } });
+    this.#comparisons.set(`${name}${listMark}`, { ...selected, modified: { less: revision + 1 } });
     for (const entry of entries) {
       const one = { ...keyMembers(entry.keyBytes), modified: { equal: entry.revision } };
       this.#comparisons.set(nameOf(entry.keyBytes), one);
@@ -131,20 +134,25 @@ export async function transact<Result>(
 ): Promise<Result> {
   const { lifetime, timeoutMs: ms } = transport;
   let conflicts = 0;
-  const late = (): SynodError =>
-    conflicts === 0
-      ? new SynodError("deadline", `the transaction took longer than ${ms / 1000} s`, { outcome: "unknown" })
-      : new SynodError("conflict", `the transaction met ${conflicts} conflicts in ${ms / 1000} s`, { retryable: true });
+  let isCommitting = false;
+  const late = (): SynodError => {
+    const parts = { retryable: !isCommitting, outcome: isCommitting ? "unknown" : "not-applied" } as const;
+    return conflicts === 0 || isCommitting
+      ? new SynodError("deadline", `the transaction took longer than ${ms / 1000} s`, parts)
+      : new SynodError("conflict", `the transaction met ${conflicts} conflicts in ${ms / 1000} s`, parts);
+  };
   return limited({ lifetime, signal, ms, late }, async (own) => {
     for (; ; conflicts += 1) {
       const transaction = new Transaction(transport, own);
       try {
         const result = await work(transaction);
+        isCommitting = true;
         if (await transaction.commit(fence)) return result;
       } catch (error) {
         // The state of the first read was deleted in the meantime.
         if (!SynodError.is(error, "revision-compacted")) throw error;
       }
+      isCommitting = false;
       await pause(backOff(conflicts), lifetime, own);
     }
   });

@@ -52,7 +52,8 @@ const attemptMs = 6_000;
 const backOffMinMs = 50;
 const backOffMaxMs = 2_000;
 
-export const random = { next: (): number => Math.random() };
+/** For idempotency keys. `Math.random` repeats itself in processes that start from one snapshot. */
+export const random = { next: (): number => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) / 2 ** 32 };
 
 /** The pause after a number of failures, with full jitter, in ms. */
 export const backOff = (failures: number): number =>
@@ -66,6 +67,8 @@ export class Transport {
   readonly #prefix: string;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #fetch: Fetch;
+  /** Whether a request may have reached a server at this address. Afterwards a failure to connect is an outage. */
+  #wasReached = false;
 
   /** @throws {SynodError} that names the wrong option. */
   constructor(url: string, { token, namespace, timeout = 15, fetch: given, headers = {} }: TransportOptions) {
@@ -81,19 +84,30 @@ export class Transport {
   async open(path: string, init: RequestInit & { readonly signal: AbortSignal }): Promise<Response> {
     const headers = { ...this.#headers, ...(init.headers as Readonly<Record<string, string>> | undefined) };
     try {
-      return await this.#fetch(`${this.#base}${this.#prefix}${path}`, { ...init, headers });
+      const response = await this.#fetch(`${this.#base}${this.#prefix}${path}`, { ...init, headers });
+      this.#wasReached = true;
+      return response;
     } catch (error) {
-      if (init.signal.aborted) throw init.signal.reason;
-      throw this.unreachable(error);
+      if (!init.signal.aborted) throw this.unreachable(error);
+      this.#wasReached = true;
+      throw init.signal.reason;
     }
   }
 
   unreachable(error: unknown): SynodError {
-    const { message, cause } = Object(error) as { readonly message?: unknown; readonly cause?: unknown };
-    const { code, message: reason } = Object(cause) as { readonly code?: unknown; readonly message?: unknown };
-    const hints = typeof code === "string" ? wrongAddress.get(code) : undefined;
-    const text = `${this.#base} cannot be reached: ${String(reason ?? message)}${hints ?? ""}`;
-    return new SynodError("network", text, { retryable: hints === undefined, outcome: "unknown", cause: error });
+    type Failure = { readonly code?: string; readonly message?: string; readonly cause?: unknown };
+    const outer = Object(error) as Failure;
+    const { code = outer.code, message = outer.message } = Object(outer.cause) as Failure;
+    const advice = wrongAddress.find(([pattern]) => pattern.test(`${code} ${message}`))?.[1];
+    this.#wasReached ||= advice === undefined;
+    const text = `${this.#base} cannot be reached: ${message || code}${this.#wasReached ? "" : `: ${advice}`}`;
+    const outcome = this.#wasReached ? "unknown" : "not-applied";
+    return new SynodError("network", text, { retryable: true, outcome, cause: error });
+  }
+
+  /** Whether to try again instead of reporting the error. An address that has never worked is probably wrong. */
+  mayRetry(error: unknown): boolean {
+    return SynodError.is(error) && error.retryable && (this.#wasReached || error.code !== "network");
   }
 
   /** @throws {SynodError} */
@@ -110,16 +124,17 @@ export class Transport {
         request.accept?.(answer);
         return answer;
       } catch (error) {
-        if (!(error instanceof SynodError)) throw error;
+        if (!(error instanceof SynodError) || error === signal?.reason) throw error;
         const { code, retryable, outcome = "unknown" } = error;
         const settled = !isWrite || outcome === "not-applied";
         const afterMs = Math.max(backOff(failures), 1000 * Number(error.details["retryAfter"] ?? 0));
-        const mayRepeat = retryable && request.final?.includes(code) !== true && (repeatable !== "never" || settled);
+        const mayRepeat =
+          this.mayRetry(error) && request.final?.includes(code) !== true && (repeatable !== "never" || settled);
         // An earlier attempt may still take effect, unless this answer is final for the idempotency key.
         wasUnknown ||= !settled;
         if (!mayRepeat || performance.now() + afterMs >= until) {
           if (!isWrite && error.outcome === "unknown") throw withOutcome(error, undefined);
-          throw wasUnknown && retryable ? withOutcome(error, "unknown") : error;
+          throw wasUnknown && (retryable || code === "unauthorized") ? withOutcome(error, "unknown") : error;
         }
         await pause(afterMs, this.lifetime, signal);
       }
@@ -173,13 +188,12 @@ export class Transport {
   }
 }
 
-/** Errors that no retry solves, with advice. */
-const wrongAddress: ReadonlyMap<string, string> = new Map([
-  ["ENOTFOUND", ": check the host name"],
-  ["ERR_INVALID_URL", ": check the address"],
-  ["CERT_HAS_EXPIRED", ": renew the server's certificate"],
-  ["DEPTH_ZERO_SELF_SIGNED_CERT", ": add the certificate to those that this machine trusts"],
-]);
+/** Failures to connect as Node, Deno and Bun name them, with advice. Browsers and Workers hide the cause. */
+const wrongAddress: readonly (readonly [RegExp, string])[] = [
+  [/ENOTFOUND|EAI_AGAIN|dns error/, "check the host name"],
+  [/ECONNREFUSED|Connection ?refused|bad port|WRONG_VERSION_NUMBER/i, "check the address, and that Synod runs"],
+  [/CERT_|_CERT|_LEAF_|peer certificate/, "check that this machine trusts the server's certificate"],
+];
 
 function withOutcome(error: SynodError, outcome: Outcome | undefined): SynodError {
   const { code, message, status, retryable, details, cause } = error;

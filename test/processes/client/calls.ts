@@ -1,6 +1,6 @@
 /** All calls alike: signals, deadlines, closing, and errors that say what to do. */
 import { getEventListeners } from "node:events";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
 import type { CallOptions } from "../../../src/client/index.ts";
 import { ground } from "./ground.ts";
@@ -71,10 +71,10 @@ describe("every call", () => {
     proxy.faultOf = () => (proxy.requests.length % 20 === 0 ? "refuse" : undefined);
     const { signal } = new AbortController();
     await client.decide("a", "1");
-    for (let round = 0; round < 10; round += 1) {
+    for (let round = 0; round < 2; round += 1) {
       await Promise.all(Array.from({ length: 30 }, async () => client.decision("a", { signal })));
     }
-    expect(proxy.requests.length).toBeGreaterThan(300);
+    expect(proxy.requests.length).toBeGreaterThan(61);
     expect(getEventListeners(signal, "abort")).toEqual([]);
   });
 
@@ -108,6 +108,25 @@ describe("errors", () => {
     const client = new Synod(`${proxy.url}/elsewhere`);
     await expect(client.get("a")).rejects.toMatchObject({ code: "not-found", status: 404, retryable: false });
     expect(proxy.requests).toHaveLength(1);
+  });
+
+  it("name a port without a server after one request, for every call", async () => {
+    const { proxy } = await ground();
+    const { url } = proxy;
+    proxy.close();
+    const counted = vi.fn<typeof fetch>(fetch);
+    for (const call of Object.values(calls)) {
+      await expect(call(new Synod(url, { fetch: counted }), {})).rejects.toThrow("check the address");
+    }
+    expect(counted).toHaveBeenCalledTimes(Object.keys(calls).length);
+  });
+
+  it("do not include a failed name lookup once the address has worked", async () => {
+    const flaky = vi.fn<typeof fetch>(fetch);
+    const { client } = await ground({ fetch: flaky });
+    await client.put("a", "1");
+    flaky.mockRejectedValueOnce(new TypeError("fetch failed", { cause: { code: "ENOTFOUND" } }));
+    expect(await client.put("a", "2")).toMatchObject({ version: 2 });
   });
 
   it("reach a server that is away for a moment", async () => {

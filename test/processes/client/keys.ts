@@ -1,8 +1,8 @@
 /** Keys, batches and transactions: what is written arrives once, byte for byte. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { json, op, SynodError } from "../../../src/client/index.ts";
 import type { Change } from "../../../src/client/index.ts";
-import { ground } from "./ground.ts";
+import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";
 
 describe("keys", () => {
   it("gives text back as it was, and JSON only when asked", async () => {
@@ -72,6 +72,15 @@ describe("keys", () => {
     expect(proxy.to("/batch")).toHaveLength(2);
   });
 
+  it("leaves the outcome open if the client is closed during a write", async () => {
+    const { client, other, proxy } = await ground();
+    proxy.faultOf = () => "lose";
+    const writing = client.put("a", "1");
+    await expect.poll(async () => other.get("a")).not.toBeNull();
+    client.close();
+    await expect(writing).rejects.toMatchObject({ code: "closed", outcome: "unknown" });
+  });
+
   it("gives each operation of a batch its result or its error", async () => {
     const { client } = await ground();
     const [put, refused, absent] = await client.batch([
@@ -113,6 +122,39 @@ describe("transactions", () => {
     expect(sum).toBe(1);
     expect(disturb).toEqual([]);
     expect((await client.get("sum"))?.json()).toBe(1);
+  });
+
+  it("keep the comparison of a key that looks like a pattern of their list", async () => {
+    const { client, other } = await ground();
+    await client.put("a*", "");
+    const count = await client.transact(async (transaction) => {
+      const { length } = await transaction.list("a");
+      await other.put("ab", "", { if: "absent", orElse: "null" });
+      transaction.put("count", json(length));
+      return length;
+    });
+    expect(count).toBe(2);
+  });
+
+  it("leave the outcome open if the deadline passes during a commit that follows a conflict", async () => {
+    const { client, other, proxy } = await ground({ timeout: 1000 });
+    await other.put("a", "1");
+    holdTime();
+    const steps = [async () => other.put("a", "2"), async () => (proxy.faultOf = () => "lose")];
+    const committing = client.transact(async (transaction) => {
+      await transaction.get("a");
+      await steps.shift()?.();
+      transaction.put("a", "3");
+    });
+    await seen(() => proxy.requests[1]?.status === 200);
+    await passTimeUntil(
+      proxy,
+      seen(() => proxy.requests[3]?.status === 200),
+    );
+    const failed = committing.catch((error: unknown) => error);
+    vi.advanceTimersByTime(1_000_000);
+    expect(await failed).toMatchObject({ code: "deadline", outcome: "unknown" });
+    expect((await other.get("a"))?.text()).toBe("3");
   });
 
   it("commit once if the answer is lost", async () => {

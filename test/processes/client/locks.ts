@@ -1,6 +1,6 @@
 /** Locks and elections: nobody goes on with a lock that another client may have. */
 import { describe, expect, it, vi } from "vitest";
-import { ground, holdTime, seen } from "./ground.ts";
+import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";
 
 describe("a lock", () => {
   it("aborts before its ttl is over, counted from the last renewal that succeeded", async () => {
@@ -21,10 +21,13 @@ describe("a lock", () => {
 
   it("shows its end in the first line after a blocked event loop", async () => {
     const { client } = await ground();
-    const lock = await client.lock("deploy", { ttl: 1 });
+    holdTime();
+    const lock = await client.lock("deploy", { ttl: 30 });
     const aborted = vi.fn<() => void>();
     lock.signal.addEventListener("abort", aborted);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
+    // Moves the clock and fires no timer. test/platforms blocks a real event loop.
+    vi.setSystemTime(Date.now() + 30_000);
+    expect(lock.signal.reason).toMatchObject({ code: "lock-lost" });
     expect(lock.signal.aborted).toBe(true);
     expect(() => lock.signal.throwIfAborted()).toThrow("could not be renewed in time");
     expect(aborted).toHaveBeenCalledOnce();
@@ -65,6 +68,19 @@ describe("a lock", () => {
     await expect(other.lock("deploy")).rejects.toMatchObject({ code: "lock-held", details: { token: lock.token } });
     expect(await lock.release()).toBe(true);
     await (await other.lock("deploy")).release();
+  });
+
+  it("counts its ttl from the first attempt if the answer was lost", async () => {
+    const { client, proxy } = await ground({ timeout: 900 });
+    holdTime();
+    const began = Date.now();
+    proxy.faultOf = () => (proxy.requests.length === 1 ? "lose" : undefined);
+    const taking = client.lock("deploy", { ttl: 3000 });
+    const lock = await passTimeUntil(proxy, taking);
+    proxy.faultOf = () => "refuse";
+    vi.setSystemTime(began + 2_400_000);
+    expect(lock.signal.aborted).toBe(true);
+    expect(lock.deadline).toBe(began + 2_400_000);
   });
 
   it("leaves no place behind when its waiter gives up", async () => {

@@ -114,6 +114,23 @@ describe("a watch", () => {
     expect(await next).toBe("put new 2");
   });
 
+  it("ends its request when the client is closed while the loop is busy", async () => {
+    const all = await ground();
+    await watching(all);
+    all.client.close();
+    await all.proxy.to("/watch")[0]?.ended;
+  });
+
+  it("yields nothing more after its signal has aborted", async () => {
+    const { client } = await ground();
+    for (const key of ["a", "b"]) await client.put(key, "");
+    const gone = new AbortController();
+    const changes = client.watch(everything, { initial: true, signal: gone.signal });
+    await changes.next();
+    gone.abort(new Error("enough"));
+    await expect(changes.next()).rejects.toThrow("enough");
+  });
+
   it("ends its request when the loop is left, and when the client is closed", async () => {
     const all = await ground();
     const { client, other, proxy } = all;
