@@ -2,11 +2,14 @@
  * Sends DNS queries to deployments over HTTPS (RFC 8484), in the given order. A deployment that failed recently is
  * asked last. Rejects answers to other questions.
  */
+import { SynodError } from "../../client/error.ts";
+import type { Transport } from "../../client/transport.ts";
 import { dnsCodes, messageBytes, parseAnswer } from "../../wire/dns-message.ts";
 import type { AnswerLayout, DnsQuery } from "../../wire/dns-message.ts";
 import { foldedLabel } from "../../wire/dns-labels.ts";
 import { codeOf } from "../../wire/dns-forwarding.ts";
 import { encodeQuery } from "../../wire/dns-writer.ts";
+import { deploymentAt } from "../deployment.ts";
 import { bridgeLimits } from "./limits.ts";
 
 export interface UpstreamAnswer {
@@ -32,6 +35,7 @@ const refusals: ReadonlySet<number> = new Set([dnsCodes.SERVFAIL, dnsCodes.NOTIM
 const messageType = "application/dns-message";
 
 export function upstreamOf({ urls, token, log }: UpstreamOptions): AskUpstream {
+  const routes = urls.map((url) => ({ url, transport: deploymentAt(url, token) }));
   /** The deployments that failed: until when each is asked last, and why. */
   const failed = new Map<string, { readonly until: number; readonly why: string }>();
   const hasFailed = (url: string): boolean => (failed.get(url)?.until ?? 0) > performance.now();
@@ -40,13 +44,13 @@ export function upstreamOf({ urls, token, log }: UpstreamOptions): AskUpstream {
     const started = performance.now();
     // Id 0 makes equal queries equal in bytes, so that HTTP caches can answer them (RFC 8484, section 4.1).
     const body = encodeQuery({ ...query, header: { ...query.header, id: 0 } });
-    const order = urls.toSorted((a, b) => Number(hasFailed(a)) - Number(hasFailed(b)));
+    const order = routes.toSorted((a, b) => Number(hasFailed(a.url)) - Number(hasFailed(b.url)));
     let refused: UpstreamAnswer | null = null;
-    for (const [place, url] of order.entries()) {
+    for (const [place, { url, transport }] of order.entries()) {
       const left = started + bridgeLimits.answerMs - performance.now();
       if (left <= 0) return refused;
       const isLast = place === order.length - 1;
-      const found = await ask(url, token, query, body, isLast ? left : Math.min(left, bridgeLimits.attemptMs));
+      const found = await ask(transport, query, body, isLast ? left : Math.min(left, bridgeLimits.attemptMs));
       const before = failed.get(url);
       const code = typeof found === "string" ? null : codeOf(found.bytes);
       if (typeof found !== "string" && code !== null && refusals.has(code)) {
@@ -68,17 +72,15 @@ export function upstreamOf({ urls, token, log }: UpstreamOptions): AskUpstream {
 
 /** @returns the answer, or a short description of the error. */
 async function ask(
-  url: string,
-  token: string | undefined,
+  transport: Transport,
   query: DnsQuery,
   body: Uint8Array<ArrayBuffer>,
   timeoutMs: number,
 ): Promise<UpstreamAnswer | string> {
-  const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
-  const headers = { "content-type": messageType, accept: messageType, ...authorization };
+  const headers = { "content-type": messageType, accept: messageType };
   try {
     const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
-    const response = await fetch(url, { method: "POST", headers, body, signal, redirect: "error" });
+    const response = await transport.open("", { method: "POST", headers, body, signal, redirect: "error" });
     if (response.status !== 200 || response.headers.get("content-type") !== messageType) {
       await response.body?.cancel();
       return `answers ${response.status} as ${response.headers.get("content-type") ?? "nothing"}, and not a DNS message`;
@@ -89,7 +91,7 @@ async function ask(
     const age = Number(response.headers.get("age") ?? 0);
     return { bytes, places, ageSeconds: Number.isFinite(age) && age > 0 ? age : 0 };
   } catch (error) {
-    const { cause, message, name } = error as Error;
+    const { cause, message, name } = (SynodError.is(error) ? error.cause : error) as Error;
     if (name === "TimeoutError") return "does not answer in time";
     return `cannot be reached: ${cause instanceof Error ? cause.message : message}`;
   }

@@ -66,7 +66,7 @@ async function untilReachable(
     try {
       return await regionsOf(from, token);
     } catch (error) {
-      if (!(error instanceof CommandError)) throw error;
+      if (!(error instanceof CommandError) || error instanceof UsageError) throw error;
       if (error.message !== said) log(`${error.message}; trying again`);
       said = error.message;
     }

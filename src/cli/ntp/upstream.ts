@@ -3,11 +3,13 @@
  * The machine's own clock is only used to detect jumps.
  */
 import { SynodClock } from "../../client/clock.ts";
+import { SynodError } from "../../client/error.ts";
 import { usualPlatform } from "../../client/platform.ts";
 import { httpTimeSource } from "../../client/time-source.ts";
 import type { Fetch, TimeSource } from "../../client/time-source.ts";
 import type { Conclusion, Reading } from "../../time/estimator.ts";
 import { referenceIdOf } from "../../time/ntp-packet.ts";
+import { deploymentAt } from "../deployment.ts";
 import type { ClockReading } from "./responder.ts";
 
 export interface UpstreamOptions {
@@ -38,7 +40,7 @@ export class Upstream {
   constructor({ from, regions, token, concluded, failed }: UpstreamOptions) {
     this.#referenceId = referenceIdOf(from);
     const platform = usualPlatform(baseTickMs);
-    const fetch = fetchAs(token, failed);
+    const fetch = singleAttempts(from, token, failed);
     const sources = regions.map((region) =>
       this.#observed(httpTimeSource({ url: from, region, fetch, random: platform.random })),
     );
@@ -103,19 +105,17 @@ export class Upstream {
   }
 }
 
-/** `fetch` with the token. Reports errors, and returns them as `fetch` does. */
-function fetchAs(token: string | undefined, failed: (what: string) => void): Fetch {
-  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+/** Requests without retries, which would count as network delay. Reports each failure. */
+function singleAttempts(from: string, token: string | undefined, failed: (what: string) => void): Fetch {
+  const deployment = deploymentAt(from, token);
   return async (url, { signal }) => {
-    const { origin, pathname } = new URL(url);
-    const where = `${origin}${pathname}`;
+    const { pathname, search } = new URL(url);
     try {
-      const response = await fetch(url, { signal, headers });
-      if (!response.ok) failed(`${where} answers ${response.status}`);
+      const response = await deployment.open(`${pathname}${search}`, { signal });
+      if (!response.ok) failed(`${from}${pathname} answers ${response.status}`);
       return response;
     } catch (error) {
-      const { cause, message, name } = error as Error;
-      if (name !== "AbortError") failed(`${where}: ${cause instanceof Error ? cause.message : message}`);
+      if (SynodError.is(error)) failed(error.message);
       throw error;
     }
   };
