@@ -147,20 +147,15 @@ describe("synod lock", () => {
     expect(codes.map(({ code }) => code)).toEqual([7, 127, 124, 2]);
   });
 
-  it("ends the command when the lock is lost, and refuses its writes", async () => {
-    const wait = "console.log(process.env.SYNOD_LOCK); setInterval(() => {}, 1000)";
-    const holder = start(["lock", "deploy", "--ttl", "3", ...node(wait)]);
+  it("ends the command and its children when the lock is lost, and refuses its writes", async () => {
+    const wait = "(trap '' TERM; echo $SYNOD_LOCK; sleep 400); true";
+    const holder = start(["lock", "deploy", "--ttl", "6", "--", "sh", "-c", wait]);
     await expect.poll(() => holder.printed.stdout, within).toMatch(/^deploy;\d+\n$/);
     const held = holder.printed.stdout.trim();
-    const { SYNOD_LOCK: _, ...env } = process.env;
-    const put = async (lock: string) => {
-      const args = [command, "kv", "put", "guarded", "1"];
-      const child = spawn(process.execPath, args, { env: { ...env, SYNOD_URL: server.url, SYNOD_LOCK: lock } });
-      return ((await once(child, "close")) as [number])[0];
-    };
     await fetch(`${server.url}/locks/deploy/${held.split(";")[1]}`, { method: "DELETE" });
-    expect(await put(held)).toBe(1);
+    expect(await run(["kv", "put", "guarded", "1"], { env: { SYNOD_LOCK: held } })).toMatchObject({ code: 1 });
     expect(await synod.get("guarded")).toBeNull();
+    // The pipes close only when all descendants have ended.
     expect(await holder.ended).toMatchObject({ code: 125 });
   });
 

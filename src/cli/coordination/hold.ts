@@ -12,9 +12,10 @@ import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
 import { readNumber } from "../flags.ts";
 import { log } from "../output.ts";
+import { endTree } from "../process-tree.ts";
 import { clientOf, connectionFlags, environmentOf, explained } from "./client.ts";
 
-const notes = `After a loss the command gets SIGTERM, then SIGKILL. Its own synod kv and synod txn cannot write any more.
+const notes = `After a loss the command and its children get SIGTERM, then SIGKILL. Its own synod kv and synod txn cannot write any more.
 SYNOD_TOKEN in the environment is the bearer token.
 The exit code is the command's own, or 128 plus the number of the signal that ended it. 2: wrong usage or token.
 124: not acquired in time. 125: lost, or Synod cannot be reached. 126: the command cannot run. 127: it does not exist.`;
@@ -90,12 +91,11 @@ async function hold(kind: "lock" | "elect", { values, words: [name = ""], progra
 
 /** Ends with the command. @returns the exit code. */
 async function run(child: ChildProcess, { signal }: Lock | Seat, ttl: number): Promise<number> {
-  let killing: ReturnType<typeof setTimeout> | undefined;
+  let ending: Promise<void> | undefined;
   const lose = (): void => {
     log(`synod: ${SynodError.is(signal.reason) ? signal.reason.message : "the lock is lost"}`);
-    child.kill("SIGTERM");
-    // The lock ends a fifth of its time to live after the signal.
-    killing = setTimeout(() => child.kill("SIGKILL"), Math.max(500, ttl * 100));
+    // The lock ends at least a fifth of its time to live after the signal.
+    if (child.pid !== undefined) ending = endTree(child.pid, ttl * 100);
   };
   // A terminal sends Ctrl-C to the command, too.
   const pass = (name: NodeJS.Signals): unknown => (name === "SIGINT" && process.stdin.isTTY) || child.kill(name);
@@ -111,7 +111,7 @@ async function run(child: ChildProcess, { signal }: Lock | Seat, ttl: number): P
   });
   for (const name of passedOn) process.removeListener(name, pass);
   signal.removeEventListener("abort", lose);
-  clearTimeout(killing);
+  await ending;
   return signal.aborted ? 125 : code;
 }
 
