@@ -52,6 +52,7 @@ const layers: readonly Layer[] = [
     packages: [],
   },
   { folder: "src/client/", mayImport: ["src/wire/", "src/time/", "src/support/"], packages: ["valibot"] },
+  { folder: "src/cli/start.ts", mayImport: ["src/cli/", "scripts/runtime/launch.ts"], packages: [] },
   {
     folder: "src/cli/",
     mayImport: ["src/client/", "src/wire/", "src/time/", "src/support/"],

@@ -1,7 +1,7 @@
 /** Builds the files of the package into one folder. Called before packing, and by the tests of the package. */
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { bundleClient, bundleCommand, bundleWorkerModule, licencesIn } from "./bundles.ts";
+import { bundleClient, bundleCommand, bundleKeeper, bundleWorkerModule, licencesIn } from "./bundles.ts";
 import { declarationsOf } from "./declarations.ts";
 
 /** Modules of `src/client` that users import. */
@@ -13,6 +13,7 @@ export async function buildPackage(dist: string): Promise<void> {
   mkdirSync(dist, { recursive: true });
   const bundles = await Promise.all([
     bundleCommand(join(dist, "synod.js")),
+    bundleKeeper(join(dist, "keeper.js")),
     bundleClient(modules, dist),
     bundleWorkerModule(join(dist, "worker.js")),
   ]);

@@ -3,9 +3,12 @@
  * nothing else. Collects the licences of the packages inside.
  */
 import { build } from "esbuild";
-import type { BuildOptions, Metafile } from "esbuild";
+import type { BuildOptions, Metafile, Plugin } from "esbuild";
 import { chmodSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import manifest from "../../package.json" with { type: "json" };
+import { compatibilityDate } from "../runtime/bundle.ts";
+import type { Pinned } from "./find-runtime.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
@@ -18,20 +21,41 @@ const shared = {
   absWorkingDir: root,
 } as const satisfies BuildOptions;
 
-/** The command line: one file for Node. */
+const forNode = { ...shared, platform: "node", target: "node20" } as const satisfies BuildOptions;
+
+/** Gives the launcher the files of the package instead of those of the repository. */
+const installed: Plugin = {
+  name: "installed",
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^\.\/(bundle|programs)\.ts$/ }, ({ resolveDir }) =>
+      resolveDir === join(root, "scripts/runtime") ? { path: join(root, "scripts/package/installed.ts") } : null,
+    ),
+};
+
+/** The command line: one file for Node. Only `synod start` needs more: `worker.js` and `keeper.js` beside it. */
 export async function bundleCommand(outfile: string): Promise<Metafile> {
-  const entryPoints = ["src/cli/main.ts"];
-  const { metafile } = await build({ ...shared, entryPoints, outfile, platform: "node", target: "node20" });
+  const pinned: Pinned = { version: manifest.devDependencies.workerd, compatibilityDate: compatibilityDate() };
+  const { metafile } = await build({
+    ...forNode,
+    entryPoints: ["src/cli/main.ts"],
+    outfile,
+    plugins: [installed],
+    define: { PINNED_RUNTIME: JSON.stringify(pinned) },
+  });
   chmodSync(outfile, 0o755);
   return metafile;
 }
+
+/** The process that locks the data directory of `synod start`. */
+export const bundleKeeper = async (outfile: string): Promise<Metafile> =>
+  (await build({ ...forNode, entryPoints: ["scripts/runtime/keeper.ts"], outfile })).metafile;
 
 /** Modules of the client, for every platform. A module that only Node or Workers have fails the build. */
 export async function bundleClient(entryPoints: readonly string[], outdir: string): Promise<Metafile> {
   const sources = entryPoints.map((name) => `src/client/${name}.ts`);
   // The declarations have the comments. Names stay, so stack traces stay readable.
   const options = { outdir, platform: "browser" as const, target: "es2022", minifyWhitespace: true };
-  return (await build({ ...shared, ...options, entryPoints: sources })).metafile;
+  return (await build({ ...shared, ...options, minifySyntax: true, entryPoints: sources })).metafile;
 }
 
 /** `synod/worker`: the Durable Objects and the gateway. */

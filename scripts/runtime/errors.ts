@@ -2,11 +2,10 @@
  * Errors that a launcher explains in one line, each with its exit code. Any other error is a bug, and is printed in
  * full.
  */
+import { CommandError } from "../../src/cli/errors.ts";
 import { log } from "../../src/cli/output.ts";
 
-export class LauncherError extends Error {
-  readonly exitCode: number = 1;
-}
+export class LauncherError extends CommandError {}
 
 /** A wrong flag or value. The launcher has not started anything. */
 export class UsageError extends LauncherError {
@@ -18,7 +17,7 @@ export class AddressInUse extends LauncherError {}
 
 /** Prints the error and sets the exit code. */
 export function explain(error: unknown): void {
-  if (!(error instanceof LauncherError)) throw error;
+  if (!(error instanceof CommandError)) throw error;
   log(`synod: ${error.message}`);
   process.exitCode = error.exitCode;
 }

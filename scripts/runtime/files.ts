@@ -4,13 +4,13 @@
  */
 import { mkdirSync, mkdtempSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { getSystemErrorMessage } from "node:util";
+import { getSystemErrorMap } from "node:util";
 import { LauncherError } from "./errors.ts";
 
 /** The reason of a system error, without the name of the system call. */
 function reasonOf(error: unknown): string {
   const { errno, message } = error as NodeJS.ErrnoException;
-  return errno === undefined ? message : getSystemErrorMessage(errno);
+  return getSystemErrorMap().get(errno ?? 0)?.[1] ?? message;
 }
 
 /** @throws {LauncherError} */

@@ -5,11 +5,9 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
 import { LauncherError } from "./errors.ts";
+import { keeperProgram } from "./programs.ts";
 import { signalProcess } from "./signal-process.ts";
-
-const program = fileURLToPath(new URL("keeper.ts", import.meta.url));
 
 export class Keeper {
   readonly #process: ChildProcess;
@@ -18,7 +16,7 @@ export class Keeper {
 
   /** Locks the file. @throws {LauncherError} when another launcher holds the lock. */
   static async lock(file: string, directory: string): Promise<Keeper> {
-    const args = ["--disable-warning=ExperimentalWarning", program, file];
+    const args = ["--no-warnings", keeperProgram, file];
     // In its own process group, because only the launcher handles Ctrl-C.
     const child = spawn(process.execPath, args, { stdio: ["pipe", "pipe", "inherit"], detached: true });
     const lines = createInterface({ input: child.stdout });

@@ -1,32 +1,15 @@
 /**
  * The keeper: a small process for each launcher. It holds the lock on the data directory. When the launcher ends, for
  * any reason, it kills the remaining runtimes, removes temporary directories, and then releases the lock. Started by
- * `keeper-client.ts`. The kernel closes its standard input when the launcher has ended. The lock is a file lock of
- * SQLite, which the kernel releases with this process; a pid file could name another process after a crash.
+ * `keeper-client.ts`. The kernel closes its standard input when the launcher has ended.
  */
 import { rmSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { DatabaseSync } from "node:sqlite";
+import { lockFile } from "./file-lock.ts";
 import { signalProcess } from "./signal-process.ts";
-
-/** How long the keeper of an ended launcher may still hold the lock. */
-const lockTimeoutMs = 1_500;
 
 /** How long to wait until killed runtimes disappear. Without a parent that collects them, they stay as zombies. */
 const exitTimeoutMs = 2_000;
-
-const sqliteBusy = 5;
-
-/** @returns the lock, or why it is not available. */
-function lock(file: string): DatabaseSync | string {
-  try {
-    const database = new DatabaseSync(file, { timeout: lockTimeoutMs });
-    database.exec("BEGIN EXCLUSIVE");
-    return database;
-  } catch (error) {
-    return (error as { readonly errcode?: number }).errcode === sqliteBusy ? "held" : (error as Error).message;
-  }
-}
 
 async function waitUntilGone(pids: ReadonlySet<number>): Promise<void> {
   const deadline = performance.now() + exitTimeoutMs;
@@ -37,9 +20,9 @@ async function waitUntilGone(pids: ReadonlySet<number>): Promise<void> {
 
 // Output: `locked`; or `held` or an error, and then the process ends. Input, one in each line: `+pid` (kill it at the
 // end), `-pid` (it has ended), or `"path"` as JSON (remove it at the end).
-const database = lock(process.argv[2] ?? "");
-if (typeof database === "string") {
-  process.stdout.write(`${database}\n`);
+const lock = await lockFile(process.argv[2] ?? "");
+if (typeof lock === "string") {
+  process.stdout.write(`${lock}\n`);
 } else {
   process.stdout.write("locked\n");
   const pids = new Set<number>();
@@ -53,5 +36,5 @@ if (typeof database === "string") {
   for (const pid of pids) signalProcess(pid, "SIGKILL");
   await waitUntilGone(pids);
   for (const directory of directories) rmSync(directory, { recursive: true, force: true });
-  database.close();
+  lock.close();
 }

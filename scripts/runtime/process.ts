@@ -3,12 +3,12 @@
  * the launchers. Knows nothing about regions.
  */
 import { spawn, type ChildProcess } from "node:child_process";
-import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { storageName } from "./config.ts";
 import { AddressInUse, LauncherError } from "./errors.ts";
 import type { Keeper } from "./keeper-client.ts";
+import { runtimeBinary } from "./programs.ts";
 
 /** How many characters of the runtime's output are kept, to explain an unexpected end. */
 const maxPrintedCharacters = 16_384;
@@ -59,7 +59,7 @@ export class RuntimeProcess {
     // Errors of starting and signalling are visible otherwise: the process id is missing, or the process does not end.
     this.#child.on("error", () => undefined);
     const pid = this.#child.pid;
-    if (pid === undefined) throw new LauncherError("the runtime cannot be started");
+    if (pid === undefined) throw new LauncherError(`the runtime ${this.#child.spawnfile} cannot be started`);
     this.pid = pid;
     keeper.keep(pid);
     this.ended = new Promise((resolve) => {
@@ -121,10 +121,4 @@ export class RuntimeProcess {
     await this.ended;
     return new Promise(() => undefined);
   }
-}
-
-/** The path of the runtime's binary for this machine. */
-function runtimeBinary(): string {
-  const found = createRequire(import.meta.url)("workerd") as { readonly default: string };
-  return found.default;
 }

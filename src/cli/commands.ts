@@ -11,8 +11,10 @@ import { watch } from "./coordination/watch.ts";
 import { dns } from "./dns/command.ts";
 import { ntp } from "./ntp/command.ts";
 import { receipts } from "./receipts.ts";
+import { start } from "./start.ts";
 
 export const commands: readonly Command[] = [
+  start,
   kv,
   txn,
   watch,

@@ -29,7 +29,7 @@ export function readFlags<Name extends string>(
     const { values, positionals } = parseArgs({
       args: bindValues(names, args),
       options: { ...options, help: { type: "boolean", short: "h" } },
-      allowPositionals: true,
+      allowPositionals: words > 0,
     });
     const [extra] = positionals.slice(words);
     if (extra !== undefined) throw new UsageError(`"${extra}" is one argument too many (see --help)`);

@@ -1,0 +1,48 @@
+/**
+ * Locks a file until this process ends. The kernel releases the lock, whereas a pid file could name another process after
+ * a crash. Node has no `flock`, so this takes each of two locks that is available: SQLite's file lock (Node 22.13 or newer),
+ * which also holds between containers, and an abstract socket (Linux), which Node 20 can take too.
+ */
+import { once } from "node:events";
+import { fstatSync, openSync } from "node:fs";
+import { createServer } from "node:net";
+import { setTimeout as pause } from "node:timers/promises";
+
+/** How long the keeper of an ended launcher may still hold the lock. */
+const timeoutMs = 1_500;
+const sqliteBusy = 5;
+/** Node 20 pads shorter names and later versions do not. Only a name of the full length is the same for both. */
+const socketNameBytes = 108;
+
+/** @returns the lock, or why it is not available: `held`, or an error message. */
+export async function lockFile(file: string): Promise<{ readonly close: () => void } | string> {
+  const sqlite = await import("node:sqlite").catch(() => null);
+  const hasSockets = process.platform === "linux";
+  if (sqlite === null && !hasSockets) return "this system needs Node 22.13 or newer";
+  try {
+    if (hasSockets && !(await takeSocket(file))) return "held";
+    const database = sqlite === null ? null : new sqlite.DatabaseSync(file);
+    database?.exec(`PRAGMA busy_timeout = ${timeoutMs}; BEGIN EXCLUSIVE`);
+    return { close: () => database?.close() };
+  } catch (error) {
+    return (error as { readonly errcode?: number }).errcode === sqliteBusy ? "held" : (error as Error).message;
+  }
+}
+
+async function takeSocket(file: string): Promise<boolean> {
+  // The descriptor stays open, so that no other file gets this inode.
+  const { dev, ino } = fstatSync(openSync(file, "a"), { bigint: true });
+  const name = `\0synod-${dev}-${ino}`.padEnd(socketNameBytes, "-");
+  const deadline = performance.now() + timeoutMs;
+  do {
+    const server = createServer((socket) => socket.destroy()).unref();
+    try {
+      await once(server.listen(name), "listening");
+      return true;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+    }
+    await pause(25);
+  } while (performance.now() < deadline);
+  return false;
+}

@@ -1,0 +1,34 @@
+/**
+ * `synod start`, which is also `npm start`. The launcher in `scripts/runtime` is loaded only when this command runs, so
+ * that the other commands start without it.
+ */
+import { command } from "./command.ts";
+
+export const start = command({
+  name: "start",
+  about: "run Synod on this machine, all regions in one process",
+  usage: [""],
+  flags: {
+    port: { value: "PORT", about: "the port of the gateway; 0 lets the system choose (8787)" },
+    "base-port": { value: "PORT", about: "the same as --port" },
+    host: { value: "ADDRESS", about: "the IP address it listens on (127.0.0.1)" },
+    regions: { value: "A,B,C", about: "3 or 5 regions (wnam,enam,weur, or those of the existing data)" },
+    data: { value: "DIR", about: "the directory of all data (.synod)" },
+    checks: {
+      value: "WHERE",
+      about: "the targets of health checks: public addresses only, or also private ones and this machine (public)",
+      offers: ["public", "private"],
+    },
+    json: { about: "print one line with url, regions and data when Synod answers" },
+  },
+  notes: `In the repository: npm start -- [flags]
+
+The installed package takes the runtime (workerd) from SYNOD_WORKERD, from your project, or from ~/.cache/synod. If there is
+none, npm downloads it once. SYNOD_ORIGINS, SYNOD_HOSTS and SYNOD_MASS_EXPIRY_PERCENT, _LEAST and _HOLD_TTLS in the environment
+have the same meaning as in a deployment.`,
+  async run({ values, switches }) {
+    const { launch } = await import("../../scripts/runtime/launch.ts");
+    await launch(values, switches.has("json"));
+    return 0;
+  },
+});
