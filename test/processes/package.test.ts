@@ -6,11 +6,11 @@ import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { extname, join, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { buildPackage } from "../../scripts/package/build.ts";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { pack, type Packed } from "../../scripts/package/pack.ts";
 import { compatibilityDate } from "../../scripts/runtime/bundle.ts";
 import { writeConfig } from "../../scripts/runtime/config.ts";
 import { openDataDirectory } from "../../scripts/runtime/data-directory.ts";
@@ -24,11 +24,6 @@ const directory = mkdtempSync(join(tmpdir(), "synod-package-"));
 const project = join(directory, "project");
 const installed = join(project, "node_modules/synod");
 
-interface Packed {
-  readonly filename: string;
-  readonly size: number;
-  readonly files: readonly { readonly path: string }[];
-}
 let packed: Packed;
 
 function run(command: string, ...args: readonly string[]): string {
@@ -38,14 +33,10 @@ function run(command: string, ...args: readonly string[]): string {
 }
 
 beforeAll(async () => {
-  const source = join(directory, "source");
-  await buildPackage(join(source, "dist"));
-  for (const file of ["package.json", "README.md", "LICENSE"]) cpSync(join(root, file), join(source, file));
+  packed = await pack(directory);
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), '{ "type": "module" }');
-  const quiet = ["--ignore-scripts", "--offline", "--json"];
-  [packed] = JSON.parse(run("npm", "pack", source, ...quiet)) as [Packed];
-  run("npm", "install", `./${packed.filename}`, ...quiet);
+  run("npm", "install", packed.tarball, "--offline", "--no-audit");
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
@@ -65,22 +56,45 @@ describe("the package", () => {
   });
 
   it("has a client that needs no platform's modules", () => {
-    const imports = readFileSync(join(installed, "dist/index.js"), "utf8").match(/^import .*$/gm);
+    const imports = readFileSync(join(installed, "dist/index.js"), "utf8").match(/\bimport\b|"(node|cloudflare):/g);
     expect(imports).toBeNull();
     expect(run("node", "--eval", 'import("synod").then((synod) => console.log(typeof synod.Synod))')).toBe(
       "function\n",
     );
   });
 
-  it("has the command", () => {
-    expect(run("node_modules/.bin/synod", "--help")).toContain("synod ntp");
+  it("has the command, which bash completes", () => {
+    const typed = "COMP_WORDS=(synod kv put a --if ab); COMP_CWORD=5";
+    const script = `PATH=node_modules/.bin:$PATH; eval "$(synod complete bash)"; ${typed}; _synod; echo $COMPREPLY`;
+    expect(run("bash", "-c", script)).toBe("absent\n");
   });
 
   it.each(released)("exports the modules of %s", (version) => {
-    for (const [module, names] of Object.entries(readCommands(version).modules)) {
-      const program = `import(${JSON.stringify(`synod/${module}`)}).then((found) => console.log(Object.keys(found).join()))`;
-      expect(run("node", "--eval", program).trim().split(",")).toEqual(expect.arrayContaining(Object.keys(names)));
-    }
+    const { modules } = readCommands(version);
+    const program = `Promise.all(process.argv.slice(1).map((name) => import("synod/" + name)))
+      .then((found) => console.log(JSON.stringify(found.map(Object.keys))))`;
+    expect(JSON.parse(run("node", "--eval", program, ...Object.keys(modules)))).toEqual(
+      Object.values(modules).map((names): unknown => expect.arrayContaining(Object.keys(names))),
+    );
+  });
+});
+
+describe("synod start", () => {
+  it("runs with the project's runtime, and refuses a second start on the same data", async () => {
+    const own = join(directory, "with-runtime");
+    mkdirSync(join(own, "node_modules"), { recursive: true });
+    symlinkSync(join(root, "node_modules/workerd"), join(own, "node_modules/workerd"));
+    const args = [join(installed, "dist/synod.js"), "start", "--port", "0", "--json"];
+    const first = spawn(process.execPath, args, { cwd: own, stdio: ["ignore", "pipe", "inherit"] });
+    onTestFinished(() => void first.kill("SIGKILL"));
+    const { url } = JSON.parse(String(await once(first.stdout, "data"))) as { readonly url: string };
+    expect(await new Synod(url).put("a", "1")).toMatchObject({ version: 1 });
+    // Without SQLite, as in Node 20.
+    const env = { ...process.env, NODE_OPTIONS: "--no-experimental-sqlite" };
+    const second = spawnSync(process.execPath, args, { cwd: own, env, encoding: "utf8", timeout: 60_000 });
+    expect([second.status, second.stderr]).toEqual([1, expect.stringContaining("another Synod is running")]);
+    first.kill("SIGTERM");
+    expect(await once(first, "close")).toEqual([0, null]);
   });
 });
 
@@ -179,10 +193,13 @@ describe("the examples", () => {
     await release();
   });
 
+  const interpreters: Readonly<Record<string, string>> = { ".py": "python3", ".sh": "sh" };
+  const has = (program: string): boolean => spawnSync(program, ["--version"]).status === 0;
+
   /** Runs an example beside the installed package. */
   function example(name: string, ...args: readonly string[]) {
     cpSync(join(root, "examples", name), join(project, name));
-    const child = spawn(process.execPath, [name, ...args], {
+    const child = spawn(interpreters[extname(name)] ?? process.execPath, [name, ...args], {
       cwd: project,
       env: { ...process.env, NODE_OPTIONS: "", SYNOD_URL: `${url}/synod`, SYNOD_TOKEN: "secret" },
     });
@@ -218,6 +235,20 @@ describe("the examples", () => {
     await expect.poll(second.printed, within).toBe("second leads\n");
     second.child.kill("SIGTERM");
     expect(await second.ended).toBe("second leads\nsecond ends\n");
+  });
+
+  it.skipIf(!has("python3"))("counter.py: two processes lose no increment", async () => {
+    const printed = await Promise.all([example("counter.py", "5").ended, example("counter.py", "5").ended]);
+    const counted = printed.join("").trim().split("\n");
+    expect(counted.toSorted()).toEqual(Array.from({ length: 10 }, (_, at) => String(at + 1)).toSorted());
+  });
+
+  it.skipIf(!has("curl"))("deploy.sh: writes under a lock, releases it, and gives way to its holder", async () => {
+    const synod = new Synod(`${url}/synod`, { token: "secret" });
+    expect(await example("deploy.sh", "@v 2").ended).toBe("deployed @v 2\n");
+    await using lock = await synod.lock("deploy");
+    expect(await example("deploy.sh", "v3").ended).toContain("lock-held");
+    expect((await lock.get("deployed"))?.text()).toBe("@v 2");
   });
 
   it("configuration: applies each change", async () => {

@@ -1,0 +1,29 @@
+/** Builds and packs the package outside the repository, whose own `dist` may be in use. For checks and tests. */
+import { execFileSync } from "node:child_process";
+import { cpSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import manifest from "../../package.json" with { type: "json" };
+import { buildPackage } from "./build.ts";
+
+const root = resolve(import.meta.dirname, "../..");
+
+export interface Packed {
+  readonly tarball: string;
+  /** The folder with the same files. */
+  readonly source: string;
+  readonly size: number;
+  readonly files: readonly { readonly path: string }[];
+}
+
+export async function pack(directory: string): Promise<Packed> {
+  const source = join(directory, "source");
+  await buildPackage(join(source, "dist"));
+  for (const file of ["README.md", "LICENSE"]) cpSync(join(root, file), join(source, file));
+  // npm 10 runs `prepare` despite --ignore-scripts.
+  const scripts = { ...manifest.scripts, prepare: undefined };
+  writeFileSync(join(source, "package.json"), JSON.stringify({ ...manifest, scripts }, undefined, 2));
+  const printed = execFileSync("npm", ["pack", source, "--offline", "--json"], { cwd: directory, encoding: "utf8" });
+  const [found] = Object.values(JSON.parse(printed) as Record<string, Packed & { readonly filename: string }>);
+  if (found === undefined) throw new Error(`npm pack names no tarball: ${printed}`);
+  return { tarball: join(directory, found.filename), source, size: found.size, files: found.files };
+}
