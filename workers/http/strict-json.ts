@@ -48,3 +48,13 @@ export function strictJson(text: string): StrictJson {
   }
   return { ok: true, value };
 }
+
+/** @param text valid JSON. @returns its first integer that JavaScript would round, or null. */
+export function roundedNumberIn(text: string): string | null {
+  if (!/[0-9]{16}/.test(text)) return null;
+  for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[0-9][0-9.eE+-]*/g)) {
+    if (!/^[0-9]{16,}$/.test(token)) continue;
+    if (!Number.isFinite(Number(token)) || BigInt(token) !== BigInt(Number(token))) return token;
+  }
+  return null;
+}

@@ -1,11 +1,11 @@
 /**
- * The replica as a Durable Object: provides the platform for its executor (`replica-executor.ts`), and manages the
- * WebSockets of watches. Contains no protocol logic.
+ * The replica as a Durable Object: provides the platform for its executor (`replica-executor.ts`) and its pusher, and
+ * manages the WebSockets of watches. Contains no protocol logic.
  */
 import { DurableObject } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
 import { defaultPlacement } from "../../src/replica/leader-placement.ts";
-import type { Consistency } from "../../src/replica/messages.ts";
+import type { ClientReply, ClientRequest, Consistency } from "../../src/replica/messages.ts";
 import { decodeClientRequest } from "../../src/wire/client-codec.ts";
 import { dataCentre } from "../adapters/data-centre.ts";
 import { Connection } from "../adapters/connections.ts";
@@ -17,13 +17,23 @@ import { afterOthers, transportOfObject } from "../adapters/transport.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
 import { configOf, isLocationHint, placeOf } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
+import { allowedIn } from "../operations/checkers.ts";
+import { deliver } from "../operations/push.ts";
+import { Pusher } from "./pusher.ts";
 import { ReplicaExecutor } from "./replica-executor.ts";
 import type { ReplicaPlatform, Running } from "./replica-executor.ts";
 import { WatchSockets } from "./watch-sockets.ts";
 
+function after(ms: number, then: () => void): () => void {
+  const timer = setTimeout(then, ms);
+  return () => clearTimeout(timer);
+}
+
 export class Replica extends DurableObject<Bindings> {
   readonly #executor: ReplicaExecutor;
   readonly #sockets: WatchSockets;
+  /** Created for the first job that is to be pushed. */
+  #pusher: Pusher | null = null;
   /** The applied slot up to which all watches were sent their events. */
   #sentSlot = 0;
   #willSendEvents = false;
@@ -54,10 +64,7 @@ export class Replica extends DurableObject<Bindings> {
       },
       isHere: ({ namespace, region }) => env.REPLICA.idFromName(`${namespace}/${region}`).equals(ctx.id),
       transaction: (work) => ctx.storage.transactionSync(work),
-      after: (ms, then) => {
-        const timer = setTimeout(then, ms);
-        return () => clearTimeout(timer);
-      },
+      after,
       call: (port, address, message, timeoutMs, answer) =>
         ctx.waitUntil(transport.call(port, address, message, timeoutMs).then(answer)),
       setAlarm: (at, failed) => ctx.waitUntil(ctx.storage.setAlarm(at).catch(failed)),
@@ -167,17 +174,37 @@ export class Replica extends DurableObject<Bindings> {
    */
   async #catchUp(address: ObjectAddress, consistency: Consistency = { type: "linearizable" }): Promise<boolean> {
     const query = { type: "leases", after: "", limit: 1 } as const;
-    const request = { type: "read", consistency, query } as const;
+    return (await this.#ask(address, { type: "read", consistency, query })).type === "result";
+  }
+
+  async #ask(address: ObjectAddress, request: ClientRequest): Promise<ClientReply> {
     return new Promise((resolve) => {
       this.#executor.request(
         address,
         (handle) => ({ type: "client", handle, request }),
-        (reply) => resolve(reply.type === "result"),
+        (reply) => resolve(reply as ClientReply),
       );
     });
   }
 
+  #newPusher({ core, store, row }: Running): Pusher {
+    const { region } = row;
+    return new Pusher({
+      region,
+      store,
+      random: platformRandom,
+      logNow: () => core.logNow ?? Math.max(Date.now(), store.logTime),
+      follows: () => (core.leaderFor(region) ?? region) !== region,
+      ask: async (request) => Promise.resolve().then(async () => this.#ask(row, request)),
+      deliver: async (push, job, stop) => deliver(push, job, allowedIn(configOf(this.env)), stop),
+      after,
+      alarmIn: (ms) => this.#executor.setAlarm(Date.now() + ms),
+      afterwards: (work) => this.ctx.waitUntil(work),
+    });
+  }
+
   #stepped(running: Running): void {
+    if (running.store.firstTimer("pushTimers") < Infinity) (this.#pusher ??= this.#newPusher(running)).look();
     if (this.#sockets.size === 0) return;
     this.#executor.setAlarm(this.#nextCheckAt);
     if (this.#sentSlot === running.store.appliedSlot) return;

@@ -21,6 +21,8 @@ import { packRunAnswer, packRunCommand, readRunAnswer, readRunCommand } from "..
 import type { RunAnswer, RunCommand } from "../workflows/commands.ts";
 import { isJobName, isQueueName } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import type { QueueSettings } from "./record.ts";
+import { decodeSettings, encodeSettings } from "./settings-codec.ts";
 import { isJson, isShort } from "./shapes.ts";
 
 export interface NewJob {
@@ -70,6 +72,7 @@ export type JobCommand =
     }
   | { readonly type: "cancel"; readonly queue: string; readonly job: JobName }
   | { readonly type: "retry"; readonly queue: string; readonly job: JobName }
+  | { readonly type: "configure"; readonly queue: string; readonly settings: QueueSettings }
   | { readonly type: "run"; readonly command: RunCommand }
   | { readonly type: "schedule"; readonly command: ScheduleCommand };
 
@@ -92,6 +95,7 @@ export type JobAnswer =
   | { readonly type: "reported"; readonly reports: readonly Reported[] }
   /** The state after the command. Null: the job does not exist. */
   | { readonly type: "changed"; readonly state: ChangedState | null }
+  | { readonly type: "configured" }
   | RunAnswer
   | ScheduleAnswer;
 
@@ -118,6 +122,8 @@ export function packJobCommand(command: JobCommand): readonly unknown[] {
       return ["x", command.queue, command.job];
     case "retry":
       return ["y", command.queue, command.job];
+    case "configure":
+      return ["q", command.queue, encodeSettings(command.settings)];
     case "run":
       return ["w", ...packRunCommand(command.command)];
     case "schedule":
@@ -156,6 +162,8 @@ export function packJobAnswer(answer: JobAnswer): readonly unknown[] {
       return ["r", answer.reports.map((one) => reported.indexOf(one))];
     case "changed":
       return ["x", answer.state];
+    case "configured":
+      return ["q"];
     case "run":
       return ["w", ...packRunAnswer(answer)];
     case "schedule":
@@ -190,6 +198,12 @@ export function readJobCommand(value: unknown): JobCommand | Malformed {
     case "y":
       if (!isTuple(value, 3) || !isQueueName(first) || !isJobName(second)) return malformed("job");
       return { type: kind === "x" ? "cancel" : "retry", queue: first, job: second };
+    case "q": {
+      const settings = isTuple(value, 3) ? decodeSettings(second) : null;
+      return settings === null || !isQueueName(first)
+        ? malformed("settings")
+        : { type: "configure", queue: first, settings };
+    }
     case "w": {
       const command = readRunCommand(value.slice(1));
       return command === null ? malformed("run command") : { type: "run", command };
@@ -286,6 +300,8 @@ export function readJobAnswer(value: unknown): JobAnswer | null {
       const state = first === null ? null : changedStates.find((one) => one === first);
       return isTuple(value, 2) && state !== undefined ? { type: "changed", state } : null;
     }
+    case "q":
+      return isTuple(value, 1) ? { type: "configured" } : null;
     case "w":
       return readRunAnswer(value.slice(1));
     case "s":

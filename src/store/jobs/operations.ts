@@ -15,8 +15,9 @@ import { settleParts } from "../workflows/progress.ts";
 import { applyToRun } from "../workflows/runs.ts";
 import { cancel, isValid, leaseEnded, report, retry } from "./attempts.ts";
 import type { JobAnswer, JobCommand } from "./commands.ts";
+import { settingsKey } from "./keys.ts";
 import { addJobs, claimJobs } from "./queues.ts";
-import { readJob } from "./record.ts";
+import { packSettings, readJob } from "./record.ts";
 import { JobWork } from "./work.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
@@ -92,6 +93,11 @@ export class JobOperations {
         return cancel(work, command);
       case "retry":
         return retry(work, command);
+      case "configure":
+        work.put(settingsKey(command.queue), packSettings(command.settings));
+        // The timers of open queues are brought up to date at the end.
+        work.queue(command.queue);
+        return { type: "configured" };
       case "run":
         return applyToRun(work, command.command);
       case "schedule":

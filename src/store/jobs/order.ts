@@ -25,6 +25,7 @@ export const lists = {
   keptRuns: 9,
   runTimers: 10,
   scheduleTimers: 11,
+  pushTimers: 12,
 } as const;
 export type ListName = keyof typeof lists;
 export type TimerList = Extract<ListName, `${string}Timers`>;

@@ -77,6 +77,13 @@ const newJob: JobRecord = {
   part: null,
 };
 
+/** Where replicas send the jobs of a queue. */
+export interface Push {
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly timeoutMs: number;
+}
+
 export interface QueueSettings {
   /** How long an attempt may be silent. */
   readonly leaseMs: number;
@@ -88,6 +95,7 @@ export interface QueueSettings {
   readonly perGroup: number | null;
   /** A job that has waited longer for its first attempt is not started. */
   readonly startWithinMs: number;
+  readonly push: Push | null;
 }
 
 export const defaultSettings: QueueSettings = {
@@ -96,6 +104,7 @@ export const defaultSettings: QueueSettings = {
   concurrency: null,
   perGroup: null,
   startWithinMs: limits.startWithinSeconds * 1000,
+  push: null,
 };
 
 /** The state of a group of jobs, or of all jobs without a group. */
@@ -122,6 +131,8 @@ export interface QueueState {
   readonly dead: number;
   readonly cancelled: number;
   readonly ungrouped: GroupState;
+  /** The log time from which a job can be pushed, or null. */
+  readonly pushAt: number | null;
   /** The limit for each group when the parked groups were looked at. */
   readonly perGroup: number | null;
 }
@@ -136,6 +147,7 @@ export const newQueue: QueueState = {
   dead: 0,
   cancelled: 0,
   ungrouped: newGroup,
+  pushAt: null,
   perGroup: null,
 };
 

@@ -9,6 +9,7 @@ import { partForm, rowsOfPart, rowsOfRun, runForm } from "../workflows/record.ts
 import { partsOf } from "./keys.ts";
 import { placeOf } from "./order.ts";
 import type { JobOrder, OrderRow } from "./order.ts";
+import { rowsOfQueue } from "./push-timer.ts";
 import { newQueue, readGroup, readJob, readQueue } from "./record.ts";
 import type { QueueState } from "./record.ts";
 
@@ -53,6 +54,7 @@ export class JobsRestored {
 
 /** The rows that follow from one record alone. */
 function rowsOf(kind: string, owner: string, rest: string, value: Uint8Array): readonly OrderRow[] {
+  if (kind === "a") return rowsOfQueue(owner, readQueue(value));
   if (kind === "t") return rowsOfSchedule(owner, scheduleForm.read(value));
   if (kind === "r") return rowsOfRun({ workflow: owner, run: rest }, runForm.read(value));
   const part = kind === "s" ? partIn(rest) : null;

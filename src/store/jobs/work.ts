@@ -16,6 +16,7 @@ import { dataKey, groupKey, jobName, recordKey, settingsKey, stateKey, uniqueKey
 import type { JobName } from "./keys.ts";
 import { placeOf, rankOfGroup, turnOfRank } from "./order.ts";
 import type { JobOrder } from "./order.ts";
+import { withPushTimer } from "./push-timer.ts";
 import { defaultSettings, newGroup, newQueue, packGroup, packJob, packQueue } from "./record.ts";
 import { readGroup, readJob, readQueue, readSettings } from "./record.ts";
 import type { GroupState, JobRecord, JobState, PartOfRun, QueueSettings, QueueState } from "./record.ts";
@@ -235,6 +236,7 @@ export class JobWork {
   /** Writes all keys, and wakes waiting claims if there is something new for them. */
   finish(): void {
     for (const queue of this.#queues.values()) {
+      queue.state = withPushTimer(this.order, queue, this.now);
       const { name, state, groups } = queue;
       this.#putIfChanged(stateKey(name), packQueue(state));
       for (const [group, one] of groups) {

@@ -81,4 +81,17 @@ export const jobLimits = {
   missedAfterMs: 60_000,
   /** The pause after a replica could not compute the next planned time. */
   planAgainMs: 60_000,
+
+  /** How long a pushed job may take, in seconds, and how long a new URL may take to answer, in ms. */
+  pushSeconds: 60,
+  pushSecondsMax: 600,
+  pushProbeMs: 4000,
+  /** The default `concurrency` of a queue with a URL: the platform opens this many connections for one event. */
+  pushConcurrency: 6,
+  /** The pushes of one replica at once, which keeps their bodies in memory. At most `claimedJobs`. */
+  pushesAtOnce: 32,
+  /** The longest time until a push of a cancelled job ends, in ms. */
+  pushBeatMs: 10_000,
+  /** How often a replica tries to claim, or to report a result: for more than a minute. */
+  pushWriteTries: 10,
 } as const;

@@ -26,6 +26,7 @@ import { pace } from "./call-pacing.ts";
 import { pages } from "./pages.ts";
 import { pipeline } from "./pipeline.ts";
 import { proposer } from "./proposer.ts";
+import { push } from "./push.ts";
 import { reads } from "./reads.ts";
 import { registry } from "./registry.ts";
 import { remembered } from "./remembered.ts";
@@ -59,6 +60,7 @@ export const catalogue: readonly Twin[] = [
   ...jobs,
   ...workflows,
   ...schedules,
+  ...push,
   ...watches,
   ...compaction,
   ...gateway,

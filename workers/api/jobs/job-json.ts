@@ -7,6 +7,7 @@ import type { JobName } from "../../../src/store/jobs/keys.ts";
 import type { FoundJob } from "../../operations/jobs.ts";
 import { invalid } from "../../http/members.ts";
 import { Problem } from "../../http/problems.ts";
+import { roundedNumberIn } from "../../http/strict-json.ts";
 
 /** @param at the member's path in the body. @throws {Problem} if the value is too large. */
 export function jsonTextOf(value: unknown, at: string): string {
@@ -19,13 +20,8 @@ export function jsonTextOf(value: unknown, at: string): string {
 
 /** JSON allows numbers that JavaScript rounds. Job data must come back as it was sent. @throws {Problem} for such a number. */
 export function refuseRounded(bytes: Uint8Array): void {
-  const text = new TextDecoder().decode(bytes);
-  if (!/[0-9]{16}/.test(text)) return;
-  for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[0-9][0-9.eE+-]*/g)) {
-    if (!/^[0-9]{16,}$/.test(token) || (Number.isFinite(Number(token)) && BigInt(token) === BigInt(Number(token))))
-      continue;
-    throw invalid(token.slice(0, 40), "this number would be rounded: send it as text, in quotes");
-  }
+  const rounded = roundedNumberIn(new TextDecoder().decode(bytes));
+  if (rounded !== null) throw invalid(rounded.slice(0, 40), "this number would be rounded: send it as text, in quotes");
 }
 
 /** @throws {Problem} if `id` cannot be the id of a job. */

@@ -6,7 +6,7 @@ import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import type { NewJob } from "../../../src/store/jobs/commands.ts";
 import { jobId, settingsKey, stateKey } from "../../../src/store/jobs/keys.ts";
-import { defaultSettings, newQueue, packSettings, readQueue, readSettings } from "../../../src/store/jobs/record.ts";
+import { defaultSettings, newQueue, readQueue, readSettings } from "../../../src/store/jobs/record.ts";
 import type { QueueSettings } from "../../../src/store/jobs/record.ts";
 import { allOf } from "../../../src/store/ranges.ts";
 import { jsonAnswer } from "../../http/answers.ts";
@@ -20,6 +20,7 @@ import { route, served } from "../../http/routes.ts";
 import type { RouteContext, Served } from "../../http/routes.ts";
 import * as jobs from "../../operations/jobs.ts";
 import type { FoundJob } from "../../operations/jobs.ts";
+import { shownClaimed } from "../../operations/push.ts";
 import { consistencyIn, consistencyParameters, read } from "../../replicas/reads.ts";
 import {
   readAnswerHeaders,
@@ -30,6 +31,7 @@ import {
 } from "../../replicas/route-parts.ts";
 import { write } from "../../replicas/writes.ts";
 import { jsonTextOf, refuseRounded, shownJob } from "./job-json.ts";
+import { pushIn, pushSchema, shownPush } from "./push-settings.ts";
 import {
   attemptsSchema,
   cursorOf,
@@ -50,6 +52,7 @@ const settingsSchema = v.strictObject({
   concurrency: v.optional(v.nullable(wholeSchema(0)), null),
   perGroup: v.optional(v.nullable(wholeSchema(1)), null),
   startWithin: v.optional(wholeSchema(1, limits.jobDelaySecondsMax), limits.startWithinSeconds),
+  push: v.optional(v.nullable(pushSchema), null),
 });
 
 const jobMembers = {
@@ -96,13 +99,13 @@ const setRoute = route({
   method: "PUT",
   path: queuePath,
   segments,
-  about: "set the lease, the attempts and the limits of a job queue",
+  about: "set the lease, the attempts, the limits and the push URL of a job queue",
   headers: writeHeaders,
   body: json(settingsSchema),
   answers: {
     200: { about: "The settings; members that were left out have their defaults", headers: writeAnswerHeaders },
   },
-  problems: writeCodes,
+  problems: [...readCodes, ...writeCodes],
 });
 
 const addRoute = route({
@@ -149,12 +152,13 @@ export const queueRoutes: readonly Served[] = [
 
 const queueOf = ({ req }: RouteContext): string => nameIn(req.path, "a queue");
 
-const shownSettings = ({ leaseMs, attempts, concurrency, perGroup, startWithinMs }: QueueSettings) => ({
+const shownSettings = ({ leaseMs, attempts, concurrency, perGroup, startWithinMs, push }: QueueSettings) => ({
   lease: leaseMs / 1000,
   attempts,
   concurrency,
   perGroup,
   startWithin: startWithinMs / 1000,
+  ...(push === null ? {} : { push: shownPush(push) }),
 });
 
 async function show(c: RouteContext, query: Query): Promise<Response> {
@@ -183,12 +187,13 @@ async function show(c: RouteContext, query: Query): Promise<Response> {
 async function set(c: RouteContext): Promise<Response> {
   const queue = queueOf(c);
   const { bytes, value } = await jsonBodyOf(c.req.raw, setRoute.body);
-  const { lease, attempts, concurrency, perGroup, startWithin } = value;
-  const settings = { leaseMs: lease * 1000, attempts, concurrency, perGroup, startWithinMs: startWithin * 1000 };
+  const { lease, attempts, perGroup, startWithin } = value;
+  const push = value.push === null ? null : await pushIn(c.var.context, queue, value.push);
+  const concurrency = value.concurrency ?? (push === null ? null : limits.pushConcurrency);
+  const settings = { leaseMs: lease * 1000, attempts, concurrency, perGroup, startWithinMs: startWithin * 1000, push };
   const asked = { method: "PUT", path: `/queues/${queue}`, condition: "always", body: bytes };
-  const condition = { type: "always" } as const;
-  const operation = { type: "put", key: settingsKey(queue), value: packSettings(settings), condition } as const;
-  const { outcome, headers } = await write(c.var.context, c.req.raw.headers, asked, operation, "put");
+  const operation = { type: "jobs", command: { type: "configure", queue, settings } } as const;
+  const { outcome, headers } = await write(c.var.context, c.req.raw.headers, asked, operation, "jobs");
   return jsonAnswer({ queue, ...shownSettings(settings), revision: outcome.revision }, 200, headers);
 }
 
@@ -257,12 +262,3 @@ async function claim(c: RouteContext): Promise<Response> {
   if (claimed.length === 0 || wait === 0) return jsonAnswer(shown, 200, headers);
   return handedOver(context, signal, shown, headers, release, 200);
 }
-
-const shownClaimed = ({ queue, job, record, data }: FoundJob): object => ({
-  id: jobId(queue, job),
-  attempt: record.attempts,
-  token: record.token,
-  data: JSON.parse(data) as unknown,
-  checkpoint: record.checkpoint === null ? null : (JSON.parse(record.checkpoint) as unknown),
-  ...(record.key === null ? {} : { key: record.key }),
-});

@@ -1,8 +1,8 @@
 /** Builds the commands of job queues, and reads the records of jobs. */
 import type { Command, Operation } from "../../../../src/store/command.ts";
 import type { JobAnswer, JobCommand, NewJob, Report, Said } from "../../../../src/store/jobs/commands.ts";
-import { recordKey, settingsKey, stateKey } from "../../../../src/store/jobs/keys.ts";
-import { defaultSettings, packSettings, readJob, readQueue } from "../../../../src/store/jobs/record.ts";
+import { recordKey, stateKey } from "../../../../src/store/jobs/keys.ts";
+import { defaultSettings, readJob, readQueue } from "../../../../src/store/jobs/record.ts";
 import type { JobRecord, QueueSettings, QueueState } from "../../../../src/store/jobs/record.ts";
 import { newQueue } from "../../../../src/store/jobs/record.ts";
 import { Driver } from "../driver.ts";
@@ -57,8 +57,7 @@ export class Jobs extends Driver {
   }
 
   set(settings: Partial<QueueSettings>): void {
-    const value = packSettings({ ...defaultSettings, ...settings });
-    this.one({ type: "put", key: settingsKey(this.queue), value, condition: { type: "always" } });
+    this.answer({ type: "configure", queue: this.queue, settings: { ...defaultSettings, ...settings } }, "configured");
   }
 
   /** @returns null if the queue has forgotten the job. */

@@ -1,0 +1,117 @@
+/** The pusher of a replica on a real store, in virtual time. `test/runtime/push.test.ts` has its HTTP requests. */
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { Said } from "../../../src/store/jobs/commands.ts";
+import type { QueueSettings } from "../../../src/store/jobs/record.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { seededRandom } from "../../../src/support/random.ts";
+import { Pusher } from "../../../workers/objects/pusher.ts";
+import { loadFrom, startTime } from "../store/driver.ts";
+import { done, Jobs, released } from "../store/jobs/driver.ts";
+
+beforeEach(() => void vi.useFakeTimers({ now: startTime }));
+afterEach(() => void vi.useRealTimers());
+
+const push = { url: "http://127.0.0.1/never-called", headers: {}, timeoutMs: 60_000 };
+
+function pushed(settings: Partial<QueueSettings> = {}): Jobs {
+  const jobs = new Jobs();
+  jobs.set({ push, concurrency: 6, ...settings });
+  return jobs;
+}
+
+/** A replica with its pusher. `faults` says what happens to its next writes. */
+function replicaOf(jobs: Jobs, follows = false) {
+  const open: { readonly job: string; readonly answer: (said: Said) => void }[] = [];
+  const faults = { lostAnswers: 0, isCutOff: false };
+  const unknown = { type: "failed", failure: "no-quorum", outcome: "unknown", detail: "" } as const;
+  const pusher: Pusher = new Pusher({
+    region: follows ? "enam" : "wnam",
+    store: jobs.store,
+    random: seededRandom(follows ? 1 : 2),
+    logNow: () => Date.now(),
+    follows: () => follows,
+    ask: async (request) => {
+      if (request.type !== "write" || faults.isCutOff) return unknown;
+      jobs.now = Date.now();
+      const outcome = jobs.one(request.operation, { id: request.id, deadline: jobs.now + limits.commandLifeMs });
+      faults.lostAnswers -= 1;
+      return faults.lostAnswers >= 0 ? unknown : { type: "outcome", outcome, revision: jobs.store.revision };
+    },
+    deliver: async (_, { job }, stop) =>
+      new Promise((answer) => {
+        open.push({ job, answer });
+        stop.addEventListener("abort", () => answer(released));
+      }),
+    after: (ms, then) => {
+      const timer = setTimeout(then, ms);
+      return () => clearTimeout(timer);
+    },
+    alarmIn: (ms) => void setTimeout(() => pusher.look(), ms),
+    afterwards: () => undefined,
+  });
+  const pass = async (ms: number): Promise<void> => {
+    pusher.look();
+    await vi.advanceTimersByTimeAsync(ms);
+    jobs.now = Date.now();
+    jobs.expire();
+  };
+  return { open, faults, pass };
+}
+
+test("[J9] a slow request keeps its lease, a cancelled one ends, and then no timer is left", async () => {
+  const jobs = pushed();
+  const [slow = "", cancelled = ""] = jobs.add({}, {});
+  const { open, pass } = replicaOf(jobs);
+  await pass(100_000);
+  jobs.change("cancel", cancelled);
+  open[0]?.answer(done(1));
+  await pass(20_000);
+  expect([jobs.job(slow), jobs.job(cancelled)]).toMatchObject([{ state: "done", attempts: 1 }, { state: "cancelled" }]);
+  expect([open.length, vi.getTimerCount()]).toEqual([2, 0]);
+});
+
+test("[J9] lost answers of the log cost no attempt", async () => {
+  const jobs = pushed();
+  const [job = ""] = jobs.add({});
+  const { open, faults, pass } = replicaOf(jobs);
+  faults.lostAnswers = 2;
+  await pass(2000);
+  faults.isCutOff = true;
+  open[0]?.answer(done(1));
+  await pass(5000);
+  faults.isCutOff = false;
+  await pass(10_000);
+  expect(jobs.job(job)).toMatchObject({ state: "done", attempts: 1 });
+});
+
+test("[J9] another replica pushes the job of a leader that is cut off, whose late answer does not count", async () => {
+  const jobs = pushed();
+  const [job = ""] = jobs.add({});
+  const [leader, follower] = [replicaOf(jobs), replicaOf(jobs, true)];
+  await follower.pass(1000);
+  await leader.pass(0);
+  leader.faults.isCutOff = true;
+  await follower.pass(31_000);
+  await follower.pass(8000);
+  leader.faults.isCutOff = false;
+  leader.open[0]?.answer(done("late"));
+  follower.open[0]?.answer(done("valid"));
+  await follower.pass(0);
+  expect(jobs.job(job)).toMatchObject({ result: '"valid"', attempts: 2, worker: "push/enam" });
+});
+
+test("[J9] the timer follows delays, limits and settings, also through a snapshot", () => {
+  const jobs = pushed({ perGroup: 1 });
+  const timer = (): number => loadFrom(jobs).store.firstTimer("pushTimers") - jobs.now;
+  jobs.add({ delayMs: 5000 }, { group: "a" }, { group: "a" });
+  jobs.claim(5);
+  expect(timer()).toBe(5000);
+  for (const [settings, expected] of [
+    [{ push, perGroup: 2 }, 0],
+    [{ push, concurrency: 1 }, Infinity],
+    [{}, Infinity],
+  ] as const) {
+    jobs.set(settings);
+    expect(timer()).toBe(expected);
+  }
+});

@@ -1,0 +1,162 @@
+/**
+ * The worker inside a replica that pushes jobs to URLs. It claims, renews and reports through the log like any other
+ * worker, and stores nothing, so its failure only ends a lease (SPEC J9). The leader claims first, and the other
+ * replicas a little later if it has not.
+ */
+import { limits } from "../../src/support/limits.ts";
+import type { Random } from "../../src/support/random.ts";
+import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
+import type { JobAnswer, JobCommand, Report, Said } from "../../src/store/jobs/commands.ts";
+import { dataKey, recordKey, settingsKey } from "../../src/store/jobs/keys.ts";
+import { readJob, readSettings, storedText } from "../../src/store/jobs/record.ts";
+import type { Push } from "../../src/store/jobs/record.ts";
+import type { Store } from "../../src/store/store.ts";
+import { freshIdentity } from "../http/identity.ts";
+import type { FoundJob } from "../operations/jobs.ts";
+
+export interface PushPlatform {
+  readonly region: string;
+  readonly store: Pick<Store, "firstTimer" | "dueTimers" | "get">;
+  readonly random: Random;
+  /** The log's time, as well as this replica knows it. */
+  logNow(): number;
+  /** True if another replica is known to lead. */
+  follows(): boolean;
+  /** Asks this replica, after the current step. */
+  ask(request: ClientRequest): Promise<ClientReply>;
+  deliver(push: Push, job: FoundJob, stop: AbortSignal): Promise<Said>;
+  /** Calls `then` after `ms`. @returns a function that cancels the call. */
+  after(ms: number, then: () => void): () => void;
+  /** Sets the durable alarm, unless an earlier one is set. */
+  alarmIn(ms: number): void;
+  afterwards(work: Promise<unknown>): void;
+}
+
+type Attempt = Omit<Report, "said">;
+
+export class Pusher {
+  readonly #platform: PushPlatform;
+  readonly #attempts = new Map<Attempt, AbortController>();
+  #isClaiming = false;
+  #beat: { readonly everyMs: number; readonly cancel: () => void } | null = null;
+
+  constructor(platform: PushPlatform) {
+    this.#platform = platform;
+  }
+
+  /** Called after each step of the replica while a queue has a timer. */
+  look(): void {
+    const platform = this.#platform;
+    const now = platform.logNow() - (platform.follows() ? limits.expiryFallbackMs : 0);
+    const inMs = platform.store.firstTimer("pushTimers") - now;
+    if (inMs === Infinity) return;
+    // While a timer is due, the alarm guards against a restart.
+    platform.alarmIn(inMs > 0 ? inMs : limits.jobTimerPauseMs);
+    const room = limits.pushesAtOnce - this.#attempts.size;
+    if (inMs > 0 || room <= 0 || this.#isClaiming) return;
+    this.#isClaiming = true;
+    platform.afterwards(this.#claimAll(platform.store.dueTimers("pushTimers", now, room), room));
+  }
+
+  /** The queues share the room equally. */
+  async #claimAll(queues: readonly string[], room: number): Promise<void> {
+    try {
+      const found = await Promise.all(
+        queues.map(async (queue) => this.#claim(queue, Math.floor(room / queues.length))),
+      );
+      if (!found.includes(true)) await this.#pause(limits.silenceMinMs);
+    } finally {
+      this.#isClaiming = false;
+    }
+    this.look();
+  }
+
+  /** @returns true if it got jobs. */
+  async #claim(queue: string, max: number): Promise<boolean> {
+    const platform = this.#platform;
+    const answer = await this.#write({ type: "claim", queue, max, worker: `push/${platform.region}`, crowd: null });
+    if (answer?.type !== "claimed") return false;
+    const { jobs, token, leaseMs } = answer;
+    // A follower gets the answer before the batch. If there was no job, its timer may be outdated.
+    const consistency =
+      jobs.length === 0 ? ({ type: "linearizable" } as const) : ({ type: "session", atLeast: token } as const);
+    await platform.ask({ type: "read", consistency, query: { type: "get", key: settingsKey(queue) } });
+    for (const job of jobs) platform.afterwards(this.#attempt({ queue, job, token }));
+    this.#beatEvery(Math.min(leaseMs / 3, limits.pushBeatMs));
+    return jobs.length > 0;
+  }
+
+  async #attempt(attempt: Attempt): Promise<void> {
+    const stop = new AbortController();
+    this.#attempts.set(attempt, stop);
+    try {
+      const said = await this.#deliver(attempt, stop.signal);
+      await this.#write({ type: "report", reports: [{ ...attempt, said }] });
+    } finally {
+      this.#attempts.delete(attempt);
+      if (this.#attempts.size === 0) this.#stopBeating();
+    }
+    this.look();
+  }
+
+  /** Releases the job if this replica has not applied the claim, or if the job or its queue has changed since. */
+  async #deliver({ queue, job, token }: Attempt, stop: AbortSignal): Promise<Said> {
+    const { store } = this.#platform;
+    const [settings, entry, apart] = [settingsKey(queue), recordKey(queue, job), dataKey(queue, job)].map(
+      (key) => store.get(key)?.value,
+    );
+    const push = settings === undefined ? null : readSettings(settings).push;
+    const record = entry === undefined ? null : readJob(entry);
+    if (push === null || record?.token !== token || record.cancelling) return { type: "released" };
+    const data = record.data ?? (apart === undefined ? "null" : storedText(apart));
+    return this.#platform.deliver(push, { queue, job, record, data }, stop);
+  }
+
+  /** One command renews all attempts, as often as the shortest lease needs it. */
+  #beatEvery(everyMs: number): void {
+    if (this.#attempts.size === 0 || everyMs >= (this.#beat?.everyMs ?? Infinity)) return;
+    // The beat that is cancelled may have been nearly due.
+    if (this.#beat !== null) this.#platform.afterwards(this.#renew());
+    this.#stopBeating();
+    const cancel = this.#platform.after(everyMs, () => {
+      this.#beat = null;
+      this.#beatEvery(everyMs);
+      this.#platform.afterwards(this.#renew());
+    });
+    this.#beat = { everyMs, cancel };
+  }
+
+  #stopBeating(): void {
+    this.#beat?.cancel();
+    this.#beat = null;
+  }
+
+  async #renew(): Promise<void> {
+    // A command names each job once. Of two attempts at one job, the earlier one is lost.
+    const all = [...this.#attempts];
+    const newest = [...new Map(all.map(([one]) => [recordKey(one.queue, one.job), one])).values()];
+    const said = { type: "beat", progress: null, checkpoint: null } as const;
+    const answer = await this.#write({ type: "report", reports: newest.map((one) => ({ ...one, said })) }, 1);
+    if (answer?.type !== "reported") return;
+    const valid = new Set(newest.filter((_, at) => answer.reports[at] === "ok"));
+    for (const [attempt, stop] of all) if (!valid.has(attempt)) stop.abort();
+  }
+
+  /** Repeats the command under the same id until the log has answered. @returns null if no try succeeded. */
+  async #write(command: JobCommand, tries: number = limits.pushWriteTries): Promise<JobAnswer | null> {
+    let identity = freshIdentity(this.#platform.random);
+    for (let tried = 0; tried < tries; tried += 1) {
+      if (tried > 0) await this.#pause(Math.min(limits.silenceMinMs * 2 ** tried, limits.jobTimerPauseMs));
+      const reply = await this.#platform.ask({ type: "write", ...identity, operation: { type: "jobs", command } });
+      if (reply.type !== "outcome") continue;
+      if (reply.outcome.type === "jobs") return reply.outcome.answer;
+      // The refusal is stored under the id.
+      identity = freshIdentity(this.#platform.random);
+    }
+    return null;
+  }
+
+  async #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.#platform.after(ms, resolve));
+  }
+}
