@@ -1,6 +1,6 @@
 /**
  * Schedule of a Checker: decides which checks to run and when, which results change a status, and which instances were
- * critical for too long. The Durable Object (`workers/objects/checker.ts`) passes events in and carries out the
+ * critical for too long. `workers/objects/checker-executor.ts` passes events in and carries out the
  * outcome. Never reads a clock. The object may lose its memory between two alarms, so `StoredProgress` holds what must
  * survive that. A check whose status does not change has no `StoredProgress`: running it writes nothing.
  */
@@ -162,12 +162,13 @@ export class CheckPlan {
   /** Brings all times near to `now`. If the clock was set back, they would be too far in the future. */
   #limitTimes(now: number): void {
     this.#lookedAt = Math.min(this.#lookedAt, now);
+    if (this.#lookAt < Infinity && this.#lookAt > now + limits.checkLookMostMs) this.#lookAt = now;
     this.#failedUntil = Math.min(this.#failedUntil, now + limits.checkAgainMs);
     this.#armedUntil = Math.min(this.#armedUntil, now + 2 * limits.checkArmMs);
-    for (const [name, entry] of this.#entries ?? []) {
+    for (const entry of this.#entries?.values() ?? []) {
       const { definition } = entry.place.view;
-      if (isActive(definition) && entry.nextAt > now + definition.intervalMs)
-        entry.nextAt = dueAfter(name, definition, now);
+      // The time since its last run is unknown, so it runs now.
+      if (isActive(definition) && entry.nextAt > now + definition.intervalMs + slackMs) entry.nextAt = now;
     }
   }
 

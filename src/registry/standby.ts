@@ -1,7 +1,7 @@
 /**
  * Standby Checkers: when they take over the checks of another region (SPEC S10). The Checker in charge reports to them.
  * After a silence, a standby writes a takeover record to the log, and runs the checks once the record has stood for a
- * while. Used by `workers/objects/checker.ts`, which carries out the steps. Pure.
+ * while. Used by `workers/objects/checker-executor.ts`, which carries out the steps. Pure.
  */
 import { limits } from "../support/limits.ts";
 import { isActive } from "./check-results.ts";

@@ -9,42 +9,22 @@ import type { ActiveCheck } from "../../src/registry/check-results.ts";
 import { isReservedHeader, targetFault } from "../../src/registry/check-target.ts";
 import type { Allowed } from "../../src/registry/check-target.ts";
 import { redirected } from "./check-redirects.ts";
+import { repeatAfterStalls } from "./check-stalls.ts";
+import type { Timers } from "./check-stalls.ts";
 import type { CheckState } from "../../src/registry/model.ts";
 
 export async function runCheck(check: ActiveCheck, allowed: Allowed): Promise<CheckState> {
   // The configuration may have changed since the registration.
-  const refused = refusalOf(check, allowed);
-  if (refused !== null) return refused;
-  for (let repeats = 0; ; repeats += 1) {
-    const stalls = new Stalls();
-    const state = await runOnce(check, allowed);
-    const wasStalled = stalls.end();
-    if (state.status !== "critical" || !wasStalled || repeats === limits.checkRepeats) return state;
-  }
+  return refusalOf(check, allowed) ?? repeatAfterStalls(timers, async () => runOnce(check, allowed));
 }
 
-/**
- * Notices that this process stood still: it was suspended, or had no processor time. Then a timeout or a broken connection
- * says nothing about the target.
- */
-class Stalls {
-  #lastAt = Date.now();
-  #longestMs = 0;
-  readonly #timer = setInterval(() => this.#look(), limits.checkStallMs / 2);
-
-  #look(): void {
-    const now = Date.now();
-    this.#longestMs = Math.max(this.#longestMs, now - this.#lastAt);
-    this.#lastAt = now;
-  }
-
-  /** @returns whether the process stood still since the construction. */
-  end(): boolean {
-    clearInterval(this.#timer);
-    this.#look();
-    return this.#longestMs > limits.checkStallMs;
-  }
-}
+const timers: Timers = {
+  clock: () => Date.now(),
+  after(ms, then) {
+    const timer = setTimeout(then, ms);
+    return () => clearTimeout(timer);
+  },
+};
 
 async function runOnce(check: ActiveCheck, allowed: Allowed): Promise<CheckState> {
   const signal = AbortSignal.timeout(check.timeoutMs);

@@ -1,7 +1,7 @@
 /**
  * A standby Checker while another Checker is in charge (SPEC S10). It waits for reports of that one. If none arrives in
- * time, it writes a takeover record. It runs no check. Its alarm is the time when its wait is over, so it keeps nothing
- * in memory. Used only by `checker.ts`.
+ * time, it writes a takeover record. It runs no check. Its alarm is the time when its wait is over, so it may lose
+ * its memory. Used only by `checker-executor.ts`.
  */
 import { limits } from "../../src/support/limits.ts";
 import { newStandby, silenceMs } from "../../src/registry/standby.ts";
@@ -10,29 +10,48 @@ import type { CheckerRows, CheckerStorage } from "../adapters/checker-storage.ts
 import type { ObjectAddress } from "../adapters/port.ts";
 import { listChecks, takeOver } from "../operations/check-duty.ts";
 import { standbysOf } from "../operations/checkers.ts";
+import { pause } from "../context.ts";
 import type { RequestContext } from "../context.ts";
+import type { CheckerPlatform } from "./checker-platform.ts";
 
 export class WaitingStandby {
   readonly #storage: CheckerStorage;
-  readonly #alarms: DurableObjectStorage;
+  readonly #platform: CheckerPlatform;
   /** Counts the reports, so that one that arrives during a takeover ends it. */
   #reports = 0;
+  /** How often an announcement is still to be passed on. */
+  #relaysLeft = 0;
 
-  constructor(storage: CheckerStorage, alarms: DurableObjectStorage) {
+  constructor(storage: CheckerStorage, platform: CheckerPlatform) {
     this.#storage = storage;
-    this.#alarms = alarms;
+    this.#platform = platform;
   }
 
   /** A check is about to be registered, and the Checker in charge may not answer. */
   async arm(context: RequestContext, address: ObjectAddress, now: number): Promise<void> {
     const rows = this.#storage.load();
     if (rows === null || rows.armedUntil < now + limits.checkArmMs) {
-      this.#alarms.transactionSync(() => {
+      this.#platform.transaction(() => {
         this.#storage.arm(address, now + 2 * limits.checkArmMs);
         if (rows === null) this.#storage.standBy(address, newStandby);
       });
     }
-    if ((await this.#alarms.getAlarm()) === null) await this.#wait(context, address, newStandby, now);
+    if ((await this.#platform.getAlarm()) === null) await this.#wait(context, address, newStandby, now);
+    const isRelaying = this.#relaysLeft > 0;
+    this.#relaysLeft = Math.ceil((2 * newStandby.waitMs) / limits.checkAgainMs);
+    if (!isRelaying) this.#platform.afterwards(this.#relay(context, address));
+  }
+
+  /**
+   * Passes an announcement on to the region's own Checker, which may only be restarting. If this fails or is lost, the new check
+   * waits for the takeover.
+   */
+  async #relay(context: RequestContext, { standbyFor = "" }: ObjectAddress): Promise<void> {
+    for (; this.#relaysLeft > 0; this.#relaysLeft -= 1) {
+      if ((await context.transport.call("checker", context.address(standbyFor), "", limits.callMs)) !== null) break;
+      await pause(context, limits.checkAgainMs);
+    }
+    this.#relaysLeft = 0;
   }
 
   /** Another Checker is in charge: it has reported, or has removed this standby's record. */
@@ -40,7 +59,7 @@ export class WaitingStandby {
     this.#reports += 1;
     const known = this.#storage.load()?.standby ?? null;
     if (known?.record !== standby.record || known.waitMs !== standby.waitMs) {
-      this.#alarms.transactionSync(() => {
+      this.#platform.transaction(() => {
         this.#storage.drop();
         this.#storage.arm(address, 0);
         this.#storage.standBy(address, standby);
@@ -51,7 +70,7 @@ export class WaitingStandby {
 
   async #wait({ config }: RequestContext, address: ObjectAddress, standby: Standby, now: number): Promise<void> {
     const rank = standbysOf(config, address.standbyFor ?? "").indexOf(address.region);
-    await this.#alarms.setAlarm(now + silenceMs(standby, Math.max(0, rank)));
+    await this.#platform.setAlarm(now + silenceMs(standby, Math.max(0, rank)));
   }
 
   /** The wait is over. */
@@ -60,12 +79,12 @@ export class WaitingStandby {
     const { region: own, standbyFor: region = "" } = address;
     const found = await listChecks(context, region, "linearizable", 0).catch(() => null);
     if (this.#reports !== reports) return;
-    const now = Date.now();
+    const now = this.#platform.now();
     // Without a majority no check can be taken over.
     if (found === null) return this.#wait(context, address, standby, now);
     if (found.checks.length === 0) {
-      if (armedUntil > now) return this.#alarms.setAlarm(armedUntil);
-      this.#alarms.transactionSync(() => this.#storage.drop());
+      if (armedUntil > now) return this.#platform.setAlarm(armedUntil);
+      this.#platform.transaction(() => this.#storage.drop());
       return undefined;
     }
     const { takeover } = found;
@@ -75,6 +94,6 @@ export class WaitingStandby {
     if (this.#reports !== reports) return undefined;
     this.#storage.standBy(address, { ...standby, record });
     // The Checker in charge can remove the record in the meantime.
-    return this.#alarms.setAlarm(Date.now() + standby.waitMs);
+    return this.#platform.setAlarm(this.#platform.now() + standby.waitMs);
   }
 }

@@ -170,6 +170,13 @@ describe("running", () => {
     expect(shell.step({ type: "wake" }).wakeAt).toBeLessThanOrEqual(shell.now + front.intervalMs);
   });
 
+  it("[S11] leaves out no run when the clock is set back", () => {
+    begun(placed(front, passing));
+    shell.answer(passing);
+    shell.now -= 3_600_000;
+    expect(shell.step({ type: "wake" }).run).toHaveLength(1);
+  });
+
   it("leaves nothing behind when the last check is gone", () => {
     running(placed({ ...front, successBeforePassing: 9 }, critical));
     shell.answer(passing);
