@@ -155,8 +155,8 @@ export interface Registration {
   /** Whether its checks can be found by their names alone, as in Consul's agent API. */
   readonly indexed: boolean;
   readonly condition?: Condition;
-  /** The registration that this one changes, if its checks differ. A state does not count for another kind of check. */
-  readonly earlier?: { readonly modRevision: Revision; readonly checks: readonly CheckDefinition[] };
+  /** The registration that this one changes, if these members differ. Some of its results may not count any more. */
+  readonly earlier?: Pick<InstanceRecord, "address" | "checks">;
   /** The client named no region. So `record.region` is only for a new instance, and an existing one keeps its region. */
   readonly keepsRegion?: boolean;
 }

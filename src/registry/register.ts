@@ -8,6 +8,7 @@ import { limits } from "../support/limits.ts";
 import type { Condition, Operation, Part, Parts } from "../store/command.ts";
 import { together } from "../store/together.ts";
 import type { KeyRange, Transaction, TxnOperation } from "../store/transaction.ts";
+import { losesResult, losesResults } from "./earlier-results.ts";
 import * as keys from "./keys.ts";
 import type {
   CheckDefinition,
@@ -20,7 +21,6 @@ import type {
   NodeRecord,
   Registration,
 } from "./model.ts";
-import { isSameProbe } from "./probes.ts";
 import { encodeInstance, encodeNode, encodeNodeCheck, encodeState, hasNewMembers, olderRecord } from "./records.ts";
 
 type Put = Extract<Operation, { readonly type: "put" }>;
@@ -60,14 +60,14 @@ export function registerAll(registrations: readonly Registration[], first: reado
   const join = (isNewest: boolean): Parts => {
     const parts = registrations
       .map((one) => (isNewest ? one : { ...one, record: olderRecord(one.record) }))
-      .map((one) => partsOf(one, isNewest && leavesOutStates(one)));
+      .map((one) => partsOf(one, isNewest));
     return {
       required: [...first, ...parts.flatMap(({ required }) => required)],
       optional: parts.flatMap(({ optional }) => optional),
     };
   };
   const { required, optional } = join(true);
-  const isNew = (one: Registration): boolean => leavesOutStates(one) || hasNewMembers(one.record);
+  const isNew = (one: Registration): boolean => leavesOutStates(one) || hasNewMembers(one.record) || losesResults(one);
   return together(required, optional, registrations.some(isNew) ? join(false) : undefined);
 }
 
@@ -77,13 +77,14 @@ const leavesOutStates = ({ record, indexed }: Registration): boolean =>
 
 /**
  * The operations of a registration: `required` begins with the instance, `optional` ones may be left out.
- * @param storesExpiry as in `StoredRecord`. Version 0.1.0 cannot read such records.
+ * @param isNewest false for the form that version 0.1.0 can apply and read.
  */
-function partsOf(registration: Registration, storesExpiry: boolean): Parts {
+function partsOf(registration: Registration, isNewest: boolean): Parts {
+  const storesExpiry = isNewest && leavesOutStates(registration);
   const { place, record, condition = always, stated = [], dropped = [], earlier } = registration;
   const lease = leaseOf(place, record);
   const key = keys.instanceKey(place);
-  const own: Part = {
+  const own: Put = {
     type: "put",
     key,
     value: encodeInstance(record, storesExpiry),
@@ -97,13 +98,13 @@ function partsOf(registration: Registration, storesExpiry: boolean): Parts {
     ...record.checks.flatMap((check) => indexEntry(registration, check, lease)),
     ...record.checks.filter(isStated).flatMap((check) => stateOf(registration, check, lease, always)),
     ...dropped.map((check) => deleteCheck(place, check)),
-    ...replaceStates(registration),
+    ...replaceStates(registration, storesExpiry, isNewest ? own : null),
     ...(registration.indexed || (record.checks.length === 0 && earlier === undefined)
       ? []
       : [deleteUnlisted(place, record.checks)]),
   ];
   const others = record.checks.filter(
-    (one) => !isStated(one) && !needsNoState(registration, one, storesExpiry) && !changesKind(registration, one),
+    (one) => !isStated(one) && !needsNoState(registration, one, storesExpiry) && !losesResult(registration, one),
   );
   return { required, optional: others.flatMap((check) => stateOf(registration, check, lease, { type: "absent" })) };
 }
@@ -137,28 +138,40 @@ function stateOf(
   ];
 }
 
-/** S8: the state of a check does not count for another kind. Those of ttl checks are told apart by their leases. */
-const changesKind = ({ earlier, stated = [] }: Registration, one: CheckDefinition): boolean =>
-  !stated.includes(one.check) &&
-  earlier?.checks.some(
-    (other) =>
-      other.check === one.check && ((one.kind !== "ttl" && other.kind !== one.kind) || !isSameProbe(other, one)),
-  ) === true;
-
-/** Replaces the states of checks whose kind changes, unless the instance was registered again in the meantime. */
-function replaceStates(registration: Registration): readonly Part[] {
-  const { place, record, initial, earlier } = registration;
-  const changed = record.checks.filter((one) => changesKind(registration, one));
-  if (earlier === undefined || changed.length === 0) return [];
-  const success = changed.map(({ check }): TxnOperation => {
-    const key = keys.stateKey(place, check);
-    const state = initial[check];
-    if (state === undefined) return deleteRange(one(key));
-    return { type: "put", key, value: encodeState(state), lease: keys.instanceLease(place), previous: false };
-  });
-  const compares = [isRegisteredAs(place, earlier.modRevision)];
-  return [{ type: "txn", transaction: { compares, success, failure: [] } }];
+/**
+ * S8: gives checks their first state if the stored one is of the earlier registration.
+ * @param own the put of the instance. If that value is stored already, this is a late copy of the request, and newer results
+ * stay. Null where the parts are separate commands, because the put comes first there.
+ */
+function replaceStates(registration: Registration, storesExpiry: boolean, own: Put | null): readonly Part[] {
+  const { place, record, initial } = registration;
+  const replaced = record.checks.filter((check) => losesResult(registration, check));
+  // A transaction cannot grant the lease of such a state.
+  const alive = replaced.filter(
+    ({ kind, check }) => kind === "ttl" && (initial[check] ?? critical).status !== "critical",
+  );
+  const puts = alive.flatMap((check) => stateOf(registration, check, leaseOf(place, record), always));
+  const steps = replaced
+    .filter((check) => !alive.includes(check))
+    .map((check): TxnOperation => {
+      const key = keys.stateKey(place, check.check);
+      if (check.kind === "alias" || needsNoState(registration, check, storesExpiry)) return deleteRange(one(key));
+      const value = encodeState(initial[check.check] ?? critical);
+      return { type: "put", key, value, lease: keys.instanceLease(place), previous: false };
+    });
+  if (steps.length === 0) return puts;
+  const transaction: Transaction =
+    own === null
+      ? { compares: [], success: steps, failure: [] }
+      : { compares: [hasValue(own.key, own.value)], success: [], failure: steps };
+  return [...puts, { type: "txn", transaction }];
 }
+
+const hasValue = (key: ByteString, value: Uint8Array): Transaction["compares"][number] => ({
+  range: one(key),
+  result: "equal",
+  operand: { type: "value", value },
+});
 
 /** Deletes a check's state, and its index entry unless another instance's check has taken the name. */
 function deleteCheck(place: InstancePlace, check: CheckName): Part {
@@ -267,7 +280,7 @@ const unindex = (place: InstancePlace, named: readonly CheckName[]): readonly Tx
 const deleteIfEqual = (key: ByteString, value: Uint8Array): TxnOperation => ({
   type: "txn",
   transaction: {
-    compares: [{ range: one(key), result: "equal", operand: { type: "value", value } }],
+    compares: [hasValue(key, value)],
     success: [deleteRange(one(key))],
     failure: [],
   },
@@ -286,10 +299,7 @@ function putIfRegistered(
   const unlessEqual: TxnOperation = {
     type: "txn",
     transaction: {
-      compares: [
-        { range: one(key), result: "equal", operand: { type: "value", value } },
-        { range: one(key), result: "equal", operand: { type: "lease", lease } },
-      ],
+      compares: [hasValue(key, value), { range: one(key), result: "equal", operand: { type: "lease", lease } }],
       success: [],
       failure: [put],
     },

@@ -1,10 +1,9 @@
 /** Compares registrations with the stored ones, for what a registration keeps and what it replaces. Used by `registry.ts`. */
-import type { Revision } from "../../src/support/brand.ts";
 import { limits } from "../../src/support/limits.ts";
 import * as keys from "../../src/registry/keys.ts";
 import type { InstanceRecord, Registration } from "../../src/registry/model.ts";
 import { decodeInstance } from "../../src/registry/records.ts";
-import type { ReadRequest } from "../../src/replica/messages.ts";
+import type { Consistency, ReadRequest } from "../../src/replica/messages.ts";
 import type { Part } from "../replicas/batches.ts";
 import type { RequestContext } from "../context.ts";
 import { inMessages, notWritten } from "./messages.ts";
@@ -17,51 +16,50 @@ export async function withEarlier<One extends Registration | null>(
   context: RequestContext,
   registrations: readonly One[],
 ): Promise<readonly One[]> {
-  const known = new Map<One, Earlier>();
-  // A replica that is behind may not know the instance yet.
-  for (const consistency of [{ type: "local", maxAgeMs: limits.lookupStaleMs }, { type: "linearizable" }] as const) {
-    const isNear = consistency.type === "local";
-    const open = registrations.filter(
-      (one) => one !== null && !known.has(one) && (one.keepsRegion === true || (isNear && !one.indexed)),
-    );
-    if (open.length === 0) break;
-    const reads = open.map((one): ReadRequest => {
-      const key = one === null ? keys.neverStored : keys.instanceKey(one.place);
-      return { type: "read", consistency, query: { type: "get", key } };
-    });
-    for (const [at, part] of (await inMessages(context, reads)).entries()) {
-      const one = open[at];
-      const earlier = earlierIn(part);
-      if (one !== undefined && earlier !== null) known.set(one, earlier);
-    }
-  }
+  // Consul's API has read the instance already, and its registration depends on that revision.
+  const open = registrations.filter((one) => one !== null).filter((one) => one.keepsRegion === true || !one.indexed);
+  const near = await storedRecords(context, open, { type: "local", maxAgeMs: limits.lookupStaleMs });
+  // A replica that is behind may not know the instance yet, or know an older registration. Only a renewal relies on it.
+  const doubtful = open.filter((one) => {
+    const stored = near.get(one) ?? null;
+    return stored === null ? one.keepsRegion === true || one.record.checks.length > 0 : differs(one.record, stored);
+  });
+  const known = new Map([...near, ...(await storedRecords(context, doubtful, { type: "linearizable" }))]);
   return registrations.map((one) => {
-    const earlier = known.get(one);
-    return one === null || earlier === undefined ? one : { ...one, ...changing(one, earlier) };
+    const earlier = one === null ? null : (known.get(one) ?? null);
+    return one === null || earlier === null ? one : { ...one, ...changing(one, earlier) };
   });
 }
 
-interface Earlier {
-  readonly record: InstanceRecord;
-  readonly modRevision: Revision;
+/** @throws {Problem} if no replica could answer. */
+async function storedRecords(
+  context: RequestContext,
+  registrations: readonly Registration[],
+  consistency: Consistency,
+): Promise<ReadonlyMap<Registration, InstanceRecord | null>> {
+  const reads = registrations.map(({ place }): ReadRequest => {
+    return { type: "read", consistency, query: { type: "get", key: keys.instanceKey(place) } };
+  });
+  const records = reads.length === 0 ? [] : (await inMessages(context, reads)).map(recordIn);
+  return new Map(registrations.map((one, at) => [one, records[at] ?? null]));
 }
 
-/** @throws {Problem} if no replica could answer. */
-function earlierIn(part: Part): Earlier | null {
+function recordIn(part: Part): InstanceRecord | null {
   if (part.type === "problem") throw notWritten(part.problem);
   const result = part.reply.type === "result" ? part.reply.result : null;
   const entry = result?.type === "entry" ? result.entry : null;
-  const record = entry === null ? null : decodeInstance(entry.value);
-  return record === null || entry === null ? null : { record, modRevision: entry.modRevision };
+  return entry === null ? null : decodeInstance(entry.value);
 }
 
-function changing(
-  { record, keepsRegion = false, indexed }: Registration,
-  { record: { checks, region }, modRevision }: Earlier,
-): Partial<Registration> {
-  const isSame = indexed || JSON.stringify(checks) === JSON.stringify(record.checks);
+/** Whether the records differ in something that results of checks depend on. */
+const differs = (record: InstanceRecord, stored: InstanceRecord): boolean =>
+  JSON.stringify(record.checks) !== JSON.stringify(stored.checks) ||
+  (record.checks.length > 0 && record.address !== stored.address);
+
+function changing({ record, keepsRegion = false }: Registration, earlier: InstanceRecord): Partial<Registration> {
+  const { region } = earlier;
   return {
     ...(keepsRegion ? { record: { ...record, region } } : {}),
-    ...(isSame ? {} : { earlier: { modRevision, checks } }),
+    ...(differs(record, earlier) ? { earlier } : {}),
   };
 }

@@ -161,6 +161,14 @@ describe("a registration that changes the checks of an instance", () => {
   it.each([
     ["http", "plain", { ...http, check: checkOf("c") }, { ...checks[4], check: checkOf("c") }],
     ["plain", "tcp", { ...checks[4], check: checkOf("c") }, { ...checks[2], check: checkOf("c") }],
+    ["plain", "ttl", { ...checks[4], check: checkOf("c") }, { ...ttl, check: checkOf("c") }],
+    ["ttl", "http", { ...ttl, check: checkOf("c") }, { ...http, check: checkOf("c") }],
+    [
+      "one URL",
+      "another",
+      { ...http, check: checkOf("c") },
+      { ...http, check: checkOf("c"), url: "https://b.example.org" },
+    ],
   ] as const)("[S8] from %s to %s is critical until it has a result", async (_, __, before, after) => {
     const store = new OneStore();
     const context = withCheckers(store, isUp);
@@ -170,6 +178,18 @@ describe("a registration that changes the checks of an instance", () => {
     await registerAll(context, [web("web-1", [after])]);
     expect(statusIn(store)).toBe("critical");
     await registerAll(context, [{ ...web("web-1", [before]), initial: { c: passing } }]);
+    expect(statusIn(store)).toBe("passing");
+  });
+
+  it("[S8] or its address needs a new heartbeat, which a late copy of the registration keeps", async () => {
+    const store = new OneStore();
+    const first = web("web-1", [ttl]);
+    const moved = { ...first, record: { ...first.record, address: "10.0.0.9" } };
+    await registerAll(store.context, [{ ...first, initial: { [ttl.check]: passing } }]);
+    await registerAll(store.context, [moved]);
+    expect(statusIn(store)).toBe("critical");
+    await setCheck(store.context, { node: place.node, check: ttl.check, of: place }, passing);
+    store.do(register({ ...moved, earlier: first.record }));
     expect(statusIn(store)).toBe("passing");
   });
 

@@ -248,6 +248,7 @@ function registrationOf(intended: Intended, existing: InstanceView | null): Regi
       .map(({ check }) => check)
       .filter((one) => !checks.some(({ check }) => check === one)),
     indexed: true,
+    ...(existing === null ? {} : { earlier: existing }),
     condition: existing === null ? { type: "absent" } : { type: "unchanged-since", modRevision: existing.modRevision },
   };
 }
