@@ -6,6 +6,7 @@ import type { LeaseId } from "../support/brand.ts";
 import type { Operation, Remainder } from "../store/command.ts";
 import * as keys from "./keys.ts";
 import { expiredState } from "./health.ts";
+import type { InstancePlace } from "./model.ts";
 import type { RegistryReads } from "./reader.ts";
 import { decodeStored, encodeState } from "./records.ts";
 
@@ -24,15 +25,19 @@ export function remainderOf(reads: Pick<RegistryReads, "get" | "leaseKeys">, lea
   return isListed ? { value: encodeState(expiredState), beside } : null;
 }
 
+/** @returns null if it is not the lease of an instance. */
+export function placeOfLease(reads: Pick<RegistryReads, "leaseKeys">, lease: LeaseId): InstancePlace | null {
+  const [first] = keys.isInstanceLease(lease) ? reads.leaseKeys(lease, 1, keys.allServices.key) : [];
+  return first === undefined ? null : (keys.serviceKeyOf(first)?.place ?? null);
+}
+
 /**
  * The command that follows the end of an instance's lease (SPEC S8). It deletes the states that ttl checks have under leases of
  * their own, unless the instance still exists. @returns null if there are none.
  */
 export function statesLeftBy(reads: Pick<RegistryReads, "get" | "leaseKeys">, lease: LeaseId): Operation | null {
-  if (!keys.isInstanceLease(lease)) return null;
-  const [first] = reads.leaseKeys(lease, 1, keys.allServices.key);
-  const place = first === undefined ? undefined : keys.serviceKeyOf(first)?.place;
-  if (place === undefined) return null;
+  const place = placeOfLease(reads, lease);
+  if (place === null) return null;
   const key = keys.instanceKey(place);
   const entry = reads.get(key);
   const checks = entry === null ? [] : (decodeStored(entry.value)?.record.checks ?? []);

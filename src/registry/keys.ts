@@ -149,6 +149,18 @@ export const indexValue = ({ service, instance }: Omit<InstancePlace, "node">): 
 export const indexedInstance = (value: Uint8Array): InstanceName | null =>
   instanceName((textOf(value) ?? "").split("\0")[1] ?? "");
 
+/** The check of an index entry, with its instance. @returns null for other entries. */
+export function indexEntryOf(
+  stored: ByteString,
+  value: Uint8Array,
+): { readonly place: InstancePlace; readonly check: CheckName } | null {
+  const check = indexedCheck(stored);
+  if (check === null) return null;
+  const node = nodeName(stored.slice(checkIndexPrefix.length, stored.indexOf("\0")));
+  const [service, instance] = [serviceName((textOf(value) ?? "").split("\0")[0] ?? ""), indexedInstance(value)];
+  return node === null || service === null || instance === null ? null : { place: { service, node, instance }, check };
+}
+
 /** No key of the registry is this one. */
 export const neverStored: ByteString = key(`${serviceSpace}!`);
 

@@ -286,13 +286,13 @@ function stateIn(entry: Entry): StoredState | null {
   return state === null ? null : { ...state, ...revisionsOf(entry) };
 }
 
-function stateOf(entry: Entry, place: InstancePlace): InstanceState | null {
+export function stateOf(entry: Entry, place: InstancePlace): InstanceState | null {
   const state = stateIn(entry);
   return state === null ? null : { ...state, expires: entry.lease !== keys.instanceLease(place) };
 }
 
 /** S8: whether the state can be one of this check. A ttl check must not inherit a passing state that never expires. */
-const isOfKind = ({ kind }: CheckDefinition, { status, expires }: InstanceState): boolean =>
+export const isOfKind = ({ kind }: CheckDefinition, { status, expires }: InstanceState): boolean =>
   kind === "ttl" ? expires || status === "critical" : !expires;
 
 const nodeView = (record: NodeRecord, entry: Entry): NodeView => ({ ...record, ...revisionsOf(entry) });

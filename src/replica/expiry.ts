@@ -13,10 +13,12 @@ import type { Command, ExpiryGuard, Operation } from "../store/command.ts";
 import type { Lease } from "../store/leases.ts";
 import type { Store } from "../store/store.ts";
 import { remainderOf, statesLeftBy } from "../registry/expired-checks.ts";
+import { maintenanceTiedTo } from "../registry/repairs.ts";
+import type { Availability } from "./availability.ts";
 import type { Step } from "./step.ts";
 
-/** The longest pause between two attempts while no majority can be reached. */
-const longestPauseMs = 60_000;
+type Outages = Pick<Availability, "wasInterrupted" | "isSilent">;
+const noOutages: Outages = { wasInterrupted: () => false, isSilent: () => false };
 
 type DueLeases = Pick<Store, "dueLeases" | "leaseKeys">;
 
@@ -36,9 +38,22 @@ export class Expiry {
   /** When a replica that does not lead first saw that leases are overdue. */
   #overdueAt = -Infinity;
   readonly #guard: ExpiryGuard | null;
+  readonly #outages: Outages;
 
-  constructor(guard: ExpiryGuard | null) {
+  constructor(guard: ExpiryGuard | null, outages = noOutages) {
     this.#guard = guard;
+    this.#outages = outages;
+  }
+
+  /** Whether it is too early for the alarm that `alarmAt` asks for. */
+  isEarly({ now, logNow }: Pick<Step, "now" | "logNow">, leading: boolean, store: Pick<Store, "nextDue">): boolean {
+    const due = store.nextDue();
+    return now < this.#notBefore || (due !== null && logNow < due + (leading ? 0 : limits.expiryFallbackMs));
+  }
+
+  /** A batch was applied. There is a majority again, so a pause for the lack of one ends. */
+  progressed(now: Instant): void {
+    if (this.#inVain) this.#notBefore = Math.min(this.#notBefore, now);
   }
 
   /** The alarm has fired, so leases may be due. */
@@ -109,7 +124,7 @@ export class Expiry {
     this.#state = "quiet";
     this.#inVain = true;
     this.#notBefore = now + this.#pauseMs;
-    this.#pauseMs = Math.min(longestPauseMs, 2 * this.#pauseMs);
+    this.#pauseMs = Math.min(limits.expiryPauseMaxMs, 2 * this.#pauseMs);
   }
 
   /**
@@ -136,25 +151,39 @@ export class Expiry {
 
   /** The commands that end a lease, or renew it after an outage. They contain the numbers of the guard, so all replicas decide alike (L3). */
   commandsFor(
-    { id, renewal, renewedAt, ttlMs, group, heldUntil }: Lease,
+    lease: Lease,
     passed: Instant,
     store: Pick<Store, "logTime" | "leaseKeys" | "get">,
     random: Random,
   ): readonly Command[] {
-    const leaves = remainderOf(store, id);
-    const guarded = this.#guard !== null && group !== null && heldUntil === null ? { guard: this.#guard } : {};
-    const end: Operation = { type: "expire", lease: id, renewal, ...guarded, ...(leaves === null ? {} : { leaves }) };
-    const left = statesLeftBy(store, id);
-    // E4: the owner could not renew it. After this renewal it can, so the lease ends after the next time to live at the latest.
-    const isOurFault = heldUntil === null && renewedAt + ttlMs <= this.#resumedAt;
-    const operations: readonly Operation[] = isOurFault
-      ? [{ type: "renew", lease: id }]
-      : [end, ...(left === null ? [] : [left])];
-    return operations.map((operation) => ({
+    return this.#operationsFor(lease, store).map((operation) => ({
       id: requestId(`expire/${randomIdentity(random)}`),
       deadline: logTime(Math.max(passed, store.logTime) + limits.commandLifeMs),
       operation,
     }));
+  }
+
+  #operationsFor(lease: Lease, store: Pick<Store, "leaseKeys" | "get">): readonly Operation[] {
+    const { id, renewal, renewedAt, ttlMs, group, heldUntil } = lease;
+    // E4, E6: the owner could not renew it. After this renewal it can, so the lease ends after the next time to live at the latest.
+    const isOurFault = renewedAt + ttlMs <= this.#resumedAt || this.#outages.wasInterrupted(lease);
+    if (heldUntil === null && isOurFault) return [{ type: "renew", lease: id }];
+    // S12: the lease ends at the next look, once its maintenance is safe.
+    const untie = maintenanceTiedTo(store, id);
+    if (untie !== null) return [{ type: "txn", transaction: untie }];
+    const leaves = remainderOf(store, id);
+    const guarded = group !== null && heldUntil === null ? this.#guardOf(group) : {};
+    const end: Operation = { type: "expire", lease: id, renewal, ...guarded, ...(leaves === null ? {} : { leaves }) };
+    const left = statesLeftBy(store, id);
+    return left === null ? [end] : [end, left];
+  }
+
+  /** H2: a few instances may well die together, but hardly at the moment when their region of Synod falls silent. */
+  #guardOf(group: string): { readonly guard?: ExpiryGuard } {
+    const guard = this.#guard;
+    if (guard === null) return {};
+    const atLeast = this.#outages.isSilent(group) ? Math.min(guard.atLeast, limits.silentGroupLeases) : guard.atLeast;
+    return { guard: { ...guard, atLeast } };
   }
 
   /**

@@ -39,6 +39,11 @@ export class NewForms {
     return Math.max(this.#proven, this.#store.provenSemantics, this.#peers.commonSemantics);
   }
 
+  /** Whether every replica is known to be newer than version 0.1.0. */
+  get areAllUpgraded(): boolean {
+    return this.#common > oldestSemantics;
+  }
+
   /** A peer has forwarded these commands, so it has verified that every replica supports them. */
   prove(commands: readonly EncodedCommand[]): void {
     this.#proven = Math.max(this.#proven, ...commands.map(({ semantics }) => semantics));

@@ -14,7 +14,6 @@ import { SteadyTime } from "../support/steady-time.ts";
 import type { InitializationResult } from "../paxos/initialization.ts";
 import { encodeCommand, fitsBatch } from "../store/command-codec.ts";
 import { SEMANTICS, semanticsOf } from "../store/command.ts";
-import type { Command } from "../store/command.ts";
 import type { Store } from "../store/store.ts";
 import { Applier } from "./applier.ts";
 import { AcceptorGroup } from "./acceptor-group.ts";
@@ -25,7 +24,6 @@ import { CatchUp } from "./catch-up.ts";
 import { commandKey, CommandQueue, deadlineIn, decodeCommands } from "./command-queue.ts";
 import type { StorePosition } from "./command-queue.ts";
 import { commandOf } from "./commands.ts";
-import { Expiry } from "./expiry.ts";
 import { JobTimers } from "./job-timers.ts";
 import { KnownOutcomes } from "./known-outcomes.ts";
 import { Leadership } from "./leadership.ts";
@@ -43,6 +41,7 @@ import type { Start, Trimming } from "./start.ts";
 import { Calls, Step } from "./step.ts";
 import type { Event, Purpose, StepEffects } from "./step.ts";
 import { sourceOf, statusOf } from "./views.ts";
+import { Upkeep } from "./upkeep.ts";
 import { Watches } from "./watches.ts";
 
 export class Replica {
@@ -59,7 +58,7 @@ export class Replica {
   readonly #barriers: Barriers<Reader>;
   readonly #peers: Peers;
   readonly #catchUp: CatchUp;
-  readonly #expiry: Expiry;
+  readonly #upkeep: Upkeep;
   readonly #timers: JobTimers;
   readonly #shelf: SnapshotShelf;
   readonly #applier: Applier;
@@ -84,11 +83,11 @@ export class Replica {
     this.#peers = new Peers(place.region, place.replicaRegions, this.#calls, random);
     this.#forms = new NewForms(this.#peers, store);
     this.#known = new KnownOutcomes(store, this.#group.clock);
-    this.#expiry = new Expiry(start.expiryGuard ?? null);
     this.#timers = new JobTimers(start, this.#leadership, this.#group.clock);
     this.#shelf = new SnapshotShelf(store);
     this.#applier = new Applier(store, this.#log);
-    this.#readers = new Readers(store, this.#applier, this.#barriers, this.#leadership, this.#expiry);
+    this.#upkeep = new Upkeep(start, this.#group, this.#barriers, this.#queue, this.#forms, this.#applier);
+    this.#readers = new Readers(store, this.#applier, this.#barriers, this.#leadership, this.#upkeep.expiry);
     this.#watches = new Watches(store);
     this.#trimming = start.trimming ?? { keptSlots: limits.keptSlots, step: limits.trimStep };
     this.#catchUp = new CatchUp(this.#calls, this.#log, this.#peers, store);
@@ -99,12 +98,14 @@ export class Replica {
     const step = new Step(this.#time.read(clock), clock);
     step.logNow = this.#group.clock.readOr(step);
     this.#applier.forgetBefore(this.#time.setBackAt);
+    // Repairs enter the queue before the command that this event may bring.
+    this.#upkeep.migrate(step);
     this.#take(step, event);
     step.logNow = this.#group.clock.readOr(step);
     this.#moveOn(step);
     this.#watches.drive(step, this.#applier.ageAt(step.now));
     this.#batches.collect(step);
-    return step.effects(this.#timers.alarmAt(step, this.#expiry.alarmAt(this.#store, this.#leadership.leading, step)));
+    return step.effects(this.#timers.alarmAt(step, this.#upkeep.alarmAt(step, this.#leadership.leading)));
   }
 
   /** The log's time, or null if neither the acceptors' clocks nor a leader have reported it. */
@@ -128,7 +129,7 @@ export class Replica {
       case "wake":
         return this.#woke(event.lateMs ?? 0);
       case "alarm":
-        return this.#expiry.rang();
+        return this.#upkeep.rang(step, this.#leadership.leading);
       default:
         return assertNever(event, "event");
     }
@@ -269,6 +270,7 @@ export class Replica {
     if (purpose.type === "founding") return this.#searched(step, this.#group.answered(step, purpose, reply));
     if (purpose.type !== "prepare" && purpose.type !== "accept" && purpose.type !== "inquire") return;
     const body = reply?.type === "protocol" ? reply.body : null;
+    this.#upkeep.availability.heard(purpose.region, body !== null, sentAt);
     if (reply?.type === "protocol") {
       this.#group.note(purpose.region, reply.counter);
       // Older versions report their clock only in some answers. `log.ts` reads those.
@@ -350,7 +352,7 @@ export class Replica {
     if (this.#applier.halted !== null) return this.#stop(step, this.#applier.halted);
     this.#findMembers(step);
     this.#readers.start(step);
-    this.#endLeases(step);
+    this.#upkeep.drive(step, this.#leadership.leading);
     this.#fireTimers(step);
     const closing = this.#chaseTarget(step);
     // A replica with an incomplete snapshot cannot lead. It can still forward to another leader.
@@ -396,6 +398,7 @@ export class Replica {
     });
     if (!applied) return;
     this.#leadership.progressed();
+    this.#upkeep.progressed(step);
     this.#peers.activity(step);
     if (this.#leadership.leading) {
       this.#leadership.batchEnded(step, this.#applier.ageAt(step.now));
@@ -432,28 +435,9 @@ export class Replica {
     return false;
   }
 
-  /** E2: proposes the end of expired leases. */
-  #endLeases(step: Step): void {
-    const ends = this.#expiry.drive(
-      step,
-      this.#leadership.leading,
-      this.#store,
-      this.#group.clock.passed,
-      this.#random,
-    );
-    if (ends === "confirm") return this.#barriers.join({ type: "expiry" });
-    for (const command of ends) this.#propose(step, this.#forms.ending(command));
-  }
-
   #fireTimers(step: Step): void {
     const due = this.#timers.drive(step);
     if (due === "confirm") return this.#barriers.join({ type: "timers", timers: this.#timers });
-    for (const command of due) this.#propose(step, command);
-  }
-
-  /** Adds a command for which no client waits. */
-  #propose(step: Step, command: Command): void {
-    const encoded = { encoded: encodeCommand(command), semantics: semanticsOf(command) };
-    this.#queue.addClient(commandKey(command), encoded, instant(step.now + limits.writeMs), null);
+    for (const command of due) this.#upkeep.propose(step, command);
   }
 }

@@ -10,7 +10,7 @@ import { bytesIn, numberIn, textIn } from "../support/sql.ts";
 import type { Sql, SqlRow } from "../support/sql.ts";
 import { LeaseGroups } from "./lease-groups.ts";
 import type { LeaseGroup } from "./lease-groups.ts";
-import { endOf, isEnding } from "./rules.ts";
+import { endOf, isEnding, missingFrom } from "./rules.ts";
 import type { KeyRange } from "./transaction.ts";
 
 export interface Lease {
@@ -46,6 +46,8 @@ export interface Tie {
 const select = "SELECT id, ttl_ms, renewal, renewed_at, granted, herd, held_until FROM leases";
 /** The same as `endOf` in `rules.ts`. */
 const end = "max(renewed_at + ttl_ms, coalesce(held_until, 0))";
+/** The same as `missingFrom` there. */
+const missing = "renewed_at + (ttl_ms + 1) / 2";
 
 export class Leases {
   readonly #sql: Sql;
@@ -56,6 +58,8 @@ export class Leases {
   #groups: LeaseGroups | null = null;
   /** No lease is due before this time. Null: there is no lease. Undefined: not determined yet. */
   #notBefore: number | null | undefined;
+  /** The last result of `nextMissing`, lowered by later renewals. */
+  #nextMissing = { after: -1, at: Infinity };
 
   constructor(sql: Sql, maxSkewMs: number) {
     this.#sql = sql;
@@ -85,6 +89,7 @@ export class Leases {
     const { ttlMs, granted, group } = { ...newLease, ...before, ...said };
     this.#set(id, { id, ttlMs, renewal: slot, renewedAt: now, granted, group, heldUntil: null });
     this.#dueFrom(now + ttlMs);
+    if (group !== null) this.#nextMissing.at = Math.min(this.#nextMissing.at, missingFrom({ renewedAt: now, ttlMs }));
     return before !== null && before.heldUntil !== null;
   }
 
@@ -212,6 +217,19 @@ export class Leases {
   nextDue(): number | null {
     if (this.#notBefore === undefined) this.#notBefore = this.#earliest();
     return this.#notBefore;
+  }
+
+  /**
+   * A lower bound of the first time after `after` at which a lease of a group becomes missing. Infinity if there is none.
+   * @param exactUpTo a result up to this time is exact, which costs a read of the table.
+   */
+  nextMissing(after: number, exactUpTo: number): number {
+    if (this.#nextMissing.after !== after || this.#nextMissing.at <= exactUpTo) {
+      const statement = `SELECT min(${missing}) AS at FROM leases WHERE herd IS NOT NULL AND ${missing} > ?`;
+      const [row] = this.#sql.all(statement, after);
+      this.#nextMissing = { after, at: row === undefined || row["at"] === null ? Infinity : numberIn(row, "at") };
+    }
+    return this.#nextMissing.at;
   }
 
   /** Leases that are overdue by more than the maximum clock skew, the oldest first. */

@@ -48,6 +48,10 @@ export const mayEnd = (lease: Lease, renewal: number, now: LogTime): boolean =>
 export const isMissing = ({ heldUntil, renewedAt, ttlMs }: Lease, now: LogTime): boolean =>
   heldUntil !== null || 2 * (now - renewedAt) >= ttlMs;
 
+/** The first log time at which a lease that is not suspect is missing. */
+export const missingFrom = ({ renewedAt, ttlMs }: Pick<Lease, "renewedAt" | "ttlMs">): number =>
+  renewedAt + Math.ceil(ttlMs / 2);
+
 /** H1: it is unlikely that so many instances die together. More likely they cannot reach Synod. */
 export const isMassExpiry = ({ leases, missing }: LeaseGroup, { percent, atLeast }: ExpiryGuard): boolean =>
   leases >= atLeast && 100 * missing > percent * leases;

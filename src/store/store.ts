@@ -27,6 +27,7 @@ import { Keys } from "./keys.ts";
 import type { PageBounds, Span } from "./keys.ts";
 import { Leases } from "./leases.ts";
 import type { Lease } from "./leases.ts";
+import { LocalNotes } from "./local-notes.ts";
 import { EventReader } from "./events.ts";
 import type { EventBounds, EventQuery, Events } from "./events.ts";
 import type { BatchContext } from "./key-changes.ts";
@@ -153,6 +154,10 @@ export class Store {
   /** The semantics that every replica is known to support, because this store has applied them (SPEC L10). */
   get provenSemantics(): number {
     return this.#tables.semantics.newest;
+  }
+
+  get notes(): LocalNotes {
+    return this.#tables.notes;
   }
 
   /** The first slot that `batchesFrom` can return. */
@@ -367,6 +372,11 @@ export class Store {
     return this.#exists ? this.#tables.leases.nextDue() : null;
   }
 
+  /** As in `Leases`. */
+  nextMissing(after: number, exactUpTo: number): number {
+    return this.#exists ? this.#tables.leases.nextMissing(after, exactUpTo) : Infinity;
+  }
+
   /** Applied batches for a peer that catches up. Empty if it has all of them. */
   batchesFrom(from: Slot, maxBytes: number, maxRows: number): readonly KeptBatch[] | "gone" {
     if (from > this.appliedSlot) return [];
@@ -502,6 +512,7 @@ export class Store {
       compaction: new Compaction(sql, exists, limits.clearedBatchesPerApply),
       clearedDeletions: new ClearedDeletions(sql, exists),
       semantics: new AppliedSemantics(sql, exists),
+      notes: new LocalNotes(sql, exists),
     };
   }
 }

@@ -7,6 +7,7 @@ import type { ClearedDeletions } from "./cleared-deletions.ts";
 import type { JobOrder } from "./jobs/order.ts";
 import type { Keys } from "./keys.ts";
 import type { Leases } from "./leases.ts";
+import type { LocalNotes } from "./local-notes.ts";
 import type { Outcomes } from "./outcomes.ts";
 import type { Ranges } from "./ranges.ts";
 import type { Sessions } from "./sessions.ts";
@@ -25,4 +26,5 @@ export interface StoreTables {
   readonly compaction: Compaction;
   readonly clearedDeletions: ClearedDeletions;
   readonly semantics: AppliedSemantics;
+  readonly notes: LocalNotes;
 }

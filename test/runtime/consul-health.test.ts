@@ -84,6 +84,7 @@ describe("reading health", () => {
     ["health/service/web?passing=false", ["c", "p", "w"]],
     ["health/service/web?tag=v1", ["p", "w"]],
     [`health/service/web?tag=${"v".repeat(129)}`, []],
+    [`health/service/web?tag=${"v".repeat(1025)}`, []],
     [`health/service/web?${Array.from({ length: 65 }, (_, at) => `tag=${at}`).join("&")}`, []],
     ["health/service/web?tag=v1&passing", ["p"]],
     ["health/service/web?filter=Checks.Status==critical", ["c"]],

@@ -225,9 +225,11 @@ describe("a replica", () => {
       await runDurableObjectAlarm(objectOf("REPLICA", ns, "wnam"));
     }
     expect(await gone()).toBe(true);
-    // With no lease left there is no alarm to pay for.
+    // With no lease left, an alarm that was set before is followed by no other.
     await expect
-      .poll(async () => runInDurableObject(objectOf("REPLICA", ns, "wnam"), (_, state) => state.storage.getAlarm()))
+      .poll(async () => runInDurableObject(objectOf("REPLICA", ns, "wnam"), (_, state) => state.storage.getAlarm()), {
+        timeout: 60_000,
+      })
       .toBeNull();
   });
 });

@@ -91,6 +91,9 @@ export const registryLimits = {
   checkReportMs: 10_000,
   /** How long the gateway waits for a Checker before it notifies a standby, too, in ms. */
   checkerHedgeMs: 500,
+  /** The keys that the migration of the registry reads in one event, and its pause between two such events in ms. */
+  repairPageKeys: 200,
+  repairPauseMs: 50,
   /** The tagged addresses of an instance or a node. */
   taggedAddresses: 16,
   /** The bytes of instances in one answer. It is one message, and is decoded and encoded several times. */

@@ -118,6 +118,14 @@ export const storeSizes = {
    */
   alarmLateMs: 1_500,
   expiryLateMs: 5_000,
+  /** The longest pause between two looks at leases while no majority can be reached, in ms. */
+  expiryPauseMaxMs: 60_000,
+  /** The shortest time between two looks at missing leases, in ms. Well below `alarmLateMs`. Each look costs rows. */
+  missingLookMs: 500,
+  /** The outages that a replica remembers. Each matters only for half of a time to live. */
+  keptOutages: 16,
+  /** The smallest lease group that the guard against mass expiry holds while the group's region does not answer. */
+  silentGroupLeases: 2,
   /** The leases that one batch ends: many, so that they do not outlive their time after a large failure, */
   expiriesPerBatch: 1000,
   /** and their keys, which limits the time of applying the batch. A lease with more keys is ended alone. */

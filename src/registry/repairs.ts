@@ -1,0 +1,87 @@
+/**
+ * Finds keys that version 0.1.0 left behind, and builds the transactions that repair them (SPEC S12). Each transaction compares
+ * all that was read for it, so it does no harm if it is late, repeated, or built from an old state. Version 0.1.0 can apply
+ * them. Used by `registry-migration.ts` and `expiry.ts` in `src/replica`. Pure.
+ */
+import type { ByteString, LeaseId } from "../support/brand.ts";
+import type { Entry } from "../store/command.ts";
+import { covers } from "../store/transaction.ts";
+import type { Compare, Transaction } from "../store/transaction.ts";
+import { placeOfLease } from "./expired-checks.ts";
+import * as keys from "./keys.ts";
+import type { CheckDefinition, CheckName, InstancePlace } from "./model.ts";
+import { isOfKind, stateOf } from "./reader.ts";
+import type { RegistryReads } from "./reader.ts";
+import { decodeInstance, decodeNodeCheck } from "./records.ts";
+
+type Reads = Pick<RegistryReads, "get">;
+
+/** @returns null if the entry needs no repair. */
+export function repairOf(reads: Reads, entry: Entry): Transaction | null {
+  const own = keys.serviceKeyOf(entry.key);
+  if (own?.type === "state") return repairState(reads, entry, own.place, own.check);
+  const indexed = keys.indexEntryOf(entry.key, entry.value);
+  if (indexed !== null) return deleteUnlessListed(reads, entry, indexed.place, ({ check }) => check === indexed.check);
+  return covers(keys.allNodeStates, entry.key) ? repairNodeState(reads, entry) : null;
+}
+
+function repairState(reads: Reads, entry: Entry, place: InstancePlace, name: CheckName): Transaction | null {
+  if (name === keys.maintenanceCheck(place.instance)) {
+    return entry.lease !== null && reads.get(keys.instanceKey(place)) === null ? untie(entry) : null;
+  }
+  const state = stateOf(entry, place);
+  if (state === null) return null;
+  const counts = (one: CheckDefinition): boolean => one.check === name && one.kind !== "alias" && isOfKind(one, state);
+  return deleteUnlessListed(reads, entry, place, counts);
+}
+
+/**
+ * Version 0.1.0 tied maintenance to the lease of its instance. It is untied only when that lease is due, so an upgrade
+ * changes no revision of a consistent store. @returns null if the lease has no maintenance.
+ */
+export function maintenanceTiedTo(reads: Pick<RegistryReads, "get" | "leaseKeys">, lease: LeaseId): Transaction | null {
+  const place = placeOfLease(reads, lease);
+  const entry = place === null ? null : reads.get(keys.stateKey(place, keys.maintenanceCheck(place.instance)));
+  return entry?.lease === lease ? untie(entry) : null;
+}
+
+const untie = (entry: Entry): Transaction => ({
+  compares: [unchanged(entry.key, entry)],
+  success: [{ type: "put", key: entry.key, value: null, lease: null, previous: false }],
+  failure: [],
+});
+
+/** A record that cannot be read may be of a newer version, and keeps its keys. */
+function deleteUnlessListed(
+  reads: Reads,
+  entry: Entry,
+  place: InstancePlace,
+  owns: (check: CheckDefinition) => boolean,
+): Transaction | null {
+  const key = keys.instanceKey(place);
+  const instance = reads.get(key);
+  const isListed = instance !== null && (decodeInstance(instance.value)?.checks.some(owns) ?? true);
+  return isListed ? null : deleteIf(entry, unchanged(key, instance));
+}
+
+/** Only a ttl check of a node has a key for its state. */
+function repairNodeState(reads: Reads, entry: Entry): Transaction | null {
+  const named = keys.nodeCheckOf(entry.key);
+  if (named === null) return null;
+  const key = keys.nodeCheckKey(named.node, named.check);
+  const check = reads.get(key);
+  const isListed = check !== null && (decodeNodeCheck(check.value)?.definition.kind ?? "ttl") === "ttl";
+  return isListed ? null : deleteIf(entry, unchanged(key, check));
+}
+
+const deleteIf = (entry: Entry, owner: Compare): Transaction => ({
+  compares: [unchanged(entry.key, entry), owner],
+  success: [{ type: "delete", range: { key: entry.key, end: null }, previous: false }],
+  failure: [],
+});
+
+const unchanged = (key: ByteString, read: Entry | null): Compare => ({
+  range: { key, end: null },
+  result: "equal",
+  operand: { type: "mod", number: read?.modRevision ?? 0 },
+});
