@@ -3,9 +3,11 @@
  * `--minutes M` goes on from S for so long instead; `--seed S --trace` shows one run, event by event; `--stop` ends with
  * the first seed that fails; `--registry` lets those who live by the registry take part, `--api` clients of the public API,
  * `--crowds` readers who come together. `--clocks MODE` says how wrong the clocks are, instead of the seed (`swarm.ts`).
+ * `--services` runs the simulation of service discovery instead (`services/run.ts`).
  */
 import { parseArgs } from "node:util";
 import { run } from "./run.ts";
+import { runServices } from "./services/run.ts";
 import { clockModes } from "./swarm.ts";
 import type { ClockMode } from "./swarm.ts";
 
@@ -16,6 +18,7 @@ interface Plan {
   readonly minutes: number;
   readonly trace: boolean;
   readonly stop: boolean;
+  readonly services: boolean;
   readonly registry: boolean;
   readonly crowds: boolean;
   readonly api: boolean;
@@ -31,6 +34,7 @@ function planOf(args: readonly string[]): Plan {
       seed: { type: "string" },
       minutes: { type: "string" },
       trace: { type: "boolean", default: false },
+      services: { type: "boolean", default: false },
       stop: { type: "boolean", default: false },
       registry: { type: "boolean", default: false },
       crowds: { type: "boolean", default: false },
@@ -45,6 +49,8 @@ function planOf(args: readonly string[]): Plan {
   const clocks = clockModes.find((mode) => mode === values.clocks);
   if (values.clocks !== undefined && clocks === undefined)
     throw new Error(`--clocks is one of ${clockModes.join(", ")}`);
+  if (values.services && (registry || crowds || api || clocks !== undefined))
+    throw new Error("--services has its own clients and clocks");
   if (trace && seed === undefined) throw new Error("--trace needs --seed");
   return {
     from: whole(seed ?? from ?? "1", seed === undefined ? "from" : "seed"),
@@ -52,6 +58,7 @@ function planOf(args: readonly string[]): Plan {
     minutes: minutes === undefined ? Infinity : positive(minutes, "minutes"),
     trace,
     stop,
+    services: values.services,
     registry,
     crowds,
     api,
@@ -83,7 +90,7 @@ async function main(plan: Plan): Promise<number> {
   for (let seed = plan.from; seeds < plan.seeds && performance.now() - began < plan.minutes * 60_000; seed += 1) {
     seeds += 1;
     try {
-      const result = await run({
+      const result = await (plan.services ? runServices : run)({
         seed,
         registry: plan.registry,
         crowds: plan.crowds,
@@ -99,7 +106,7 @@ async function main(plan: Plan): Promise<number> {
       failed.push(seed);
       say(`seed ${seed} FAILED: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
       say(
-        `to see it: npm run sim -- ${plan.registry ? "--registry " : ""}${plan.crowds ? "--crowds " : ""}${plan.api ? "--api " : ""}${plan.clocks === undefined ? "" : `--clocks ${plan.clocks} `}--seed ${seed} --trace`,
+        `to see it: npm run sim -- ${plan.services ? "--services " : ""}${plan.registry ? "--registry " : ""}${plan.crowds ? "--crowds " : ""}${plan.api ? "--api " : ""}${plan.clocks === undefined ? "" : `--clocks ${plan.clocks} `}--seed ${seed} --trace`,
       );
       if (plan.stop) break;
     }

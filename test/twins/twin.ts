@@ -17,6 +17,7 @@ export interface Edit {
 export const simulations = {
   simulation: [],
   "registry simulation": ["--registry"],
+  "service simulation": ["--services"],
   "crowd simulation": ["--crowds"],
   "API simulation": ["--api"],
   "clock simulation": ["--clocks", "wrong"],

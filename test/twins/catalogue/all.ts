@@ -31,6 +31,7 @@ import { reads } from "./reads.ts";
 import { registry } from "./registry.ts";
 import { remembered } from "./remembered.ts";
 import { schedules } from "./schedules.ts";
+import { serviceDiscovery } from "./service-discovery.ts";
 import { snapshot } from "./snapshot.ts";
 import { storage } from "./storage.ts";
 import { takeover } from "./takeover.ts";
@@ -71,6 +72,7 @@ export const catalogue: readonly Twin[] = [
   ...found,
   ...registry,
   ...healthChecks,
+  ...serviceDiscovery,
   ...hostChecks,
   ...pace,
   ...remembered,

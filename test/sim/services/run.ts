@@ -1,0 +1,55 @@
+/**
+ * One run of service discovery from one seed: instances follow their scripts while Synod has problems, and the truth judges
+ * every answer. The run lasts until all limits of SPEC S11 are over.
+ */
+import { violated } from "../checkers/checker.ts";
+import { digestAtOnce, drawUuids } from "../http.ts";
+import type { RunOptions, RunResult } from "../run.ts";
+import { World } from "../world.ts";
+import type { Targets } from "./checker-node.ts";
+import { Deployment } from "./deployment.ts";
+import { Observers } from "./observers.ts";
+import { planProblems } from "./problems.ts";
+import { Scripts } from "./scripts.ts";
+import { Truth } from "./truth.ts";
+
+const regions = ["wnam", "enam", "weur", "eeur", "oc"] as const;
+/** Longer than all problems, scripts and limits together. */
+const longestMs = 600_000;
+
+/** @throws {Error} naming the broken rule. */
+export async function runServices({ seed, trace }: Pick<RunOptions, "seed" | "trace">): Promise<RunResult> {
+  const putBack = [digestAtOnce(), drawUuids(seed)];
+  try {
+    return await simulate(new World(seed, trace ?? null), seed);
+  } finally {
+    for (const one of putBack) one();
+  }
+}
+
+async function simulate(world: World, seed: number): Promise<RunResult> {
+  const targets: Targets = (host) => scripts.instances.find(({ setup }) => setup.address === host)?.state ?? "refuses";
+  const deployment = new Deployment(world, regions.slice(0, world.chance(0.9) ? 3 : 5), targets);
+  const ttlMs = world.pick([9_000, 15_000, 30_000]);
+  const problems = planProblems(deployment, seed, ttlMs);
+  const truth = new Truth(world, problems);
+  const scripts = new Scripts(deployment, truth, ttlMs);
+  const observers = new Observers(deployment, truth);
+  scripts.start(problems);
+  observers.start();
+
+  let events = 0;
+  while (!scripts.areDone || world.now <= truth.settledAt) {
+    events += await world.run(1_000);
+    observers.judgeViews();
+    if (world.now - world.began > longestMs) violated("S11", "the requests of a healthy instance are refused for ever");
+  }
+  const last = { isAnswered: false };
+  deployment.spawn(async () => (last.isAnswered = await observers.lookUpAll()));
+  events += await world.run(3_000);
+  if (!last.isAnswered) violated("liveness", "lookups fail after all problems have ended");
+
+  const { traceHash, counts } = world;
+  const slots = Math.max(...deployment.sites.map(({ replica }) => replica.store.appliedSlot));
+  return { traceHash, events, simulatedMs: world.now - world.began, counts, slots, ...deployment.requests };
+}
