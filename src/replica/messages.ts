@@ -15,6 +15,7 @@ import type {
 import type { CheckName, InstanceName, Lookup, NodeName, ServiceName } from "../registry/model.ts";
 import type { Entry, Guard, Operation, Outcome, Refusal } from "../store/command.ts";
 import type { EventPlace, EventQuery, StoreEvent } from "../store/events.ts";
+import type { Claimable } from "../store/jobs/claim-reads.ts";
 import type { JobsFound, JobsWanted } from "../store/jobs/listing.ts";
 import type { RangePlace } from "../store/ranges.ts";
 import type { KeyRange, RangeQuery, RangeResult, Transaction, TxnResponse } from "../store/transaction.ts";
@@ -140,6 +141,8 @@ export type Query =
   /** The newest change in each of these ranges, deletions included. */
   | { readonly type: "last-changes"; readonly ranges: readonly KeyRange[] }
   | ({ readonly type: "jobs" } & JobsWanted)
+  | { readonly type: "named-jobs"; readonly queue: string; readonly names: readonly string[] }
+  | { readonly type: "claimable"; readonly queue: string }
   | RegistryQuery;
 
 /** Queries of the registry. */
@@ -210,6 +213,7 @@ export type QueryResult =
    */
   | ({ readonly type: "jobs" } & JobsFound)
   | { readonly type: "events"; readonly events: readonly StoreEvent[]; readonly next: EventPlace }
+  | ({ readonly type: "claimable" } & Claimable)
   | RegistryResult;
 
 export type RegistryResult =

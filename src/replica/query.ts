@@ -48,6 +48,10 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       return { type: "last-changes", revisions: query.ranges.map((range) => store.lastChange(range)) };
     case "jobs":
       return { type: "jobs", ...store.jobs(query) };
+    case "named-jobs":
+      return { type: "jobs", jobs: store.namedJobs(query.queue, query.names), next: null };
+    case "claimable":
+      return { type: "claimable", ...store.claimable(query.queue, clock) };
     case "instances":
       return { type: "instances", ...registry.findInstances(store, query.lookup) };
     case "services":

@@ -30,6 +30,8 @@ export class KeyChanges {
   readonly #leases: Leases;
   /** Leases that lost a key in the current operation. */
   readonly #untied = new Set<LeaseId>();
+  /** During `combining`: the keys that join and leave each lease. */
+  #moves: Map<LeaseId, Record<"attach" | "detach", ByteString[]>> | null = null;
 
   constructor(keys: Keys, leases: Leases) {
     this.#keys = keys;
@@ -76,10 +78,28 @@ export class KeyChanges {
   /** Moves a key from one lease to another. */
   #tie(key: ByteString, before: LeaseId | null, after: LeaseId | null): void {
     if (before === after) return;
-    if (after !== null) this.#leases.attach(after, key);
+    if (after !== null) this.#move("attach", after, key);
     if (before === null) return;
-    this.#leases.detach(before, key);
+    this.#move("detach", before, key);
     this.#untied.add(before);
+  }
+
+  #move(how: "attach" | "detach", lease: LeaseId, key: ByteString): void {
+    if (this.#moves === null) return this.#leases[how](lease, key);
+    const moves = this.#moves.get(lease) ?? { attach: [], detach: [] };
+    this.#moves.set(lease, moves);
+    moves[how].push(key);
+  }
+
+  /** Ties the keys of `work` with few statements. It must change each key once, and must not read the keys of leases. */
+  combining(work: () => void): void {
+    this.#moves = new Map();
+    work();
+    for (const [lease, { attach, detach }] of this.#moves) {
+      this.#leases.attach(lease, ...attach);
+      this.#leases.detach(lease, ...detach);
+    }
+    this.#moves = null;
   }
 
   /** Ends every operation. One step of an operation may remove a lease's last key, and a later step may add another. */

@@ -5,9 +5,9 @@
  */
 import { leaseId } from "../support/brand.ts";
 import type { ByteString, Instant, LeaseId, LogTime, Slot } from "../support/brand.ts";
-import { byteString, bytesOf } from "../support/bytes.ts";
+import { byteString, bytesOf, isAscii } from "../support/bytes.ts";
 import { bytesIn, numberIn, textIn } from "../support/sql.ts";
-import type { Sql, SqlRow } from "../support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../support/sql.ts";
 import { LeaseGroups } from "./lease-groups.ts";
 import type { LeaseGroup } from "./lease-groups.ts";
 import { endOf, isEnding, missingFrom } from "./rules.ts";
@@ -125,12 +125,21 @@ export class Leases {
     return groups;
   }
 
-  attach(id: LeaseId, key: ByteString): void {
-    this.#sql.all("INSERT OR REPLACE INTO lease_keys (lease, key) VALUES (?, ?)", id, bytesOf(key));
+  attach(id: LeaseId, ...keys: readonly ByteString[]): void {
+    for (const some of inStatements(keys)) {
+      const rows = some.map(() => "(?, CAST(? AS BLOB))").join();
+      this.#sql.all(
+        `INSERT OR IGNORE INTO lease_keys (lease, key) VALUES ${rows}`,
+        ...some.flatMap((key) => [id, key]),
+      );
+    }
   }
 
-  detach(id: LeaseId, key: ByteString): void {
-    this.#sql.all("DELETE FROM lease_keys WHERE lease = ? AND key = ?", id, bytesOf(key));
+  detach(id: LeaseId, ...keys: readonly ByteString[]): void {
+    for (const some of inStatements(keys)) {
+      const list = some.map(() => "CAST(? AS BLOB)").join();
+      this.#sql.all(`DELETE FROM lease_keys WHERE lease = ? AND key IN (${list})`, id, ...some);
+    }
   }
 
   /** Ends a lease without keys, unless it was granted. */
@@ -277,6 +286,12 @@ export class Leases {
     const [row] = this.#sql.all(`SELECT min(${end}) AS due FROM leases`);
     return row === undefined || row["due"] === null ? null : numberIn(row, "due") + this.#maxSkewMs;
   }
+}
+
+/** The platform allows 100 bound values per statement. It binds text faster than bytes. */
+function* inStatements(keys: readonly ByteString[]): Generator<readonly SqlValue[], void> {
+  for (let at = 0; at < keys.length; at += 25)
+    yield keys.slice(at, at + 25).map((key) => (isAscii(key) ? key : bytesOf(key)));
 }
 
 function leaseIn(row: SqlRow): Lease {

@@ -19,6 +19,8 @@ import { digestOf } from "./digest.ts";
 import { History } from "./history.ts";
 import type { KeptBatch } from "./latest-batches.ts";
 import type { Malformed } from "./json-shape.ts";
+import { claimable, namedJobs, nothingClaimable } from "./jobs/claim-reads.ts";
+import type { Claimable } from "./jobs/claim-reads.ts";
 import { findJobs } from "./jobs/listing.ts";
 import type { JobsFound, JobsWanted } from "./jobs/listing.ts";
 import { JobOrder, wholeNamespace } from "./jobs/order.ts";
@@ -191,7 +193,9 @@ export class Store {
     const now = logTime(Math.max(this.logTime, batch.stamp));
     const changes = new ChangeLog((part, rows) => history.insertPart({ slot: at, part, rows }));
     const context: BatchContext = { slot: at, now, revision: before, changes, resultBytes: 0, isBrief: false };
-    const results = batch.commands.map((command) => this.#applyOne(command, context));
+    const results = this.#tables.jobOrder.combining(() =>
+      batch.commands.map((command) => this.#applyOne(command, context)),
+    );
     leases.flush();
     sessions.flush(now);
     const milestone = { slot: at, stamp: now, before, revision: context.revision };
@@ -335,6 +339,14 @@ export class Store {
   /** Leases after one, ordered by id. */
   leases(after: string, limit: number): readonly Lease[] {
     return this.#exists ? this.#tables.leases.listed(after, limit) : [];
+  }
+
+  claimable(queue: string, now: number): Claimable {
+    return this.#exists ? claimable(this.#tables, queue, Math.max(now, this.logTime)) : nothingClaimable;
+  }
+
+  namedJobs(queue: string, names: readonly string[]): readonly Entry[] {
+    return this.#exists ? namedJobs(this.#tables, queue, names) : [];
   }
 
   /** One page of the jobs of a queue. */

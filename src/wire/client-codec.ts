@@ -79,6 +79,12 @@ const query = v.variant("type", [
     after: v.nullable(text(4096)),
     limit: pageLimit,
   }),
+  v.strictObject({
+    type: v.literal("named-jobs"),
+    queue: text(limits.queueNameCharacters),
+    names: v.pipe(v.array(text(20)), v.maxLength(limits.claimedJobs)),
+  }),
+  v.strictObject({ type: v.literal("claimable"), queue: text(limits.queueNameCharacters) }),
   ...registryQueries,
 ]);
 
@@ -202,6 +208,7 @@ const result = v.variant("type", [
   v.strictObject({ type: v.literal("last-changes"), revisions: v.array(revisionSchema) }),
   v.strictObject({ type: v.literal("jobs"), jobs: v.array(entry), next: v.nullable(text(4096)) }),
   v.strictObject({ type: v.literal("events"), events: v.array(event), next: eventPlace }),
+  v.strictObject({ type: v.literal("claimable"), inMs: v.nullable(whole), leaseMs: whole }),
   ...registryResults,
 ]);
 
@@ -269,6 +276,7 @@ function packResult(answer: QueryResult): object {
     case "lease":
     case "leases":
     case "last-changes":
+    case "claimable":
       return answer;
     default:
       return packRegistryResult(answer);

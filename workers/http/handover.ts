@@ -18,6 +18,7 @@ export function handedOver(
   headers: Readonly<Record<string, string>>,
   refused: () => Promise<unknown>,
   status = 201,
+  pauseMs: number = limits.handoverMs,
 ): Response {
   let settled = false;
   const gone = (): void => {
@@ -31,7 +32,7 @@ export function handedOver(
       controller.enqueue(encoder.encode("\n"));
     },
     async pull(controller) {
-      await pause(context, limits.handoverMs);
+      await pause(context, pauseMs);
       if (settled) return;
       settled = true;
       controller.enqueue(encoder.encode(`${JSON.stringify(body)}\n`));

@@ -14,7 +14,7 @@ const revisionDigits = 16;
 const indexDigits = 4;
 
 export const within = (letter: string, queue: string, rest: string): ByteString =>
-  `j${letter}${queue}\0${byteString(utf8(rest))}` as ByteString;
+  `j${letter}${queue}\0${isAscii(rest) ? rest : byteString(utf8(rest))}` as ByteString;
 
 /** The counts of a queue and the state of its order. */
 export const stateKey = (queue: string): ByteString => `ja${queue}` as ByteString;

@@ -5,6 +5,8 @@
 import { numberIn, textIn } from "../../support/sql.ts";
 import type { Sql } from "../../support/sql.ts";
 import type { JobName } from "./keys.ts";
+import { OrderTable } from "./order-table.ts";
+import type { Placed } from "./order-table.ts";
 import type { GroupState, JobRecord, JobState, QueueState } from "./record.ts";
 import { limits } from "../../support/limits.ts";
 
@@ -41,11 +43,7 @@ export interface Place {
   readonly rank: number;
 }
 
-export interface Placed {
-  readonly rank: number;
-  /** The job's name, or that of a group. */
-  readonly name: JobName;
-}
+export type { Placed };
 
 export interface OrderRow extends Place, Placed {
   readonly owner: string;
@@ -97,25 +95,26 @@ function placeOfGroup({ rank, parked }: GroupState): Place | null {
 
 export class JobOrder {
   readonly #sql: Sql;
+  readonly #table: OrderTable;
   /** The first time in each list of timers, once it was read. A replica asks for it after every event. */
   #firstTimers: Partial<Record<TimerList, number>> = {};
 
   constructor(sql: Sql) {
     this.#sql = sql;
+    this.#table = new OrderTable(sql);
+  }
+
+  /** Combines the writes of `work`, which must not call `listed` or `all`. */
+  combining<Result>(work: () => Result): Result {
+    return this.#table.combining(work);
   }
 
   add(queue: string, { list, group, rank }: Place, name: JobName): void {
-    this.#sql.all(
-      "INSERT OR REPLACE INTO job_order (queue, list, grp, rank, name) VALUES (?, ?, ?, ?, ?)",
-      ...[queue, lists[list], group, rank, name],
-    );
+    this.#table.set([queue, lists[list], group], { rank, name }, true);
   }
 
   remove(queue: string, { list, group, rank }: Place, name: JobName): void {
-    this.#sql.all(
-      "DELETE FROM job_order WHERE queue = ? AND list = ? AND grp = ? AND rank = ? AND name = ?",
-      ...[queue, lists[list], group, rank, name],
-    );
+    this.#table.set([queue, lists[list], group], { rank, name }, false);
   }
 
   /** Replaces the rows of one record. Rows that stay the same are not written. */
@@ -155,16 +154,8 @@ export class JobOrder {
     list: ListName,
     { group = "", from = 0, after, limit }: { group?: string; from?: number; after: Placed | null; limit: number },
   ): readonly Placed[] {
-    const start = after ?? { rank: from, name: "" };
-    // The jobs without a group have the empty name there.
-    const follows = after === null ? ">=" : ">";
-    return this.#sql
-      .all(
-        `SELECT rank, name FROM job_order WHERE queue = ? AND list = ? AND grp = ? AND (rank, name) ${follows} (?, ?)
-         ORDER BY rank, name LIMIT ?`,
-        ...[queue, lists[list], group, start.rank, start.name, limit],
-      )
-      .map((row) => ({ rank: numberIn(row, "rank"), name: textIn(row, "name") }));
+    const which = [queue, lists[list], group] as const;
+    return after === null ? this.#table.first(which, from, limit) : this.#table.after(which, after, limit);
   }
 
   /**
@@ -182,7 +173,7 @@ export class JobOrder {
     return this.#sql
       .all(
         `SELECT list, grp, rank, name FROM job_order WHERE queue = ? AND list <= ? AND (list, grp, rank, name) > (?, ?, ?, ?)
-         ORDER BY list, grp, rank, name LIMIT ?`,
+         ORDER BY list, grp, rank, name LIMIT ? + 0`,
         ...[queue, last, ...start, limit],
       )
       .map((row) => {
@@ -197,7 +188,7 @@ export class JobOrder {
     for (let after: readonly (string | number)[] = ["", -1, "", 0, ""]; ;) {
       const rows = this.#sql.all(
         `SELECT queue, list, grp, rank, name FROM job_order WHERE (queue, list, grp, rank, name) > (?, ?, ?, ?, ?)
-         ORDER BY queue, list, grp, rank, name LIMIT ?`,
+         ORDER BY queue, list, grp, rank, name LIMIT ? + 0`,
         ...after,
         pageRows,
       );

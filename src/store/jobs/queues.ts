@@ -3,6 +3,7 @@
  * the oldest job. One claim in ten takes the oldest job of any priority. Part of the store, so it depends on the log
  * only (SPEC L3).
  */
+import { assert } from "../../support/assert.ts";
 import type { Revision } from "../../support/brand.ts";
 import { asBytes, utf8, utf8Length } from "../../support/bytes.ts";
 import type { BytesOrText } from "../../support/bytes.ts";
@@ -102,12 +103,14 @@ export function claimJobs(
 
 /** Delayed jobs whose time has come join the others, in the order of their times. */
 function makeReady(work: JobWork, queue: OpenQueue): void {
-  const due = work.order.page(queue.name, "delayed", { after: null, limit: limits.jobsMovedPerClaim });
   const groups = new Set<string>();
-  for (const { rank, name } of due) {
+  for (let moved = 0; moved < limits.jobsMovedPerClaim; moved += 1) {
+    const first = work.order.first(queue.name, "delayed");
+    if (first === null) break;
+    const { rank, name } = first;
     if (rank > work.now) break;
     const record = work.job(queue.name, name);
-    if (record === null) continue;
+    assert(record !== null, "J3 a delayed job has a record");
     const before = placeOf(name, record, queue.state);
     queue.state = { ...queue.state, movedTo: [rank, name] };
     const after = placeOf(name, record, queue.state);

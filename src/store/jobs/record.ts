@@ -153,11 +153,13 @@ export const newQueue: QueueState = {
 
 /** Encodes the members that differ from the defaults. */
 function packed<Of extends object>(value: Of, defaults: Of): Uint8Array {
-  const known = new Map<string, unknown>(Object.entries(defaults));
-  const changed = Object.entries(value).filter(
-    ([name, one]) => JSON.stringify(one) !== JSON.stringify(known.get(name)),
-  );
-  return utf8(JSON.stringify(Object.fromEntries(changed)));
+  const changed: Partial<Of> = {};
+  for (const name in value) {
+    const [one, usual] = [value[name], defaults[name]];
+    if (one !== usual && (typeof one !== "object" || JSON.stringify(one) !== JSON.stringify(usual)))
+      changed[name] = one;
+  }
+  return utf8(JSON.stringify(changed));
 }
 
 export function storedText(value: Uint8Array): string {

@@ -53,6 +53,8 @@ export class JobWork {
   readonly #queues = new Map<string, OpenQueue>();
   /** The new values of keys. Null deletes a key. */
   readonly #changed = new Map<ByteString, { readonly value: Uint8Array; readonly lease: LeaseId | null } | null>();
+  /** The keys of new jobs. They contain this revision, so they have no rows to look up. */
+  readonly #created = new Set<ByteString>();
   readonly #endedParts: EndedPart[] = [];
   #names = 0;
   /** What is left of `limits.jobCommandKeys`. */
@@ -131,9 +133,12 @@ export class JobWork {
     after: JobRecord,
     lease: LeaseId | null = null,
   ): void {
-    this.put(recordKey(queue.name, job), packJob(after), lease);
-    const [from, to] = [before, after].map((one) => (one === null ? null : placeOf(job, one, queue.state)));
-    if (JSON.stringify(from) !== JSON.stringify(to)) {
+    const key = recordKey(queue.name, job);
+    if (before === null) this.#created.add(key);
+    this.put(key, packJob(after), lease);
+    const from = before === null ? null : placeOf(job, before, queue.state);
+    const to = placeOf(job, after, queue.state);
+    if (from?.list !== to?.list || from?.rank !== to?.rank || from?.group !== to?.group) {
       if (from) this.order.remove(queue.name, from, job);
       if (to) this.order.add(queue.name, to, job);
     }
@@ -224,8 +229,10 @@ export class JobWork {
     surplus: number,
     atMost: number,
   ) {
-    const oldest = this.order.page(queue.name, list, { after: null, limit: atMost });
-    for (const [index, { rank, name }] of oldest.entries()) {
+    for (let index = 0; index < atMost && queue.state[list] > 0; index += 1) {
+      const oldest = this.order.first(queue.name, list);
+      if (oldest === null) return;
+      const { rank, name } = oldest;
       if (index >= surplus && rank > this.now - keptMs) return;
       const record = this.hasChanged(recordKey(queue.name, name)) ? null : this.job(queue.name, name);
       if (record === null) return;
@@ -247,8 +254,12 @@ export class JobWork {
       const isNews = !queue.wasAvailable && this.#isAvailable(queue);
       if (isNews || this.nextDelayed(name) < queue.nextBefore) this.put(wakeKey(name), empty);
     }
+    this.#changes.combining(() => this.#writeKeys());
+  }
+
+  #writeKeys(): void {
     for (const [key, next] of this.#changed) {
-      const current = this.#changes.existing(key);
+      const current = this.#created.has(key) ? null : this.#changes.existing(key);
       if (next !== null) this.#changes.put(key, current, next.value, next.lease, this.at, this.#context);
       else if (current !== null) this.#changes.remove(key, current, this.at, this.#context);
       if (next !== null || current !== null) this.#context.revision = this.at;

@@ -18,6 +18,7 @@ import { Problem } from "../../http/problems.ts";
 import type { Query } from "../../http/query.ts";
 import { route, served } from "../../http/routes.ts";
 import type { RouteContext, Served } from "../../http/routes.ts";
+import * as claims from "../../operations/claims.ts";
 import * as jobs from "../../operations/jobs.ts";
 import type { FoundJob } from "../../operations/jobs.ts";
 import { shownClaimed } from "../../operations/push.ts";
@@ -254,11 +255,13 @@ async function claim(c: RouteContext): Promise<Response> {
   const queue = queueOf(c);
   const { value } = await jsonBodyOf(c.req.raw, claimRoute.body);
   const { max, wait, worker = null } = value;
-  const claiming = jobs.claim(context, { queue, max, waitMs: wait * 1000, worker, signal });
+  const claiming = claims.claim(context, { queue, max, waitMs: wait * 1000, worker, signal });
   // If the client disconnects, its jobs must still be released.
   context.afterwards(claiming.catch(() => undefined));
-  const { jobs: claimed, leaseMs, headers, release } = await claiming;
+  const { jobs: claimed, leaseMs, headers, hasWaited, release } = await claiming;
   const shown = { jobs: claimed.map(shownClaimed), lease: leaseMs / 1000 };
-  if (claimed.length === 0 || wait === 0) return jsonAnswer(shown, 200, headers);
-  return handedOver(context, signal, shown, headers, release, 200);
+  if (claimed.length === 0 || !hasWaited) return jsonAnswer(shown, 200, headers);
+  // A closed connection shows after one round trip, which takes no time within one machine.
+  const isLocal = ["127.0.0.1", "[::1]", "localhost"].includes(new URL(c.req.url).hostname);
+  return handedOver(context, signal, shown, headers, release, 200, isLocal ? 1 : limits.handoverMs);
 }
