@@ -8,10 +8,18 @@ import { asyncDispose } from "./dispose.ts";
 import { invalid, SynodError } from "./error.ts";
 import { timeOf } from "./interval.ts";
 import type { Interval } from "./interval.ts";
+import { jobQueue } from "./job-queue.ts";
+import type { EnqueueOptions, JobQueue } from "./job-queue.ts";
 import { stand, takeLock } from "./queue.ts";
 import type { Lock, LockOptions, Seat, StandOptions } from "./queue.ts";
 import { Registration } from "./registration.ts";
 import type { RegisterOptions } from "./registration.ts";
+import { resource } from "./resource.ts";
+import type { WaitOptions } from "./resource.ts";
+import { schedule } from "./schedule.ts";
+import type { Schedule } from "./schedule.ts";
+import { run, workflow } from "./workflow.ts";
+import type { Run, Workflow } from "./workflow.ts";
 import { Work } from "./work.ts";
 import type { Handler, WorkOptions } from "./work.ts";
 import { resumedEvents } from "./server-events.ts";
@@ -55,17 +63,6 @@ interface ShownValue {
   readonly encoding?: string;
   readonly yours?: boolean;
   readonly token: number;
-}
-
-export interface EnqueueOptions {
-  /** The queue has one job with this key at a time. */
-  readonly key?: string | undefined;
-  readonly group?: string | undefined;
-  /** 0 to 9, the highest first. */
-  readonly priority?: number | undefined;
-  /** In seconds. */
-  readonly delay?: number | undefined;
-  readonly attempts?: number | undefined;
 }
 
 export interface Added {
@@ -158,21 +155,40 @@ export class Synod extends Store {
   }
 
   /** Works on the jobs of a queue until it is stopped. */
-  work(queue: string, options: WorkOptions, handler: Handler): Work {
-    return new Work(this.#transport, queue, handler, options);
+  work<Data = unknown>(queue: string, options: WorkOptions, handler: Handler<Data>): Work {
+    return new Work(this.#transport, queue, handler as Handler, options);
   }
 
-  /** A job with its `state` and `result`. @param wait seconds to wait for its end, at most 60. */
-  async job(id: string, { wait = 0, signal }: CallOptions & { readonly wait?: number } = {}): Promise<JobShown> {
-    const path = `/jobs/${segment(id, "the job's id")}?wait=${wait}`;
-    const { json } = await this.#transport.send({
-      method: "GET",
-      path,
-      repeatable: "reads",
-      waitMs: wait * 1000,
-      signal,
-    });
-    return json as JobShown;
+  /** A job with its `state` and `result`. */
+  async job(id: string, options?: WaitOptions): Promise<JobShown> {
+    return resource(this.#transport, "job", id)("GET", "", options);
+  }
+
+  /** Cancels a job. Its worker's signal aborts with the next renewal. */
+  async cancelJob(id: string, options?: CallOptions): Promise<Pick<JobShown, "id" | "state">> {
+    return resource(this.#transport, "job", id)("DELETE", "", options);
+  }
+
+  /** Runs a dead or cancelled job again. */
+  async retryJob(id: string, options?: CallOptions): Promise<Pick<JobShown, "id" | "state">> {
+    return resource(this.#transport, "job", id)("POST", "/retry", options);
+  }
+
+  queue(name: string): JobQueue {
+    return jobQueue(resource(this.#transport, "queue", name));
+  }
+
+  schedule(name: string): Schedule {
+    return schedule(resource(this.#transport, "schedule", name));
+  }
+
+  workflow(name: string): Workflow {
+    return workflow(resource(this.#transport, "workflow", name), (id) => this.run(id));
+  }
+
+  /** A run of a workflow that has been started. */
+  run(id: string): Run {
+    return run(resource(this.#transport, "run", id), id);
   }
 
   /** The bounds of the true time. */

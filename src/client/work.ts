@@ -1,31 +1,43 @@
 /**
- * Works on the jobs of a queue: claims them, renews their lease, and reports what came of them. Many jobs share one
- * request. A job's signal aborts when another worker may have the job, or when somebody has cancelled it.
+ * Works on the jobs of a queue: claims as many as it has room for, runs the handler for each, and renews all of them
+ * with one request. `attempt.ts` follows a single job, and `reports.ts` combines the requests.
  */
+import { Attempt, failure } from "./attempt.ts";
 import { invalid, SynodError } from "./error.ts";
-import { moment, msSince, pause, stopTimer } from "./limited.ts";
+import { pause, stopTimer } from "./limited.ts";
 import type { Timer } from "./limited.ts";
+import { isRefusal, Reports } from "./reports.ts";
+import { onSigterm } from "./sigterm.ts";
+import { Store } from "./store.ts";
 import { backOff, segment } from "./transport.ts";
 import type { Transport } from "./transport.ts";
 
-export interface Job {
+/** `Data` is what the caller expects. It is not validated. */
+export interface Job<Data = unknown> {
   /** The same in all attempts: pass it to other systems as an idempotency key. */
   readonly id: string;
-  readonly data: unknown;
+  readonly data: Data;
+  /** From `enqueue`. A schedule's job has its name and the planned time. */
+  readonly key?: string;
   /** From 1. */
   readonly attempt: number;
   /** What an earlier attempt has passed to `progress`. */
   readonly checkpoint: unknown;
-  /** Grows with each attempt. For writes to Synod: `{ "if-attempt": "<id>;<token>" }`. */
+  /** Grows with each attempt: a fencing token for other systems. */
   readonly token: number;
-  /** Aborts when the attempt is not valid any more. */
+  /** Aborts when the attempt is lost, the job is cancelled, or the work is ended. A later result is not reported. */
   readonly signal: AbortSignal;
+  /** Synod's keys. Writes fail with `attempt-lost` once another attempt can begin. */
+  readonly store: Store;
   /** Reports how far the job is, from 0 to 1, and what the next attempt should know. Sent with the next renewal. */
-  progress(share: number, checkpoint?: unknown): void;
+  readonly progress: (share: number, checkpoint?: unknown) => void;
 }
 
-/** @returns the result, any JSON. An error with `retry: false` ends the job; another one lets it be tried again. */
-export type Handler = (job: Job) => unknown;
+/**
+ * @returns the result, any JSON. After an error the job is tried again: not at all if the error has `retry: false`, and
+ * after so many seconds if it has `after`.
+ */
+export type Handler<Data = unknown> = (job: Job<Data>) => unknown;
 
 export interface WorkOptions {
   /** The jobs at the same time. Default: 1. */
@@ -34,26 +46,13 @@ export interface WorkOptions {
   readonly worker?: string | undefined;
   /** Ends the work: running jobs are aborted, and given back. */
   readonly signal?: AbortSignal | undefined;
-  /** Called with errors of requests. The work goes on. */
+  /** By default the first SIGTERM calls `stop` instead of ending the process. False: signals are left alone. */
+  readonly sigterm?: boolean | undefined;
+  /** Called with errors of requests after which the work goes on. */
   readonly onError?: ((error: unknown) => void) | undefined;
 }
 
-interface Claimed {
-  readonly id: string;
-  readonly token: number;
-  readonly attempt: number;
-  readonly data: unknown;
-  readonly checkpoint: unknown;
-}
-
-interface Running {
-  readonly job: Claimed;
-  readonly controller: AbortController;
-  /** For the next report. */
-  news: Readonly<Record<string, unknown>>;
-}
-
-type Report = Readonly<Record<string, unknown>> & Pick<Claimed, "id" | "token">;
+type Claimed = Omit<Job, "signal" | "store" | "progress">;
 
 const waitSeconds = 20;
 /** The most jobs of one claim. */
@@ -64,174 +63,148 @@ export class Work {
   readonly #path: string;
   readonly #handler: Handler;
   readonly #options: WorkOptions;
-  readonly #concurrency: number;
-  readonly #running = new Map<string, Running>();
+  readonly #reports: Reports;
+  /** From the claim until the end is reported. A lost attempt and the next one at the same job can both be here. */
+  readonly #attempts = new Set<Attempt>();
   /** Ends waiting claims, but no job. */
   readonly #stopping = new AbortController();
+  /** The handlers that are running. */
+  #busy = 0;
+  /** The shortest lease of the attempts. */
   #leaseMs = Infinity;
-  #renewed = moment();
   #timer: Timer | undefined;
   #wake: () => void = () => undefined;
-  /** Resolves when the work was stopped and all jobs have ended. */
+  /** Resolves when the work was stopped and all jobs have ended. Rejects if claims are refused, as for a wrong token. */
   readonly finished: Promise<void>;
 
   /** @internal */
   constructor(transport: Transport, queue: string, handler: Handler, options: WorkOptions) {
-    const { concurrency = 1, signal } = options;
+    if (typeof handler !== "function") throw invalid("the handler is missing: call work(queue, options, handler)");
+    const { concurrency = 1, signal, sigterm = true } = options;
     if (!Number.isSafeInteger(concurrency) || concurrency < 1)
       throw invalid("concurrency must be a whole number from 1");
     this.#transport = transport;
     this.#path = `/queues/${segment(queue, "the queue's name")}/claims`;
     this.#handler = handler;
     this.#options = options;
-    this.#concurrency = concurrency;
+    this.#reports = new Reports(transport);
     const abort = (): void => this.#abort(signal?.reason);
+    const removals = [transport.lifetime.add((reason) => this.#abort(reason))];
+    if (sigterm) removals.push(onSigterm(() => this.#stopping.abort()));
     signal?.addEventListener("abort", abort);
-    if (signal?.aborted === true) this.#stopping.abort();
-    this.finished = this.#run().finally(() => {
-      stopTimer(this.#timer);
+    if (signal?.aborted === true) abort();
+    this.finished = this.#run(concurrency).finally(() => {
       signal?.removeEventListener("abort", abort);
+      for (const remove of removals) remove();
     });
-    // The caller may look at it later or never.
-    this.finished.catch(() => undefined);
   }
 
   /** Claims no further jobs. @returns when the running ones have ended. */
   async stop(): Promise<void> {
     this.#stopping.abort();
-    this.#wake();
     return this.finished;
   }
 
+  readonly #onError = (error: unknown): void => {
+    // In a task of its own, because a callback that throws must not interrupt a report.
+    if (!SynodError.is(error, "closed")) queueMicrotask(() => this.#options.onError?.(error));
+  };
+
   #abort(reason: unknown): void {
     this.#stopping.abort();
-    for (const { controller } of this.#running.values()) controller.abort(reason);
-    this.#wake();
+    for (const { controller } of this.#attempts) controller.abort(reason);
   }
 
-  async #run(): Promise<void> {
-    const ends = new Set<Promise<void>>();
-    for (let failures = 0; !this.#stopping.signal.aborted;) {
-      const free = this.#concurrency - this.#running.size;
-      if (free === 0) {
-        await new Promise<void>((resolve) => (this.#wake = resolve));
-        continue;
-      }
+  /** Resolves when a handler or an attempt has ended. */
+  async #change(): Promise<void> {
+    return new Promise((resolve) => (this.#wake = resolve));
+  }
+
+  async #run(concurrency: number): Promise<void> {
+    try {
+      await this.#claimAll(concurrency);
+    } finally {
+      while (this.#attempts.size > 0) await this.#change();
+    }
+  }
+
+  async #claimAll(concurrency: number): Promise<void> {
+    const { signal } = this.#stopping;
+    for (let failures = 0, wait = waitSeconds; !signal.aborted;) {
+      // The next claim travels with the reports of the last jobs, but does not get further ahead of them.
+      const max = Math.min(concurrency - this.#busy, 2 * concurrency - this.#attempts.size, mostClaimed);
       try {
-        for (const job of await this.#claim(free)) {
-          const end = this.#work(job).finally(() => ends.delete(end));
-          ends.add(end);
-        }
+        if (max === 0) await this.#change();
+        else wait = (await this.#claim(max, wait)) === max ? 0 : waitSeconds;
         failures = 0;
       } catch (error) {
-        if (this.#stopping.signal.aborted) break;
-        if (SynodError.is(error, "closed")) throw error;
-        this.#options.onError?.(error);
+        if (signal.aborted) return;
+        // A wrong token or name, or an address that has never worked.
+        if (
+          isRefusal(error) ||
+          (SynodError.is(error, "network") && error.retryable && !this.#transport.mayRetry(error))
+        )
+          throw error;
+        this.#onError(error);
         failures += 1;
-        await pause(backOff(failures), this.#transport.lifetime, this.#stopping.signal).catch(() => undefined);
+        wait = waitSeconds;
+        await pause(backOff(failures), this.#transport.lifetime, signal).catch(() => undefined);
       }
     }
-    await Promise.all(ends);
   }
 
-  async #claim(free: number): Promise<readonly Claimed[]> {
-    const { worker } = this.#options;
-    const body = JSON.stringify({ max: Math.min(free, mostClaimed), wait: waitSeconds, worker });
-    const headers = { "content-type": "application/json" };
-    // If the answer is lost, the jobs come back when their lease ends.
+  /** Starts the claimed jobs. If the answer is lost, they come back when their lease ends. @returns their number. */
+  async #claim(max: number, wait: number): Promise<number> {
     const { json } = await this.#transport.send({
-      ...{ method: "POST", path: this.#path, headers, body, repeatable: "same-effect", signal: this.#stopping.signal },
-      waitMs: waitSeconds * 1000,
-      timeoutMs: waitSeconds * 1000 + this.#transport.timeoutMs,
+      method: "POST",
+      path: this.#path,
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ max, wait, worker: this.#options.worker }),
+      repeatable: "never",
+      // A claim on a busy queue probably has jobs already. Its answer is needed to give them back.
+      signal: wait === 0 ? undefined : this.#stopping.signal,
+      waitMs: wait * 1000,
+      timeoutMs: wait * 1000 + this.#transport.timeoutMs,
     });
     const { jobs, lease } = json as { readonly jobs: readonly Claimed[]; readonly lease: number };
-    this.#leaseMs = lease * 1000;
-    if (this.#running.size === 0) this.#renewed = moment();
-    if (jobs.length > 0) this.#renewLater();
-    return jobs;
+    for (const job of jobs) void this.#work(job, lease * 1000);
+    return jobs.length;
   }
 
-  async #work(job: Claimed): Promise<void> {
-    const running: Running = { job, controller: new AbortController(), news: {} };
-    const { signal } = running.controller;
-    this.#running.set(job.id, running);
-    const progress = (share: number, checkpoint?: unknown): void => {
-      running.news = { progress: share, ...(checkpoint === undefined ? {} : { checkpoint }) };
-    };
-    const said = await this.#outcomeOf({ ...job, signal, progress });
-    this.#running.delete(job.id);
-    // Nobody listens to an attempt that was replaced.
-    if (!SynodError.is(signal.reason, "attempt-lost")) await this.#end(job, said);
+  async #work(job: Claimed, leaseMs: number): Promise<void> {
+    if (leaseMs < this.#leaseMs) {
+      this.#leaseMs = leaseMs;
+      this.#renewAll();
+    }
+    const attempt = new Attempt(job.id, job.token, leaseMs, this.#reports, this.#onError);
+    this.#attempts.add(attempt);
+    this.#busy += 1;
+    const outcome = this.#stopping.signal.aborted ? { released: true } : await this.#outcomeOf(job, attempt);
+    this.#busy -= 1;
     this.#wake();
+    await attempt.end(outcome);
+    this.#attempts.delete(attempt);
+    this.#wake();
+    if (this.#attempts.size > 0) return;
+    stopTimer(this.#timer);
+    this.#leaseMs = Infinity;
   }
 
-  async #end({ id, token }: Claimed, said: Readonly<Record<string, unknown>>): Promise<void> {
+  async #outcomeOf(job: Claimed, { controller: { signal }, progress }: Attempt): Promise<object> {
+    const store = new Store(this.#transport, { "if-attempt": `${job.id};${job.token}` });
     try {
-      await this.#report([{ id, token, ...said }]);
+      const done = (await this.#handler({ ...job, signal, store, progress })) ?? null;
+      // JSON would leave the member out, and the report would be a renewal.
+      if (typeof done === "function" || typeof done === "symbol") throw invalid("the result is not JSON");
+      return { done };
     } catch (error) {
-      this.#options.onError?.(error);
-      // Such a result would be refused again. Without any report the job would run for ever.
-      const isRefused = SynodError.is(error) && error.outcome === "not-applied" && !error.retryable;
-      if (isRefused && !("failed" in said))
-        await this.#end({ id, token } as Claimed, { failed: { message: error.message } });
+      return failure(error);
     }
   }
 
-  async #outcomeOf(job: Job): Promise<Readonly<Record<string, unknown>>> {
-    try {
-      const result = (await this.#handler(job)) ?? null;
-      // A result that is no JSON is a mistake of this attempt.
-      JSON.stringify(result);
-      return { done: result };
-    } catch (error) {
-      if (job.signal.aborted) return { released: true };
-      const { message = String(error), retry = true } = Object(error) as { message?: unknown; retry?: unknown };
-      return { failed: { message: String(message), retry: retry !== false } };
-    }
+  #renewAll(): void {
+    stopTimer(this.#timer);
+    this.#timer = setTimeout(() => this.#renewAll(), this.#leaseMs / 3);
+    for (const attempt of this.#attempts) void attempt.renew();
   }
-
-  #renewLater(): void {
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined;
-      void this.#renew();
-    }, this.#leaseMs / 3);
-  }
-
-  async #renew(): Promise<void> {
-    const all = [...this.#running.values()];
-    if (all.length === 0) return;
-    const sent = moment();
-    // The process may have slept. Then another worker may have the jobs.
-    const leftMs = this.#leaseMs * 0.8 - msSince(this.#renewed);
-    try {
-      if (leftMs <= 0) throw new SynodError("attempt-lost", "the lease could not be renewed in time");
-      await this.#report(
-        all.map(({ job: { id, token }, news }) => ({ id, token, ...news })),
-        leftMs,
-      );
-      this.#renewed = sent;
-    } catch (error) {
-      this.#options.onError?.(error);
-      for (const one of all) lose(one);
-    }
-    if (this.#running.size > 0) this.#renewLater();
-  }
-
-  async #report(attempts: readonly Report[], timeoutMs = this.#leaseMs): Promise<void> {
-    const body = JSON.stringify({ attempts });
-    const headers = { "content-type": "application/json" };
-    const request = { method: "POST", path: "/attempts", headers, body, repeatable: "same-effect", timeoutMs } as const;
-    const { json } = await this.#transport.send(request);
-    const { results } = json as { readonly results: readonly { id: string; status: number; cancel?: true }[] };
-    for (const { id, status, cancel } of results) {
-      const running = this.#running.get(id);
-      if (running === undefined) continue;
-      if (status === 412) lose(running);
-      else if (cancel === true) running.controller.abort(new SynodError("closed", "the job was cancelled"));
-    }
-  }
-}
-
-function lose({ job, controller }: Running): void {
-  controller.abort(new SynodError("attempt-lost", `another worker may have the job ${job.id}`));
 }

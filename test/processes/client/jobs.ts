@@ -1,5 +1,8 @@
 /** Workers: every job ends once, whatever happens to the answers and to the worker. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { describe, expect, it, vi } from "vitest";
+import type { Store, SynodError } from "../../../src/client/index.ts";
 import { ground, holdTime, seen } from "./ground.ts";
 
 describe("a worker", () => {
@@ -55,30 +58,116 @@ describe("a worker", () => {
   });
 
   it("gives its jobs back when it has to end at once, and hears of cancelled ones", async () => {
-    const { client, other, ask } = await ground();
-    await ask("PUT", "/queues/q", { lease: 5 });
+    const { client, other } = await ground();
+    await other.queue("q").put({ lease: 5 });
     const [one, two] = [await client.enqueue("q", 1), await client.enqueue("q", 2)];
     const owner = new AbortController();
     const started: unknown[] = [];
     const work = client.work("q", { concurrency: 2, signal: owner.signal }, async ({ data, signal }) => {
       started.push(data);
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
-      signal.throwIfAborted();
+      // Returning after the abort does not make the job done.
     });
     await seen(() => started.length === 2);
-    await ask("DELETE", `/jobs/${one.id}`);
+    await other.cancelJob(one.id);
     expect(await other.job(one.id, { wait: 30 })).toMatchObject({ state: "cancelled" });
     owner.abort();
     await work.finished;
     expect(await other.job(two.id)).toMatchObject({ state: "waiting", attempts: 0 });
+    expect(await other.retryJob(one.id)).toMatchObject({ state: "waiting" });
   });
 
-  it("fails a job whose result cannot be stored", async () => {
+  it("fails only the jobs whose result or checkpoint cannot be stored", async () => {
     const { client, other } = await ground();
-    const { id } = await client.enqueue("q", 1, { attempts: 1 });
-    const work = client.work("q", {}, () => "x".repeat(70_000));
-    const ended = await other.job(id, { wait: 30 });
-    expect(ended).toMatchObject({ state: "dead", errors: [{ message: expect.stringContaining("65536") as string }] });
+    const large = "x".repeat(70_000);
+    const results = [1, large, 2n, () => 3, 4];
+    const ids: string[] = [];
+    for (const at of [0, 1, 2, 3, 4, 5]) ids.push((await client.enqueue("q", at, { attempts: 1 })).id);
+    const work = client.work("q", { concurrency: 6 }, ({ data, progress }) => {
+      if (data !== 5) return results[Number(data)];
+      progress(0.5, large);
+      throw new Error("another error");
+    });
+    const ended = await Promise.all(ids.map(async (id) => other.job(id, { wait: 30 })));
+    const [size, bigint, notJson] = ["65536", "BigInt", "not JSON"].map((text): unknown =>
+      expect.stringContaining(text),
+    );
+    expect(ended.map(({ result, errors }) => result ?? errors?.[0]?.message)).toEqual([
+      1,
+      size,
+      bigint,
+      notJson,
+      4,
+      size,
+    ]);
     await work.stop();
+  });
+
+  it("renews 100 jobs with one request, and ends them with another", async () => {
+    const { client, proxy, ask } = await ground();
+    await client.queue("q").add(Array.from({ length: 100 }, () => ({})));
+    holdTime();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    let started = 0;
+    const work = client.work("q", { concurrency: 100 }, async () => {
+      started += 1;
+      await promise;
+    });
+    await seen(() => started === 100);
+    await vi.advanceTimersByTimeAsync(10_000);
+    resolve();
+    await work.stop();
+    expect(proxy.to("/attempts")).toHaveLength(2);
+    expect(await ask("GET", "/queues/q")).toMatchObject({ jobs: { done: 100 } });
+  });
+
+  it("[J1] passes the last checkpoint to the next attempt, and fences the writes of the earlier one", async () => {
+    const { client, other } = await ground();
+    const { id } = await client.enqueue("q", 1);
+    const stores: Store[] = [];
+    const work = client.work("q", {}, async ({ attempt, checkpoint, progress, store }) => {
+      stores.push(store);
+      await store.put("out", String(attempt));
+      if (attempt === 2) return [checkpoint, await stores[0]?.put("out", "late").catch(({ code }: SynodError) => code)];
+      progress(0.25, { frame: 9 });
+      progress(0.5);
+      throw Object.assign(new Error("again"), { after: 0 });
+    });
+    expect((await other.job(id, { wait: 30 })).result).toEqual([{ frame: 9 }, "attempt-lost"]);
+    expect((await other.get("out"))?.text()).toBe("2");
+    await work.stop();
+  });
+
+  it("that has stopped does not keep a job from the next one", async () => {
+    const { client, other, proxy } = await ground();
+    await other.queue("q").put({ lease: 3600 });
+    const gone = client.work("q", {}, () => "gone");
+    await seen(() => proxy.unanswered === 1);
+    // Reads are answered in order, so the claim has found the queue empty after this.
+    await other.queue("q").get();
+    await gone.stop();
+    await proxy.to("/claims")[0]?.ended;
+    const { id } = await other.enqueue("q", 1);
+    const next = other.work("q", {}, () => "next");
+    expect(await other.job(id, { wait: 30 })).toMatchObject({ result: "next", attempts: 1 });
+    await next.stop();
+  });
+
+  it("ends with the reason if Synod refuses its claims", async () => {
+    const { client } = await ground();
+    await expect(client.work("no name", {}, () => 1).finished).rejects.toMatchObject({ code: "invalid-name" });
+  });
+
+  it("finishes its job after SIGTERM, starts no other one, and lets the process end", async () => {
+    const { other, proxy, namespace, ask } = await ground();
+    for (const data of [1, 2]) await other.enqueue("q", data);
+    const program = `
+      import { Synod } from ${JSON.stringify(new URL("../../../src/client/index.ts", import.meta.url))};
+      new Synod("${proxy.url}", { namespace: "${namespace}" }).work("q", {}, () => new Promise((resolve) => {
+        process.once("SIGTERM", resolve);
+        process.kill(process.pid, "SIGTERM");
+      }));`;
+    await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program], { env: {} });
+    expect(await ask("GET", "/queues/q")).toMatchObject({ jobs: { done: 1, waiting: 1, running: 0 } });
   });
 });

@@ -1,0 +1,40 @@
+/** One path of the API that takes and returns JSON. Queues, schedules, workflows and runs are built on it. */
+import type { CallOptions } from "./store.ts";
+import { segment } from "./transport.ts";
+import type { Request, Transport } from "./transport.ts";
+
+export interface WaitOptions extends CallOptions {
+  /** Seconds to wait for the end, at most 60. */
+  readonly wait?: number | undefined;
+}
+
+/** @param rest what follows the resource's path. Writes take effect once, however often they are repeated. */
+export type Resource = <Answer>(
+  method: Request["method"],
+  rest: string,
+  options?: WaitOptions,
+  body?: unknown,
+) => Promise<Answer>;
+
+/** @param kind in the singular, such as `queue`. */
+export function resource(transport: Transport, kind: string, name: string): Resource {
+  const path = `/${kind}s/${segment(name, `the ${kind}`)}`;
+  return async <Answer>(
+    method: Request["method"],
+    rest: string,
+    { signal, wait = 0 }: WaitOptions = {},
+    body?: unknown,
+  ) => {
+    const { json } = await transport.send({
+      method,
+      path: `${path}${rest}${wait === 0 ? "" : `?wait=${wait}`}`,
+      headers: body === undefined ? {} : { "content-type": "application/json" },
+      body: JSON.stringify(body),
+      repeatable: method === "GET" ? "reads" : "once",
+      signal,
+      waitMs: wait * 1000,
+      timeoutMs: wait * 1000 + transport.timeoutMs,
+    });
+    return json as Answer;
+  };
+}

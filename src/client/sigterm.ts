@@ -1,0 +1,16 @@
+/** One listener for SIGTERM, shared by all workers of a process. Does nothing on platforms without signals. */
+type Listen = (signal: "SIGTERM", listener: () => void) => unknown;
+
+const listeners = new Set<() => void>();
+const tellAll = (): void => listeners.forEach((listener) => listener());
+
+/** A second SIGTERM has its usual effect. @returns a function that removes the listener. */
+export function onSigterm(listener: () => void): () => void {
+  const { process } = globalThis as { readonly process?: { readonly once?: Listen; readonly off?: Listen } };
+  if (listeners.size === 0) process?.once?.("SIGTERM", tellAll);
+  listeners.add(listener);
+  return () => {
+    listeners.delete(listener);
+    if (listeners.size === 0) process?.off?.("SIGTERM", tellAll);
+  };
+}
