@@ -4,10 +4,12 @@ import type { Command } from "./command.ts";
 import { completion } from "./completion.ts";
 import { decide, services, status, time } from "./coordination/ask.ts";
 import { elect, lock } from "./coordination/hold.ts";
-import { enqueue, work } from "./coordination/job-commands.ts";
+import { enqueue, job, work } from "./coordination/jobs.ts";
 import { kv } from "./coordination/kv.ts";
+import { schedule } from "./coordination/schedules.ts";
 import { txn } from "./coordination/txn.ts";
 import { watch } from "./coordination/watch.ts";
+import { run, workflow } from "./coordination/workflows.ts";
 import { dns } from "./dns/command.ts";
 import { ntp } from "./ntp/command.ts";
 import { receipts } from "./receipts.ts";
@@ -22,6 +24,10 @@ export const commands: readonly Command[] = [
   elect,
   enqueue,
   work,
+  job,
+  schedule,
+  workflow,
+  run,
   services,
   check,
   decide,

@@ -82,6 +82,36 @@ describe("synod work", () => {
   });
 });
 
+describe("synod workflow, run and schedule", () => {
+  const answer = async (args: readonly string[], input = ""): Promise<unknown> => {
+    const { stdout, stderr } = await run(args, { input });
+    return stderr === "" ? JSON.parse(stdout) : stderr;
+  };
+
+  it("starts a run, which is cancelled, retried and approved", within, async () => {
+    const steps = JSON.stringify({ steps: { review: { event: "approved" } } });
+    expect(await answer(["workflow", "put", "release"], steps)).toMatchObject({ version: 1 });
+    const id = (await run(["run", "start", "release", '{"n":1}'])).stdout.trim();
+    await synod.run(id).cancel();
+    expect(await run(["run", "wait", id])).toMatchObject({ code: 1 });
+    await synod.run(id).retry({ from: "review" });
+    expect(await answer(["run", "send", id, "approved", "fine"])).toMatchObject({ state: "done" });
+    expect(await synod.run(id).get()).toMatchObject({ input: { n: 1 }, steps: { review: { result: "fine" } } });
+  });
+
+  it("sets and lists schedules", within, async () => {
+    await answer(["schedule", "put", "yearly", "@yearly", "--zone", "Asia/Tokyo", "--queue", "y", "--data", "[1]"]);
+    const shown = await synod.schedule("yearly").get({ next: 1 });
+    expect(shown).toMatchObject({
+      job: { data: [1] },
+      next: [{ at: expect.stringContaining("12-31T15:00") as string }],
+    });
+    expect(await answer(["schedule", "list"])).toMatchObject({ schedule: "yearly" });
+    await synod.schedule("yearly").delete();
+    await expect(synod.schedule("yearly").get()).rejects.toMatchObject({ code: "schedule-not-found" });
+  });
+});
+
 describe("synod kv", () => {
   it("passes values through, and says no with exit code 1", async () => {
     expect(await run(["kv", "put", "a"], { input: "one\n" })).toEqual({ code: 0, stdout: "", stderr: "" });

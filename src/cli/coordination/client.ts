@@ -7,7 +7,6 @@ import { base64Of, textOf } from "../../support/bytes.ts";
 import type { Flag } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
 import { readNumber, tokenOf } from "../flags.ts";
-import { print } from "../output.ts";
 
 export const connectionFlags = {
   url: { value: "URL", about: "the address of Synod (SYNOD_URL)" },
@@ -21,16 +20,6 @@ Exit codes: 0 yes, 1 no, 2 wrong usage or token, 3 Synod cannot be reached or ha
 
 /** For commands without another format, so that a script can pass `--json` to all. */
 export const alwaysJson = { json: { about: "print JSON, which this command always does" } } as const;
-
-export const clientFlags = ["url", "namespace", "timeout"] as const;
-
-export const clientHelp = `  --url URL          the address of Synod (SYNOD_URL)
-  --namespace NAME   (SYNOD_NAMESPACE, or default)
-  --timeout SECONDS  until the command gives up (15)
-  SYNOD_TOKEN in the environment is the bearer token.
-
-Exit codes: 0 yes, 1 no, 2 wrong usage, 3 Synod cannot be reached or has no majority.
-`;
 
 /** No majority, or no connection. */
 class Unavailable extends CommandError {
@@ -110,11 +99,5 @@ export const shownEntry = (entry: Entry): object => ({
   revision: entry.revision,
   version: entry.version,
 });
-
-/** Prints a help text. @returns the exit code. */
-export function printed(help: string): number {
-  print(help);
-  return 0;
-}
 
 export const line = (value: unknown): string => `${JSON.stringify(value)}\n`;

@@ -1,125 +1,121 @@
-/**
- * `synod enqueue` adds a job to a queue, and `synod work` runs a command for each job: the job's data on the standard
- * input, the result on the standard output. The command ends when another worker may have the job.
- */
-import { spawn } from "node:child_process";
-import { text as textIn } from "node:stream/consumers";
-import { SynodError } from "../../client/index.ts";
-import type { Job } from "../../client/index.ts";
-import { CommandError, UsageError } from "../errors.ts";
-import { readFlags } from "../flags.ts";
+/** `synod enqueue` adds a job, `synod job` shows or changes one, and `synod work` runs a command for each (`job-command.ts`). */
+import { hostname } from "node:os";
+import { command } from "../command.ts";
+import type { Invocation } from "../command.ts";
+import { CommandError } from "../errors.ts";
+import { readNumber } from "../flags.ts";
 import { log, print } from "../output.ts";
-import { clientFlags, clientHelp, clientOf, explained, printed } from "./client.ts";
+import { alwaysJson, clientOf, connectionFlags, connectionNotes, environmentOf, explained, line } from "./client.ts";
+import { CannotStart, runCommand, valueIn } from "./job-command.ts";
+import { printAnswer, readText } from "./resources.ts";
 
-const enqueueHelp = `synod enqueue: adds a job to a queue, and prints its id.
+export const enqueue = command({
+  name: "enqueue",
+  about: "add a job to a queue, and print its id",
+  usage: ["QUEUE [DATA]"],
+  words: [1, 2],
+  flags: {
+    key: { value: "TEXT", about: "the queue has one job with this key at a time" },
+    group: { value: "TEXT", about: "groups are served in turn" },
+    priority: { value: "NUMBER", about: "0 to 9, the highest first (5)" },
+    delay: { value: "SECONDS", about: "until the job may start (0)" },
+    attempts: { value: "NUMBER", about: "how often the job is tried (as the queue says)" },
+    json: { about: "print JSON" },
+    ...connectionFlags,
+  },
+  notes: `DATA is JSON, or text. Without it, the standard input is read.
+${connectionNotes}`,
+  run: async ({ values, switches, words: [queue = "", sent] }) =>
+    explained(async () => {
+      const { key, group } = values;
+      const [priority, delay, attempts] = (["priority", "delay", "attempts"] as const).map((name) =>
+        readNumber(`--${name}`, values[name]),
+      );
+      const synod = clientOf(values);
+      const added = await synod.enqueue(queue, valueIn(sent ?? (await readText("-"))), {
+        key,
+        group,
+        priority,
+        delay,
+        attempts,
+      });
+      print(switches.has("json") ? line(added) : `${added.id}\n`);
+      return 0;
+    }),
+});
 
-  synod enqueue QUEUE [DATA] [flags]
+export const job = command({
+  name: "job",
+  about: "show, cancel or retry a job",
+  usage: ["get|wait|cancel|retry ID"],
+  verbs: ["get", "wait", "cancel", "retry"],
+  words: [2, 2],
+  flags: { ...alwaysJson, ...connectionFlags },
+  notes: `wait prints the job when it has ended. Its exit code is 1 unless the job is done.
+${connectionNotes}`,
+  run: async ({ values, words: [verb, id = ""] }) =>
+    explained(async () => {
+      const synod = clientOf(values);
+      if (verb === "cancel") return printAnswer(await synod.cancelJob(id));
+      if (verb === "retry") return printAnswer(await synod.retryJob(id));
+      if (verb === "get") return printAnswer(await synod.job(id));
+      for (;;) {
+        const shown = await synod.job(id, { wait: 30 });
+        if (["done", "dead", "cancelled"].includes(shown.state)) return printAnswer(shown, shown.state === "done");
+      }
+    }),
+});
 
-  DATA is JSON, or text. Without it, the standard input is read.
+const workFlags = { concurrency: { value: "N", about: "jobs at the same time (1)" }, ...connectionFlags };
 
-  --key TEXT         the queue has one job with this key at a time
-  --group TEXT       groups are served in turn
-  --priority NUMBER  0 to 9, the highest first (5)
-  --delay SECONDS    (0)
-${clientHelp}`;
+export const work = command({
+  name: "work",
+  about: "run a command for each job of a queue",
+  usage: ["QUEUE -- COMMAND"],
+  words: [1, 1],
+  programAfter: "--",
+  flags: workFlags,
+  notes: `The command gets the job's data as JSON on its standard input, and SYNOD_JOB_ID, SYNOD_JOB_KEY and SYNOD_JOB_ATTEMPT.
+What it prints is the result: JSON, or text. After exit code 65 the job is dead. After any other code than 0 it is tried again.
+The command gets SIGTERM when its job is cancelled or lost. Its own synod kv put and delete are refused once the job is lost.
+SIGTERM, SIGINT and SIGHUP let running commands finish. A second signal ends them, and gives their jobs back.
+Exit code 127: the command cannot be started.
+${connectionNotes}`,
+  run: runWorker,
+});
 
-const workHelp = `synod work: runs a command for each job of a queue.
-
-  synod work QUEUE [flags] -- COMMAND [ARGUMENT...]
-
-  --concurrency N    jobs at the same time (1)
-${clientHelp}
-The command gets the job's data as JSON on its standard input, and the job's id in SYNOD_JOB_ID. What it prints is the result:
-JSON, or text. With another exit code than 0 the job is tried again. Its own synod kv put and delete are refused when another
-worker may have the job. SIGTERM and SIGINT let running commands end. A second signal ends them, and gives their jobs back.
-`;
-
-/** What a command prints beyond this is not kept. Synod stores results up to 64 KiB. */
-const mostPrinted = 1024 * 1024;
-/** How long a command may take to end after SIGTERM, in ms. */
-const graceMs = 5000;
-
-export async function enqueue(args: readonly string[]): Promise<number> {
-  const { help, words, values } = readFlags([...clientFlags, "key", "group", "priority", "delay"], args, 2);
-  if (help) return printed(enqueueHelp);
-  const [queue, sent] = words;
-  if (queue === undefined) throw new UsageError("synod enqueue QUEUE [DATA] (see --help)");
-  const data = valueIn(sent ?? (await textIn(process.stdin)));
-  const [priority, delay] = [values.priority, values.delay].map((one) => (one === undefined ? undefined : Number(one)));
-  return explained(async () => {
-    const { key, group } = values;
-    const { id } = await clientOf(values).enqueue(queue, data, { key, group, priority, delay });
-    print(`${id}\n`);
-    return 0;
-  });
-}
-
-/** JSON if it is, else the text itself. */
-function valueIn(text: string): unknown {
-  const trimmed = text.trimEnd();
-  try {
-    return trimmed === "" ? null : (JSON.parse(trimmed) as unknown);
-  } catch {
-    return trimmed;
-  }
-}
-
-export async function work(args: readonly string[]): Promise<number> {
-  const end = args.includes("--") ? args.indexOf("--") : args.length;
-  const { help, words, values } = readFlags([...clientFlags, "concurrency"], args.slice(0, end), 1);
-  if (help) return printed(workHelp);
-  const [queue] = words;
-  const command = args.slice(end + 1);
-  if (queue === undefined || command.length === 0) throw new UsageError("synod work QUEUE -- COMMAND (see --help)");
-  const concurrency = values.concurrency === undefined ? undefined : Number(values.concurrency);
+async function runWorker({
+  values,
+  program,
+  words: [queue = ""],
+}: Invocation<keyof typeof workFlags>): Promise<number> {
   const ending = new AbortController();
+  const options = {
+    concurrency: readNumber("--concurrency", values.concurrency),
+    worker: `${hostname()}:${process.pid}`,
+    signal: ending.signal,
+    sigterm: false,
+    onError: (error: unknown): void => log(`synod: ${(error as Error).message}`),
+  };
   return explained(async () => {
-    const onError = (error: unknown): void => log(`synod: ${(error as Error).message}`);
-    const options = { concurrency, signal: ending.signal, onError };
-    const working = clientOf(values).work(queue, options, async (job) => run(command, job));
+    const working = clientOf(values).work(queue, options, async (job) =>
+      runCommand(program, job, environmentOf(values)).catch((error: unknown) => {
+        // Every job would fail here. Other workers get them, with all their attempts.
+        if (error instanceof CannotStart) ending.abort(error);
+        else log(`synod: ${job.id}: ${((job.signal.reason ?? error) as Error).message.split("\n", 1).join()}`);
+        throw error;
+      }),
+    );
     let signals = 0;
     const stop = (): void => {
       signals += 1;
-      if (signals > 1) ending.abort(new CommandError("the worker was ended"));
-      else void working.stop();
+      if (signals > 1) return ending.abort(new CommandError("the worker was ended"));
+      log("synod: waiting for running jobs; a second signal ends them");
+      working.stop().catch(() => undefined);
     };
-    for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, stop);
+    for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(signal, stop);
     await working.finished;
+    if (ending.signal.reason instanceof CannotStart) throw ending.signal.reason;
     return 0;
   });
-}
-
-/** @returns the result. @throws an error with what the command has said last, if it fails. */
-async function run([command = "", ...args]: readonly string[], { id, token, data, signal }: Job): Promise<unknown> {
-  const env = { ...process.env, SYNOD_JOB: `${id};${token}`, SYNOD_JOB_ID: id };
-  const child = spawn(command, args, { stdio: "pipe", env });
-  // A command may end without reading its input.
-  child.stdin.on("error", () => undefined);
-  child.stdin.end(`${JSON.stringify(data)}\n`);
-  const printed = { stdout: "", stderr: "" };
-  child.stdout.on("data", (bytes: Buffer) => {
-    if (printed.stdout.length < mostPrinted) printed.stdout += bytes.toString();
-  });
-  child.stderr.on("data", (bytes: Buffer) => {
-    printed.stderr = `${printed.stderr}${bytes.toString()}`.slice(-1000);
-    process.stderr.write(bytes);
-  });
-  let killing: ReturnType<typeof setTimeout> | undefined;
-  const lose = (): void => {
-    if (SynodError.is(signal.reason)) log(`synod: ${signal.reason.message}`);
-    child.kill("SIGTERM");
-    killing = setTimeout(() => child.kill("SIGKILL"), graceMs);
-  };
-  signal.addEventListener("abort", lose, { once: true });
-  try {
-    const code = await new Promise((resolve, reject) => {
-      child.once("error", reject);
-      child.once("close", (own, ended) => resolve(own ?? ended));
-    });
-    if (code === 0) return valueIn(printed.stdout);
-    throw new Error(`${command} ended with ${String(code)}: ${printed.stderr.trim()}`);
-  } finally {
-    clearTimeout(killing);
-    signal.removeEventListener("abort", lose);
-  }
 }

@@ -1,0 +1,65 @@
+/** `synod schedule`: sets, shows and deletes schedules. The server validates the pattern, the zone and the policies. */
+import type { ScheduleSettings } from "../../client/index.ts";
+import { command } from "../command.ts";
+import type { Invocation } from "../command.ts";
+import { UsageError } from "../errors.ts";
+import { readNumber } from "../flags.ts";
+import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, transportOf } from "./client.ts";
+import { valueIn } from "./job-command.ts";
+import { checkForm, printAnswer, printList } from "./resources.ts";
+
+const forms = [
+  "put NAME CRON --zone ZONE --queue NAME|--workflow NAME [--data DATA] [--missed HOW] [--overlap HOW] [--jitter SECONDS]",
+  "get NAME [--next N]",
+  "delete NAME",
+  "list",
+];
+
+const flags = {
+  zone: { value: "ZONE", about: "the time zone of the pattern, such as Europe/Berlin or UTC" },
+  queue: { value: "NAME", about: "add a job to this queue" },
+  workflow: { value: "NAME", about: "start a run of this workflow" },
+  data: { value: "DATA", about: "the job's data or the run's input: JSON, or text" },
+  missed: { value: "HOW", about: "after an outage: latest (default), skip or all", offers: ["latest", "skip", "all"] },
+  overlap: {
+    value: "HOW",
+    about: "if the last one has not ended: allow (default), skip or replace",
+    offers: ["allow", "skip", "replace"],
+  },
+  jitter: { value: "SECONDS", about: "delay each start by a fixed part of this time (0)" },
+  next: { value: "N", about: "how many planned times to show (5)" },
+  ...alwaysJson,
+  ...connectionFlags,
+};
+
+export const schedule = command({
+  name: "schedule",
+  about: "start jobs or workflows at the times of a cron pattern",
+  usage: ["put|get|delete|list", ...forms],
+  verbs: ["put", "get", "delete", "list"],
+  words: [1, Infinity],
+  flags,
+  notes: `Example: synod schedule put nightly '30 2 * * *' --zone Europe/Berlin --queue reports
+${connectionNotes}`,
+  run: async (invocation) =>
+    explained(async () => {
+      const { values, words } = invocation;
+      const [verb, name = "", cron = ""] = words;
+      if (verb === "put" && words.length > 3) throw new UsageError("put the cron pattern in quotes, as '30 2 * * *'");
+      checkForm("schedule", forms, invocation);
+      if (verb === "list") return printList(transportOf(values), "/schedules");
+      const named = clientOf(values).schedule(name);
+      if (verb === "get") return printAnswer(await named.get({ next: readNumber("--next", values.next) }));
+      return printAnswer(await (verb === "put" ? named.put(settingsOf(cron, values)) : named.delete()));
+    }),
+});
+
+function settingsOf(cron: string, values: Invocation<keyof typeof flags>["values"]): ScheduleSettings {
+  const { zone, queue, workflow, missed, overlap } = values;
+  if (zone === undefined) throw new UsageError("--zone is needed, as Europe/Berlin or UTC");
+  if ((queue === undefined) === (workflow === undefined))
+    throw new UsageError("either --queue or --workflow is needed");
+  const data = valueIn(values.data ?? "");
+  const target = queue === undefined ? { run: { workflow, input: data } } : { job: { queue, data } };
+  return { cron, zone, missed, overlap, jitter: readNumber("--jitter", values.jitter), ...target } as ScheduleSettings;
+}

@@ -1,0 +1,107 @@
+/** `synod workflow` stores and shows workflows, and `synod run` starts and steers their runs. */
+import { segment } from "../../client/transport.ts";
+import { command } from "../command.ts";
+import { print } from "../output.ts";
+import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line, transportOf } from "./client.ts";
+import { valueIn } from "./job-command.ts";
+import { checkForm, printAnswer, printList, readText } from "./resources.ts";
+
+const pathOf = (name: string): string => `/workflows/${segment(name, "the workflow")}`;
+const workflowForms = ["put NAME [FILE]", "get NAME", "delete NAME", "list"];
+
+export const workflow = command({
+  name: "workflow",
+  about: "define the steps of a workflow",
+  usage: ["put|get|delete|list", ...workflowForms],
+  verbs: ["put", "get", "delete", "list"],
+  words: [1, 3],
+  flags: { ...alwaysJson, ...connectionFlags },
+  notes: `FILE, or standard input, has the JSON of PUT /workflows/NAME:
+
+  {"steps":{"encode":{"queue":"encode","each":"input.parts"},"join":{"queue":"join","after":["encode"]}}}
+
+${connectionNotes}`,
+  run: async (invocation) =>
+    explained(async () => {
+      checkForm("workflow", workflowForms, invocation);
+      const { values, words } = invocation;
+      const [verb, name = "", file = "-"] = words;
+      const transport = transportOf(values);
+      if (verb === "list") return printList(transport, "/workflows");
+      if (verb === "get" || verb === "delete") return printAnswer(await clientOf(values).workflow(name)[verb]());
+      // Sent as it is, so that the server names the line of a mistake.
+      const body = await readText(file);
+      const headers = { "content-type": "application/json" };
+      return printAnswer(
+        (await transport.send({ method: "PUT", path: pathOf(name), headers, body, repeatable: "once" })).json,
+      );
+    }),
+});
+
+const runForms = [
+  "start WORKFLOW [INPUT] [--key TEXT]",
+  "list WORKFLOW [--state STATE]",
+  "get ID",
+  "wait ID",
+  "parts ID STEP",
+  "send ID EVENT [DATA]",
+  "cancel ID",
+  "retry ID [--from STEP]",
+];
+
+export const run = command({
+  name: "run",
+  about: "start, show, cancel or retry a run of a workflow",
+  usage: ["start|get|wait|...", ...runForms],
+  verbs: runForms.map((form) => form.replace(/ .*/, "")),
+  words: [1, 4],
+  flags: {
+    key: { value: "TEXT", about: "the workflow has one run with this key at a time" },
+    state: {
+      value: "STATE",
+      about: "running (default), done, failed or cancelled",
+      offers: ["running", "done", "failed", "cancelled"],
+    },
+    from: { value: "STEP", about: "repeat this step and all that depend on it" },
+    json: { about: "start prints JSON, as the others always do" },
+    ...connectionFlags,
+  },
+  notes: `INPUT and DATA are JSON, or text. start prints the run's id.
+wait prints the run when it has ended. Its exit code is 1 unless the run is done.
+${connectionNotes}`,
+  run: async (invocation) =>
+    explained(async () => {
+      checkForm("run", runForms, invocation);
+      const { values, switches, words } = invocation;
+      const [verb, name = "", second = "", third = ""] = words;
+      const synod = clientOf(values);
+      switch (verb) {
+        case "start": {
+          const { id } = await synod.workflow(name).start(valueIn(second), { key: values.key });
+          print(switches.has("json") ? line({ id }) : `${id}\n`);
+          return 0;
+        }
+        case "list":
+          return printList(
+            transportOf(values),
+            `${pathOf(name)}/runs`,
+            new URLSearchParams({ state: values.state ?? "running" }),
+          );
+        case "wait": {
+          const ended = await synod.run(name).ended();
+          return printAnswer(ended, ended.state === "done");
+        }
+        case "parts":
+          for await (const part of synod.run(name).parts(second)) print(line(part));
+          return 0;
+        case "send":
+          return printAnswer(await synod.run(name).send(second, valueIn(third)));
+        case "cancel":
+          return printAnswer(await synod.run(name).cancel());
+        case "retry":
+          return printAnswer(await synod.run(name).retry({ from: values.from }));
+        default:
+          return printAnswer(await synod.run(name).get());
+      }
+    }),
+});
