@@ -48,7 +48,9 @@ export async function runSeed(seed: number, options: Options = {}): Promise<RunR
   try {
     return await run({ seed, ...options });
   } catch (error) {
-    const flags = (["registry", "crowds", "api"] as const).filter((flag) => options[flag]).map((flag) => `--${flag} `);
+    const flags = (["registry", "crowds", "api", "jobs"] as const)
+      .filter((flag) => options[flag])
+      .map((flag) => `--${flag} `);
     if (options.clocks !== undefined) flags.push(`--clocks ${options.clocks} `);
     const leaders = options.placement === true ? ", with restless leaders" : "";
     const again = `npm run sim -- ${flags.join("")}--seed ${seed} --trace`;

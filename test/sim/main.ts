@@ -3,7 +3,7 @@
  * `--minutes M` goes on from S for so long instead; `--seed S --trace` shows one run, event by event; `--stop` ends with
  * the first seed that fails; `--registry` lets those who live by the registry take part, `--api` clients of the public API,
  * `--crowds` readers who come together. `--clocks MODE` says how wrong the clocks are, instead of the seed (`swarm.ts`).
- * `--services` runs the simulation of service discovery instead (`services/run.ts`).
+ * `--services` runs the simulation of service discovery instead (`services/run.ts`), and `--jobs` that of jobs (`jobs/run.ts`).
  */
 import { parseArgs } from "node:util";
 import { run } from "./run.ts";
@@ -22,6 +22,7 @@ interface Plan {
   readonly registry: boolean;
   readonly crowds: boolean;
   readonly api: boolean;
+  readonly jobs: boolean;
   readonly clocks: ClockMode | undefined;
 }
 
@@ -39,10 +40,11 @@ function planOf(args: readonly string[]): Plan {
       registry: { type: "boolean", default: false },
       crowds: { type: "boolean", default: false },
       api: { type: "boolean", default: false },
+      jobs: { type: "boolean", default: false },
       clocks: { type: "string" },
     },
   });
-  const { seed, from, seeds, minutes, trace, stop, registry, crowds, api } = values;
+  const { seed, from, seeds, minutes, trace, stop, registry, crowds, api, jobs } = values;
   if (seed !== undefined && (from !== undefined || seeds !== undefined || minutes !== undefined))
     throw new Error("--seed stands alone");
   if (seeds !== undefined && minutes !== undefined) throw new Error("either --seeds or --minutes");
@@ -62,6 +64,7 @@ function planOf(args: readonly string[]): Plan {
     registry,
     crowds,
     api,
+    jobs,
     clocks,
   };
 }
@@ -95,6 +98,7 @@ async function main(plan: Plan): Promise<number> {
         registry: plan.registry,
         crowds: plan.crowds,
         api: plan.api,
+        jobs: plan.jobs,
         ...(plan.clocks === undefined ? {} : { clocks: plan.clocks }),
         ...(plan.trace ? { trace: say } : {}),
       });
@@ -106,7 +110,7 @@ async function main(plan: Plan): Promise<number> {
       failed.push(seed);
       say(`seed ${seed} FAILED: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
       say(
-        `to see it: npm run sim -- ${plan.services ? "--services " : ""}${plan.registry ? "--registry " : ""}${plan.crowds ? "--crowds " : ""}${plan.api ? "--api " : ""}${plan.clocks === undefined ? "" : `--clocks ${plan.clocks} `}--seed ${seed} --trace`,
+        `to see it: npm run sim -- ${plan.services ? "--services " : ""}${plan.registry ? "--registry " : ""}${plan.crowds ? "--crowds " : ""}${plan.api ? "--api " : ""}${plan.jobs ? "--jobs " : ""}${plan.clocks === undefined ? "" : `--clocks ${plan.clocks} `}--seed ${seed} --trace`,
       );
       if (plan.stop) break;
     }

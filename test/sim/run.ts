@@ -37,6 +37,7 @@ import { Cluster } from "./cluster.ts";
 import { brew, faultNames, heal, strike } from "./faults/all.ts";
 import { setClocks } from "./faults/clocks.ts";
 import { digestAtOnce, drawUuids } from "./http.ts";
+import { simulateJobs } from "./jobs/run.ts";
 import type { Tuning } from "./nodes/replica-instance.ts";
 import { turnSmallPages, turnSmallerPages } from "./small-pages.ts";
 import { drawSwarm } from "./swarm.ts";
@@ -88,6 +89,8 @@ export interface RunOptions {
   readonly crowds?: boolean;
   /** With clients of the public API. */
   readonly api?: boolean;
+  /** With producers and workers of jobs, instead of all other clients. */
+  readonly jobs?: boolean;
   /** How wrong the clocks are; without it, the seed says. */
   readonly clocks?: ClockMode;
 }
@@ -109,7 +112,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
   const putBack = [digestAtOnce(), drawUuids(options.seed), turnSmallPages()];
   if (options.api === true) putBack.unshift(turnSmallerPages());
   try {
-    return await simulate(options);
+    return await (options.jobs === true ? simulateJobs(options, soon) : simulate(options));
   } finally {
     for (const one of putBack) one();
   }

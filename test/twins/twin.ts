@@ -20,6 +20,7 @@ export const simulations = {
   "service simulation": ["--services"],
   "crowd simulation": ["--crowds"],
   "API simulation": ["--api"],
+  "job simulation": ["--jobs"],
   "clock simulation": ["--clocks", "wrong"],
 } as const;
 

@@ -15,6 +15,7 @@ import { healthChecks } from "./health-checks.ts";
 import { heldRows } from "./held-rows.ts";
 import { hostChecks } from "./host-checks.ts";
 import { identity } from "./identity.ts";
+import { jobClusters } from "./job-clusters.ts";
 import { jobs } from "./jobs.ts";
 import { learner } from "./learner.ts";
 import { locks } from "./locks.ts";
@@ -61,6 +62,7 @@ export const catalogue: readonly Twin[] = [
   ...jobs,
   ...workflows,
   ...schedules,
+  ...jobClusters,
   ...push,
   ...watches,
   ...compaction,

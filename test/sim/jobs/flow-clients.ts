@@ -1,0 +1,66 @@
+/** Clients of workflows and schedules in the simulator: they start, approve, cancel and retry runs, and change the workflow. */
+import { json } from "../actors/api-answers.ts";
+import type { ApiDesk, Sent } from "../actors/api-desk.ts";
+import { insist } from "./queue-clients.ts";
+
+const queue = "steps";
+export const tolerated = 1;
+export const sleepSeconds = 2;
+
+/** Versions alternate between two names of the last step, so a job shows which version it belongs to. */
+export const mergeOf = (version: number): string => `merge${version % 2}`;
+
+function definition(version: number): Sent {
+  const steps = {
+    split: { queue },
+    encode: { queue, each: "split.parts", tolerate: tolerated },
+    rest: { sleep: sleepSeconds, after: ["split"] },
+    review: { event: "approved", within: 30 },
+    [mergeOf(version)]: { queue, after: ["encode", "rest", "review"] },
+  };
+  return { method: "PUT", path: "/workflows/film", body: { steps } };
+}
+
+/** All run each minute. Their jitter spreads them over the storm. */
+export const schedules = { all1: "all", all2: "all", latest1: "latest", latest2: "latest" } as const;
+export const jitterSeconds = 25;
+
+const schedule = (name: string, missed: string, data: number): Sent => ({
+  method: "PUT",
+  path: `/schedules/${name}`,
+  body: { cron: "* * * * *", zone: "UTC", missed, jitter: jitterSeconds, job: { queue, data } },
+});
+
+export async function defineFlows(api: ApiDesk): Promise<void> {
+  await insist(api, "operator", definition(1));
+  for (const [name, missed] of Object.entries(schedules)) await insist(api, "operator", schedule(name, missed, 0));
+}
+
+export async function deleteSchedules(api: ApiDesk): Promise<void> {
+  for (const name of Object.keys(schedules)) {
+    await insist(api, "operator", { method: "GET", path: `/schedules/${name}` });
+    await insist(api, "operator", { method: "DELETE", path: `/schedules/${name}`, key: `delete-${name}` });
+  }
+}
+
+export async function startRuns(api: ApiDesk, client: string): Promise<void> {
+  const { dice } = api;
+  const ids: string[] = [];
+  const send = async (method: Sent["method"], path: string, body?: object) =>
+    api.call(client, { method, path, body, ...api.named(client) });
+  while (api.running) {
+    const key = api.mark(client);
+    for (let copies = dice.whole(1, 2); copies > 0; copies -= 1) {
+      const { id } = json((await send("POST", "/workflows/film/runs", { key })).body);
+      if (typeof id === "string") ids.push(id);
+    }
+    if (dice.chance(0.5)) await api.call(client, definition(dice.whole(1, 2)));
+    // Other data must not move a planned time.
+    if (dice.chance(0.7)) await api.call(client, schedule("all1", "all", dice.whole(1, 1000)));
+    await api.pause(dice.between(1_000, 12_000));
+    if (ids.length === 0) continue;
+    if (dice.chance(0.9)) await send("POST", `/runs/${ids.at(-1)}/events/approved`, {});
+    if (dice.chance(0.2)) await send("DELETE", `/runs/${ids.at(-1)}`);
+    if (dice.chance(0.5)) await send("POST", `/runs/${dice.pick(ids)}/retry`, {});
+  }
+}

@@ -1,0 +1,94 @@
+/** J5 to J8, judged by the jobs that runs and schedules have added, and by the data that workers received. */
+import { isDeepStrictEqual } from "node:util";
+import { json, listOf } from "../actors/api-answers.ts";
+import type { ApiDesk } from "../actors/api-desk.ts";
+import { violated } from "../checkers/checker.ts";
+import { jitterSeconds, mergeOf, schedules, sleepSeconds, tolerated } from "./flow-clients.ts";
+import type { JobHistory, Version } from "./job-history.ts";
+import { claimedIn } from "./queue-clients.ts";
+
+const minuteMs = 60_000;
+
+const createdIn = ({ jobs }: JobHistory): readonly Version[] => [...jobs.values()].flatMap((all) => all.slice(0, 1));
+const resultOf = (job: Version | undefined): unknown => JSON.parse(job?.result ?? "null");
+
+export function checkRuns(history: JobHistory, api: ApiDesk): void {
+  const { world } = api.desk;
+  const claims = api.calls.filter(({ sent }) => sent.path.endsWith("/claims"));
+  const received = new Map(claims.flatMap(({ body }) => claimedIn(body)).map(({ id, data }) => [id, json(data)]));
+  for (const [id, { state, version, starts }] of history.runs) {
+    world.count(`run-${state}`);
+    if (starts.length > 1) world.count("run-retried");
+    const jobs = createdIn(history).filter(({ part }) => part?.run === id);
+    // Only a retry gives a part another job.
+    const places = jobs.map(
+      ({ part, revision }) => `${part?.step} ${part?.index} ${starts.findLast((at) => at <= revision)}`,
+    );
+    if (new Set(places).size < places.length) violated("J5", `${id} has started a part twice: ${places.join(", ")}`);
+    const merges = jobs.filter(({ part }) => part?.step.startsWith("merge"));
+    for (const merge of merges) {
+      world.count("run-merge-checked");
+      if (merge.part?.step !== mergeOf(version))
+        violated("J6", `${id} of version ${version} has run ${merge.part?.step}`);
+      checkMerge(
+        merge,
+        jobs.flatMap((one) => history.at(one.id, merge.revision) ?? []),
+        received.get(merge.id)?.["results"],
+      );
+    }
+    if (state === "running") violated("J7", `${id} is still running at the end`);
+    if (state === "done" && history.at(merges.at(-1)?.id ?? "")?.state !== "done")
+      violated("J5", `${id} is done without its merge`);
+  }
+  for (const { sent, status, body } of api.calls) {
+    if (sent.path !== "/workflows/film/runs" || status === null || status >= 300) continue;
+    const ids = [...history.runs].filter(([, { key }]) => key === json(sent.body)["key"]).map(([id]) => id);
+    if (ids.join() !== json(body)["id"])
+      violated("J7", `${JSON.stringify(body)} was accepted, and its key has the runs [${ids.join()}]`);
+  }
+}
+
+/** @param jobs of the run, as they were when the merge was added. @param results as a worker received them, if one did. */
+function checkMerge({ id, logTime }: Version, jobs: readonly Version[], results: unknown): void {
+  const lastOf = (step: string, index: number) =>
+    jobs.findLast(({ part }) => part?.step === step && part.index === index);
+  const split = lastOf("split", 0);
+  if (split?.state !== "done" || logTime < split.endedAt + sleepSeconds * 1000)
+    violated("J5", `${id} was added before the sleep had ended`);
+  const parts = listOf(json(resultOf(split))["parts"]).map((_, index) => lastOf("encode", index));
+  const failed = parts.filter((part) => part?.state !== "done");
+  if (failed.length > tolerated || failed.some((part) => part?.state !== "dead"))
+    violated("J5", `${id} was added while its parts were ${parts.map((part) => part?.state ?? "missing").join(", ")}`);
+  if (results !== undefined && !isDeepStrictEqual(json(results)["encode"], parts.map(resultOf)))
+    violated("J5", `${id} did not get the results of its parts in order: ${JSON.stringify(results)}`);
+}
+
+/** @param from,until log times between which all schedules existed. The cluster was healthy at `until`. */
+export function checkSchedules(
+  history: JobHistory,
+  { from, until }: Readonly<Record<"from" | "until", number>>,
+  api: ApiDesk,
+): void {
+  for (const [name, missed] of Object.entries(schedules)) {
+    const shown = json(
+      api.calls.findLast(({ sent }) => sent.method === "GET" && sent.path === `/schedules/${name}`)?.body,
+    );
+    const offsetMs = Math.min(jitterSeconds, Number(shown["offset"])) * 1000;
+    const times: number[] = [];
+    for (const { key, logTime } of createdIn(history)) {
+      if (key?.startsWith(`${name}@`) !== true) continue;
+      const at = Date.parse(key.slice(name.length + 1));
+      if (at % minuteMs !== 0 || at <= (times.at(-1) ?? 0)) violated("J8", `${key} is not a new planned time`);
+      if (!(logTime >= at + offsetMs)) violated("J8", `${key} started ${at + offsetMs - logTime} ms early`);
+      api.desk.world.count(logTime > at + offsetMs + 1_500 ? "schedule-late" : "schedule-on-time");
+      times.push(at);
+    }
+    // The key of a job would hide a second start, but the counts of the schedule do not.
+    if (Number(shown["started"]) + Number(shown["skipped"]) > times.length)
+      violated("J8", `${name} has handled a planned time twice`);
+    for (let at = Math.ceil((from + 1) / minuteMs) * minuteMs; at + offsetMs <= until; at += minuteMs) {
+      if (!times.some((one) => one === at || (missed === "latest" && one > at)))
+        violated("J8", `${name} has no job for ${new Date(at).toISOString()}`);
+    }
+  }
+}

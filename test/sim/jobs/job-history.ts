@@ -1,0 +1,90 @@
+/**
+ * Every state that each job ever had, from applying the chosen log to a new store. The store only provides the history:
+ * the checkers judge it by the rules, and compare it with what clients were told.
+ */
+import { decodeBatch } from "../../../src/store/batch-codec.ts";
+import { startOf } from "../../../src/store/events.ts";
+import { jobId, partsOf, recordKey } from "../../../src/store/jobs/keys.ts";
+import { readJob } from "../../../src/store/jobs/record.ts";
+import type { JobRecord } from "../../../src/store/jobs/record.ts";
+import type { StoreLimits } from "../../../src/store/store-limits.ts";
+import { Store } from "../../../src/store/store.ts";
+import { runKey } from "../../../src/store/workflows/keys.ts";
+import { runForm } from "../../../src/store/workflows/record.ts";
+import type { RunRecord } from "../../../src/store/workflows/record.ts";
+import { slot } from "../../../src/support/brand.ts";
+import type { ByteString } from "../../../src/support/brand.ts";
+import { textOf } from "../../../src/support/bytes.ts";
+import { NodeSql } from "../../support/node-sql.ts";
+import { violated } from "../checkers/checker.ts";
+import type { ChosenLog } from "../checkers/chosen-log.ts";
+
+export interface Version extends JobRecord {
+  readonly id: string;
+  readonly queue: string;
+  readonly revision: number;
+  readonly logTime: number;
+  /** The true time at which the change was chosen. */
+  readonly chosenAt: number;
+}
+
+const everyKey = {
+  range: { key: "a" as ByteString, end: "\u00ff" as ByteString },
+  puts: true,
+  deletes: false,
+  previous: false,
+};
+const unbounded = { events: 1e6, bytes: 1e9, changes: 1e6 };
+
+export class JobHistory {
+  /** In the order of the log. */
+  readonly versions: Version[] = [];
+  readonly jobs: ReadonlyMap<string, readonly Version[]>;
+  /** Writes of clients' keys. */
+  readonly writes: { readonly key: string; readonly value: string; readonly revision: number }[] = [];
+  /** The last record of each run, by id, and the revisions at which it started or was retried. */
+  readonly runs = new Map<string, RunRecord & { readonly starts: readonly number[] }>();
+  readonly digest: string;
+
+  constructor(chosen: ChosenLog, limits: Partial<StoreLimits>) {
+    const sql = new NodeSql();
+    const store = new Store(sql, { limits });
+    for (let at = 1; at <= chosen.slots; at += 1) {
+      const encoded = chosen.at(at) ?? violated("L1", `slot ${at} was never chosen, but a later one was`);
+      const batch = decodeBatch(encoded);
+      if ("type" in batch) violated("L4", `slot ${at} cannot be read: ${batch.type}`);
+      const from = startOf(store.revision + 1);
+      store.apply(slot(at), encoded, batch);
+      const found = store.events({ ...everyKey, from }, unbounded);
+      if (found.type !== "events") violated("N1", `the changes of slot ${at} cannot be read`);
+      for (const { entry } of found.events) {
+        const { key, value, modRevision: revision } = entry;
+        if (key.startsWith("k")) this.writes.push({ key: key.slice(1), value: textOf(value) ?? "", revision });
+        const { queue = "", rest = "" } = partsOf(key) ?? {};
+        if (key === runKey({ workflow: queue, run: rest }))
+          this.#addRun(jobId(queue, rest), runForm.read(value), revision);
+        if (key !== recordKey(queue, rest)) continue;
+        const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at) };
+        this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when });
+      }
+    }
+    this.jobs = Map.groupBy(this.versions, ({ id }) => id);
+    this.digest = store.digest();
+    sql.close();
+  }
+
+  #addRun(id: string, record: RunRecord, revision: number): void {
+    const { state, starts = [] } = this.runs.get(id) ?? {};
+    this.runs.set(id, { ...record, starts: state === "running" ? starts : [...starts, revision] });
+  }
+
+  /** The job at a revision; by default at the end. */
+  at(id: string, revision = Infinity): Version | undefined {
+    return this.jobs.get(id)?.findLast((one) => one.revision <= revision);
+  }
+
+  isValid(id: string, token: number, revision: number): boolean {
+    const job = this.at(id, revision);
+    return job?.state === "running" && job.token === token;
+  }
+}

@@ -1,0 +1,108 @@
+/** J1 to J4 in the answers: everything that producers and workers were told agrees with the history of the jobs. */
+import { isDeepStrictEqual } from "node:util";
+import { claimOf, json, listOf } from "../actors/api-answers.ts";
+import type { ApiCall, ApiDesk } from "../actors/api-desk.ts";
+import { violated } from "../checkers/checker.ts";
+import type { JobHistory } from "./job-history.ts";
+import { attemptName, claimedIn, queues } from "./queue-clients.ts";
+
+/** A waiting claim of a healthy cluster notices a ready job within this time. */
+const noticeMs = 2_500;
+
+export class QueueAnswers {
+  readonly #history: JobHistory;
+  readonly #api: ApiDesk;
+  readonly #healthyFrom: number;
+  /** The attempts that some worker has received. */
+  readonly #received = new Set<string>();
+
+  constructor(history: JobHistory, api: ApiDesk, healthyFrom: number) {
+    this.#history = history;
+    this.#api = api;
+    this.#healthyFrom = healthyFrom;
+  }
+
+  check(call: ApiCall): void {
+    const { path } = call.sent;
+    if (path.endsWith("/jobs")) this.#added(call);
+    if (path === "/kv/guarded" && call.status === 412) this.#api.desk.world.count("job-write-fenced");
+    if (call.status !== 200) return;
+    if (path.endsWith("/claims")) this.#claimed(call);
+    if (path === "/queues/open/claims") this.#missedNothing(call);
+    if (path === "/attempts") this.#reported(call);
+  }
+
+  #added(call: ApiCall): void {
+    if (claimOf(call).type === "unknown") this.#api.desk.world.count("job-add-unknown");
+    const sent = listOf(json(call.sent.body)["jobs"]).map(json);
+    for (const [at, { id, status }] of listOf(json(call.body)["results"]).map(json).entries()) {
+      this.#api.desk.world.count(`job-added-${String(status)}`);
+      const [first] = this.#history.jobs.get(String(id)) ?? [];
+      if (first === undefined || first.key !== sent[at]?.["key"] || status === 422)
+        violated("J3", `${String(id)} was answered with ${String(status)}, and is not the job that was sent`);
+      if (Math.max(0, first.readyAt - first.logTime) !== Number(sent[at]?.["delay"]) * 1000)
+        violated("J4", `the delay of ${first.id} does not follow log time`);
+    }
+  }
+
+  #claimed(call: ApiCall): void {
+    for (const job of claimedIn(call.body)) {
+      const name = attemptName(job);
+      const stored = this.#history.at(job.id, job.token);
+      if (this.#received.has(name)) violated("J1", `two workers received ${name}`);
+      this.#received.add(name);
+      if (stored?.token !== job.token || stored.worker !== call.client || stored.attempts !== job.attempt)
+        violated("J1", `${call.client} received ${name}, which the log did not give to it`);
+      if (!isDeepStrictEqual(job.checkpoint, JSON.parse(stored.checkpoint ?? "null")))
+        violated("J3", `${name} came without its checkpoint`);
+      if (stored.key?.startsWith("#") === true && json(job.data)["key"] !== stored.key)
+        violated("J3", `${name} came without its data`);
+    }
+  }
+
+  /** In a queue without limits, no job stays ready during a whole claim that returns none, or for long while one waits. */
+  #missedNothing({ client, body, askedAt, returnedAt }: ApiCall): void {
+    const isEmpty = claimedIn(body).length === 0;
+    const { clocks } = this.#api.desk.cluster.swarm;
+    const knowsTime = askedAt > this.#healthyFrom && clocks !== "wild" && clocks !== "set-back";
+    for (const versions of this.#history.jobs.values()) {
+      for (const [at, { id, queue, state, readyAt, chosenAt }] of versions.entries()) {
+        if (queue !== "open" || state !== "waiting" || returnedAt === null) continue;
+        const leftAt = versions[at + 1]?.chosenAt ?? Infinity;
+        if (isEmpty && readyAt === 0 && chosenAt < askedAt && leftAt > returnedAt)
+          violated("J4", `${client} got no job although ${id} was ready`);
+        const waitedMs = Math.min(leftAt, returnedAt) - Math.max(chosenAt, readyAt, askedAt);
+        if (knowsTime && waitedMs > noticeMs) violated("J4", `${client} waited ${waitedMs} ms while ${id} was ready`);
+      }
+    }
+  }
+
+  #reported(call: ApiCall): void {
+    const revision = Number(call.headers.get("synod-revision"));
+    const results = listOf(json(call.body)["results"]).map(json);
+    for (const [at, report] of listOf(json(call.sent.body)["attempts"]).map(json).entries()) {
+      const [id, token, isTaken] = [String(report["id"]), Number(report["token"]), results[at]?.["status"] === 200];
+      const job = this.#history.at(id, revision);
+      const isValid = this.#history.isValid(id, token, revision);
+      const told = `${JSON.stringify(report)} was answered with ${JSON.stringify(results[at])} at revision ${revision}`;
+      this.#api.desk.world.count(isTaken ? "job-report-taken" : "job-report-lost");
+      if (isTaken ? job?.token !== token : isValid) violated("J1", told);
+      if ("done" in report && isTaken !== (job?.result === JSON.stringify(report["done"]))) violated("J2", told);
+      if (isTaken && isValid !== "checkpoint" in report) violated("J1", told);
+      if (isTaken && "checkpoint" in report) this.#renewed(id, revision);
+    }
+  }
+
+  /** A renewal that was confirmed keeps the attempt for a whole lease. Each one here changes the checkpoint. */
+  #renewed(id: string, revision: number): void {
+    const renewed = this.#history.at(id, revision);
+    const ended = this.#history.jobs.get(id)?.find((one) => one.revision > revision && one.state !== "running");
+    const error = ended?.errors.at(-1);
+    if (renewed === undefined || error?.message.startsWith("lease-expired") !== true) return;
+    const { clocks } = this.#api.desk.cluster.swarm;
+    if (isDeepStrictEqual(renewed.errors, ended?.errors) || clocks === "wild" || clocks === "set-back") return;
+    this.#api.desk.world.count("job-lease-checked");
+    if (error.at - renewed.logTime < (queues[renewed.queue]?.lease ?? 0) * 1000)
+      violated("J3", `the lease of ${id} ended ${error.at - renewed.logTime} ms after a renewal`);
+  }
+}

@@ -1,0 +1,67 @@
+/** J1 to J4 in the history of all jobs: which state may follow which, the limits of queues, and the writes of attempts. */
+import { json } from "../actors/api-answers.ts";
+import { violated } from "../checkers/checker.ts";
+import type { World } from "../world.ts";
+import type { JobHistory, Version } from "./job-history.ts";
+import { attemptName, queues } from "./queue-clients.ts";
+
+export function checkQueueRules(history: JobHistory, world: World): void {
+  const latest = new Map<string, Version>();
+  for (const after of history.versions) {
+    const before = latest.get(after.id);
+    latest.set(after.id, after);
+    if (before === undefined) continue;
+    world.count(`job-${before.state}-to-${after.state}`);
+    checkChange(before, after);
+    if (before.state !== "running" && after.state === "running") checkClaim(before, after, [...latest.values()]);
+  }
+  checkWrites(history, world);
+  const keys = new Set<string>();
+  for (const { id, state, queue, key } of latest.values()) {
+    if (state === "waiting" || state === "running") violated("J3", `${id} is still ${state} at the end`);
+    if (key !== null && keys.has(`${queue} ${key}`)) violated("J3", `${queue} has two jobs with the key ${key}`);
+    keys.add(`${queue} ${key}`);
+  }
+}
+
+function checkChange(before: Version, after: Version): void {
+  const { id, revision, state, token } = after;
+  if (before.state === "done") violated("J2", `${id} was done, and changed at revision ${revision}`);
+  const isClaim = before.state === "waiting" && state === "running";
+  if (state === "running" && token !== (isClaim ? revision : before.token))
+    violated("J1", `${id} has the token ${token} at ${revision}`);
+  if (state === "done" && (before.state !== "running" || resultOf(after)["by"] !== attemptName(before)))
+    violated("J1", `${id} was ${before.state} with token ${token}, and got the result ${after.result}`);
+  const hasAttempts = after.attempts < (queues[after.queue]?.attempts ?? 0);
+  if (state === "dead" && hasAttempts && after.errors.at(-1)?.message !== "final")
+    violated("J3", `${id} is dead after ${after.attempts} attempts`);
+  if (state === "waiting" && !hasAttempts) violated("J3", `${id} waits after its last attempt`);
+  if (state === "waiting" && before.cancelling) violated("J3", `${id} waits although it was cancelled`);
+}
+
+function checkClaim(before: Version, { id, queue, group, logTime }: Version, all: readonly Version[]): void {
+  if (before.state !== "waiting") violated("J4", `${id} was claimed while it was ${before.state}`);
+  if (logTime < before.readyAt) violated("J4", `${id} was claimed ${before.readyAt - logTime} ms early`);
+  const { concurrency = Infinity, perGroup = Infinity } = queues[queue] ?? {};
+  const running = all.filter((one) => one.queue === queue && one.state === "running");
+  if (running.length > concurrency || running.filter((one) => one.group === group).length > perGroup)
+    violated("J4", `${id} was claimed beyond a limit: ${running.map((one) => one.id).join(", ")} run`);
+}
+
+function checkWrites(history: JobHistory, world: World): void {
+  for (const id of history.jobs.keys()) {
+    const last = history.at(id);
+    const expected = last !== undefined && resultOf(last)["wrote"] === true ? [last.revision] : [];
+    const written = history.writes.filter(({ key }) => key === `results/${id}`).map(({ revision }) => revision);
+    if (written.length > 0) world.count("job-result-with-writes");
+    if (written.join() !== expected.join())
+      violated("J2", `the writes of ${id} have the revisions [${written.join()}], not [${expected.join()}]`);
+  }
+  for (const { value, revision } of history.writes) {
+    const [id = "", token] = value.split(";");
+    if (!history.isValid(id, Number(token), revision - 1))
+      violated("J1", `${value} wrote at revision ${revision}, when it was not valid`);
+  }
+}
+
+const resultOf = ({ result }: Version) => json(JSON.parse(result ?? "null"));

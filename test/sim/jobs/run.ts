@@ -1,0 +1,135 @@
+/**
+ * One simulated run with jobs: `npm run sim -- --jobs`. Cluster and faults are those of `../run.ts`. The storm lasts
+ * longer, because leases and schedules are slow. Afterwards the workers finish what is left, and every job must end.
+ */
+import { json } from "../actors/api-answers.ts";
+import { ApiDesk } from "../actors/api-desk.ts";
+import { Desk } from "../actors/desk.ts";
+import { violated } from "../checkers/checker.ts";
+import { ChosenLog } from "../checkers/chosen-log.ts";
+import { Cluster } from "../cluster.ts";
+import { brew, faultNames, heal, strike } from "../faults/all.ts";
+import { setClocks } from "../faults/clocks.ts";
+import type { Tuning } from "../nodes/replica-instance.ts";
+import type { RunOptions, RunResult } from "../run.ts";
+import { drawSwarm } from "../swarm.ts";
+import { World } from "../world.ts";
+import { defineFlows, deleteSchedules, startRuns } from "./flow-clients.ts";
+import { checkRuns, checkSchedules } from "./flow-rules.ts";
+import { JobHistory } from "./job-history.ts";
+import { QueueAnswers } from "./queue-answers.ts";
+import { insist, produce, queues, work } from "./queue-clients.ts";
+import { checkQueueRules } from "./queue-rules.ts";
+
+const stormMs = 70_000;
+const recoveryMs = 8_000;
+const healthyMs = 12_000;
+/** Far more than the remaining jobs need. */
+const drainMs = 300_000;
+const restMs = 15_000;
+const workersPerQueue = 2;
+
+export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<RunResult> {
+  // With odd seeds, commands leave most of the work on runs to timers.
+  const tuning =
+    options.seed % 2 === 0 ? usual : { ...usual, limits: { ...usual.limits, jobCommandKeys: 15, openParts: 3 } };
+  const world = new World(options.seed, options.trace ?? null);
+  const swarm = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
+  const chosen = new ChosenLog(world, swarm.regions.length);
+  const cluster = new Cluster(world, swarm, tuning, {
+    acceptorTurned: (turn) => chosen.watch(turn),
+    replicaTurned: () => undefined,
+  });
+  setClocks(cluster);
+  const desk = new Desk(cluster);
+  const api = new ApiDesk(desk, options.seed);
+  let events = 0;
+  const pass = async (ms: number): Promise<void> => {
+    world.after(0, () => world.stir());
+    events += await world.run(ms);
+  };
+  const passDuring = async (task: () => Promise<void>): Promise<void> => {
+    let isDone = false;
+    desk.begin(async () => task().then(() => void (isDone = true)));
+    for (const end = world.now + 2 * drainMs; !isDone; await pass(500))
+      if (world.now > end) violated("liveness", "a healthy cluster does not answer");
+  };
+
+  // The first planned time of the schedules is in the middle of the storm.
+  await pass(35_000);
+  await passDuring(async () => {
+    for (const [queue, body] of Object.entries(queues))
+      await insist(api, "operator", { method: "PUT", path: `/queues/${queue}`, body });
+    await defineFlows(api);
+  });
+  const scheduled = { from: logTimeOf(cluster), until: 0 };
+  let isOver = false;
+  for (const queue of Object.keys(queues)) {
+    for (let at = 0; at < workersPerQueue; at += 1)
+      desk.begin(async () => work(api, `${queue}${at}`, queue, () => isOver));
+  }
+  for (const client of ["producer0", "producer1"]) desk.begin(async () => produce(api, client));
+  desk.begin(async () => startRuns(api, "starter"));
+  brew(cluster);
+  for (const end = world.now + stormMs; world.now < end; strike(cluster)) await pass(world.between(50, 3_000));
+  heal(cluster);
+  const healthyFrom = world.now + recoveryMs;
+  await pass(recoveryMs + healthyMs);
+  desk.stop();
+  scheduled.until = logTimeOf(cluster);
+  await pass(recoveryMs);
+  await passDuring(async () => {
+    await deleteSchedules(api);
+    await drained(api);
+  });
+  await pass(restMs);
+  const drainedAt = chosen.slots;
+  await pass(restMs);
+  const idleSlots = chosen.slots - drainedAt;
+  isOver = true;
+  await pass(restMs);
+  const query = { type: "leases", after: "", limit: 1 } as const;
+  // Replicas that slept through the end catch up.
+  for (const node of cluster.replicas.values())
+    node.ask({ type: "read", consistency: { type: "linearizable" }, query }, () => undefined);
+  await pass(restMs);
+
+  const history = new JobHistory(chosen, tuning.limits ?? {});
+  for (const { region, store } of cluster.replicas.values())
+    if (store.digest() !== history.digest) violated("L2", `${region} ends with other rows than the log gives`);
+  checkQueueRules(history, world);
+  checkRuns(history, api);
+  checkSchedules(history, scheduled, api);
+  const answers = new QueueAnswers(history, api, healthyFrom);
+  for (const call of api.calls) answers.check(call);
+  for (const { client, sent, status, body, calledAt } of api.calls) {
+    const told = `${client}'s ${sent.method} ${sent.path}: ${JSON.stringify(body)}`;
+    if (json(body)["code"] === "internal") violated("U1", told);
+    if (calledAt > healthyFrom && status !== null && (status >= 500 || status === 400)) violated("liveness", told);
+  }
+  if (idleSlots > 0) violated("bounds", `idle workers added ${idleSlots} slots to the log`);
+  return {
+    traceHash: world.traceHash,
+    events,
+    simulatedMs: world.now - world.began,
+    counts: { ...world.counts },
+    slots: chosen.slots,
+    operations: api.calls.length,
+    answered: api.calls.filter(({ status }) => status !== null).length,
+  };
+}
+
+const logTimeOf = ({ replicas }: Cluster): number =>
+  Math.max(...[...replicas.values()].map(({ store }) => store.logTime));
+
+/** Waits until no job waits or runs. If the time is over first, the checkers name what is left. */
+async function drained(api: ApiDesk): Promise<void> {
+  const end = api.now + drainMs;
+  for (const path of ["/workflows/film", ...Object.keys(queues).map((queue) => `/queues/${queue}`)]) {
+    for (; api.now < end; await api.pause(2_000)) {
+      const { body } = await api.call("operator", { method: "GET", path });
+      const { waiting = 0, running } = json(json(body)["jobs"] ?? json(body)["runs"]);
+      if (waiting === 0 && running === 0) break;
+    }
+  }
+}
