@@ -1,6 +1,7 @@
 /** The client library in Node against a real Synod, with faults between them. One Synod serves all of these files. */
 import "./client/keys.ts";
 import "./client/calls.ts";
+import "./client/job-examples.ts";
 import "./client/jobs.ts";
 import "./client/locks.ts";
 import "./client/registrations.ts";
