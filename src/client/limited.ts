@@ -63,6 +63,20 @@ export async function limited<Result>(
   }
 }
 
+/**
+ * Calls `check`, which may abort the signal, before each read of its state. The state stays the platform's own, because
+ * Deno sends no event for a signal that already reads as aborted.
+ */
+export function checkOnRead(signal: AbortSignal, check: () => void): void {
+  for (const name of ["aborted", "reason", "throwIfAborted"]) {
+    const get = (): unknown => {
+      check();
+      return Reflect.get(AbortSignal.prototype, name, signal);
+    };
+    Object.defineProperty(signal, name, { get, configurable: true });
+  }
+}
+
 export type Timer = ReturnType<typeof setTimeout>;
 
 /** `clearTimeout` for a timer that may not exist: platforms differ in what they take then. */

@@ -5,7 +5,7 @@
  */
 import { asyncDispose } from "./dispose.ts";
 import { SynodError } from "./error.ts";
-import { msSince, stopTimer } from "./limited.ts";
+import { checkOnRead, msSince, stopTimer } from "./limited.ts";
 import type { Moment, Timer } from "./limited.ts";
 import { Store } from "./store.ts";
 import { backOff } from "./transport.ts";
@@ -37,7 +37,6 @@ export class Tenure extends Store {
   #renewed: Moment;
   #timer: Timer | undefined;
   #isOver = false;
-  #reason: unknown;
   #releasing: Promise<boolean> | null = null;
 
   /** @internal */
@@ -50,22 +49,7 @@ export class Tenure extends Store {
     this.#held = held;
     this.#renewed = held.sent;
     this.#forget = transport.lifetime.add((reason) => this.#end(reason));
-    const { signal } = this.#controller;
-    const isAborted = (): boolean => {
-      this.#check();
-      return this.#isOver;
-    };
-    Object.defineProperty(signal, "aborted", { get: isAborted, configurable: true });
-    Object.defineProperty(signal, "reason", {
-      get: () => (isAborted() ? this.#reason : undefined),
-      configurable: true,
-    });
-    Object.defineProperty(signal, "throwIfAborted", {
-      value: (): void => {
-        if (isAborted()) throw signal.reason;
-      },
-      configurable: true,
-    });
+    checkOnRead(this.#controller.signal, () => this.#check());
     this.#schedule(held.ttlMs / 3 - msSince(held.sent));
   }
 
@@ -112,7 +96,6 @@ export class Tenure extends Store {
   #end(reason: unknown): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#reason = reason;
     stopTimer(this.#timer);
     this.#forget();
     this.#controller.abort(reason);
