@@ -50,6 +50,9 @@ export const command = <Name extends string>(declared: Command<Name>): Command =
 export async function invoke(declared: Command, args: readonly string[]): Promise<number> {
   const { name, usage, verbs, flags, programAfter, words: [least, most] = [0, 0] } = declared;
   const end = programAfter !== undefined && args.includes(programAfter) ? args.indexOf(programAfter) : args.length;
+  if (programAfter === "--" && end === args.length && !args.includes("--help") && !args.includes("-h")) {
+    throw new UsageError(`write -- before the command to run: synod ${name} ${usage[0]}`);
+  }
   const names = Object.keys(flags).filter((flag) => `--${flag}` !== programAfter);
   const withValue = names.filter((flag) => flags[flag]?.value !== undefined);
   const switches = names.filter((flag) => !withValue.includes(flag));
@@ -63,7 +66,7 @@ export async function invoke(declared: Command, args: readonly string[]): Promis
     throw new UsageError(`"synod ${name} ${verb}" is no command: choose from ${verbs.join(", ")} (see --help)`);
   }
   const program = args.slice(end + 1);
-  const needsProgram = programAfter === "--" || end < args.length;
+  const needsProgram = end < args.length;
   if (given.words.length < least || (needsProgram && (program[0] ?? "") === "")) {
     throw new UsageError(`an argument is missing: synod ${name} ${usage[0]} (see --help)`);
   }

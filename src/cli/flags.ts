@@ -107,4 +107,4 @@ export function readUrl(flag: string, text: string | undefined): string {
 
 /** The bearer token from the environment, because other users can read command lines. */
 export const tokenOf = (environment: Readonly<Record<string, string | undefined>>): string | undefined =>
-  environment["SYNOD_TOKEN"] === "" ? undefined : environment["SYNOD_TOKEN"];
+  environment["SYNOD_TOKEN"]?.trim() || undefined;

@@ -1,5 +1,5 @@
-/** Reads the input of a command from a file or from standard input, up to a limit. */
-import { createReadStream } from "node:fs";
+/** Reads the input of a command from a file or from standard input. */
+import { createReadStream, readFileSync } from "node:fs";
 import { UsageError } from "./errors.ts";
 import { log } from "./output.ts";
 
@@ -21,3 +21,10 @@ export async function readInput(file: string, mostBytes: number): Promise<Uint8A
   if (size > mostBytes) throw new UsageError(`${name} has more than the limit of ${mostBytes} bytes`);
   return Buffer.concat(parts);
 }
+
+/** PowerShell writes files as UTF-16 with a byte-order mark. */
+export const asUtf8 = (bytes: Uint8Array): Uint8Array =>
+  bytes[0] === 0xff && bytes[1] === 0xfe ? Buffer.from(new TextDecoder("utf-16le").decode(bytes)) : bytes;
+
+/** The text of a file or descriptor, without a byte-order mark. */
+export const readText = (file: string | number): string => new TextDecoder().decode(asUtf8(readFileSync(file)));

@@ -1,5 +1,4 @@
 /** `synod receipts`: collects a chain of signed time receipts from several regions, and verifies such a chain. */
-import { readFileSync } from "node:fs";
 import { receiptHash, receiptKey, receiptKeys, verifyChain } from "../client/receipts.ts";
 import type { ChainVerdict, ReceiptKey } from "../client/receipts.ts";
 import { decodeReceipt } from "../time/receipt.ts";
@@ -8,6 +7,7 @@ import type { Invocation } from "./command.ts";
 import { CommandError, UsageError } from "./errors.ts";
 import { readUrl, tokenOf } from "./flags.ts";
 import { askJson } from "./deployment.ts";
+import { readText } from "./input.ts";
 import { print } from "./output.ts";
 import { regionsOf } from "./regions.ts";
 
@@ -89,7 +89,7 @@ async function verify(file: string, key: string | undefined, from: string | unde
 function readChain(file: string): { readonly chain: readonly unknown[]; readonly set: unknown } {
   let value: unknown;
   try {
-    value = JSON.parse(readFileSync(file === "-" ? 0 : file, "utf8"));
+    value = JSON.parse(readText(file === "-" ? 0 : file));
   } catch (error) {
     throw new CommandError(`${file} cannot be read: ${(error as Error).message}`);
   }

@@ -95,12 +95,17 @@ export class Transport {
   }
 
   unreachable(error: unknown): SynodError {
-    type Failure = { readonly code?: string; readonly message?: string; readonly cause?: unknown };
+    type Failure = {
+      readonly code?: string;
+      readonly message?: string;
+      readonly reason?: string;
+      readonly cause?: unknown;
+    };
     const outer = Object(error) as Failure;
-    const { code = outer.code, message = outer.message } = Object(outer.cause) as Failure;
+    const { code = outer.code, message = outer.message, reason = message } = Object(outer.cause) as Failure;
     const advice = wrongAddress.find(([pattern]) => pattern.test(`${code} ${message}`))?.[1];
     this.#wasReached ||= advice === undefined;
-    const text = `${this.#base} cannot be reached: ${message || code}${this.#wasReached ? "" : `: ${advice}`}`;
+    const text = `${this.#base} cannot be reached: ${reason || code}${this.#wasReached ? "" : `: ${advice}`}`;
     const outcome = this.#wasReached ? "unknown" : "not-applied";
     return new SynodError("network", text, { retryable: true, outcome, cause: error });
   }

@@ -102,7 +102,7 @@ describe("synod receipts", () => {
     expect(chain).toMatchObject({ ephemeral: true });
     expect(chain.receipts).toHaveLength(6);
     const file = join(directory, "chain.json");
-    writeFileSync(file, collected.stdout);
+    writeFileSync(file, `\ufeff${collected.stdout}`, "utf16le");
     const x = chain.keys[0]?.x ?? "";
     for (const trust of [[], ["--key", x], ["--from", synod.url]]) {
       const verdict = await run(["receipts", "verify", file, ...trust]);
@@ -135,7 +135,7 @@ describe("synod receipts", () => {
     const guarded = await deploymentOf({ wnam: 0 }, "secret");
     const without = await run(["receipts", "collect", "--from", guarded.url]);
     expect([without.code, without.stderr]).toEqual([1, expect.stringContaining("answered 401 unauthorized")]);
-    const withToken = await run(["receipts", "collect", "--from", guarded.url], { SYNOD_TOKEN: "secret" });
+    const withToken = await run(["receipts", "collect", "--from", guarded.url], { SYNOD_TOKEN: "secret\r" });
     await guarded.stop();
     expect(withToken.code).toBe(0);
   });

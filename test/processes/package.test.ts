@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { extname, join, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { pack, type Packed } from "../../scripts/package/pack.ts";
 import { compatibilityDate } from "../../scripts/runtime/bundle.ts";
 import { writeConfig } from "../../scripts/runtime/config.ts";
@@ -218,6 +218,12 @@ describe("the examples", () => {
     const path = `${url}/synod/kv/reports`;
     expect((await fetch(path)).status).toBe(401);
     expect(await (await fetch(path, { headers: { authorization: "Bearer secret" } })).text()).toBe("2");
+  });
+
+  it("worker: a client without the token is told so after one request", async () => {
+    const counted = vi.fn<typeof fetch>(fetch);
+    await expect(new Synod(`${url}/synod`, { fetch: counted }).get("a")).rejects.toThrow("option `token`");
+    expect(counted).toHaveBeenCalledOnce();
   });
 
   it("nightly: one of two machines does the job", async () => {

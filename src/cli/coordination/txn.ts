@@ -1,7 +1,7 @@
 /** `synod txn`: sends a transaction in the JSON of `POST /txn`. The server validates it, and names the place of a mistake. */
 import { limits } from "../../support/limits.ts";
 import { command } from "../command.ts";
-import { readInput } from "../input.ts";
+import { asUtf8, readInput } from "../input.ts";
 import { print } from "../output.ts";
 import { alwaysJson, connectionFlags, connectionNotes, explained, line, transportOf } from "./client.ts";
 
@@ -32,10 +32,6 @@ ${connectionNotes}`,
       return (json as { readonly succeeded: boolean }).succeeded ? 0 : 1;
     }),
 });
-
-/** PowerShell writes files as UTF-16 with a byte-order mark. */
-const asUtf8 = (bytes: Uint8Array): Uint8Array =>
-  bytes[0] === 0xff && bytes[1] === 0xfe ? Buffer.from(new TextDecoder("utf-16le").decode(bytes)) : bytes;
 
 /** Synod refuses a lock's token on a read. A body that cannot be parsed counts as a write. */
 function onlyReads(body: Uint8Array): boolean {

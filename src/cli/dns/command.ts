@@ -1,11 +1,11 @@
 /** `synod dns`: answers DNS queries over UDP and TCP from a deployment's registry, for `dig` and resolvers. */
-import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { ednsUdpBytes, messageBytes } from "../../wire/dns-message.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
 import { readEndpoint, readUrl, tokenOf } from "../flags.ts";
+import { readText } from "../input.ts";
 import * as output from "../output.ts";
 import { Bridge } from "./bridge.ts";
 import { bridgeLimits } from "./limits.ts";
@@ -67,7 +67,7 @@ function tokenIn(file: string | undefined): string | undefined {
   if (file === undefined) return undefined;
   let token: string;
   try {
-    token = readFileSync(file, "utf8").trim();
+    token = readText(file).trim();
   } catch (error) {
     throw new CommandError(`${file} cannot be read: ${(error as Error).message}`);
   }
