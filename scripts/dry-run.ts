@@ -1,6 +1,7 @@
 /**
  * Builds the deployment, and the example of a user's Worker, like `wrangler deploy`, without uploading them. Warnings
  * count as failures, because wrangler only warns about a misspelt binding and then deploys without it.
+ * Arguments name other folders to build instead.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -10,7 +11,8 @@ import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
-for (const folder of [root, join(root, "examples/worker")]) build(folder);
+const given = process.argv.slice(2);
+for (const folder of given.length > 0 ? given : [root, join(root, "examples/worker")]) build(folder);
 
 function build(folder: string): void {
   const output = mkdtempSync(join(tmpdir(), "synod-dry-run-"));

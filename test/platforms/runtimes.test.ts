@@ -1,0 +1,109 @@
+/** The installed client passes `suite/` in each runtime, and the example page works in a browser. */
+import { cpSync, mkdtempSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { build } from "esbuild";
+import { expect, it, onTestFinished } from "vitest";
+import { startSingle } from "../../scripts/runtime/single.ts";
+import { Synod } from "../../src/client/index.ts";
+import { servedSynod } from "../support/served.ts";
+import { browse } from "./browser.ts";
+import { installedProject, root, run, tool } from "./project.ts";
+import { startStage } from "./stage.ts";
+
+const { project } = await installedProject();
+await build({
+  entryPoints: [join(import.meta.dirname, "suite/main.ts")],
+  outfile: join(project, "suite.js"),
+  bundle: true,
+  format: "esm",
+  target: "es2022",
+  // Each runtime resolves the installed package itself. The second copy is part of the bundle.
+  external: ["synod"],
+  alias: { "synod-copy": join(project, "node_modules/synod/dist/index.js") },
+  tsconfigRaw: {},
+});
+
+/** Browsers and Workers do not say why a connection failed. */
+const withoutCauses = ["a wrong port"];
+
+/** @returns an expression that runs the suite against a new stage. */
+async function suiteCall(omitted: readonly string[] = []): Promise<string> {
+  const stage = await startStage(mkdtempSync(join(project, "data-")));
+  onTestFinished(stage.stop);
+  return `runSuite(...${JSON.stringify([stage.url, omitted])})`;
+}
+
+function expectPassed(results: unknown): void {
+  const all = Object.entries(results as Readonly<Record<string, string>>);
+  expect(all.filter(([, result]) => result !== "passed")).toEqual([]);
+  expect(all.length).toBeGreaterThan(20);
+}
+
+it.each([
+  ["Node 20", [tool("node-20/bin/node"), "--experimental-websocket"]],
+  ["Node 22", [tool("node-22/bin/node")]],
+  ["the current Node", [tool("node-current/bin/node")]],
+  ["Deno", [tool("deno/deno"), "run", "--allow-net=127.0.0.1"]],
+  ["Bun", [tool("bun/bin/bun.exe"), "--no-install"]],
+])("%s passes the suite, and the process ends by itself", async (_, runtime) => {
+  const program = `import { runSuite } from "./suite.js"; console.log(JSON.stringify(await ${await suiteCall()}));`;
+  writeFileSync(join(project, "main.js"), program);
+  const offline = { DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1" };
+  expectPassed(JSON.parse(await run(project, [...runtime, "main.js"], offline)));
+});
+
+it("Workers pass the suite, and one client in module scope serves concurrent requests", async () => {
+  const synod = await servedSynod();
+  onTestFinished(synod.stop);
+  const entry = join(project, "worker.js");
+  const program = `
+    import { Synod } from "synod";
+    import { runSuite } from "./suite.js";
+    export * from "synod/worker";
+    const shared = new Synod(${JSON.stringify(synod.url)});
+    async function write() {
+      await using lock = await shared.lock("a", { wait: 60 });
+      return (await lock.put("a", "")).version;
+    }
+    const routes = { "/write": write, "/suite": () => ${await suiteCall(withoutCauses)} };
+    export default { fetch: async ({ url }) => Response.json((await routes[new URL(url).pathname]?.()) ?? null) };`;
+  writeFileSync(entry, program);
+  const worker = await startSingle({ entry, dataDir: join(project, "worker"), port: 0, checkPrivate: true });
+  onTestFinished(worker.stop);
+  const ask = async (path: string): Promise<unknown> => (await fetch(`${worker.url}${path}`)).json();
+  expect(new Set(await Promise.all(["/write", "/write", "/write"].map(ask)))).toEqual(new Set([1, 2, 3]));
+  expectPassed(await ask("/suite"));
+});
+
+it("Chromium passes the suite from another origin", async () => {
+  const imports = {
+    synod: "/node_modules/synod/dist/index.js",
+    "synod/pipeline": "/node_modules/synod/dist/pipeline.js",
+  };
+  writeFileSync(join(project, "suite.html"), `<script type="importmap">${JSON.stringify({ imports })}</script>`);
+  const { page, origin } = await browse(project);
+  await page.goto(`${origin}/suite.html`);
+  expectPassed(await page.evaluate(`import("/suite.js").then(({ runSuite }) => ${await suiteCall(withoutCauses)})`));
+});
+
+it("the example page follows a key, shows markup as text, writes, and explains a failure", async () => {
+  cpSync(join(root, "examples/page.html"), join(project, "page.html"));
+  const { page, origin } = await browse(project);
+  const server = await servedSynod({ environment: { SYNOD_ORIGINS: origin } });
+  onTestFinished(server.stop);
+  const synod = new Synod(server.url);
+  const shown = (selector: string) => expect.poll(async () => page.textContent(selector));
+  await page.goto(`${origin}/page.html?synod=${server.url}`);
+  await shown("#state").toBe("The key does not exist.");
+  await synod.put("banner", "Grüße, <b>world</b>");
+  await shown("output").toBe("Grüße, <b>world</b>");
+  await page.getByLabel("New text").fill("from the page");
+  await page.getByRole("button").click();
+  await shown("output").toBe("from the page");
+  expect((await synod.get("banner"))?.text()).toBe("from the page");
+  await synod.delete("banner");
+  await shown("#state").toBe("The key does not exist.");
+  await server.stop();
+  await page.reload();
+  await shown("[role=alert]").toContain(`SYNOD_ORIGINS=${origin}`);
+});

@@ -1,0 +1,55 @@
+/**
+ * The client's suite for every runtime, with real timers and the runtime's own `fetch`. `test/processes/client` checks
+ * exact moments in virtual time, which only Vitest can do.
+ */
+import { Synod } from "synod";
+import { calls } from "./calls.ts";
+import { leases } from "./leases.ts";
+import type { Scene, Stage } from "./scene.ts";
+import { watches } from "./watches.ts";
+
+const caseTimeoutMs = 90_000;
+
+/** @param omitted beginnings of titles. @returns for each title `passed`, or the failure. */
+export async function runSuite(stageUrl: string, omitted: readonly string[]): Promise<Record<string, string>> {
+  const stage = new Proxy({} as Stage, {
+    get:
+      (_, name: string) =>
+      async (...args: readonly unknown[]) =>
+        (await fetch(`${stageUrl}/${name}`, { method: "POST", body: JSON.stringify(args) })).json(),
+  });
+  const results: Record<string, string> = {};
+  // Node has no such event, and ends the process instead.
+  (globalThis as Partial<EventTarget>).addEventListener?.("unhandledrejection", (event) => {
+    results["no rejection is unhandled"] = String((event as { readonly reason?: unknown }).reason);
+  });
+  for (const [title, check] of Object.entries({ ...calls, ...leases, ...watches })) {
+    if (omitted.some((start) => title.startsWith(start))) continue;
+    const scene = await sceneOn(stage);
+    results[title] = await new Promise<string>((resolve) => {
+      const timer = setTimeout(() => resolve("timed out"), caseTimeoutMs);
+      void check(scene)
+        .then(() => "passed", String)
+        .then(resolve)
+        .finally(() => clearTimeout(timer));
+    });
+    // After a success the clients stay open, because the process must end without `close`.
+    if (results[title] !== "passed") for (const one of [scene.client, scene.other]) one.close();
+  }
+  return results;
+}
+
+async function sceneOn(stage: Stage): Promise<Scene> {
+  const opened = await stage.open();
+  const { url, direct, namespace } = opened;
+  const options = { namespace, timeout: 60 };
+  const ask: Scene["ask"] = async (method, path, body) => {
+    const sent =
+      body === undefined ? {} : { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+    return (await (await fetch(`${direct}/ns/${namespace}${path}`, { method, ...sent })).json()) as Record<
+      string,
+      unknown
+    >;
+  };
+  return { ...opened, stage, ask, client: new Synod(url, options), other: new Synod(direct, options) };
+}

@@ -1,0 +1,12 @@
+/** `npm run test:platforms`: the packed package with other runtimes, other versions of npm, and beside other clients. */
+import { defineConfig } from "vitest/config";
+
+export default defineConfig({
+  test: {
+    include: ["*.test.ts"],
+    fileParallelism: false,
+    expect: { poll: { timeout: 120_000 } },
+    testTimeout: 900_000,
+    hookTimeout: 900_000,
+  },
+});
