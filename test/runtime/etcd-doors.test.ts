@@ -158,6 +158,8 @@ describe("who is let in", () => {
       expect((await at(closed, { headers: { authorization: "wrong" } }, `${v3}/kv/range`)).status).toBe(401);
       const status = await at(closed, { body: "{}" }, `${v3}/auth/status`);
       expect(await status.json()).toMatchObject({ enabled: true });
+      expect((await at(closed, { body: "{}" }, `${v3}/cluster/member/list`)).status).toBe(200);
+      expect((await at(closed, { body: "{}" }, `${v3}/maintenance/status`)).status).toBe(401);
       // Nowhere else a token comes without its scheme.
       expect((await at(closed, { method: "GET", body: null, headers: { authorization: token } }, "/kv/a")).status).toBe(
         401,

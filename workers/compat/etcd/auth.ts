@@ -13,12 +13,17 @@ import { readRange } from "./kv.ts";
 import type { Message } from "./message.ts";
 
 /**
- * Requests that need no token: logging in, and health checks. Those that read the store are limited to the default
- * namespace, because a request without a token must not create objects for another one.
+ * Requests that need no token: logging in, health checks, and the list of members, which Patroni reads before it logs
+ * in. Those that read the store are limited to the default namespace, because a request without a token must not create
+ * objects for another one.
  */
 export function isBeforeLogin(path: string, namespace: string | null): boolean {
   if (path === "/health" || path === "/readyz") return namespace === null;
-  return path === "/version" || path === "/livez" || /^\/v3(alpha|beta)?\/auth\/(authenticate|status)$/.test(path);
+  return (
+    path === "/version" ||
+    path === "/livez" ||
+    /^\/v3(alpha|beta)?\/(auth\/(authenticate|status)|cluster\/member\/list)$/.test(path)
+  );
 }
 
 /** The token without a scheme, as etcd clients send it. */
