@@ -4,7 +4,7 @@ import { contextOf } from "./arrival.ts";
 import { isConsulPath } from "./compat/consul/agent-path.ts";
 import { consulToken } from "./compat/consul/token.ts";
 import { etcdToken, isBeforeLogin } from "./compat/etcd/auth.ts";
-import { isEtcdPath } from "./compat/etcd/routes.ts";
+import { isEtcdPath, isEtcdStream } from "./compat/etcd/routes.ts";
 import { authenticate } from "./http/auth.ts";
 import { answerPage, refuseForeignPages } from "./http/pages.ts";
 import { partsOf } from "./http/paths.ts";
@@ -30,7 +30,7 @@ export default {
     const answered = request.headers.has("origin")
       ? answerPage(request, env, () => answer(request, env, execution))
       : answer(request, env, execution);
-    return sendsMuch(request, isEtcdPath(partsOf(request.url).path)) ? afterBody(request, answered) : answered;
+    return sendsMuch(request, isEtcdStream(partsOf(request.url).path)) ? afterBody(request, answered) : answered;
   },
 };
 

@@ -27,7 +27,10 @@ async function statusAfter(method: string, path: string, headers: readonly strin
       if (socket.write(piece)) continue;
       await new Promise((drained) => socket.once("drain", drained));
     }
-    socket.once("data", (bytes: Buffer) => resolve(bytes.toString("latin1").slice(9, 12)));
+    socket.on("data", (bytes: Buffer) => {
+      const final = /^HTTP\/1\.1 ([2-5]\d\d)/m.exec(bytes.toString("latin1"))?.[1];
+      if (final !== undefined) resolve(final);
+    });
     socket.resume();
   })();
   const status = await Promise.race([promise, sent.then(async () => promise)]);
@@ -52,10 +55,19 @@ it.each([
   expect(await statusAfter(method, path, length(count), zeros(count))).toBe(status);
 });
 
-it.each(["/kv/state", "/nowhere"])("so is a body of unknown length: %s", async (path) => {
+it("so is a request that expects 100 Continue, and does not wait for it", async () => {
+  const headers = [...length(8), "Expect: 100-continue"];
+  expect(await statusAfter("PUT", "/kv/state", headers, zeros(8))).toBe(413);
+});
+
+it.each([
+  ["PUT", "/kv/state", 413],
+  ["PUT", "/nowhere", 404],
+  ["POST", "/v3/kv/put", 400],
+])("so is a body of unknown length: %s %s", async (method, path, status) => {
   const chunks = zeros(8).flatMap((bytes) => [Buffer.from(`${MiB.toString(16)}\r\n`), bytes, Buffer.from("\r\n")]);
   const body = [...chunks, Buffer.from("0\r\n\r\n")];
-  expect(await statusAfter("PUT", path, ["Transfer-Encoding: chunked"], body)).toBe(path === "/nowhere" ? 404 : 413);
+  expect(await statusAfter(method, path, ["Transfer-Encoding: chunked"], body)).toBe(status);
 });
 
 it("holds nothing of them in memory", async () => {

@@ -13,8 +13,7 @@ const acceptedBytes = 64 * 1024;
  * @param mayStayOpen the client may leave its body open until it has read the answer.
  */
 export function sendsMuch({ headers, method }: Request, mayStayOpen: boolean): boolean {
-  // A client that expects "100 Continue" waits for it, or for the answer.
-  if (headers.has("expect")) return false;
+  // `Expect: 100-continue` makes no difference: Python sends its body without waiting.
   const announced = headers.get("content-length");
   if (announced === null) return (method === "PUT" || method === "POST") && !mayStayOpen;
   return Number(announced) > acceptedBytes && Number(announced) <= limits.discardedBytes;

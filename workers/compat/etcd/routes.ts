@@ -85,6 +85,11 @@ const plain = ["/version", "/health", "/livez", "/readyz"] as const;
 export const isEtcdPath = (path: string): boolean =>
   roots.some((root) => path === root || path.startsWith(`${root}/`)) || plain.some((one) => path === one);
 
+const streamPaths = new Set(roots.flatMap((root) => Object.keys(streaming).map((name) => `${root}/${name}`)));
+
+/** True if a client may leave its body open at this path. */
+export const isEtcdStream = (path: string): boolean => streamPaths.has(path);
+
 export function addEtcdRoutes(app: App): void {
   for (const root of roots) app.all(`${root}/*`, async (c) => answerCall(c, c.req.path.slice(root.length + 1)));
   app.get("/version", () => Response.json(versions));
