@@ -174,7 +174,6 @@ describe("PUT /v1/agent/service/register", () => {
         400,
         "must not be negative",
       ],
-      ["a removal too soon", withCheck({ TTL: "1s", DeregisterCriticalServiceAfter: "1ms" }), 400, "deregisterAfter"],
       ["a check's unknown member", withCheck({ TTL: "1s", Colour: 1 }), 400, 'unknown field "Check.Colour"'],
       ["a check's id that is none", withCheck({ TTL: "1s", CheckID: "a\nb" }), 400, "Invalid check ID"],
       ["a check's reserved id", withCheck({ TTL: "1s", CheckID: "serfHealth" }), 400, "reserved"],

@@ -255,7 +255,7 @@ describe("bad input", () => {
     ["GET", "/v1/kv/a?ns=team", 400, "Namespaces are a Consul Enterprise feature"],
     ["GET", "/v1/kv/a?partition=team", 400, "Partitions are a Consul Enterprise feature"],
     ["POST", "/v1/kv/a", 405, "method POST not allowed"],
-    ["GET", "/v1/kv", 404, "no such endpoint"],
+    ["DELETE", "/v1/kv", 404, "no such endpoint"],
     ["GET", "/v1/nothing/here", 404, "no such endpoint"],
     ["GET", "/v1/query", 501, "prepared queries"],
     ["GET", "/v1/coordinate/nodes", 501, "network coordinates"],

@@ -110,7 +110,14 @@ describe("bad input", () => {
   it.each<readonly [string, string, unknown, number, number, string]>([
     ["no key", "range", {}, 400, 3, "etcdserver: key is not provided"],
     ["no body", "range", "", 400, 3, "etcdserver: key is not provided"],
-    ["no JSON", "range", "nonsense", 400, 3, "invalid character in JSON"],
+    [
+      "no JSON",
+      "range",
+      '{"key":"YQ==",}',
+      400,
+      3,
+      "invalid character in JSON: the body is not JSON: there is a comma too many before } (line 1, column 14)",
+    ],
     ["half of it", "range", '{"key":', 400, 3, "unexpected EOF"],
     ["a list", "range", [], 400, 3, "json: cannot unmarshal array into Go value of type map[string]json.RawMessage"],
     ["broken base64", "range", { key: "YQ" }, 400, 3, "illegal base64 data at input byte 2"],

@@ -1,11 +1,10 @@
 /** Reads request bodies, and never more bytes than the route allows. */
 import type * as v from "valibot";
-import { textOf } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
 import { placeIn } from "./json-faults.ts";
 import { faultText, readBy } from "./member-faults.ts";
 import { Problem } from "./problems.ts";
-import { strictJson } from "./strict-json.ts";
+import { jsonText, strictJson } from "./strict-json.ts";
 import { discard } from "./unread-body.ts";
 
 /** The body that a route declares. */
@@ -116,29 +115,17 @@ export async function jsonBodyOf<T>(
 ): Promise<{ readonly bytes: Uint8Array<ArrayBuffer>; readonly value: T }> {
   const type = request.headers.get("content-type");
   if (type !== null && !/^application\/json\s*(;\s*charset="?utf-8"?\s*)?$/i.test(type)) {
-    throw new Problem("unsupported-media-type", "send the body as application/json in UTF-8");
+    throw new Problem(
+      "unsupported-media-type",
+      "send the body as application/json in UTF-8; with curl, use --json instead of -d",
+    );
   }
   const bytes = await bodyOf(request, atMost);
-  const text = jsonText(bytes);
+  const text = jsonText(bytes, (why) => new Problem("invalid-body", why));
   const parsed = strictJson(text);
   if (!parsed.ok) throw new Problem("invalid-body", parsed.reason);
   const read = readBy(schema, parsed.value);
   if (read.ok) return { bytes, value: read.value };
   const place = placeIn(text, read.fault.path);
   throw new Problem("invalid-body", `${faultText(read.fault, "the body")}${place === null ? "" : ` (${place})`}`);
-}
-
-/** The byte order mark that some Windows programs write. JSON allows a reader to ignore it (RFC 8259, section 8.1). */
-const byteOrderMark = "\ufeff";
-
-/** @throws {Problem} when the bytes are not UTF-8. */
-function jsonText(bytes: Uint8Array): string {
-  const text = textOf(bytes);
-  // In UTF-16, one byte of each Latin letter is zero. The byte order marks of UTF-16 are not valid UTF-8.
-  const isWide = (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff);
-  if (isWide || bytes[0] === 0 || bytes[1] === 0) {
-    throw new Problem("invalid-body", "the body is UTF-16: save or send it as UTF-8");
-  }
-  if (text === null) throw new Problem("invalid-body", "the body is not UTF-8");
-  return text.startsWith(byteOrderMark) ? text.slice(1) : text;
 }

@@ -9,6 +9,9 @@ export const tagOf = (modRevision: Revision): string => `"${modRevision}"`;
 
 const invalid = (detail: string): Problem => new Problem("invalid-precondition", detail);
 
+/** Apache and Caddy append the coding to the tag of an answer that they compress. */
+const withoutCoding = (tag: string): string => tag.replace(/-(?:gzip|br|zstd|deflate)"/, '"');
+
 /**
  * The condition of a write.
  * @throws {Problem} if the headers cannot be expressed by one mod revision.
@@ -24,7 +27,7 @@ export function writeCondition(headers: Headers): Condition {
   if (match === null) return { type: "always" };
   if (match.trim() === "*") return { type: "present" };
   // Proxies that compress an answer make its tag weak (RFC 9110, section 8.8.1). The mod revision in it stays exact.
-  const digits = /^\s*(?:W\/)?"(0|[1-9][0-9]{0,15})"\s*$/.exec(match)?.[1];
+  const digits = /^\s*(?:W\/)?"(0|[1-9][0-9]{0,15})"\s*$/.exec(withoutCoding(match))?.[1];
   if (digits === undefined || !Number.isSafeInteger(Number(digits))) {
     throw invalid(`If-Match takes * or one mod revision in quotes, such as "7"`);
   }
@@ -41,7 +44,7 @@ export function knownTags(headers: Headers): readonly string[] | "*" | null {
   if (!tags.every((tag) => /^(W\/)?"[\u0021\u0023-\u007e]*"$/.test(tag))) {
     throw invalid("If-None-Match takes * or entity tags in quotes, separated by commas");
   }
-  return tags.map((tag) => tag.replace(/^W\//, ""));
+  return tags.map((tag) => withoutCoding(tag).replace(/^W\//, ""));
 }
 
 export const isKnown = (known: ReturnType<typeof knownTags>, tag: string): boolean =>

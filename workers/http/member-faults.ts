@@ -66,7 +66,7 @@ function typeMessage({ expected, type, requirement }: Issue & { readonly require
 }
 
 /** The most frequent mistake: `"30"` instead of 30. */
-function quotesHint({ type, input }: Issue): string {
+export function quotesHint({ type, input }: Pick<Issue, "type" | "input">): string {
   if (typeof input !== "string") return "";
   const isMeant =
     type === "number" ? /^-?\d+(\.\d+)?$/.test(input) : type === "boolean" && /^(true|false)$/.test(input);

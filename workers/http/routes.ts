@@ -135,8 +135,17 @@ export const notAllowed = (method: string, allow: string, hint = ""): Problem =>
   new Problem("method-not-allowed", `this path takes ${allow}, not ${method}${hint}`, { headers: { allow } });
 
 export function notFound(routes: readonly Route[], method: string, path: string): Problem {
-  const hint = slashHint(routes, method, path) || nearestHint(routes, path);
-  return new Problem("not-found", `no route matches ${path}${hint}. GET / lists all routes`);
+  const hint = emptySegmentHint(path) || slashHint(routes, method, path) || nearestHint(routes, path);
+  return new Problem(
+    "not-found",
+    `no route matches ${path}${hint}${hint.endsWith("?") ? "" : "."} GET / lists all routes`,
+  );
+}
+
+/** Clients that join a base address and a path often leave a slash too many. */
+function emptySegmentHint(path: string): string {
+  if (path.startsWith("//")) return ". Remove the slash at the end of the client's base address";
+  return path.endsWith("/") ? ". Remove the slash at its end, or add the missing name" : "";
 }
 
 /** A slash in a name splits one segment into two, so the path matches another route or none. */

@@ -2,6 +2,7 @@
  * Parses JSON strictly: limited depth, and no member twice. `JSON.parse` keeps the last of two equal members and drops
  * the first, which may be the one that the client meant. Pure.
  */
+import { textOf } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
 import { parseJson } from "../../src/store/json-shape.ts";
 import { whyNotJson } from "./json-faults.ts";
@@ -57,4 +58,21 @@ export function roundedNumberIn(text: string): string | null {
     if (!Number.isFinite(Number(token)) || BigInt(token) !== BigInt(Number(token))) return token;
   }
   return null;
+}
+
+export const utf16Fault = "the body is UTF-16: save or send it as UTF-8";
+
+/** In UTF-16, one byte of each Latin letter is zero. Its byte order marks are not valid UTF-8. */
+export const isUtf16 = ([first, second]: Uint8Array): boolean =>
+  (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff) || first === 0 || second === 0;
+
+/**
+ * A body as text, without the byte order mark that some Windows programs write (RFC 8259, section 8.1).
+ * @throws the result of `failing` when the bytes are not UTF-8.
+ */
+export function jsonText(bytes: Uint8Array, failing: (why: string) => Error): string {
+  if (isUtf16(bytes)) throw failing(utf16Fault);
+  const text = textOf(bytes);
+  if (text === null) throw failing("the body is not UTF-8");
+  return text.startsWith("\ufeff") ? text.slice(1) : text;
 }

@@ -38,8 +38,8 @@ const checkCommon = {
 const active = {
   interval: v.number(),
   timeout: v.optional(v.number()),
-  successBeforePassing: v.optional(v.unknown(), 0),
-  failuresBeforeCritical: v.optional(v.unknown(), 0),
+  successBeforePassing: v.optional(v.number(), 0),
+  failuresBeforeCritical: v.optional(v.number(), 0),
 };
 const checkSchema = v.variant(
   "kind",
@@ -55,13 +55,13 @@ const checkSchema = v.variant(
       body: v.optional(v.unknown(), ""),
       skipVerify: v.optional(v.boolean()),
     }),
-    v.strictObject({ kind: v.literal("tcp"), ...checkCommon, ...active, host: v.unknown(), port: v.unknown() }),
+    v.strictObject({ kind: v.literal("tcp"), ...checkCommon, ...active, host: v.unknown(), port: v.number() }),
     v.strictObject({
       kind: v.literal("grpc"),
       ...checkCommon,
       ...active,
       host: v.unknown(),
-      port: v.unknown(),
+      port: v.number(),
       service: v.optional(v.string(), ""),
       tls: v.optional(v.boolean(), false),
       skipVerify: v.optional(v.boolean()),
@@ -81,11 +81,11 @@ type CheckBody = v.InferOutput<typeof checkSchema>;
 
 export const instanceMembers = {
   address: v.unknown(),
-  port: v.unknown(),
+  port: v.number(),
   protocol: v.optional(v.unknown(), "tcp"),
-  tags: v.optional(v.unknown(), []),
+  tags: v.optional(v.array(v.string()), []),
   meta: v.optional(v.unknown(), {}),
-  weights: v.optional(v.unknown(), { passing: 1, warning: 1 }),
+  weights: v.optional(v.strictObject({ passing: v.number(), warning: v.number() }), { passing: 1, warning: 1 }),
   ttl: v.optional(v.number()),
   region: v.optional(v.unknown()),
   checks: v.optional(v.array(checkSchema), []),
@@ -112,8 +112,7 @@ export function registrationOf(
     throw invalid(where, "ttl is required if there are no checks: the time to live in seconds");
   }
   if (rest.address === "") throw invalid(where, "address must be an IP address or a host name (RFC 1123)");
-  if (Array.isArray(rest.tags) && new Set(rest.tags).size < rest.tags.length)
-    throw invalid(where, "a tag appears twice");
+  if (new Set(rest.tags).size < rest.tags.length) throw invalid(where, "a tag appears twice");
   const allowed = allowedIn(context.config);
   const definitions = checks.map((one, index) => {
     const definition = checkFor(definitionOf(place, one, index + 1, checks.length), allowed);

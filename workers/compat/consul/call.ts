@@ -10,7 +10,7 @@ import { bytesWithin, refuseCompressed } from "../../http/bodies.ts";
 import { refusedHeaders, refuseHeaders } from "../../http/request-headers.ts";
 import { partsOf, pathBytes } from "../../http/paths.ts";
 import type { RequestContext } from "../../context.ts";
-import { ConsulError, plainText } from "./errors.ts";
+import { ConsulError, otherDatacenter, plainText } from "./errors.ts";
 import { Members, parsed } from "./json.ts";
 
 export interface Answered {
@@ -122,7 +122,7 @@ export function checkCall(call: Call): void {
   }
   const datacenter = call.parameter("dc");
   if (datacenter !== null && datacenter !== "" && datacenter.toLowerCase() !== call.datacenter) {
-    throw new ConsulError(500, "No path to datacenter");
+    throw otherDatacenter(call.datacenter);
   }
   for (const [name, header, what] of divisions) {
     const asked = call.parameter(name) ?? headers.get(header) ?? "";

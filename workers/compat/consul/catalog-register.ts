@@ -27,7 +27,7 @@ import { deregisterNode, deregisterNodeCheck, putNode } from "../../operations/r
 import type { RequestContext } from "../../context.ts";
 import { defaultsOf } from "./defaults.ts";
 import type { Call } from "./call.ts";
-import { ConsulError } from "./errors.ts";
+import { ConsulError, otherDatacenter } from "./errors.ts";
 import type { Members } from "./json.ts";
 import { LookupReads } from "./lookup-reads.ts";
 import { nodesOf } from "./lookups.ts";
@@ -134,7 +134,7 @@ function nodeNamed(from: Members): NodeName {
 
 function refuseDatacenter(from: Members, { datacenter }: Call): void {
   const named = from.text("Datacenter") ?? "";
-  if (named !== "" && named.toLowerCase() !== datacenter) throw new ConsulError(500, "No path to datacenter");
+  if (named !== "" && named.toLowerCase() !== datacenter) throw otherDatacenter(datacenter);
 }
 
 async function requireNode(context: RequestContext, node: NodeName): Promise<void> {

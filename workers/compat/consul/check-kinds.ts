@@ -88,8 +88,25 @@ function activeOf(from: Members, asked: bigint) {
   };
 }
 
-function httpOf(from: Members, url: string) {
-  const headers = (from.entries("Header") ?? []).map(([name, values]) => {
+/** The URL as Go's client sends it: encoded, without a fragment, and with user and password in a header. */
+function requestTo(sent: string): { readonly url: string; readonly authorization?: string } {
+  const text = sent.replace(/^(https?:\/\/):/i, "$1localhost:");
+  if (!/[@#]|[^!-~]/.test(text) || !URL.canParse(text)) return { url: text };
+  const url = new URL(text);
+  const login = `${url.username}:${url.password}`;
+  [url.username, url.password, url.hash] = ["", "", ""];
+  if (login === ":") return { url: url.href };
+  const bytes = login.replaceAll(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return { url: url.href, authorization: `Basic ${btoa(bytes)}` };
+}
+
+function httpOf(from: Members, sent: string) {
+  const { url, authorization } = requestTo(sent);
+  const given = (from.entries("Header") ?? []).filter(([, values]) => values !== null);
+  if (authorization !== undefined && !given.some(([name]) => name.toLowerCase() === "authorization")) {
+    given.push(["Authorization", [authorization]]);
+  }
+  const headers = given.map(([name, values]) => {
     if (Array.isArray(values) && values.every((value) => typeof value === "string")) {
       return [name, values.join(", ")] as const;
     }

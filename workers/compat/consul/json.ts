@@ -3,8 +3,10 @@
  * `ServiceID`), as old clients send them. Unknown members are refused, as in Consul. Numbers are kept as text, because
  * flags are uint64. Pure.
  */
-import { textOf } from "../../../src/support/bytes.ts";
-import { strictJson } from "../../http/strict-json.ts";
+import { placeIn } from "../../http/json-faults.ts";
+import { quotesHint } from "../../http/member-faults.ts";
+import { suggestion } from "../../http/nearest.ts";
+import { jsonText, strictJson } from "../../http/strict-json.ts";
 import { durationFault, durationOf } from "./durations.ts";
 import { ConsulError } from "./errors.ts";
 
@@ -30,17 +32,26 @@ const failed = (why: string): ConsulError => new ConsulError(400, `Request decod
 
 /** @returns undefined for an empty body. @throws {ConsulError} for invalid JSON and for repeated members. */
 export function parsed(bytes: Uint8Array, failing: (why: string) => ConsulError = failed): unknown {
-  const text = textOf(bytes);
-  if (text === null) throw failing("the body is not UTF-8");
+  const text = jsonText(bytes, failing);
   if (text.trim() === "") return undefined;
   const checked = strictJson(text);
   if (!checked.ok) throw failing(checked.reason);
-  return parse(text, (_, member, { source }) => (typeof member === "number" ? new NumberText(source ?? "") : member));
+  const value = parse(text, (_, one, { source }) => (typeof one === "number" ? new NumberText(source ?? "") : one));
+  if (typeof value === "object" && value !== null) sources.set(value, { text, path: [] });
+  return value;
 }
+
+/** Where an object stands in its body, for the line and column in messages. */
+interface Source {
+  readonly text: string;
+  readonly path: readonly (string | number)[];
+}
+const sources = new WeakMap<object, Source>();
 
 const folded = (name: string): string => name.toLowerCase().replaceAll("_", "");
 
 function kindOf(value: unknown): string {
+  if (value === null) return "null";
   if (Array.isArray(value)) return "array";
   if (value instanceof NumberText) return "number";
   return typeof value === "boolean" ? "bool" : typeof value;
@@ -50,7 +61,9 @@ function kindOf(value: unknown): string {
 export class Members {
   readonly #at: string;
   readonly #values = new Map<string, { readonly name: string; readonly value: unknown }>();
-  readonly #read = new Set<string>();
+  /** The names that were asked for, by their folded form. */
+  readonly #read = new Map<string, string>();
+  #source: Source | undefined;
   readonly #failing: (why: string) => ConsulError;
 
   /**
@@ -62,6 +75,7 @@ export class Members {
     if (typeof value !== "object" || value === null || Array.isArray(value) || value instanceof NumberText) {
       throw failing(`${at === "" ? "the body" : at.slice(0, -1)} must be an object, not ${kindOf(value)}`);
     }
+    this.#source = sources.get(value);
     for (const [name, member] of Object.entries(value)) {
       if (this.#values.has(folded(name)))
         throw failing(`the member ${JSON.stringify(name.slice(0, 80))} appears twice`);
@@ -72,7 +86,7 @@ export class Members {
   /** The value as it was sent. Null counts as absent. */
   value(name: string): unknown {
     const known = folded(name);
-    this.#read.add(known);
+    this.#read.set(known, name);
     return this.#values.get(known)?.value ?? undefined;
   }
 
@@ -117,7 +131,9 @@ export class Members {
     const read = typeof value === "string" ? durationOf(value) : null;
     if (read !== null) return read;
     if (typeof value === "string") throw this.fail(name, durationFault(value));
-    return BigInt(this.digits(name) ?? "0");
+    // Go reads a number with a fraction or an exponent too, and cuts the fraction off.
+    const inexact = value instanceof NumberText && /[.e]/i.test(value.text) ? Math.trunc(Number(value.text)) : NaN;
+    return BigInt(Number.isSafeInteger(inexact) ? inexact : (this.digits(name) ?? "0"));
   }
 
   texts(name: string): readonly string[] | undefined {
@@ -136,11 +152,11 @@ export class Members {
 
   object(name: string): Members | undefined {
     const value = this.value(name);
-    return value === undefined ? undefined : new Members(value, `${this.#at}${name}.`, this.#failing);
+    return value === undefined ? undefined : this.#inner(value, name);
   }
 
   objects(name: string): readonly Members[] | undefined {
-    return this.list(name)?.map((value, index) => new Members(value, `${this.#at}${name}.${index}.`, this.#failing));
+    return this.list(name)?.map((value, index) => this.#inner(value, name, index));
   }
 
   /** Members with names chosen by the client, which are kept as they are. */
@@ -156,7 +172,8 @@ export class Members {
   textMap(name: string): Readonly<Record<string, string>> | undefined {
     const entries = this.entries(name);
     if (entries === undefined) return undefined;
-    const checked = entries.map(([key, value]) => {
+    const checked = entries.map(([key, sent]) => {
+      const value = sent ?? "";
       if (typeof value === "string" && value.isWellFormed() && key.isWellFormed()) return [key, value] as const;
       throw this.#mismatch(`${name}.${key.slice(0, 80)}`, value, "string");
     });
@@ -165,13 +182,18 @@ export class Members {
 
   /** Accepts members that Consul knows and that have no meaning in Synod. */
   ignore(...names: readonly string[]): void {
-    for (const name of names) this.#read.add(folded(name));
+    for (const name of names) this.#read.set(folded(name), name);
   }
 
-  /** @throws {ConsulError} for the first member that was not read. */
+  /**
+   * Newer clients send null for members that Synod does not know, which asks for nothing.
+   * @throws {ConsulError} for the first other member that was not read.
+   */
   end(): void {
-    for (const [known, { name }] of this.#values) {
-      if (!this.#read.has(known)) throw this.#failing(`json: unknown field ${JSON.stringify(`${this.#at}${name}`)}`);
+    for (const [known, { name, value }] of this.#values) {
+      if (this.#read.has(known) || value === null) continue;
+      const hint = `${suggestion(name, [...this.#read.values()])}${this.#placeOf(name)}`;
+      throw this.#failing(`json: unknown field ${JSON.stringify(`${this.#at}${name}`)}${hint}`);
     }
   }
 
@@ -180,6 +202,36 @@ export class Members {
   }
 
   #mismatch(name: string, value: unknown, type: string): ConsulError {
-    return this.#failing(`json: cannot unmarshal ${kindOf(value)} into field ${this.#at}${name} of type ${type}`);
+    const hint = `${quotesHint({ type: jsonTypes[type] ?? type, input: value })}${this.#placeOf(name)}`;
+    return this.#failing(
+      `json: cannot unmarshal ${kindOf(value)} into field ${this.#at}${name} of type ${type}${hint}`,
+    );
   }
+
+  #inner(value: unknown, name: string, ...index: readonly number[]): Members {
+    const inner = new Members(value, `${this.#at}${[name, ...index].join(".")}.`, this.#failing);
+    inner.#source = this.#sourceOf(name, index);
+    return inner;
+  }
+
+  #sourceOf(name: string, index: readonly number[] = []): Source | undefined {
+    if (this.#source === undefined) return undefined;
+    const { text, path } = this.#source;
+    return { text, path: [...path, this.#values.get(folded(name))?.name ?? name, ...index] };
+  }
+
+  #placeOf(name: string): string {
+    const source = this.#sourceOf(name);
+    const place = source === undefined ? null : placeIn(source.text, source.path);
+    return place === null ? "" : ` (${place})`;
+  }
+}
+
+const jsonTypes: Readonly<Record<string, string>> = { int: "number", bool: "boolean" };
+
+/** Whether a value differs from the zero value of its type in Go. */
+export function isMeant(value: unknown): boolean {
+  if (value instanceof NumberText) return Number(value.text) !== 0;
+  if (value === undefined || value === null || value === false || value === "") return false;
+  return typeof value !== "object" || Object.values(value).some(isMeant);
 }

@@ -33,6 +33,7 @@ import type {
 import { kindOf } from "./check-kinds.ts";
 import { millisecondsOf } from "./durations.ts";
 import { ConsulError } from "./errors.ts";
+import { isMeant } from "./json.ts";
 import type { Members } from "./json.ts";
 import { aliveCheck } from "./json-views.ts";
 
@@ -73,7 +74,8 @@ const mesh = ["Proxy", "Connect"] as const;
 
 function refuseMesh(from: Members): void {
   const kind = from.text("Kind") ?? "";
-  if (kind !== "") throw bad(`Invalid service Kind ${JSON.stringify(kind.slice(0, 80))}: Synod has no service mesh`);
+  if (kind !== "" && kind !== "typical")
+    throw bad(`Invalid service Kind ${JSON.stringify(kind.slice(0, 80))}: Synod has no service mesh`);
   for (const name of mesh) {
     const entries = from.entries(name) ?? [];
     const meant = entries.filter(([, value]) => isMeant(value)).map(([member]) => member);
@@ -85,11 +87,6 @@ function refuseMesh(from: Members): void {
   const socket = from.text("SocketPath") ?? "";
   if (socket !== "") throw bad("SocketPath: Synod knows addresses and ports only");
 }
-
-const isMeant = (value: unknown): boolean => {
-  if (value === null || value === false || value === "") return false;
-  return typeof value !== "object" || Object.values(value).some(isMeant);
-};
 
 function refuseDivisions(from: Members): void {
   for (const name of ["Namespace", "Partition", "PeerName"]) {
@@ -121,7 +118,10 @@ export function serviceOf(from: Members, nameMember: "Name" | "Service", default
   const region = regionOf(from, defaults);
   const record = recordOf(from, defaults, region ?? defaults.region);
   const single = from.object("Check");
-  const sent = [...(single === undefined ? [] : [single]), ...(from.objects("Checks") ?? [])];
+  const sent = [
+    ...(single !== undefined && isMeant(from.value("Check")) ? [single] : []),
+    ...(from.objects("Checks") ?? []),
+  ];
   const owner = { instance, name: `Service '${name}' check` };
   const checks = sent.map((one, at) => {
     const check = checkOf(
@@ -130,6 +130,7 @@ export function serviceOf(from: Members, nameMember: "Name" | "Service", default
       defaults.allowed,
       record.address,
     );
+    one.ignore("ServiceID");
     one.end();
     return check;
   });
@@ -154,14 +155,16 @@ export function refuseDuplicates(checks: readonly NewCheck[]): void {
   if (checks.length > limits.checksPerInstance) throw bad(`at most ${limits.checksPerInstance} checks`);
 }
 
-/** Consul reads a missing weight and 0 alike. */
-const weightOf = (sent: number | undefined): number => (sent === undefined || sent === 0 ? 1 : sent);
+/** Clients send 0 and 0 for weights that are not set. Next to a weight for passing, 0 for warning is meant. */
+function weightsOf(from: Members | undefined): InstanceRecord["weights"] {
+  const [passing = 0, warning = 1] = [from?.whole("Passing"), from?.whole("Warning")];
+  from?.end();
+  return passing === 0 ? { passing: 1, warning: warning === 0 ? 1 : warning } : { passing, warning };
+}
 
 function recordOf(from: Members, defaults: RegistrationDefaults, region: RegionName): InstanceRecord {
-  const address = from.text("Address") ?? "";
-  const weights = from.object("Weights");
-  const [passing, warning] = ["Passing", "Warning"].map((name) => weightOf(weights?.whole(name)));
-  weights?.end();
+  // Some clients write IPv6 addresses as in a URL.
+  const address = (from.text("Address") ?? "").trim().replace(/^\[(.+)\]$/, "$1");
   const record = instanceRecord({
     address: address === "" ? defaults.address : address,
     port: from.whole("Port") ?? 0,
@@ -169,7 +172,7 @@ function recordOf(from: Members, defaults: RegistrationDefaults, region: RegionN
     // Clients split an empty text into one empty tag.
     tags: (from.texts("Tags") ?? []).filter((tag) => tag !== ""),
     meta: from.textMap("Meta") ?? {},
-    weights: { passing, warning },
+    weights: weightsOf(from.object("Weights")),
     region,
     ttlMs: null,
     checks: [],
@@ -196,7 +199,7 @@ function regionOf(from: Members, { regions }: RegistrationDefaults): RegionName 
 /** The tagged addresses that were sent. `json-views.ts` adds those that equal the address itself. */
 function taggedAddresses(from: Members): InstanceRecord["taggedAddresses"] {
   const tagged = from.object("TaggedAddresses");
-  const names = (from.entries("TaggedAddresses") ?? []).map(([name]) => name);
+  const names = (from.entries("TaggedAddresses") ?? []).filter(([, one]) => isMeant(one)).map(([name]) => name);
   const pairs = names.map((name) => {
     const one = tagged?.object(name);
     const pair = [name, { address: one?.text("Address") ?? "", port: one?.whole("Port") ?? 0 }] as const;
@@ -261,7 +264,7 @@ function statusOf(from: Members): { readonly status: CheckStatus; readonly said:
 }
 
 function commonOf(from: Members, { node, id, name }: CheckOwner) {
-  const own = from.text("CheckID") ?? from.text("ID") ?? "";
+  const own = ["CheckID", "ID"].map((member) => from.text(member) ?? "").find((one) => one !== "") ?? "";
   const called = from.text("Name") ?? "";
   const check = own === "" ? (id ?? called) : own;
   if (checkName(check) === null) {
@@ -277,7 +280,8 @@ function commonOf(from: Members, { node, id, name }: CheckOwner) {
     check,
     name: called === "" ? name : called,
     notes: from.text("Notes") ?? "",
-    deregisterAfterMs: after === 0n ? null : millisecondsOf(after),
+    // Less than a second is mostly a number without a unit. Consul raises it to its minimum of one minute.
+    deregisterAfterMs: after === 0n ? null : millisecondsOf(after) < 1000 ? 60_000 : millisecondsOf(after),
   };
 }
 

@@ -43,8 +43,10 @@ export function addConsulRoutes(app: App): void {
 }
 
 async function answerCall({ req, var: variables }: Context<GatewayEnv>): Promise<Response> {
-  const { agent, endpoint: path } = consulPathOf(req.path) ?? { agent: null, endpoint: "" };
+  const { agent, endpoint } = consulPathOf(req.path) ?? { agent: null, endpoint: "" };
   if (agent === null) return plainText("Invalid node name in /agent/{node}/v1", 400);
+  // Consul redirects `/v1/kv?recurse`, and clients follow that with a GET.
+  const path = endpoint === "kv" && req.method === "GET" ? "kv/" : endpoint;
   const name = Object.hasOwn(endpoints, path) ? path : (open.find((one) => path.startsWith(one)) ?? null);
   const methods = name === null ? undefined : endpoints[name];
   if (name === null || methods === undefined) return unsupportedEndpoint(path);

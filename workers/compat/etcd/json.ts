@@ -3,6 +3,8 @@
  * needed. Numbers keep their text, because JavaScript numbers cannot represent every int64. Pure.
  */
 import { chunksOf } from "../../http/bodies.ts";
+import { whyNotJson } from "../../http/json-faults.ts";
+import { isUtf16, utf16Fault } from "../../http/strict-json.ts";
 import { EtcdError, failing } from "./errors.ts";
 
 /** A number as written in the JSON text. */
@@ -24,7 +26,7 @@ export function parseExactly(text: string): unknown {
     return parse(text, (_, value, { source }) => (typeof value === "number" ? new NumberText(source ?? "") : value));
   } catch {
     // Also thrown if the text nests too deeply for the parser.
-    throw new EtcdError(3, "invalid character in JSON");
+    throw new EtcdError(3, `invalid character in JSON: ${text[1] === "\0" ? utf16Fault : whyNotJson(text)}`);
   }
 }
 
@@ -48,6 +50,8 @@ export class Values {
   #depth = 0;
   #inText = false;
   #escaped = false;
+  /** The bytes of a byte order mark that may still follow. */
+  #mark: readonly number[] = [0xef, 0xbb, 0xbf];
 
   /** @param atMost the limit of one value in bytes. */
   constructor(atMost: number) {
@@ -60,7 +64,10 @@ export class Values {
    */
   *take(bytes: Uint8Array): Generator<string, void> {
     let from = 0;
-    for (const [at, byte] of bytes.entries()) {
+    for (let at = 0; at < bytes.length; at += 1) {
+      const byte = bytes[at] ?? 0;
+      // Most bytes are inside of base64 texts.
+      if (this.#inText && !this.#escaped && byte !== quote && byte !== backslash) continue;
       const begun = this.#size > 0 || at > from;
       // A number or word without brackets ends where another value begins.
       if (begun && this.#depth === 0 && !this.#inText && (isSpace(byte) || opens(byte))) {
@@ -69,11 +76,11 @@ export class Values {
         from = at;
       }
       if (this.#size === 0 && at === from) {
-        if (isSpace(byte)) {
+        if (this.#isMark(byte) || isSpace(byte)) {
           from = at + 1;
           continue;
         }
-        if (!begins.test(String.fromCharCode(byte))) throw invalid(byte);
+        if (!begins.test(String.fromCharCode(byte))) throw invalid(bytes.subarray(at));
       }
       if (!this.#ends(byte)) continue;
       this.#hold(bytes.subarray(from, at + 1));
@@ -88,6 +95,12 @@ export class Values {
     if (this.#size === 0) return null;
     if (this.#depth > 0 || this.#inText) throw new EtcdError(3, "unexpected EOF");
     return this.#cut();
+  }
+
+  #isMark(byte: number): boolean {
+    const isMark = byte === this.#mark[0];
+    this.#mark = isMark ? this.#mark.slice(1) : [];
+    return isMark;
   }
 
   /** True if the value ends with this byte. */
@@ -127,8 +140,18 @@ export class Values {
   }
 }
 
-const invalid = (byte: number): EtcdError =>
-  new EtcdError(3, `invalid character '${String.fromCharCode(byte)}' looking for beginning of value`);
+const causes: Readonly<Record<string, string>> = {
+  "/": "JSON has no comments",
+  "#": "JSON has no comments",
+  "'": "JSON has no single quotes, and cmd.exe does not remove them",
+};
+
+function invalid(rest: Uint8Array): EtcdError {
+  const character = String.fromCharCode(rest[0] ?? 0);
+  const cause = isUtf16(rest) ? utf16Fault : causes[character];
+  const hint = cause === undefined ? "" : `: ${cause}`;
+  return new EtcdError(3, `invalid character '${character}' looking for beginning of value${hint}`);
+}
 
 /** The first value of a body. Like Go's gateway, it ignores the rest. Null if the body is empty. @throws {EtcdError} */
 export async function firstValue(
