@@ -1,6 +1,9 @@
 /** `npm run interop:etcd`: the long form of the comparison with etcd, and etcd's clients against Synod. */
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { endLaunched } from "../../processes/launched.ts";
+import { etcdApplications } from "../applications/all.ts";
+import { outcomeOf } from "../registry/run.ts";
+import { Stage } from "../registry/stage.ts";
 import { etcd3gw, hasEtcd3gw } from "./clients.ts";
 import { differential } from "./differential.ts";
 import { knownDifferences } from "./known.ts";
@@ -50,6 +53,15 @@ async function clients(urls: { readonly etcd: string; readonly synod: string }):
   if (differing.length > 0 || theirs.length !== ours.length) process.exitCode = 1;
 }
 
+async function applications(): Promise<void> {
+  for (const part of etcdApplications) {
+    const { client, skipped, assertions, mismatches } = await outcomeOf(part, { stage: new Stage(), long: true });
+    say(`${client}: ${skipped ?? `${assertions} assertions, ${mismatches.length} mismatches`}`);
+    for (const mismatch of mismatches) say(`  MISMATCH ${mismatch}`);
+    if (mismatches.length > 0) process.exitCode = 1;
+  }
+}
+
 async function main(): Promise<void> {
   const version = etcdVersion();
   if (version === null) throw new Error(`etcd is not installed: apt-get install ${packages.etcd}`);
@@ -58,6 +70,7 @@ async function main(): Promise<void> {
   await withBoth(others);
   if (hasEtcd3gw()) await withBoth(clients);
   else say(`etcd3gw is not installed, so it was not tried: apt-get install ${packages.etcd3gw}`);
+  await applications();
   endLaunched();
 }
 

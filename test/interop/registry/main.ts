@@ -5,6 +5,7 @@
  */
 import { parseArgs } from "node:util";
 import { endLaunched } from "../../processes/launched.ts";
+import { applications } from "../applications/all.ts";
 import { endPrograms } from "./programs.ts";
 import { outcomeOf, parts } from "./run.ts";
 import type { Outcome } from "./run.ts";
@@ -40,8 +41,9 @@ async function stopped(): Promise<void> {
 }
 
 async function clients(): Promise<void> {
-  const chosen = parts.filter(({ client }) => client.includes(values.only));
-  if (chosen.length === 0) throw new Error(`--only is part of one of: ${parts.map(({ client }) => client).join(", ")}`);
+  const all = values.short ? parts : [...parts, ...applications];
+  const chosen = all.filter(({ client }) => client.includes(values.only));
+  if (chosen.length === 0) throw new Error(`--only is part of one of: ${all.map(({ client }) => client).join(", ")}`);
   await stage.begin();
   say(columns(["client", "operations", "assertions", "mismatches", "seconds"]));
   const outcomes: Outcome[] = [];

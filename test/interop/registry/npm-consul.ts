@@ -221,7 +221,9 @@ async function more(t: Tally, { agent, catalog, health }: Client, consistent: Cl
   t.like("a name that DNS cannot say", await agent.services(), { "npm.More": { Service: "npm.More" } });
   await agent.service.deregister("npm.More");
   const script = { name: "s", args: ["true"], interval: "1s", timeout: "1s" };
-  await t.refused("a script", async () => agent.check.register(script), /Bad Request|not supported/i);
+  await agent.check.register(script);
+  t.like("a script", await agent.checks(), { s: { Status: "critical", Output: /synod check .*--commands/ } });
+  await agent.check.deregister("s");
   await t.refused(
     "catalog.connect.nodes",
     async () => catalog.connect.nodes("npm-more"),

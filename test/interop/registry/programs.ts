@@ -9,7 +9,7 @@ import type { Readable } from "node:stream";
 
 /** Daemons live where only root's path may lead. */
 const path = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin`;
-const env = { ...process.env, PATH: path, LC_ALL: "C" };
+const env = { ...process.env, PATH: path, LC_ALL: "C", CHECKPOINT_DISABLE: "1" };
 
 const packages = {
   prometheus: "prometheus",
@@ -18,15 +18,23 @@ const packages = {
   kdig: "knot-dnsutils",
   curl: "curl",
   openssl: "openssl",
+  patroni: "patroni postgresql python3-etcd python3-consul",
+  go: "golang-go",
 } as const;
 export type Program = keyof typeof packages;
 
 /** @returns why these cannot be tried here, or null. */
 export function missing(...programs: readonly Program[]): string | null {
-  const absent = programs.filter((one) => spawnSync("sh", ["-c", `command -v ${one}`], { env }).status !== 0);
+  const absent = programs.filter(isAbsent);
   if (absent.length === 0) return null;
   return `${absent.join(", ")} not installed: apt-get install ${absent.map((one) => packages[one]).join(" ")}`;
 }
+
+const isAbsent = (program: string): boolean => spawnSync("sh", ["-c", `command -v ${program}`], { env }).status !== 0;
+
+/** The same for a program that Debian does not have. */
+export const missingFromConda = (program: string, name = program): string | null =>
+  isAbsent(program) ? `${program} not installed: put conda-forge's ${name} on the PATH` : null;
 
 /** Those that run now. */
 const running = new Set<ChildProcess>();
@@ -73,6 +81,8 @@ export interface Daemon {
   /** Settles when it says so. @throws {Error} when it ends before, or takes too long. */
   readonly says: (pattern: RegExp) => Promise<RegExpExecArray>;
   readonly stop: () => Promise<void>;
+  /** Ends it without a chance to clean up. */
+  readonly kill: () => void;
 }
 
 export function daemon(command: string, args: readonly string[]): Daemon {
@@ -82,6 +92,7 @@ export function daemon(command: string, args: readonly string[]): Daemon {
     stream.on("data", (bytes: Buffer) => (said = (said + bytes.toString()).slice(-100_000)));
   return {
     said: () => said,
+    kill: () => void child.kill("SIGKILL"),
     async says(pattern) {
       for (const end = Date.now() + 20_000; ;) {
         const found = pattern.exec(said);

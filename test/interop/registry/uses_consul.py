@@ -298,7 +298,10 @@ def about_itself(c):
     index, events = c.event.list("py-deploy")
     like("event.list", events, [{"Name": "py-deploy", "Payload": b"42"}])
     timer = later(lambda: c.event.fire("py-deploy", "43"))
-    _, events = c.event.list("py-deploy", index=index, wait="20s")
+    # All events have one index, so that of the other client may end the first wait.
+    for _ in range(2):
+        if len(events) == 1:
+            index, events = c.event.list("py-deploy", index=index, wait="20s")
     timer.join()
     like("told of an event", [one["Payload"] for one in events], [b"42", b"43"])
     for what, call in (("query.list", c.query.list), ("acl.list", c.acl.list),

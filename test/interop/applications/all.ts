@@ -1,0 +1,28 @@
+/** Whole applications against Synod. They take minutes, so only `npm run interop:registry` and `interop:etcd` run them. */
+import { missing, missingFromConda } from "../registry/programs.ts";
+import type { Part } from "../registry/run.ts";
+import { apisixRequests } from "./apisix.ts";
+import { confdPoller } from "./confd.ts";
+import { consulCommand, openTofu } from "./hashicorp.ts";
+import { hostChecks, noGrpc } from "./host-checks.ts";
+import { largeBodies } from "./large-bodies.ts";
+import { noPatroni, patroni } from "./patroni.ts";
+import { consulDiscovery, noConsulDiscovery } from "./prometheus.ts";
+import { onSite } from "./site.ts";
+import { traefik } from "./traefik.ts";
+
+export const applications: readonly Part[] = [
+  { client: "synod check", skipped: () => missing("openssl") ?? noGrpc(), run: onSite(hostChecks) },
+  { client: "consul command", skipped: () => missingFromConda("consul"), run: onSite(consulCommand) },
+  { client: "opentofu", skipped: () => missingFromConda("tofu", "opentofu"), run: onSite(openTofu) },
+  { client: "traefik", skipped: () => missingFromConda("traefik"), run: onSite(traefik) },
+  { client: "prometheus consul_sd", skipped: noConsulDiscovery, run: onSite(consulDiscovery) },
+  { client: "patroni by consul", skipped: noPatroni, run: onSite(patroni("consul")) },
+  { client: "poller like confd", skipped: () => null, run: onSite(confdPoller) },
+  { client: "large bodies", skipped: () => missing("curl", "go"), run: onSite(largeBodies) },
+];
+
+export const etcdApplications: readonly Part[] = [
+  { client: "patroni by etcd3", skipped: noPatroni, run: onSite(patroni("etcd3")) },
+  { client: "requests like APISIX's", skipped: () => null, run: onSite(apisixRequests) },
+];
