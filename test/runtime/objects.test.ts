@@ -244,3 +244,13 @@ describe("a clock", () => {
     );
   });
 });
+
+it("an acceptor that the platform has moved reports its new data centre", async () => {
+  const ns = freshNamespace();
+  await put(`${ns}/kv/a`, "1");
+  await rows("ACCEPTOR", ns, "weur", "UPDATE acceptor SET data_centre = 'FRA'");
+  await abortAllDurableObjects();
+  await expect
+    .poll(async () => (await jsonIn(await get(`${ns}/status`)))["acceptors"], { timeout: 20_000 })
+    .toContainEqual(expect.objectContaining({ region: "weur", dataCentre: "local" }));
+});

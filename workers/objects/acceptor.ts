@@ -51,7 +51,9 @@ export class Acceptor extends DurableObject<Bindings> {
   }
 
   async status({ region }: ObjectAddress): Promise<string> {
-    const place = this.#executor.storage.dataCentre ?? (await this.#recordPlace());
+    // The platform may have moved the object. The stored place counts only if the platform does not answer.
+    const asked = await this.#recordPlace();
+    const place = this.#executor.storage.dataCentre ?? asked;
     return JSON.stringify(statusOf(this.#executor.storage, region, place));
   }
 }
