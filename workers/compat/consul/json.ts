@@ -202,7 +202,11 @@ export class Members {
   }
 
   #mismatch(name: string, value: unknown, type: string): ConsulError {
-    const hint = `${quotesHint({ type: jsonTypes[type] ?? type, input: value })}${this.#placeOf(name)}`;
+    const isInexact = type === "int" && value instanceof NumberText && /[.e]/i.test(value.text);
+    const cause = isInexact
+      ? ": write it without a point or an exponent"
+      : quotesHint({ type: jsonTypes[type] ?? type, input: value });
+    const hint = `${cause}${this.#placeOf(name)}`;
     return this.#failing(
       `json: cannot unmarshal ${kindOf(value)} into field ${this.#at}${name} of type ${type}${hint}`,
     );

@@ -104,14 +104,14 @@ export function serviceOf(from: Members, nameMember: "Name" | "Service", default
   if (name === "") throw bad("Missing service name");
   const service = serviceName(name);
   if (service === null) {
-    const rule = `text of at most ${limits.serviceNameBytes} bytes that does not begin with a space or !`;
+    const rule = `visible text of at most ${limits.serviceNameBytes} bytes that does not begin with a space or !`;
     throw bad(`Invalid service name ${JSON.stringify(name.slice(0, 80))}: ${rule}`);
   }
   const id = from.text("ID") ?? "";
   const instance = instanceName(id === "" ? name : id);
   if (instance === null)
     throw bad(
-      `Invalid service ID ${JSON.stringify(id.slice(0, 80))}: text of at most ${limits.instanceNameBytes} bytes`,
+      `Invalid service ID ${JSON.stringify(id.slice(0, 80))}: visible text of at most ${limits.instanceNameBytes} bytes`,
     );
   refuseMesh(from);
   refuseDivisions(from);
@@ -268,7 +268,9 @@ function commonOf(from: Members, { node, id, name }: CheckOwner) {
   const called = from.text("Name") ?? "";
   const check = own === "" ? (id ?? called) : own;
   if (checkName(check) === null) {
-    throw bad(`Invalid check ID ${JSON.stringify(check.slice(0, 80))}: text of at most ${limits.checkNameBytes} bytes`);
+    throw bad(
+      `Invalid check ID ${JSON.stringify(check.slice(0, 80))}: visible text of at most ${limits.checkNameBytes} bytes`,
+    );
   }
   if (isMaintenanceName(check))
     throw bad(`Invalid check ID ${JSON.stringify(check.slice(0, 80))}: reserved for maintenance`);
