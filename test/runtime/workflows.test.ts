@@ -82,7 +82,7 @@ describe("a run", () => {
     await expectProblem(await get(`${run}/steps/other`), 404, "step-not-found");
     await expectProblem(await get(`${ns}/runs/video:99-0`), 404, "run-not-found");
     await expectProblem(await get(`${ns}/runs/%E0`), 400, "invalid-name");
-    expect(await jsonIn(await postJson(`${run}/retry`, {}))).toEqual({ id, state: "running" });
+    expect(await jsonIn(await send("POST", `${run}/retry`))).toEqual({ id, state: "running" });
     expect(await jsonIn(await send("DELETE", run))).toEqual({ id, state: "cancelled" });
   });
 });

@@ -7,6 +7,7 @@ import type { RunName } from "../../../src/store/workflows/keys.ts";
 import { partForm } from "../../../src/store/workflows/record.ts";
 import { jsonAnswer } from "../../http/answers.ts";
 import { json, jsonBodyOf } from "../../http/bodies.ts";
+import type { JsonBody } from "../../http/bodies.ts";
 import { suggestion } from "../../http/nearest.ts";
 import { wholeParameter } from "../../http/parameters.ts";
 import { Problem } from "../../http/problems.ts";
@@ -145,6 +146,12 @@ async function changeRun(
   return { id, ...answer.found, headers };
 }
 
+/** A request without a body means `{}`. */
+async function optionalBodyOf<T>(request: Request, body: JsonBody<T>): ReturnType<typeof jsonBodyOf<T>> {
+  const isEmpty = request.body === null || request.headers.get("content-length") === "0";
+  return isEmpty ? { bytes: new Uint8Array(0), value: v.parse(body.schema, {}) } : jsonBodyOf(request, body);
+}
+
 async function cancel(c: RouteContext): Promise<Response> {
   const { id, state, headers } = await changeRun(c, { type: "cancel", ...runIn(c.req.path) });
   return jsonAnswer({ id, state }, 200, headers);
@@ -152,7 +159,7 @@ async function cancel(c: RouteContext): Promise<Response> {
 
 async function retry(c: RouteContext): Promise<Response> {
   const name = runIn(c.req.path);
-  const { bytes, value } = await jsonBodyOf(c.req.raw, retryRoute.body);
+  const { bytes, value } = await optionalBodyOf(c.req.raw, retryRoute.body);
   const { from = null } = value;
   const { id, state, verdict, headers } = await changeRun(c, { type: "retry", ...name, from }, "/retry", bytes);
   if (verdict === "changed") return jsonAnswer({ id, state }, 200, headers);
@@ -163,7 +170,7 @@ async function retry(c: RouteContext): Promise<Response> {
 
 async function sendEvent(c: RouteContext): Promise<Response> {
   const [name, event] = [runIn(c.req.path), nameIn(c.req.path, "an event", 4)];
-  const { bytes, value } = await jsonBodyOf(c.req.raw, eventRoute.body);
+  const { bytes, value } = await optionalBodyOf(c.req.raw, eventRoute.body);
   refuseRounded(bytes);
   const command = { type: "event", ...name, event, data: jsonTextOf(value.data, "data") } as const;
   const { id, state, verdict, headers } = await changeRun(c, command, `/events/${event}`, bytes);
