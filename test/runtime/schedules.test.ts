@@ -2,7 +2,9 @@
 import { runInDurableObject } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
+import { spread } from "../../workers/replicas/spread.ts";
 import { expectProblem, freshNamespace, get, jsonIn, problemIn, putJson, send, until } from "./api.ts";
+import { contextWith } from "./contexts.ts";
 
 const yearly = { cron: "30 2 * 3 SUN#L", zone: "Europe/Berlin", job: { queue: "reports", data: { full: true } } };
 
@@ -37,6 +39,20 @@ it("a schedule is set, planned by a replica, listed and deleted", async () => {
   expect((await send("DELETE", path)).status).toBe(200);
   await expectProblem(await get(path), 404, "schedule-not-found");
   await expectProblem(await send("DELETE", path), 404, "schedule-not-found", "not-applied");
+});
+
+it("the answer to a new schedule waits for reads at a majority of replicas, also if the nearest one is down", async () => {
+  const answers: (string | null)[] = [];
+  const context = contextWith((real) => ({
+    async call(port, address, payload, timeoutMs): Promise<string | null> {
+      if (address.region === context.regions[0]) return null;
+      const answer = await real.call(port, address, payload, timeoutMs);
+      answers.push(answer);
+      return answer;
+    },
+  }));
+  await spread(context);
+  expect(answers.filter((one) => one?.includes("last-changes"))).toHaveLength(2);
 });
 
 it.each([

@@ -1,11 +1,11 @@
 /** A replica that has learned a schedule from its leader, which then fails. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { Schedules } from "../jobs/driver.ts";
 import { queue } from "../store/workflows/driver.ts";
-import { Bench, members } from "./bench.ts";
+import { Bench, members, read, write } from "./bench.ts";
 
 function following() {
   const bench = new Bench(seededRandom(1), members);
@@ -58,4 +58,14 @@ test("[J8] a time without a majority starts its job when the majority is back", 
   expect(waiting(bench)).toBe(0);
   runAlone(bench, due + 90_000, true);
   expect(waiting(bench)).toBe(1);
+});
+
+test("a plain put and get read no timer", () => {
+  const { bench } = following();
+  const statements = vi.spyOn(bench.sql, "all");
+  bench.ask(1, write);
+  bench.ask(2, read);
+  runAlone(bench, bench.now + 3000, true);
+  expect([bench.answer(1)?.type, bench.answer(2)?.type]).toEqual(["outcome", "result"]);
+  expect(statements.mock.calls.filter(([statement]) => statement.includes("job_order"))).toEqual([]);
 });
