@@ -14,6 +14,7 @@ import type { Chosen } from "../transactions.ts";
 import { settleParts } from "../workflows/progress.ts";
 import { applyToRun } from "../workflows/runs.ts";
 import { cancel, isValid, leaseEnded, report, retry } from "./attempts.ts";
+import { Budget } from "./budget.ts";
 import type { JobAnswer, JobCommand } from "./commands.ts";
 import { settingsKey } from "./keys.ts";
 import { addJobs, claimJobs } from "./queues.ts";
@@ -32,17 +33,19 @@ export class JobOperations {
   readonly #tables: StoreTables;
   readonly #changes: KeyChanges;
   readonly #transactions: Transactions;
+  readonly #budget: Budget;
 
   constructor(tables: StoreTables, changes: KeyChanges, transactions: Transactions) {
     this.#tables = tables;
     this.#changes = changes;
     this.#transactions = transactions;
+    this.#budget = new Budget(tables.limits.jobCommandKeys);
   }
 
   execute(command: JobCommand, context: BatchContext): Outcome {
     // Bounds the time to apply a batch.
     if (context.changes.length > limits.deletedKeys) return this.#refused("busy", context);
-    const work = new JobWork(this.#tables, this.#changes, context);
+    const work = new JobWork(this.#tables, this.#changes, context, this.#budget.begin(context.slot));
     const writes = command.type === "report" ? this.#writesOf(work, command, context) : null;
     if (writes !== null && "type" in writes) return writes;
     const answer = this.#apply(work, command, context);
@@ -55,7 +58,7 @@ export class JobOperations {
 
   /** J3: the jobs of a worker that was silent wait again, or are dead. @returns their number. */
   leaseEnded(lease: LeaseId, context: BatchContext): number {
-    const work = new JobWork(this.#tables, this.#changes, context);
+    const work = new JobWork(this.#tables, this.#changes, context, this.#budget.begin(context.slot));
     const jobs = leaseEnded(work, lease, this.#tables.leases);
     settleParts(work);
     work.finish();

@@ -12,6 +12,7 @@ import type { BatchContext, KeyChanges } from "../key-changes.ts";
 import { allOf } from "../ranges.ts";
 import type { StoreLimits } from "../store-limits.ts";
 import type { StoreTables } from "../tables.ts";
+import type { Budget } from "./budget.ts";
 import { dataKey, groupKey, jobName, recordKey, settingsKey, stateKey, uniqueKey, wakeKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { placeOf, rankOfGroup, turnOfRank } from "./order.ts";
@@ -57,10 +58,9 @@ export class JobWork {
   readonly #created = new Set<ByteString>();
   readonly #endedParts: EndedPart[] = [];
   #names = 0;
-  /** What is left of `limits.jobCommandKeys`. */
-  #budget: number;
+  readonly #budget: Budget;
 
-  constructor(tables: StoreTables, changes: KeyChanges, context: BatchContext) {
+  constructor(tables: StoreTables, changes: KeyChanges, context: BatchContext, budget: Budget) {
     this.#tables = tables;
     this.#changes = changes;
     this.#context = context;
@@ -68,12 +68,12 @@ export class JobWork {
     this.now = context.now;
     this.order = tables.jobOrder;
     this.limits = tables.limits;
-    this.#budget = context.changes.length > limits.deletedKeys ? 0 : tables.limits.jobCommandKeys;
+    this.#budget = budget;
   }
 
   /** True if work that can wait should be left to a later command. */
   get isSpent(): boolean {
-    return this.#budget <= 0;
+    return this.#budget.isSpent;
   }
 
   /** The name of the next job or run that this command creates. */
@@ -308,6 +308,6 @@ export class JobWork {
   }
 
   #spend(value: Uint8Array): void {
-    this.#budget -= 1 + Math.floor(value.length / 1024);
+    this.#budget.spend(value.length);
   }
 }

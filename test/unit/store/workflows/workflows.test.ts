@@ -107,6 +107,15 @@ describe("a long list", () => {
   });
 });
 
+test("[J7] a batch of many starts does a bounded amount of work, and timers do the rest", () => {
+  const flows = new Flows({ limits: { jobCommandKeys: 40 } }).define(fanOut());
+  const command = { type: "start", workflow, input: "5", key: null, group: "", priority: 5 } as const;
+  flows.apply(...Array.from({ length: 20 }, () => flows.command({ type: "jobs", command: { type: "run", command } })));
+  expect(flows.state.waiting).toBeLessThan(50);
+  flows.wake();
+  expect(flows.state.waiting).toBe(100);
+});
+
 describe("a run", () => {
   test.each([
     ["is dead", (flows: Flows, task?: Task) => flows.end(task, dead), "broken"],

@@ -1,0 +1,37 @@
+/**
+ * Counts the keys that commands of jobs read and write, and so bounds the time that runs add to one batch. The count decides
+ * outcomes, so it must not depend on what a replica has cached (SPEC L3).
+ */
+import type { Slot } from "../../support/brand.ts";
+
+/** A batch may do as much as this many commands. */
+const commandsPerBatch = 4;
+
+export class Budget {
+  readonly #perCommand: number;
+  #slot: Slot | null = null;
+  /** Both count from the beginning of the batch. */
+  #spent = 0;
+  #most = 0;
+
+  constructor(perCommand: number) {
+    this.#perCommand = perCommand;
+  }
+
+  /** Begins a command of the batch in this slot. */
+  begin(slot: Slot): this {
+    if (slot !== this.#slot) this.#spent = 0;
+    this.#slot = slot;
+    this.#most = Math.min(this.#spent + this.#perCommand, commandsPerBatch * this.#perCommand);
+    return this;
+  }
+
+  /** One key, and one more for each KiB of its value. */
+  spend(bytes: number): void {
+    this.#spent += 1 + Math.floor(bytes / 1024);
+  }
+
+  get isSpent(): boolean {
+    return this.#spent >= this.#most;
+  }
+}
