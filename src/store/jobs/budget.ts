@@ -1,6 +1,7 @@
 /**
  * Counts the keys that commands of jobs read and write, and so bounds the time that runs add to one batch. The count decides
- * outcomes, so it must not depend on what a replica has cached (SPEC L3).
+ * outcomes, so it must not depend on what a replica has cached (SPEC L3). For the same reason, a version that reads or
+ * writes other keys through `JobWork` than the last release needs new `SEMANTICS`.
  */
 import type { Slot } from "../../support/brand.ts";
 

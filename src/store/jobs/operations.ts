@@ -19,6 +19,7 @@ import type { JobAnswer, JobCommand } from "./commands.ts";
 import { settingsKey } from "./keys.ts";
 import { addJobs, claimJobs } from "./queues.ts";
 import { packSettings, readJob } from "./record.ts";
+import type { JobRecord } from "./record.ts";
 import { JobWork } from "./work.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
@@ -28,6 +29,9 @@ export interface Transactions {
   choose(transaction: Transaction, context: BatchContext): Chosen | Extract<Outcome, { readonly type: "refused" }>;
   apply(chosen: Chosen, at: Revision, context: BatchContext): void;
 }
+
+/** J5: a retry of the run gives the part another job, so the writes of both would be applied. */
+const isCancelledPart = (record: JobRecord | null): boolean => record?.cancelling === true && record.part !== null;
 
 export class JobOperations {
   readonly #tables: StoreTables;
@@ -69,6 +73,7 @@ export class JobOperations {
   isRunning(job: ByteString, token: Revision): boolean {
     const entry = this.#tables.keys.current(job);
     const record = entry === null ? null : readJob(entry.value);
+    if (isCancelledPart(record)) return false;
     return record?.state === "running" && record.token === token;
   }
 
@@ -80,6 +85,7 @@ export class JobOperations {
   ): ReturnType<Transactions["choose"]> | null {
     const [only] = reports;
     if (writes === undefined || only === undefined || !isValid(work, only)) return null;
+    if (isCancelledPart(work.job(only.queue, only.job))) return this.#refused("attempt-lost", context);
     return this.#transactions.choose(writes, context);
   }
 
@@ -110,7 +116,7 @@ export class JobOperations {
     }
   }
 
-  #refused(why: Refusal, { revision }: BatchContext): Outcome {
+  #refused(why: Refusal, { revision }: BatchContext): Extract<Outcome, { readonly type: "refused" }> {
     return { type: "refused", why, revision, compactedRevision: this.#tables.compaction.compacted };
   }
 }

@@ -1,14 +1,32 @@
-/** Builds the data of a step's jobs. Stored JSON texts are joined without being parsed. */
+/** Builds the data of a step's jobs. */
 import { limits } from "../../support/limits.ts";
-import { inputName } from "./definition.ts";
-import type { JobStep } from "./definition.ts";
+import { isList, parseJson } from "../json-shape.ts";
+import { hasEach, inputName, pathOf, valueAt } from "./definition.ts";
+import type { JobStep, Path, StepDefinition } from "./definition.ts";
 import { errorsKey, runId } from "./keys.ts";
 import type { OpenRun } from "./open-run.ts";
 
 const member = (name: string, json: string): string => `${JSON.stringify(name)}:${json}`;
 
+/** The list from which the step's elements stem, also through other steps with `each`. */
+function originOf(run: OpenRun, step: StepDefinition): Path | null {
+  const path = pathOf(step);
+  const source = run.definitions.find((one) => one.name === path?.[0] && hasEach(one));
+  return source === undefined ? path : originOf(run, source);
+}
+
+/** A copy of the list in each of its jobs would grow with the square of its length. */
+function withoutList(json: string, [, ...members]: Path): string {
+  const value = parseJson(json);
+  const list = valueAt(value, members);
+  return isList(list) ? JSON.stringify(value, (_, one: unknown) => (one === list ? null : one)) : json;
+}
+
 /** The members that all jobs of the step share, without braces. Results that do not fit are named under `omitted`. */
 export function sharedData(run: OpenRun, step: JobStep): string {
+  const origin = originOf(run, step);
+  const copyOf = (source: string): string =>
+    origin?.[0] === source ? withoutList(run.resultOf(source), origin) : run.resultOf(source);
   const results: string[] = [];
   const errors: string[] = [];
   const omitted: string[] = [];
@@ -20,13 +38,13 @@ export function sharedData(run: OpenRun, step: JobStep): string {
       continue;
     }
     room -= resultBytes;
-    results.push(member(earlier, run.resultOf(earlier)));
+    results.push(member(earlier, copyOf(earlier)));
     if (failed > 0) errors.push(member(earlier, run.text(errorsKey(run.name, earlier)) ?? "[]"));
   }
   return [
     member("run", JSON.stringify(runId(run.name))),
     member("step", JSON.stringify(step.name)),
-    member("input", run.resultOf(inputName)),
+    member("input", copyOf(inputName)),
     member("results", `{${results.join()}}`),
     ...(errors.length === 0 ? [] : [member("errors", `{${errors.join()}}`)]),
     ...(omitted.length === 0 ? [] : [member("omitted", JSON.stringify(omitted))]),

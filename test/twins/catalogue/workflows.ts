@@ -36,6 +36,16 @@ export const workflows: readonly Twin[] = [
   },
   {
     ...shared,
+    name: "lets-a-cancelled-part-write",
+    rule: "J5",
+    wrong: "After a retry, both the cancelled job of a part and its successor write.",
+    file: "src/store/jobs/operations.ts",
+    find: "record?.cancelling === true && record.part !== null",
+    replace: "false",
+    expected: /\[J5\] takes no writes/,
+  },
+  {
+    ...shared,
     name: "retries-a-running-run",
     rule: "J5",
     wrong: "Two retries at once start a step twice.",

@@ -8,7 +8,7 @@ import { Flows, queue } from "../store/workflows/driver.ts";
 
 export const target: Target = { ...scheduleForm.defaults.target, name: queue };
 
-export const setting = (settings: Partial<ScheduleSettings>, schedule = "nightly"): ScheduleCommand => ({
+const setting = (settings: Partial<ScheduleSettings>, schedule = "nightly"): ScheduleCommand => ({
   type: "set",
   schedule,
   settings: { cron: "@hourly", zone: "UTC", missed: "latest", overlap: "allow", jitterMs: 0, target, ...settings },

@@ -1,8 +1,11 @@
 import { describe, expect, test } from "vitest";
+import { recordKey } from "../../../../src/store/jobs/keys.ts";
 import { contentsOf, workflowKey } from "../../../../src/store/workflows/keys.ts";
+import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { loadFrom } from "../driver.ts";
+import { loadFrom, put } from "../driver.ts";
 import { beat, done, failed } from "../jobs/driver.ts";
+import { putStep, transaction } from "../transactions.ts";
 import { Flows, queue, workflow } from "./driver.ts";
 import type { Task } from "./driver.ts";
 
@@ -91,6 +94,14 @@ describe("a long list", () => {
     expect([flows.state.done, last?.length, last?.at(-1)]).toEqual([jobs, 120, length - 1]);
   });
 
+  test("is not copied into its own jobs", () => {
+    const flows = new Flows().define({ count: { queue, each: "input.files" }, ...fanOut({ each: "count" }) });
+    flows.start({ files: ["a"], others: ["a"] });
+    const inputs: unknown[] = [];
+    flows.work(({ input }) => done(inputs.push(input)));
+    expect(inputs).toEqual([null, null, ["a"]].map((files) => ({ files, others: ["a"] })));
+  });
+
   test("can come from the results of many jobs", () => {
     const flows = new Flows().define({ pages: { queue, each: "input" }, ...fanOut({ each: "pages.rows" }) });
     flows.start([{ rows: [1, 2] }, { rows: [] }, { rows: [3] }]);
@@ -166,6 +177,19 @@ describe("a run", () => {
     flows.send({ type: "retry", ...run, from: null });
     flows.end(task, done("late"));
     expect(flows.work(echo)?.results).toEqual({ encode: [0, 1] });
+  });
+
+  test("[J5] takes no writes from the jobs that it has cancelled", () => {
+    const flows = new Flows().define(fanOut());
+    const run = flows.start(1);
+    const { job = "", token = 0 } = flows.tasks()[0] ?? {};
+    flows.send({ type: "cancel", ...run });
+    const writes = transaction([], [putStep("total", "1")]);
+    const outcomes = [
+      flows.one(put("total", "1"), { guard: { queue: recordKey(queue, job), token: revision(token), attempt: true } }),
+      flows.one({ type: "jobs", command: { type: "report", reports: [{ queue, job, token, said: done() }], writes } }),
+    ];
+    expect([...outcomes, flows.value("total")]).toMatchObject([{ why: "attempt-lost" }, { why: "attempt-lost" }, null]);
   });
 
   test("[J5] that is retried twice at once repeats only what was not done, once", () => {
