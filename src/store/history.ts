@@ -225,7 +225,7 @@ export class History {
     return this.#sql
       .all(
         `SELECT slot, stamp, before, revision, changes FROM batches WHERE slot >= ? AND slot <= ?
-         ORDER BY slot LIMIT ?`,
+         ORDER BY slot LIMIT ? + 0`,
         from,
         upTo,
         limit,
@@ -241,7 +241,7 @@ export class History {
     return this.#sql
       .all(
         `SELECT slot, part, rows FROM changes WHERE (slot, part) >= (?, ?) AND slot <= ?
-         ORDER BY slot, part LIMIT ?`,
+         ORDER BY slot, part LIMIT ? + 0`,
         from.slot,
         from.part,
         upTo,
@@ -302,7 +302,7 @@ export class History {
     // The query has no condition on the revision, which has no index. With one, a search without a result would read
     // all batches.
     const rows = this.#sql.all(
-      "SELECT slot, revision, changes FROM batches WHERE slot > ? ORDER BY slot LIMIT ?",
+      "SELECT slot, revision, changes FROM batches WHERE slot > ? ORDER BY slot LIMIT ? + 0",
       from,
       atMost,
     );

@@ -376,7 +376,7 @@ export class Keys {
   page(span: Span, at: Revision, bounds: PageBounds, selection: Selection = everything): Rows<Entry> {
     this.flush(span);
     const rows = this.#sql.all(
-      `${namesIn(span)} SELECT ${selection.keysOnly ? keyColumns : columns} ${atRevision}${clausesOf(selection)} LIMIT ? OFFSET ?`,
+      `${namesIn(span)} SELECT ${selection.keysOnly ? keyColumns : columns} ${atRevision}${clausesOf(selection)} LIMIT ? + 0 OFFSET ?`,
       ...spanBindings(span),
       at,
       bounds.limit + 1,
@@ -403,7 +403,7 @@ export class Keys {
       : "length(entries.key) + coalesce(entries.size, length(entries.value), 0)";
     const [row] = this.#sql.all(
       `${namesIn(span)} SELECT count(*) AS n, coalesce(sum(size), 0) AS bytes
-         FROM (SELECT ${size} AS size ${atRevision}${clausesOf(selection)} LIMIT ?)`,
+         FROM (SELECT ${size} AS size ${atRevision}${clausesOf(selection)} LIMIT ? + 0)`,
       ...spanBindings(span),
       at,
       atMost,
@@ -433,7 +433,7 @@ export class Keys {
     this.flush(span);
     const [row] = this.#sql.all(
       `${namesIn(span)} SELECT count(*) AS n FROM (SELECT 1 FROM names
-         WHERE (SELECT version FROM entries WHERE key = name AND mod <= ? ORDER BY mod DESC LIMIT 1) > 0 LIMIT ?)`,
+         WHERE (SELECT version FROM entries WHERE key = name AND mod <= ? ORDER BY mod DESC LIMIT 1) > 0 LIMIT ? + 0)`,
       ...spanBindings(span),
       at,
       atMost,
@@ -457,7 +457,7 @@ export class Keys {
   ): Rows<StoredRow> {
     this.flush();
     const rows = this.#sql.all(
-      `SELECT ${columns} FROM entries WHERE (key, mod) >= (?, ?) AND mod <= ? ORDER BY key, mod LIMIT ?`,
+      `SELECT ${columns} FROM entries WHERE (key, mod) >= (?, ?) AND mod <= ? ORDER BY key, mod LIMIT ? + 0`,
       bytesOf(from.key),
       from.mod,
       upTo,

@@ -153,9 +153,9 @@ export class Leases {
   keysOf(id: LeaseId, limit: number, after: ByteString | null = null): readonly ByteString[] {
     const rows =
       after === null
-        ? this.#sql.all("SELECT key FROM lease_keys WHERE lease = ? ORDER BY key LIMIT ?", id, limit)
+        ? this.#sql.all("SELECT key FROM lease_keys WHERE lease = ? ORDER BY key LIMIT ? + 0", id, limit)
         : this.#sql.all(
-            "SELECT key FROM lease_keys WHERE lease = ? AND key > ? ORDER BY key LIMIT ?",
+            "SELECT key FROM lease_keys WHERE lease = ? AND key > ? ORDER BY key LIMIT ? + 0",
             id,
             bytesOf(after),
             limit,
@@ -248,7 +248,7 @@ export class Leases {
     this.#notBefore = this.#earliest();
     const rows = this.#sql.all(
       `${select} WHERE ${end} <= ?
-       ORDER BY ${end}, id LIMIT ?`,
+       ORDER BY ${end}, id LIMIT ? + 0`,
       now - this.#maxSkewMs,
       limit,
     );
@@ -257,13 +257,13 @@ export class Leases {
 
   /** Leases that have not ended, after one, ordered by id. */
   listed(id: string, limit: number): readonly Lease[] {
-    const statement = `${select} WHERE id > ? AND held_until IS NOT 0 ORDER BY id LIMIT ?`;
+    const statement = `${select} WHERE id > ? AND held_until IS NOT 0 ORDER BY id LIMIT ? + 0`;
     return this.#sql.all(statement, id, limit).map(leaseIn);
   }
 
   /** All leases after one, ordered by id. */
   after(id: string, limit: number): readonly Lease[] {
-    return this.#sql.all(`${select} WHERE id > ? ORDER BY id LIMIT ?`, id, limit).map(leaseIn);
+    return this.#sql.all(`${select} WHERE id > ? ORDER BY id LIMIT ? + 0`, id, limit).map(leaseIn);
   }
 
   all(): readonly Lease[] {
@@ -274,7 +274,7 @@ export class Leases {
   tiesAfter({ lease, key }: Tie, limit: number): readonly Tie[] {
     return this.#sql
       .all(
-        "SELECT lease, key FROM lease_keys WHERE (lease, key) > (?, ?) ORDER BY lease, key LIMIT ?",
+        "SELECT lease, key FROM lease_keys WHERE (lease, key) > (?, ?) ORDER BY lease, key LIMIT ? + 0",
         lease,
         bytesOf(key),
         limit,

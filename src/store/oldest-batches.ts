@@ -43,7 +43,7 @@ export class OldestBatches {
 
   #readFrom(at: number): OldBatch[] {
     const rows = this.#sql.all(
-      "SELECT slot, stamp, before, revision, changes FROM batches WHERE slot >= ? ORDER BY slot LIMIT ?",
+      "SELECT slot, stamp, before, revision, changes FROM batches WHERE slot >= ? ORDER BY slot LIMIT ? + 0",
       at,
       readAtOnce,
     );

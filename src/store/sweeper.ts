@@ -23,7 +23,7 @@ export class Sweeper {
   /** @param expiry the column with the last log time at which a row of `table` is valid. */
   constructor(sql: Sql, table: string, expiry: string, limit: number) {
     this.#sql = sql;
-    this.#select = `SELECT id, ${expiry} AS expiry FROM ${table} WHERE id > ? ORDER BY id LIMIT ?`;
+    this.#select = `SELECT id, ${expiry} AS expiry FROM ${table} WHERE id > ? ORDER BY id LIMIT ? + 0`;
     this.#delete = `DELETE FROM ${table} WHERE id = ?`;
     this.#limit = limit;
   }

@@ -69,7 +69,7 @@ export class UnchangedBatches {
   #next(): Milestone | undefined {
     while (this.#read[0] !== undefined && this.#read[0].slot <= this.#at) this.#read.shift();
     if (this.#read.length === 0) {
-      const statement = "SELECT slot, stamp, before, revision FROM batches WHERE slot > ? ORDER BY slot LIMIT ?";
+      const statement = "SELECT slot, stamp, before, revision FROM batches WHERE slot > ? ORDER BY slot LIMIT ? + 0";
       this.#read = this.#sql.all(statement, this.#at, readAtOnce).map(milestoneIn);
     }
     return this.#read[0];

@@ -6,7 +6,10 @@ export type SqlValue = string | number | null | Uint8Array;
 export type SqlRow = Readonly<Record<string, SqlValue>>;
 
 export interface Sql {
-  /** Runs one statement and returns all its rows. Bound numbers must be whole and below 2^53. */
+  /**
+   * Runs one statement and returns all its rows. Bound numbers must be whole and below 2^53. Write a bound limit as
+   * `LIMIT ? + 0`: SQLite compiles a statement with `LIMIT ?` again for each run.
+   */
   all(statement: string, ...bindings: readonly SqlValue[]): readonly SqlRow[];
 }
 
