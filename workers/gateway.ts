@@ -8,7 +8,7 @@ import { isEtcdPath, isEtcdStream } from "./compat/etcd/routes.ts";
 import { authenticate } from "./http/auth.ts";
 import { answerPage, refuseForeignPages } from "./http/pages.ts";
 import { partsOf } from "./http/paths.ts";
-import { afterBody, sendsMuch } from "./http/unread-body.ts";
+import { afterBody } from "./http/unread-body.ts";
 import type { Bindings } from "./bindings.ts";
 
 // The configuration of region processes refers to the name `Door` (`scripts/runtime/cluster.ts`).
@@ -30,7 +30,7 @@ export default {
     const answered = request.headers.has("origin")
       ? answerPage(request, env, () => answer(request, env, execution))
       : answer(request, env, execution);
-    return sendsMuch(request, isEtcdStream(partsOf(request.url).path)) ? afterBody(request, answered) : answered;
+    return afterBody(request, answered, isEtcdStream);
   },
 };
 

@@ -7,6 +7,7 @@ import { limits } from "../support/limits.ts";
 import { regionName, revision, slot } from "../support/brand.ts";
 import type { ByteString } from "../support/brand.ts";
 import { isByteString } from "../support/bytes.ts";
+import { isWhole } from "../store/json-shape.ts";
 import { readOutcome } from "../store/outcome-codec.ts";
 import { ballot } from "../paxos/ballot.ts";
 import { membersOf } from "../paxos/membership.ts";
@@ -44,9 +45,10 @@ export function envelope(
   semantics: number | null = null,
   clock: number | null = null,
 ): string {
-  const hints = Object.entries({ region, semantics, clock }).filter(([, hint]) => hint !== null);
-  const said = hints.map(([name, hint]) => `"${name}":${JSON.stringify(hint)},`).join("");
-  return `{"v":${PROTOCOL_VERSION},${said}"body":${body}}`;
+  let hints = region === null ? "" : `"region":${JSON.stringify(region)},`;
+  if (semantics !== null) hints += `"semantics":${semantics},`;
+  if (clock !== null) hints += `"clock":${JSON.stringify(clock)},`;
+  return `{"v":${PROTOCOL_VERSION},${hints}"body":${body}}`;
 }
 export const encode = (body: unknown, clock: number | null = null): string =>
   envelope(JSON.stringify(body), null, null, clock);
@@ -68,16 +70,14 @@ export function decode<T>(schema: v.GenericSchema<unknown, T>, text: unknown): D
   if (!understood.includes(envelope.v)) return { ok: false, why: { type: "unknown-version", version: envelope.v } };
   const result = v.safeParse(schema, envelope.body, { abortEarly: true });
   if (result.success) {
-    const region = "region" in envelope ? v.safeParse(regionSchema, envelope.region) : null;
-    const semantics = "semantics" in envelope ? v.safeParse(whole, envelope.semantics) : null;
-    const clock = "clock" in envelope ? v.safeParse(timeSchema, envelope.clock) : null;
-    return {
+    const decoded: { ok: true; body: T; region?: string; semantics?: number; clock?: number } = {
       ok: true,
       body: result.output,
-      ...(region?.success === true && { region: region.output }),
-      ...(semantics?.success === true && { semantics: semantics.output }),
-      ...(clock?.success === true && { clock: clock.output }),
     };
+    if ("region" in envelope && v.is(regionSchema, envelope.region)) decoded.region = envelope.region;
+    if ("semantics" in envelope && isWhole(envelope.semantics, 0, Infinity)) decoded.semantics = envelope.semantics;
+    if ("clock" in envelope && isWhole(envelope.clock, 0, latestClock)) decoded.clock = envelope.clock;
+    return decoded;
   }
   const [issue] = result.issues;
   return malformed(`${v.getDotPath(issue) ?? "body"}: ${issue.message}`);
@@ -94,7 +94,7 @@ export function answerIn<T>(decoded: Decoded<T> | null): { readonly reply: T | n
 
 export const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 /** A machine's clock in ms. The limit leaves room for additions below the largest safe integer. */
-const timeSchema = v.pipe(whole, v.maxValue(2 ** 52));
+const latestClock = 2 ** 52;
 /** Slots end well before the largest safe integer, so that the next slot is always valid too. */
 export const slotSchema = v.pipe(whole, v.maxValue(2 ** 52), v.transform(slot));
 export const revisionSchema = v.pipe(whole, v.transform(revision));

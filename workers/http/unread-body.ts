@@ -4,6 +4,7 @@
  * bytes are not kept.
  */
 import { limits } from "../../src/support/limits.ts";
+import { partsOf } from "./paths.ts";
 
 /** The runtime itself accepts this much after an answer. */
 const acceptedBytes = 64 * 1024;
@@ -12,7 +13,7 @@ const acceptedBytes = 64 * 1024;
  * Whether an early answer to this request could be lost.
  * @param mayStayOpen the client may leave its body open until it has read the answer.
  */
-export function sendsMuch({ headers, method }: Request, mayStayOpen: boolean): boolean {
+function sendsMuch({ headers, method }: Request, mayStayOpen: boolean): boolean {
   // `Expect: 100-continue` makes no difference: Python sends its body without waiting.
   const announced = headers.get("content-length");
   if (announced === null) return (method === "PUT" || method === "POST") && !mayStayOpen;
@@ -20,9 +21,13 @@ export function sendsMuch({ headers, method }: Request, mayStayOpen: boolean): b
 }
 
 /** @returns the answer. If it is an error, the rest of the body has arrived before. */
-export async function afterBody(request: Request, answer: Promise<Response> | Response): Promise<Response> {
+export async function afterBody(
+  request: Request,
+  answer: Promise<Response> | Response,
+  mayStayOpen: (path: string) => boolean,
+): Promise<Response> {
   const response = await answer;
-  if (response.status >= 400) await discard(request.body);
+  if (response.status >= 400 && sendsMuch(request, mayStayOpen(partsOf(request.url).path))) await discard(request.body);
   return response;
 }
 

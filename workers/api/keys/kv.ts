@@ -193,7 +193,7 @@ async function get({ request, query, key, context }: KeyRequest): Promise<Respon
   if (entry === null) throw new Problem("key-not-found", "the key does not exist", { headers });
   const etag = tagOf(entry.modRevision);
   if (isKnown(known, etag)) return new Response(null, { status: 304, headers: { ...headers, etag } });
-  return new Response(entry.value.slice(), {
+  return new Response(entry.value as Uint8Array<ArrayBuffer>, {
     headers: {
       ...headers,
       etag,
