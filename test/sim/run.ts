@@ -132,18 +132,20 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   const desk = new Desk(cluster);
   const registry = new RegistryDesk(desk, options.seed);
   const api = new ApiDesk(desk, options.seed);
+  // Clients of the public API do what most of the others do, through the routes.
+  const others = (count: number): number => (options.api === true ? 0 : count);
   const scene: Scene = {
     cluster,
     chosen: new ChosenLog(world, swarm.regions.length),
-    keys: new KeyClients(cluster),
+    keys: new KeyClients(cluster, others(swarm.clients)),
     crowds: new Crowds(cluster),
     decisions: new Deciders(cluster),
-    instances: new Instances(cluster, 3),
-    pipelines: new Pipelines(cluster, 2),
+    instances: new Instances(cluster, others(3)),
+    pipelines: new Pipelines(cluster, others(2)),
     desk,
-    leaseHolders: new LeaseHolders(desk, 2),
-    lockHolders: new LockHolders(desk, 3),
-    watchers: new Watchers(desk, 2, 2),
+    leaseHolders: new LeaseHolders(desk, others(2)),
+    lockHolders: new LockHolders(desk, others(3)),
+    watchers: new Watchers(desk, others(2), 2),
     registry,
     api,
     history: keptHistory,
@@ -151,8 +153,8 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     keptSlots,
     healthyFrom: () => healthyFrom,
   };
-  new Accounts(desk, 2);
-  new Tinkerers(desk, 1);
+  new Accounts(desk, others(2));
+  new Tinkerers(desk, others(1));
   new Compactor(desk);
   const askers = options.registry === true ? new RegistryAskers(registry, 2, 3) : null;
   if (options.registry === true) new Registrants(registry, 3);

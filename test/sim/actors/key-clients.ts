@@ -37,10 +37,10 @@ export class KeyClients {
   readonly #cluster: Cluster;
   #running = true;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, clients: number) {
     this.#cluster = cluster;
-    const { world, regions, swarm } = cluster;
-    for (let i = 0; i < swarm.clients; i += 1) {
+    const { world, regions } = cluster;
+    for (let i = 0; i < clients; i += 1) {
       const client: Client = {
         name: `c${i}`,
         keyed: i % 2 === 0,
