@@ -5,6 +5,7 @@
  * what they run in (`isolate`), which starts in half a second or five: none of them may leave anything behind.
  */
 import { cloudflareTest } from "@cloudflare/vitest-plugin";
+import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer } from "vitest/node";
 import type { TestSpecification } from "vitest/node";
@@ -28,15 +29,27 @@ class TakingTurns extends BaseSequencer {
 /** Two files that compute and two that wait keep two cores busy. */
 const besideEachOther = { maxWorkers: 4, sequence: { groupOrder: 2 } };
 
+// Tests start hundreds of Node processes. With this cache only the first one strips the types of a module and compiles it.
+process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/compiled");
+
+/** Node loads the modules itself. Vitest's loader turns each use of an import into a call, which slows long computations. */
+const native = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  // All cores are busy, so helper threads of the garbage collector only add work.
+  execArgv: ["--min-semi-space-size=32", "--single-threaded-gc", "--disable-warning=ExperimentalWarning"],
+};
+
 export default defineConfig({
   test: {
     sequence: { sequencer: TakingTurns },
     projects: [
       {
         test: {
+          ...native,
           name: "unit",
           include: ["test/{unit,scenario,linearizability,twins}/**/*.test.ts"],
           testTimeout: 300_000,
+          expect: { poll: { timeout: 120_000 } },
           maxWorkers: 2,
           isolate: false,
           sequence: { groupOrder: 0 },
@@ -80,6 +93,7 @@ export default defineConfig({
       {
         test: {
           ...besideEachOther,
+          ...native,
           name: "simulation",
           include: ["test/{model,property,sim,time}/**/*.test.ts"],
           setupFiles: ["test/sim/last-in-line.ts"],
@@ -91,6 +105,7 @@ export default defineConfig({
       {
         test: {
           ...besideEachOther,
+          ...native,
           name: "processes",
           include: ["test/{processes,interop}/**/*.test.ts"],
           // What is waited for comes at once on an idle machine, and some time on a busy one.

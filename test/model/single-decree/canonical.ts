@@ -48,31 +48,32 @@ export class Canonical {
     return first(this.#firstAttempts, this.#attemptParts(attempt).key, attempt);
   }
 
-  #number(text: string): number {
+  /** The same number for the same text. */
+  number(text: string): number {
     return first(this.#numbers, text, this.#numbers.size);
   }
 
   #acceptorNumber(acceptor: AcceptorState): number {
     return remember(this.#acceptors, acceptor, () => {
       const { durable, memory, cast, told } = acceptor;
-      return this.#number(
+      return this.number(
         JSON.stringify([storageParts(durable), memory === durable ? "durable" : storageParts(memory), cast, told]),
       );
     });
   }
 
   #flightText(flight: Flight): string {
-    return remember(this.#flights, flight, () => flight.map((text) => this.#number(text)).join(","));
+    return remember(this.#flights, flight, () => flight.map((text) => this.number(text)).join(","));
   }
 
   #sentNumber(sent: readonly string[]): number {
-    return remember(this.#sent, sent, () => this.#number(sent.join(" ")));
+    return remember(this.#sent, sent, () => this.number(sent.join(" ")));
   }
 
   #proposerNumber(proposer: ProposerState): number {
     return remember(this.#proposers, proposer, () => {
       const { attempt, ...rest } = proposer;
-      return this.#number(JSON.stringify([attempt === null ? null : this.#attemptParts(attempt).whole, rest]));
+      return this.number(JSON.stringify([attempt === null ? null : this.#attemptParts(attempt).whole, rest]));
     });
   }
 
@@ -86,11 +87,11 @@ export class Canonical {
             ? [proposer.ballot, proposer.next, ...proposer.open]
             : [];
       const tally = [...tallies].map(([slot, t]) => [slot, t.ballot, t.value]);
-      const whole = this.#number(JSON.stringify([ballot, own, above, proposed, proposer.phase, role, tally]));
+      const whole = this.number(JSON.stringify([ballot, own, above, proposed, proposer.phase, role, tally]));
       const of = regions.map((region) => {
         const answer = proposer.phase === "preparing" ? (proposer.answers.get(region) ?? null) : null;
         const counted = [...tallies.values()].map((t) => t.acceptors.has(region));
-        return this.#number(JSON.stringify([answer, counted, lost.has(region)]));
+        return this.number(JSON.stringify([answer, counted, lost.has(region)]));
       });
       return { key: `${whole}/${of.join("/")}`, whole, of };
     });

@@ -39,7 +39,7 @@ export class Shell {
   readonly #canonical: Canonical;
   readonly #messages = new Map<string, Message>();
   readonly #asked = new WeakMap<AcceptorState, Map<string, Asked>>();
-  readonly #stepped = new WeakMap<Attempt, Map<string, AttemptStep>>();
+  readonly #stepped = new WeakMap<Attempt, Map<number, AttemptStep>>();
 
   constructor(budgets: Budgets, roles: Roles, canonical: Canonical) {
     this.#budgets = budgets;
@@ -218,13 +218,13 @@ export class Shell {
   }
 
   #step(attempt: Attempt, region: string, answer: string | null): AttemptStep {
-    const key = `${region} ${answer}`;
+    const key = this.#canonical.number(answer ?? "") * regions.length + regions.indexOf(region);
     const known = this.#stepped.get(attempt)?.get(key);
     if (known !== undefined) return known;
     const reply = answer === null ? null : (JSON.parse(answer) as ProtocolReply);
     const step = this.#roles.stepAttempt(attempt, region, reply);
     const kept = { ...step, state: this.#canonical.firstAttempt(step.state) };
-    const cache = this.#stepped.get(attempt) ?? new Map<string, AttemptStep>();
+    const cache = this.#stepped.get(attempt) ?? new Map<number, AttemptStep>();
     this.#stepped.set(attempt, cache.set(key, kept));
     return kept;
   }

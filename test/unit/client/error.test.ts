@@ -1,11 +1,11 @@
 /** The error class, and that its codes are those of the API. */
 import { readFileSync } from "node:fs";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { SynodError } from "../../../src/client/error.ts";
 
 it("recognizes the errors of another copy of the package, and nothing else", async () => {
-  vi.resetModules();
-  const copy = await import("../../../src/client/error.ts");
+  const { href } = new URL("../../../src/client/error.ts?copy", import.meta.url);
+  const copy = (await import(href)) as { readonly SynodError: typeof SynodError };
   expect(copy.SynodError).not.toBe(SynodError);
   const error = new copy.SynodError("network", "gone");
   expect(error).not.toBeInstanceOf(SynodError);
