@@ -1,14 +1,16 @@
 /**
  * Applies chosen values from the log to the store, in order, and records the age of the store's state. Stops
- * permanently at a value that it cannot apply. Upholds L1, L4 and R4.
+ * permanently at a value that it cannot apply. Upholds L1, L4, L11 and R4.
  */
 import { instant } from "../support/brand.ts";
 import type { Instant } from "../support/brand.ts";
+import { limits } from "../support/limits.ts";
 import { decodeBatch } from "../store/batch-codec.ts";
 import { SEMANTICS } from "../store/command.ts";
 import type { Command, Outcome } from "../store/command.ts";
 import type { Store } from "../store/store.ts";
 import type { Log } from "./log.ts";
+import type { Step } from "./step.ts";
 
 /** Called with the outcome of each command as it is applied. */
 export type OnOutcome = (command: Command, outcome: Outcome) => void;
@@ -33,15 +35,19 @@ export class Applier {
   }
 
   /** L1: applies the contiguous prefix of the chosen values. @returns true if anything was applied. */
-  apply(onOutcome: OnOutcome): boolean {
+  apply(step: Step, onOutcome: OnOutcome): boolean {
     const before = this.#store.appliedSlot;
-    while (this.#halted === null && !this.#store.loading && this.#applyNext(onOutcome));
+    while (this.#halted === null && !this.#store.loading && this.#applyNext(step, onOutcome));
     return this.#store.appliedSlot > before;
   }
 
-  #applyNext(onOutcome: OnOutcome): boolean {
+  #applyNext(step: Step, onOutcome: OnOutcome): boolean {
     const next = this.#log.nextChosen(this.#store.appliedSlot);
     if (next === null) return false;
+    if (step.examined >= limits.examinedKeysPerEvent) {
+      step.wakeBy(step.now + 1);
+      return false;
+    }
     const batch = decodeBatch(next.value);
     if ("type" in batch) {
       const why =
@@ -49,7 +55,9 @@ export class Applier {
       this.#halted = `slot ${next.slot} cannot be applied: ${why}`;
       return false;
     }
+    const { examined } = this.#store;
     const outcomes = this.#store.apply(next.slot, next.value, batch);
+    step.examined += this.#store.examined - examined;
     const sentAt = this.#log.applied(next.slot);
     if (sentAt !== null) this.confirm(sentAt);
     batch.commands.forEach((command, i) => {

@@ -68,6 +68,8 @@ export interface Pending {
   /** The lowest semantics of a batch that contains it (L10). */
   readonly semantics: number;
   readonly bytes: number;
+  /** The keys that it examines (L11). 0 if a peer has forwarded it, because that peer counts them. */
+  cost: number;
   /** When its clients are told that the time is over. */
   readonly until: Instant;
   /** Handles of clients that wait at this replica. */
@@ -100,6 +102,7 @@ export class CommandQueue {
   readonly #pending = new Map<CommandKey, Pending>();
   #order: CommandKey[] = [];
   #bytes = 0;
+  #cost = 0;
   #waiting = 0;
 
   /** The number of commands that were not yet proposed or forwarded. */
@@ -132,6 +135,7 @@ export class CommandQueue {
       encoded,
       semantics,
       bytes,
+      cost: 0,
       until,
       clients: [],
       groups: [],
@@ -146,12 +150,16 @@ export class CommandQueue {
     return pending;
   }
 
-  addClient(key: CommandKey, command: EncodedCommand, until: Instant, handle: number | null): Admission {
+  addClient(key: CommandKey, command: EncodedCommand, until: Instant, handle: number | null, cost = 0): Admission {
     let pending = this.#pending.get(key);
     if (pending === undefined) {
       const bytes = commandBytes(command.encoded);
       if (!this.#hasRoom(1, bytes)) return "full";
+      if (cost > limits.fewExaminedKeys && this.#cost > 0 && this.#cost + cost > limits.waitingExaminedKeys)
+        return "full";
       pending = this.#add(key, command, bytes, until);
+      pending.cost = cost;
+      this.#cost += cost;
     }
     if (handle !== null) pending.clients.push(handle);
     return "taken";
@@ -271,6 +279,7 @@ export class CommandQueue {
   #remove(pending: Pending): void {
     this.#pending.delete(pending.key);
     this.#bytes -= pending.bytes;
+    this.#cost -= pending.cost;
     if (pending.waiting) this.#waiting -= 1;
   }
 

@@ -71,6 +71,10 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
   }
 }
 
+/** True for queries whose work is not limited to one page. */
+export const mayExamineMany = (query: Query): boolean =>
+  query.type === "transaction" || (query.type === "range" && query.range.range.end !== null);
+
 function stateOf(lease: Lease, store: Store, clock: Instant): LeaseState {
   const { id, ttlMs, granted } = lease;
   const now = Math.max(clock, store.logTime);

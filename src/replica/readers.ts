@@ -13,7 +13,7 @@ import type { Expiry } from "./expiry.ts";
 import type { JobTimers } from "./job-timers.ts";
 import type { Leadership } from "./leadership.ts";
 import type { Failure, ReadRequest } from "./messages.ts";
-import { answer } from "./query.ts";
+import { answer, mayExamineMany } from "./query.ts";
 import type { Step } from "./step.ts";
 
 /** A request that waits for a barrier. */
@@ -77,13 +77,17 @@ export class Readers {
   }
 
   #serve(step: Step, handle: number, { query }: ReadRequest): void {
-    const { revision } = this.#store;
+    if (step.examinedByReads >= limits.readKeysPerEvent && mayExamineMany(query)) {
+      return this.#fail(step, handle, "overloaded", "too many reads of large ranges are waiting at this replica");
+    }
+    const { revision, examined } = this.#store;
     step.reply(handle, {
       type: "result",
       result: answer(this.#store, query, step.logNow),
       revision,
       ageMs: this.#applier.ageAt(step.now),
     });
+    step.examinedByReads += this.#store.examined - examined;
   }
 
   #fail(step: Step, handle: number, failure: Failure, detail: string): void {

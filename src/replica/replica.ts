@@ -181,7 +181,8 @@ export class Replica {
     if (known !== null) return step.reply(handle, outcomeReply(known, this.#store.revision));
     const command = this.#forms.formed(step, { handle, request, from }, asked, earlier !== null, this.#source());
     if (command === null) return;
-    if (this.#store.comparesTooMuch(command.operation)) {
+    const cost = this.#store.costOf(command.operation);
+    if (cost === "too-large") {
       return step.reply(handle, failed("too-large", "not-applied", "its comparisons would read too many values"));
     }
     const encoded = command === asked && request.encoded !== undefined ? request.encoded : encodeCommand(command);
@@ -191,7 +192,7 @@ export class Replica {
     const until = instant(step.now + limits.writeMs);
     this.#leadership.came(step, from, 1);
     const queued = { encoded, semantics: semanticsOf(command) };
-    if (this.#queue.addClient(commandKey(command), queued, until, handle) === "full") {
+    if (this.#queue.addClient(commandKey(command), queued, until, handle, cost) === "full") {
       step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
     }
   }
@@ -390,7 +391,7 @@ export class Replica {
   }
 
   #applyChosen(step: Step): void {
-    const applied = this.#applier.apply((command, outcome) => {
+    const applied = this.#applier.apply(step, (command, outcome) => {
       // The sender of that deadline needs the log's time.
       if (outcome.type === "past-deadline") this.#group.clock.isPast(this.#store.logTime, step.now);
       if (this.#queue.size === 0) return;

@@ -94,6 +94,9 @@ export class Step {
   readonly counted: RequestPacing[] = [];
   /** True if a message depends on applied rows in a way that `outcome` cannot detect. */
   restsOnRows = false;
+  /** L11: the keys that batches, and that reads, have examined in this event. */
+  examined = 0;
+  examinedByReads = 0;
   #wakeAt: number | null = null;
 
   constructor(now: Instant, clock: Instant = now) {

@@ -20,7 +20,8 @@ import { mayWait } from "./recovery.ts";
 import { conditionHolds, holdEnd, isEnding, isMassExpiry, mayEnd } from "./rules.ts";
 import { prefixRange } from "./transaction.ts";
 import type { Transaction, TxnOperation } from "./transaction.ts";
-import { execute, check, choose, flat, looksAtTooMuch } from "./transactions.ts";
+import { looksAtTooMuch } from "./transaction-cost.ts";
+import { execute, check, choose, flat } from "./transactions.ts";
 import type { Chosen, Extent, StoreView } from "./transactions.ts";
 
 type Of<Type extends Operation["type"]> = Extract<Operation, { readonly type: Type }>;
@@ -257,7 +258,7 @@ export class Operations {
   ): Chosen | OutcomeOf<"refused"> {
     const view = this.#view(granted);
     const before = context.revision;
-    if (looksAtTooMuch(view, before, transaction)) return this.#refused("too-many-keys", context);
+    if (looksAtTooMuch(view.ranges, before, transaction)) return this.#refused("too-many-keys", context);
     const chosen = choose(view, before, transaction);
     const extent = check(view, before, chosen);
     if (typeof extent === "string") return this.#refused(extent, context);

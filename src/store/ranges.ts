@@ -30,11 +30,17 @@ export const inKeyOrder = ({ sort }: RangeQuery): boolean => sort.target === "ke
 export class Ranges {
   readonly #keys: Keys;
   readonly #exists: boolean;
+  #examined = 0;
 
   /** @param exists false for a store without tables, which was never written. */
   constructor(keys: Keys, exists: boolean) {
     this.#keys = keys;
     this.#exists = exists;
+  }
+
+  /** A measure of the work so far: the keys that were counted, and as many as the compared values are worth. */
+  get examined(): number {
+    return this.#examined;
   }
 
   /** `more` is also true if `bounds` left no space for the rest. Counts only on the first page. */
@@ -49,11 +55,14 @@ export class Ranges {
   }
 
   count(range: KeyRange, at: Revision, atMost: number = Number.MAX_SAFE_INTEGER): number {
-    return this.#isEmpty(range) ? 0 : this.#keys.count(asSpan(range, null), at, atMost);
+    const count = this.#isEmpty(range) ? 0 : this.#keys.count(asSpan(range, null), at, atMost);
+    this.#examined += count;
+    return count;
   }
 
   /** True if the values of all keys in a range have this order relative to `value`. Also true for an empty range. */
   allCompare(range: KeyRange, at: Revision, order: ValueOrder, value: Uint8Array): boolean {
+    this.#examined += this.measure(allOf(range), at, limits.transactionKeys).bytes / limits.bytesPerExaminedKey;
     return this.#isEmpty(range) || this.#keys.allCompare(asSpan(range, null), at, order, value);
   }
 

@@ -61,7 +61,8 @@ import { restoreRows } from "./recovery.ts";
 import { storeLimits } from "./store-limits.ts";
 import type { StoreLimits } from "./store-limits.ts";
 import type { KeyRange, RangeQuery, RangeResult, Transaction, TxnResponse } from "./transaction.ts";
-import { execute, check, choose, comparesTooMuch, looksAtTooMuch } from "./transactions.ts";
+import { comparesTooMuch, costOf, looksAtTooMuch } from "./transaction-cost.ts";
+import { execute, check, choose } from "./transactions.ts";
 import type { StoreView } from "./transactions.ts";
 
 /** The revision of an empty store. As in etcd it is 1, so that 0 can mean "none". */
@@ -278,11 +279,14 @@ export class Store {
     return revision(Math.max(ranges.lastChange(range), Math.min(clearedDeletions.lastDeletion(range), this.revision)));
   }
 
-  /** True if the operation compares more values than one command may. */
-  comparesTooMuch(operation: Operation): boolean {
-    const parts = operation.type === "together" ? [...operation.required, ...operation.optional] : [operation];
-    const view = this.#readingView();
-    return parts.some((part) => part.type === "txn" && comparesTooMuch(view, this.revision, part.transaction));
+  /** The keys that the operation would examine now. */
+  costOf(operation: Operation): number | "too-large" {
+    return costOf(this.#tables.ranges, this.revision, operation);
+  }
+
+  /** The keys that were examined since the tables were opened. */
+  get examined(): number {
+    return this.#tables.ranges.examined;
   }
 
   #readingView(): StoreView {
@@ -300,7 +304,8 @@ export class Store {
     const at = this.revision;
     assert(this.#exists || this.loading === false, "L7 half a snapshot is not read");
     const view = this.#readingView();
-    if (looksAtTooMuch(view, at, transaction) || comparesTooMuch(view, at, transaction)) return "too-many-keys";
+    if (looksAtTooMuch(view.ranges, at, transaction) || comparesTooMuch(view.ranges, at, transaction))
+      return "too-many-keys";
     const chosen = choose(view, at, transaction);
     const refused = check(view, at, chosen);
     if (typeof refused === "string") return refused;

@@ -107,46 +107,6 @@ export function choose(view: StoreView, at: Revision, { compares, success, failu
   return { succeeded, steps };
 }
 
-/** True if comparisons and counts would examine more keys than one command may. This bounds the time to apply it. */
-export function looksAtTooMuch(view: StoreView, at: Revision, transaction: Transaction): boolean {
-  let left: number = limits.transactionKeys;
-  for (const range of rangesIn(transaction)) {
-    if (range.end === null) continue;
-    left -= view.ranges.count(range, at, left + 1);
-    if (left < 0) return true;
-  }
-  return false;
-}
-
-/**
- * True if comparisons of values would read more bytes than one command may. The replica that receives a command checks
- * this before the log, because its outcome must not depend on a limit of this version (L3). Single keys have few bytes.
- */
-export function comparesTooMuch({ ranges }: StoreView, at: Revision, transaction: Transaction): boolean {
-  let left: number = limits.comparedBytes;
-  for (const { range, operand } of comparesIn(transaction)) {
-    if (operand.type !== "value" || range.end === null) continue;
-    left -= ranges.measure(allOf(range), at, limits.transactionKeys).bytes;
-    if (left < 0) return true;
-  }
-  return false;
-}
-
-function* comparesIn({ compares, success, failure }: Transaction): Generator<Compare> {
-  yield* compares;
-  for (const operation of [...success, ...failure]) {
-    if (operation.type === "txn") yield* comparesIn(operation.transaction);
-  }
-}
-
-function* rangesIn({ compares, success, failure }: Transaction): Generator<KeyRange> {
-  for (const { range } of compares) yield range;
-  for (const operation of [...success, ...failure]) {
-    if (operation.type === "txn") yield* rangesIn(operation.transaction);
-    else if (operation.type === "range") yield operation.query.range;
-  }
-}
-
 /** All steps in the order of execution. */
 export function* flat({ steps }: Chosen): Generator<Step> {
   for (const step of steps) {

@@ -18,6 +18,8 @@ const fewer = {
   queuePlaces: 2,
   /** History is compacted between two of so many pages. */
   pageKeys: 5,
+  /** Chosen batches wait for the next event. */
+  examinedKeysPerEvent: 20,
   /** As it is, but put back after a run that ended while it was lower (`narrowQueues`). */
   waitingCommands: limits.waitingCommands,
 };
@@ -30,7 +32,8 @@ export const turnSmallerPages = (): (() => void) => lower(fewer);
 /** Replicas take so few commands at a time that a batch does not fit. @returns ends this. */
 export const narrowQueues = (): (() => void) => lower({ waitingCommands: 6 });
 
-function lower(lowered: Readonly<Record<string, number>>): () => void {
+/** @returns a function that restores the limits. */
+export function lower(lowered: Readonly<Record<string, number>>): () => void {
   const changed: Record<string, number> = limits;
   const before = Object.fromEntries(Object.keys(lowered).map((name) => [name, changed[name] ?? 0]));
   Object.assign(changed, lowered);

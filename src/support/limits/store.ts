@@ -22,6 +22,19 @@ export const storeSizes = {
   transactionKeys: 100_000,
   /** The values of ranges that a transaction compares, in bytes: limits the time of applying it, too. */
   comparedBytes: 64 * MiB,
+  /** Comparing this many bytes of values takes about as long as examining one key. */
+  bytesPerExaminedKey: 1 * KiB,
+  /**
+   * The keys that all transactions waiting at one replica examine. Those of five replicas can meet in one batch, which
+   * must be applied well within the platform's 30 s for one event.
+   */
+  waitingExaminedKeys: 300_000,
+  /** A transaction that examines at most this many is accepted all the same, so that large ones do not keep it out. */
+  fewExaminedKeys: 100,
+  /** After examining this many keys in one event, a replica leaves further batches to its next event. */
+  examinedKeysPerEvent: 200_000,
+  /** The same for reads. Further reads of ranges are refused: they would miss their deadline. */
+  readKeysPerEvent: 1_000_000,
   /** The result of a transaction, in bytes. Encoded in base64 it fits one row (2 MB on the platform). */
   transactionResultBytes: 1 * MiB,
   /** The results of all transactions in a batch, in bytes: limits memory, and the size of the leader's answer. */

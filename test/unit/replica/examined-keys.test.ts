@@ -1,0 +1,55 @@
+/** Many transactions over large ranges, each within its own limit: together they cannot fill one event. */
+import { beforeEach, expect, it } from "vitest";
+import { requestId } from "../../../src/support/brand.ts";
+import { prefixRange } from "../../../src/store/transaction.ts";
+import type { Transaction } from "../../../src/store/transaction.ts";
+import { lower } from "../../sim/small-pages.ts";
+import { Driver, key, put, txn } from "../store/driver.ts";
+import { Bench, members, read, write } from "./bench.ts";
+
+let bench: Bench;
+let source: Driver;
+
+beforeEach(() => {
+  bench = new Bench(undefined, members);
+  source = new Driver();
+  bench.learn(source.batch(Array.from({ length: 200 }, (_, at) => source.command(put(`k${at}`, "v")))));
+  return lower({ waitingExaminedKeys: 400, examinedKeysPerEvent: 400, readKeysPerEvent: 400 });
+});
+
+const comparing = (prefix: string): Transaction => ({
+  compares: [{ range: prefixRange(key(prefix)), result: "equal", operand: { type: "version", number: 1 } }],
+  success: [],
+  failure: [],
+});
+
+it("[L11] a replica accepts only so many large transactions at a time, and small ones beside them", () => {
+  const ask = (handle: number, prefix: string): unknown => {
+    bench.ask(handle, { ...write, id: requestId(`t${handle}`), operation: txn(comparing(prefix)) });
+    return bench.answer(handle);
+  };
+  expect([ask(1, "k"), ask(2, "k"), ask(3, "k19")]).toEqual([null, null, null]);
+  expect(ask(4, "k")).toMatchObject({ failure: "overloaded", outcome: "not-applied" });
+  bench.now += 5_000;
+  bench.step({ type: "wake" });
+  expect([ask(5, "k"), ask(6, "k")]).toEqual([null, null]);
+});
+
+it("[L11] a replica that catches up applies large transactions in several events", () => {
+  const batches = Array.from({ length: 5 }, () => source.batch([source.command(txn(comparing("k")))]));
+  expect(bench.learn(...batches).wakeAt).toBeLessThanOrEqual(bench.now + 1);
+  expect(bench.store.appliedSlot).toBe(3);
+  bench.step({ type: "wake" });
+  bench.step({ type: "wake" });
+  expect(bench.store.appliedSlot).toBe(6);
+});
+
+it("[L11] one event answers only so many large reads, and all small ones", () => {
+  const local = { ...read, consistency: { type: "local", maxAgeMs: null } } as const;
+  const large = { ...local, query: { type: "transaction", transaction: comparing("k") } } as const;
+  bench.ask(1, { type: "batch", requests: [large, large, large, local] });
+  const answered = { type: "result" };
+  expect(bench.answer(1)).toMatchObject({ replies: [answered, answered, { failure: "overloaded" }, answered] });
+  bench.ask(2, large);
+  expect(bench.answer(2)).toMatchObject(answered);
+});
