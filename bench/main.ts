@@ -8,6 +8,7 @@ import { writeFileSync } from "node:fs";
 import { startCeilings } from "./compare/ceilings.ts";
 import { syncs } from "./compare/disk.ts";
 import { startEtcdMembers } from "./compare/etcd.ts";
+import { printFairness } from "./compare/fairness.ts";
 import { Watchers } from "./compare/fan-out.ts";
 import { keyCount, loads, putsPerRequest, usualConnections, valueBytes } from "./compare/loads.ts";
 import type { Load } from "./compare/loads.ts";
@@ -207,6 +208,7 @@ async function run(options: Options, resources: Resources): Promise<void> {
   results.print();
   printMemory(before, compared);
   printProcesses(results.all, compared);
+  if (options.only.has("fairness")) await printFairness(resources, options, synod);
   if (options.json === undefined) return;
   writeFileSync(options.json, `${JSON.stringify({ date: new Date().toISOString(), options, series: results.all })}\n`);
 }

@@ -1,0 +1,69 @@
+/**
+ * Fairness: how long one client's reads and writes take while another client sends all it can, as a multiple of their time
+ * among four normal clients. The measured client has a thread of its own. Used by `bench/main.ts`.
+ */
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+import { median, printTable } from "../report.ts";
+import { requestsOf } from "./loads.ts";
+import type { Load } from "./loads.ts";
+import type { Latencies, NormalClients } from "./normal-clients.ts";
+import type { Options } from "./options.ts";
+import { pipeline, pipelinedPuts } from "./pipeline.ts";
+import type { Resources } from "./resources.ts";
+import type { System } from "./system.ts";
+import { shoot } from "./wrk.ts";
+
+const goal = 3;
+
+const greedy: readonly (readonly [title: string, load: Load, connections: number])[] = [
+  ["puts over 16 connections", "puts", 16],
+  ["puts over 256 connections", "puts", 256],
+  ["linearizable gets over 256 connections", "linearizable", 256],
+  ["`/batch` of 100 puts", "batch", 1],
+  [`a pipeline with ${pipelinedPuts} puts unanswered`, "pipeline", 1],
+];
+
+export async function printFairness(
+  resources: Resources,
+  { rounds, seconds }: Options,
+  { gateways }: System,
+): Promise<void> {
+  const thread = new Worker(new URL("normal-clients.ts", import.meta.url));
+  const measure = async (clients: number): Promise<Latencies> => {
+    thread.postMessage({ gateways, clients, seconds } satisfies NormalClients);
+    return ((await once(thread, "message")) as [Latencies])[0];
+  };
+  const [gateway = ""] = gateways;
+  const rows = [["one client sends", "another's read, ms", "ratio", "its write, ms", "ratio", `at most ${goal}`]];
+  try {
+    await measure(4);
+    for (const [title, load, connections] of greedy) {
+      const turns: { readonly usual: Latencies; readonly beside: Latencies }[] = [];
+      for (let turn = 0; turn < rounds; turn += 1) {
+        const usual = await measure(4);
+        const flood =
+          load === "pipeline"
+            ? pipeline(gateway, seconds)
+            : shoot(resources, {
+                gateways: [gateway],
+                requests: requestsOf(load, "synod"),
+                connections,
+                seconds,
+                turn,
+              });
+        const [beside] = await Promise.all([measure(1), flood]);
+        turns.push({ usual, beside });
+      }
+      const kinds = (["readMs", "writeMs"] as const).map((kind) => ({
+        ms: median(turns.map(({ beside }) => beside[kind])),
+        ratio: median(turns.map(({ usual, beside }) => beside[kind] / usual[kind])),
+      }));
+      const verdict = kinds.every(({ ratio }) => ratio <= goal) ? "met" : "missed";
+      rows.push([title, ...kinds.flatMap(({ ms, ratio }) => [ms.toFixed(1), ratio.toFixed(1)]), verdict]);
+    }
+  } finally {
+    await thread.terminate();
+  }
+  printTable(rows);
+}
