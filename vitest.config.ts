@@ -35,6 +35,7 @@ process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.c
 /** Node loads the modules itself. Vitest's loader turns each use of an import into a call, which slows long computations. */
 const native = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
+  setupFiles: ["test/support/compile-cache.ts"],
   // All cores are busy, so helper threads of the garbage collector only add work.
   execArgv: ["--min-semi-space-size=32", "--single-threaded-gc", "--disable-warning=ExperimentalWarning"],
 };
@@ -96,7 +97,7 @@ export default defineConfig({
           ...native,
           name: "simulation",
           include: ["test/{model,property,sim,time}/**/*.test.ts"],
-          setupFiles: ["test/sim/last-in-line.ts"],
+          setupFiles: [...native.setupFiles, "test/sim/last-in-line.ts"],
           // How long they compute is the machine's business.
           testTimeout: 3_600_000,
           isolate: false,
