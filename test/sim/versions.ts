@@ -7,17 +7,24 @@ import type { Decoded, Undecodable } from "../../src/wire/envelope.ts";
 const ours = '{"v":1,';
 const theirs = '{"v":2,';
 
+const withOldestSemantics = (message: string): string =>
+  message.replace(/"knows":\d+/, '"knows":1').replace(/"semantics":\d+,/, "");
+
 export class Dialect {
   /** Runs the next version. */
   next = false;
+  /** Runs the previous version: it reports the oldest semantics, and learns of no newer ones. */
+  previous = false;
 
   /** A message as it leaves. */
   speak(message: string): string {
+    if (this.previous) return withOldestSemantics(message);
     return this.next && message.startsWith(ours) ? theirs + message.slice(ours.length) : message;
   }
 
   /** A message as it is understood here. */
   hear(message: string): string {
+    if (this.previous) return withOldestSemantics(message);
     return this.next && message.startsWith(theirs) ? ours + message.slice(theirs.length) : message;
   }
 }

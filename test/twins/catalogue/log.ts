@@ -102,6 +102,17 @@ export const log: readonly Twin[] = [
     expected: /\[L10\]/,
   },
   {
+    name: "writes-new-forms-after-the-first-upgrade",
+    area,
+    rule: "L10",
+    wrong: "Two upgraded replicas write a form that stops the third.",
+    file: "src/replica/peers.ts",
+    find: "return Math.min(SEMANTICS,",
+    replace: "return Math.max(oldestSemantics,",
+    check: "test/sim/upgrade.test.ts",
+    expected: /has a form that \w+ cannot apply/,
+  },
+  {
     name: "sends-old-replicas-a-new-form",
     area,
     rule: "L10",

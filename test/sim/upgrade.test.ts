@@ -1,0 +1,96 @@
+/**
+ * A rolling upgrade in simulated clusters, while regions, links and disks fail. Replicas of the previous version are the
+ * current code behind a `Dialect` that reports the oldest semantics. The votes show which forms the log contains.
+ */
+import { expect, it } from "vitest";
+import { oldestSemantics } from "../../src/store/command.ts";
+import { ApiDesk } from "./actors/api-desk.ts";
+import { Desk } from "./actors/desk.ts";
+import { violated } from "./checkers/checker.ts";
+import { Cluster } from "./cluster.ts";
+import { brew, heal, strike } from "./faults/all.ts";
+import { digestAtOnce } from "./http.ts";
+import type { AcceptorTurn } from "./nodes/acceptor-node.ts";
+import { fairWeather } from "./swarm.ts";
+import { World } from "./world.ts";
+
+const faults = ["cut-link", "isolate", "region-down", "evict-replica", "restart-gateway", "failing-disk"];
+/** One command in the new form, and two in the old one. */
+const registration = {
+  address: "192.0.2.1",
+  port: 80,
+  ttl: 3600,
+  checks: [{ kind: "plain", id: "up", status: "passing" }],
+};
+
+it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade (seed %i)", async (seed, test) => {
+  test.onTestFinished(digestAtOnce());
+  const world = new World(seed);
+  const acceptorTurned = ({ request }: AcceptorTurn): void => {
+    if (request.type !== "protocol" || request.body.type !== "accept") return;
+    if (request.body.value.startsWith(`[${oldestSemantics},`)) return;
+    if (old.length > 0) violated("L10", `slot ${request.body.slot} has a form that ${old[0]?.region} cannot apply`);
+    world.count("new-form");
+  };
+  const cluster = new Cluster(
+    world,
+    { ...fairWeather, faults: new Set(faults) },
+    {},
+    { acceptorTurned, replicaTurned() {} },
+  );
+  const old = [...cluster.replicas.values()];
+  for (const { dialect } of old) dialect.previous = true;
+
+  const desk = new Desk(cluster);
+  const api = new ApiDesk(desk, seed);
+  const registered: string[] = [];
+  for (const client of ["a", "b", "c"]) {
+    desk.begin(async () => {
+      for (let count = 0; desk.running; count += 1) {
+        const key = `${client}${count}`;
+        const { status } = await api.call(client, {
+          method: "PUT",
+          path: `/services/web/${key}`,
+          body: registration,
+          key,
+        });
+        if (status === 201) registered.push(key);
+        await desk.pause(700);
+      }
+    });
+  }
+
+  await world.run(3_000);
+  brew(cluster);
+  let beforeLastUpgrade = 0;
+  while (old.length > 0) {
+    for (let second = 0; second < 5; second += 1) {
+      strike(cluster);
+      await world.run(1_000);
+    }
+    beforeLastUpgrade = registered.length;
+    const next = world.pick(old);
+    old.splice(old.indexOf(next), 1);
+    next.dialect.previous = false;
+    if (next.up) next.restart();
+  }
+  heal(cluster);
+  await world.run(10_000);
+  desk.stop();
+  await world.run(20_000);
+
+  expect(beforeLastUpgrade).toBeGreaterThan(0);
+  expect(world.counts["new-form"]).toBeGreaterThan(0);
+  const lookups: string[] = [];
+  for (const gateway of cluster.gateways.values()) {
+    gateway.fetch(new Request("http://synod/services/web"), (heard) =>
+      lookups.push(heard?.type === "answer" ? heard.answer.text : "{}"),
+    );
+  }
+  await world.run(10_000);
+  const instances = expect.arrayContaining(
+    registered.map((instance) => expect.objectContaining({ instance, status: "passing" }) as unknown),
+  ) as unknown;
+  expect(lookups.map((text) => JSON.parse(text) as unknown)).toMatchObject(cluster.regions.map(() => ({ instances })));
+  expect(new Set([...cluster.replicas.values()].map(({ store }) => store.digest())).size).toBe(1);
+});
