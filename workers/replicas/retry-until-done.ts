@@ -15,12 +15,15 @@ const pauseMs = 500;
  * @returns null if it was refused or took too long.
  */
 export async function retryUntilDone<T>(context: RequestContext, work: () => Promise<T>): Promise<T | null> {
-  for (const until = context.now() + limits.insistMs; ;) {
+  for (let leftMs: number = limits.insistMs; ;) {
+    const began = context.now();
     try {
       return await work();
     } catch (error) {
       const mayHelp = error instanceof Problem && problemDocument(error, "POST").retryable;
-      if (!mayHelp || context.now() >= until) return null;
+      // An attempt seems to take longer than a request can if the clock is set forward, or the process is suspended.
+      leftMs -= pauseMs + Math.min(context.now() - began, limits.gatewayMs);
+      if (!mayHelp || leftMs <= 0) return null;
       await pause(context, pauseMs);
     }
   }

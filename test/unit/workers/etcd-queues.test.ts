@@ -136,6 +136,22 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     },
   );
 
+  it.each([
+    ["a minute", 60_000],
+    ["an hour", 3_600_000],
+  ])("[K2] removes an unreported place after an outage of %s", async (_, outageMs) => {
+    const store = new OneStore();
+    store.do(grant("17", 86_400_000));
+    store.before = (_request, number): Fate => {
+      if (number === 5) store.skip(outageMs);
+      if (number === 1) return "answer lost";
+      return number <= 6 ? "unreachable" : "answered";
+    };
+    expect(await outcomeOf(kind, callIn(store), 17)).toBe("etcdserver: request timed out");
+    await store.quiet();
+    expect(placesIn(store)).toEqual([]);
+  });
+
   it("[K2] leaves no place behind when the client hangs up while it waits", async () => {
     const store = storeWithLeases("17", "18");
     store.do(put("l/12", "", { tie: "18" }));

@@ -70,6 +70,11 @@ export class OneStore {
     return this.#now;
   }
 
+  /** Time passes at once, as for a process that is suspended. */
+  skip(ms: number): void {
+    this.#now += ms;
+  }
+
   /** Lets time pass. */
   async pass(ms: number): Promise<void> {
     return new Promise((resolve) => {

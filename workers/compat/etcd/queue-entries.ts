@@ -106,7 +106,8 @@ async function takeOnce(
   session: Session,
   success: readonly TxnOperation[],
 ): Promise<Transacted> {
-  const identity = freshIdentity(context.random);
+  // With a fingerprint the outcome is stored for a day. `giveUpUnknown` needs it, also after a long outage.
+  const identity = { ...freshIdentity(context.random), fingerprint: "entry" };
   const failure = [{ type: "range", query: allOf({ key: stored, end: null }) }] as const;
   try {
     return await transact(context, identity, { compares: [ifCreatedAt(stored, 0)], success, failure });
