@@ -3,6 +3,7 @@ import type { Twin } from "../twin.ts";
 
 const area = "service discovery";
 const check = "service simulation";
+const outages = "test/sim/service-outages.test.ts";
 
 export const serviceDiscovery: readonly Twin[] = [
   {
@@ -24,8 +25,8 @@ export const serviceDiscovery: readonly Twin[] = [
     file: "src/replica/expiry.ts",
     find: "|| this.#outages.wasInterrupted(lease)",
     replace: "",
-    check,
-    expected: /\[S11\] \S+ misses a healthy/,
+    check: outages,
+    expected: /\[E6\]/,
   },
   {
     name: "forgets-an-outage-when-it-is-evicted",
@@ -101,8 +102,8 @@ export const serviceDiscovery: readonly Twin[] = [
     file: "workers/adapters/check-stalls.ts",
     find: "end() > limits.checkStallMs",
     replace: "end() < 0",
-    check,
-    expected: /\[S11\] \S+ misses a healthy/,
+    check: outages,
+    expected: /\[S7\]/,
   },
   {
     name: "keeps-the-result-of-another-target",
@@ -125,6 +126,17 @@ export const serviceDiscovery: readonly Twin[] = [
     replace: "stored.region !== region &&",
     check,
     expected: /\[S11\] \S+ misses a healthy/,
+  },
+  {
+    name: "keeps-an-announcement-to-itself",
+    area,
+    rule: "S9",
+    wrong: "An instance that registers while its Checker restarts is critical until a takeover.",
+    file: "workers/objects/waiting-standby.ts",
+    find: "if (!isRelaying)",
+    replace: "if (isRelaying)",
+    check: outages,
+    expected: /\[S9\]/,
   },
   {
     name: "never-takes-over-checks",
