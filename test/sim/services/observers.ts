@@ -58,7 +58,7 @@ export class Observers {
     deployment.spawn(async () => this.#stream(world.pick(regions)));
     deployment.spawn(async () => {
       for (;;) {
-        await deployment.sleep(world.between(500, 3_500));
+        await deployment.sleep(world.between(500, 5_500));
         deployment.spawn(async () => this.#lookUp(world.pick(regions), world.pick(lookups)));
       }
     });

@@ -103,7 +103,7 @@ const kinds = {
 } as const satisfies Record<string, readonly ["one" | "majority" | "all", Begin]>;
 
 type ProblemKind = keyof typeof kinds;
-export const problemKinds = Object.keys(kinds) as readonly ProblemKind[];
+const problemKinds = Object.keys(kinds) as readonly ProblemKind[];
 
 /** The time in which the instances register, before the first problem. */
 const quietMs = 14_000;

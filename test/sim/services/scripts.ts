@@ -41,9 +41,10 @@ export class Scripts {
     const { world, regions } = this.#deployment;
     const cutOff = this.#heldRegion(problems);
     if (cutOff !== null) return this.#startPinnedPair(cutOff);
+    this.#startExposed(world.pick(problems));
     // Leases end at different moments, so one of several ends just after an outage (E6).
     const onlyLeases = world.chance(0.25);
-    for (let left = world.pick([2, 4, 5]); left > 0; left -= 1) {
+    for (let left = world.pick([2, 3, 4]); left > 0; left -= 1) {
       const problem = world.pick(problems);
       const region = world.chance(0.5) ? world.pick(problem.sites).name : world.pick(regions);
       const instance = new Instance(
@@ -51,12 +52,24 @@ export class Scripts {
         this.#truth,
         this.#setup(`web-${left}`, region, onlyLeases ? styles.slice(0, 2) : styles),
       );
-      this.#run(instance, async () => this.#play(instance, problem));
+      this.#run(instance, async () => this.#play(instance, problem, world.pick(fates)));
     }
     return undefined;
   }
 
-  /** H1: the region of a single problem that lasts for longer than a ttl, and ends within the hold. */
+  /** Adds the instance that the problem endangers most, which chance alone seldom draws (S9, S10). */
+  #startExposed(problem: Problem): void {
+    const { kind, sites, from, until } = problem;
+    const isTakenOver = sites.length === 1 && until - from > 50_000;
+    if (!isTakenOver && kind !== "all-checkers-down") return;
+    const style = { api: "native", check: "http", renews: !isTakenOver } as const;
+    const setup = this.#setup("web-0", this.#deployment.world.pick(sites).name, [style]);
+    const instance = new Instance(this.#deployment, this.#truth, setup);
+    const early = { ...problem, until: from + 30_000 };
+    this.#run(instance, async () => this.#play(instance, early, isTakenOver ? "dies" : "lives"));
+  }
+
+  /** H2: the region of a single problem that lasts for longer than a ttl, and ends within the hold. */
   #heldRegion([problem, ...others]: readonly Problem[]): string | null {
     if (others.length > 0 || (problem?.kind !== "region-down" && problem?.kind !== "region-cut-off")) return null;
     const ms = problem.until - problem.from;
@@ -98,10 +111,9 @@ export class Scripts {
     };
   }
 
-  async #play(instance: Instance, { from, until }: Problem): Promise<void> {
+  async #play(instance: Instance, { from, until }: Problem, fate: (typeof fates)[number]): Promise<void> {
     const deployment = this.#deployment;
     const { world, regions } = deployment;
-    const fate = world.pick(fates);
     if (fate === "lives") return;
     const moments = [from - world.between(0, 8_000), world.between(from, until), until + world.between(-2_000, 4_000)];
     await deployment.sleep(world.pick(moments) - world.now);
