@@ -78,7 +78,8 @@ export class Availability {
     const { silent } = this.#observed;
     if (silent.includes(region) !== isAnswered) return;
     if (isAnswered) this.#keep({ silent: silent.filter((other) => other !== region) });
-    else if (sentAt <= this.#askedAt) this.#keep({ silent: [...silent, region] });
+    // A replica that must first find the acceptors sends its calls later.
+    else if (sentAt <= this.#askedAt + limits.readMs) this.#keep({ silent: [...silent, region] });
   }
 
   /** E6: whether an outage has left the owner too little time. Three eighths of the ttl are enough for its next renewal. */
