@@ -7,11 +7,20 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { treesOf } from "./compare/usage.ts";
 import { Client, inTurn, keysFrom } from "./cost/client.ts";
 import { countClearing } from "./cost/clearing.ts";
 import { startCounted } from "./cost/counted.ts";
 import type { Counted } from "./cost/counted.ts";
-import { requestsByKind, requestsIn, rowsByTable, rowsReadIn, rowsWrittenIn, slotsIn } from "./cost/counts.ts";
+import {
+  requestsByKind,
+  requestsIn,
+  rowsByTable,
+  rowsReadIn,
+  rowsWrittenIn,
+  slotsIn,
+  workerRequestsIn,
+} from "./cost/counts.ts";
 import type { Counts } from "./cost/counts.ts";
 import { dollarsAwakeMonth, dollarsPerMillion, prices } from "./cost/prices.ts";
 import { reads, renewals, writes } from "./cost/operations.ts";
@@ -25,13 +34,23 @@ const shown = (n: number): string => (n === 0 ? "0" : n.toFixed(n < 10 ? 3 : 1).
 const parts = (found: readonly (readonly [string, number])[], times: number): string =>
   found.map(([what, n]) => `${what} ${shown(n / times)}`).join(", ");
 
+/** Only Linux tells it. */
+const processorMsOf = ({ single }: Counted): number =>
+  process.platform === "linux" ? treesOf([single.pid]).reduce((sum, { cpuMs }) => sum + cpuMs, 0) : NaN;
+
 async function countAll(synod: Counted, operations: readonly Operation[], first: number) {
   const counted: (readonly [Operation, Counts])[] = [];
   for (const [at, operation] of operations.entries()) {
     const client = new Client(synod.url, `cost-${first + at}`);
     await client.put("first");
     await operation.prepare?.(client);
-    counted.push([operation, await synod.count(async () => operation.run(client), client.namespace)]);
+    let processorMs = 0;
+    const counts = await synod.count(async () => {
+      const before = processorMsOf(synod);
+      await operation.run(client);
+      processorMs = processorMsOf(synod) - before;
+    }, client.namespace);
+    counted.push([operation, { ...counts, processorMs }]);
   }
   return counted;
 }
@@ -47,6 +66,18 @@ function printCounted(counted: readonly (readonly [Operation, Counts])[]): void 
       shown(rowsReadIn(counts) / times),
       dollarsPerMillion(counts, times).toFixed(2),
     ]),
+  ]);
+}
+
+function printExtras(counted: readonly (readonly [Operation, Counts])[]): void {
+  const { processorMs, logEvents } = prices.perMillion;
+  printTable([
+    ["for each", "processor ms", "$ for a million", "log events", "$ for a million"],
+    ...counted.map(([{ title, times }, counts]) => {
+      const ms = (counts["processorMs"] ?? 0) / times;
+      const events = (requestsIn(counts) + workerRequestsIn(counts)) / times;
+      return [title, shown(ms), (ms * processorMs).toFixed(2), shown(events), (events * logEvents).toFixed(2)];
+    }),
   ]);
 }
 
@@ -100,6 +131,10 @@ try {
   print("Leases and instances:\n");
   printCounted(other.slice(reads.length));
   printParts(other);
+  print(
+    "Processor time of the whole runtime, of which only the Worker's part is billed; logs if `invocation_logs` is on:\n",
+  );
+  printExtras([...written, ...other]);
 
   print("Idle: after all of this but what lives, nothing is asked for.\n");
   const idle = new Client(synod.url, "idle");

@@ -15,6 +15,10 @@ export const prices = {
     workerRequests: 0.3,
     rowsWritten: 1,
     rowsRead: 0.001,
+    /** Of the Worker. Objects pay for the time that they are awake instead. */
+    processorMs: 0.02,
+    /** With `invocation_logs`, each call of the Worker or of an object is one event. */
+    logEvents: 0.6,
   },
   /** A GB kept for a month. */
   storedGbMonth: 0.2,
