@@ -192,7 +192,7 @@ async function noConsul(tally: Tally, directory: string): Promise<void> {
   tally.notes.push(
     lacks
       ? "this build has no consul_sd_configs: by http_sd and dns_sd"
-      : "consul_sd_configs, which this build has, was not tried",
+      : "consul_sd_configs, which this build has, is tried by `prometheus consul_sd`",
   );
 }
 
