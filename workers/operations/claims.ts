@@ -56,7 +56,7 @@ export async function claim(context: RequestContext, wanted: Claim): Promise<Cla
   const isOver = (): boolean => context.now() >= until || signal.aborted || isSpent(context);
   let expectsJobs = (busyQueues.get(nameOf(context, queue)) ?? 0) > context.now();
   for (let hasWaited = false; ;) {
-    if (!expectsJobs || signal.aborted) {
+    if (!expectsJobs) {
       const { result, revision } = await read(
         context,
         { type: "linearizable" },
@@ -64,14 +64,10 @@ export async function claim(context: RequestContext, wanted: Claim): Promise<Cla
         "claimable",
       );
       if (result.inMs !== 0 || signal.aborted) {
+        const wakeAt = Math.min(until, context.now() + (result.inMs ?? Infinity));
+        expectsJobs = await signalled(context, wanted, revision, wakeAt);
         const headers = { "synod-revision": String(revision) };
         if (isOver()) return { jobs: [], leaseMs: result.leaseMs, headers, hasWaited, release: async () => undefined };
-        expectsJobs = await signalled(
-          context,
-          queue,
-          revision,
-          Math.min(until - context.now(), result.inMs ?? Infinity),
-        );
         hasWaited = true;
         continue;
       }
@@ -102,17 +98,27 @@ async function writeClaim(context: RequestContext, { queue, max, worker }: Claim
 }
 
 /** Waits for a signal of the queue. @returns true if this is the first request of the gateway that has seen it. */
-async function signalled(context: RequestContext, queue: string, since: Revision, waitMs: number): Promise<boolean> {
+async function signalled(
+  context: RequestContext,
+  { queue, signal }: Claim,
+  since: Revision,
+  until: number,
+): Promise<boolean> {
   const filter = { range: prefixRange(signals(queue)), puts: true, deletes: true, previous: false };
   const { queueSignals } = context.memory;
   try {
-    const ms = Math.max(1, Math.ceil(Math.min(waitMs, limits.watchWaitMs)));
-    const at = (await readEvents(context, filter, startOf(since + 1), ms)).events.at(-1)?.entry.modRevision;
-    if (at === undefined) return false;
-    const isFirst = queueSignals.get(nameOf(context, queue)) !== at;
-    queueSignals.set(nameOf(context, queue), at);
-    if (!isFirst) await pause(context, headStartMs);
-    return isFirst;
+    for (let from = startOf(since + 1); context.now() < until && !signal.aborted && !isSpent(context);) {
+      const waitMs = Math.max(1, Math.ceil(Math.min(until - context.now(), limits.watchWaitMs)));
+      const { events, next } = await readEvents(context, filter, from, waitMs);
+      const at = events.at(-1)?.entry.modRevision;
+      from = next;
+      if (at === undefined || signal.aborted) continue;
+      const isFirst = queueSignals.get(nameOf(context, queue)) !== at;
+      queueSignals.set(nameOf(context, queue), at);
+      if (!isFirst) await pause(context, headStartMs);
+      return isFirst;
+    }
+    return false;
   } catch (error) {
     // The read that follows tells the client if no replica answers.
     if (!(error instanceof Problem)) throw error;
