@@ -13,6 +13,6 @@ const happened = [
 ];
 
 it("[J1] [J2] [J3] [J4] [J5] [J6] [J7] [J8] hold while workers, regions and clocks fail", async () => {
-  const { missing } = await exercise([2], happened, () => ({ jobs: true }));
+  const { missing } = await exercise([3], happened, () => ({ jobs: true }));
   expect(missing).toEqual([]);
 });

@@ -90,7 +90,10 @@ async function workOn(api: ApiDesk, worker: string, jobs: readonly Claimed[]): P
     api.desk.world.count("worker-paused", worker);
     await api.pause(dice.between(5_000, 14_000));
   }
-  const name = attemptName(dice.pick(jobs));
+  // The write may also be one of an earlier attempt, which the network has delayed until now.
+  const chosen = dice.pick(jobs);
+  const known = api.calls.flatMap(({ body }) => claimedIn(body)).filter(({ id }) => id === chosen.id);
+  const name = attemptName(dice.pick(known));
   await api.call(worker, { method: "PUT", path: "/kv/guarded", headers: { "if-attempt": name }, body: name });
   const ends = jobs.map((job) => ({ id: job.id, token: job.token, ...endOf(api, job) }));
   const requests = Map.groupBy(ends, (end) => ("writes" in end ? end.id : "")).values();

@@ -95,8 +95,6 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   await pass(restMs);
 
   const history = new JobHistory(chosen, tuning.limits ?? {});
-  for (const { region, store } of cluster.replicas.values())
-    if (store.digest() !== history.digest) violated("L2", `${region} ends with other rows than the log gives`);
   checkQueueRules(history, world);
   checkRuns(history, api);
   checkSchedules(history, scheduled, api);
@@ -107,6 +105,8 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
     if (json(body)["code"] === "internal") violated("U1", told);
     if (calledAt > healthyFrom && status !== null && (status >= 500 || status === 400)) violated("liveness", told);
   }
+  for (const { region, store } of cluster.replicas.values())
+    if (store.digest() !== history.digest) violated("L2", `${region} ends with other rows than the log gives`);
   if (idleSlots > 0) violated("bounds", `idle workers added ${idleSlots} slots to the log`);
   return {
     traceHash: world.traceHash,
