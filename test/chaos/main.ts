@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { explain } from "../../scripts/runtime/errors.ts";
 import { untilStopSignal } from "../../scripts/runtime/signals.ts";
 import { runGreedy } from "./greedy.ts";
+import { runJobs } from "./jobs/run.ts";
 import { help, readCommandLine } from "./options.ts";
 import { historyOf, printReport, reportOf } from "./report.ts";
 import { run } from "./run.ts";
@@ -19,6 +20,10 @@ async function main(): Promise<void> {
   const { report, history, mode, ...rest } = options;
   if (mode === "greedy") {
     if (!(await runGreedy(rest.minutes, untilStopSignal()))) process.exitCode = 1;
+    return;
+  }
+  if (mode === "jobs") {
+    if (!(await runJobs(rest, untilStopSignal()))) process.exitCode = 1;
     return;
   }
   if (mode === "services") {

@@ -17,6 +17,7 @@ every answer judged.
   --twin NAME        ${twins.join(" or ")}: clients that err on purpose; must end in a violation
   --mode services    instead of the storm: 50 HTTP servers, of which some die while Synod fails in several ways
   --mode greedy      instead of the storm: how long normal clients wait next to greedy ones and a region that hangs
+  --mode jobs        the storm with producers and worker processes, which fail too; accounts for every job
   --help             this text
 
 Ctrl-C ends the storm early; what happened until then is judged. Exit code 0: everything promised was kept. 1: a
@@ -30,7 +31,7 @@ export interface CommandLine extends Options {
   readonly mode: Mode | null;
 }
 
-const modes = ["services", "greedy"] as const;
+const modes = ["services", "greedy", "jobs"] as const;
 type Mode = (typeof modes)[number];
 
 /** Null: only the help is wanted. */

@@ -1,0 +1,143 @@
+/**
+ * `npm run chaos -- --mode jobs`: producers and worker processes use a queue during the usual storm, while the workers
+ * fail, too. Afterwards every job id that a producer was given must be accounted for.
+ */
+import { print, printHead, printTable } from "../../../bench/report.ts";
+import { Synod } from "../../../src/client/index.ts";
+import { integerBetween, seededRandom } from "../../../src/support/random.ts";
+import type { Random } from "../../../src/support/random.ts";
+import { eventually } from "../../processes/support/gateway.ts";
+import { converged } from "../../processes/support/survivors.ts";
+import { pause } from "../clients/pause.ts";
+import { Disks } from "../faults/disks.ts";
+import { drawPlan } from "../faults/plan.ts";
+import { unleash } from "../faults/storm.ts";
+import { finding } from "../judge/finding.ts";
+import type { Finding } from "../judge/finding.ts";
+import { LeaderWatch } from "../leader-watch.ts";
+import type { Options } from "../run.ts";
+import { openSite } from "../site.ts";
+import type { Site } from "../site.ts";
+import { defineFlows, judgeFlows, startRuns, stepQueue } from "./flows.ts";
+import { attemptsPerJob, judgeJobs } from "./judge.ts";
+import type { Evidence, Stored, Task } from "./judge.ts";
+import { call, drained, listAll } from "./requests.ts";
+import { Workers } from "./workers.ts";
+
+const queue = "chaos";
+/** Fewer than the 10,000 finished jobs that a queue keeps. Long runs add them more slowly. */
+const mostJobs = 9_000;
+const producersPerRegion = 5;
+
+/** @param asked settles when the storm should end early. @returns true if every rule holds. */
+export async function runJobs(options: Options, asked: Promise<unknown>): Promise<boolean> {
+  printHead(
+    `npm run chaos -- --mode jobs --minutes ${options.minutes} --seed ${options.seed}`,
+    "Three region processes, each with producers and two worker processes.",
+  );
+  const site = await openSite();
+  const workers = new Workers();
+  try {
+    const findings = await runAt(site, workers, options, asked);
+    printTable([
+      ["promise", "judged", "verdict"],
+      ...findings.map((one) => [one.check, String(one.judged), one.verdict]),
+    ]);
+    const broken = findings.filter(({ verdict }) => verdict !== "holds");
+    for (const { check, verdict, complaints } of broken)
+      print(`${verdict.toUpperCase()}: ${check}\n${complaints.join("\n")}\n`);
+    return broken.length === 0;
+  } finally {
+    await workers.stop();
+    await site.close();
+  }
+}
+
+async function runAt(
+  { cluster, disks, heard }: Site,
+  workers: Workers,
+  { seed, minutes }: Options,
+  asked: Promise<unknown>,
+): Promise<readonly Finding[]> {
+  const names = cluster.regions.map(({ region }) => region);
+  const urls = cluster.regions.map(({ url }) => url);
+  const [first = ""] = urls;
+  const totalMs = minutes * 60_000;
+  if (!(disks instanceof Disks)) print(`SKIPPED: no disk was filled: ${disks}\n`);
+  await call("PUT", `${first}/queues/${queue}`, { lease: 5, attempts: attemptsPerJob });
+
+  const scheduledFrom = await defineFlows(first);
+
+  let isOver = false;
+  const starting = startRuns(urls, Math.max(1500, totalMs / 500), () => isOver);
+  for (const [at, url] of urls.entries()) workers.start(url, stepQueue, seededRandom(seed * 100 + 20 + at));
+  const pauseMs = Math.max(300, (totalMs * urls.length * producersPerRegion) / mostJobs);
+  const producers = urls
+    .flatMap((url) => Array<string>(producersPerRegion).fill(url))
+    .map(async (url, at) => produce(url, `p${at}`, seededRandom(seed * 100 + at), pauseMs, () => isOver));
+  for (const [at, url] of urls.entries()) workers.start(url, queue, seededRandom(seed * 100 + 30 + at));
+  const watch = new LeaderWatch(urls);
+  const plan = drawPlan(seededRandom(seed), { names, totalMs, disks: disks instanceof Disks });
+  const storm = unleash(
+    { cluster, disks: disks instanceof Disks ? disks : null, leader: () => watch.leader },
+    plan,
+    totalMs,
+  );
+  void asked.then(storm.callOff);
+  const undone = await storm.over;
+  isOver = true;
+  workers.calm();
+  await watch.stop();
+  const accepted = (await Promise.all(producers)).flat();
+  await drained(`${first}/queues/${queue}`);
+  const flows = await judgeFlows(first, await starting, scheduledFrom);
+  await workers.stop();
+
+  const stored = await listAll<Stored>(`${first}/queues/${queue}`, "jobs");
+  const events = [
+    ...storm.ledger.faults.map(({ kind }) => kind),
+    ...workers.faults.toSorted(),
+    ...accepted.map(() => "job accepted"),
+    ...stored.map(({ state, attempts }) => `job ${state}, attempts: ${attempts}`).toSorted(),
+  ];
+  printTable([
+    ["event", "times"],
+    ...[...Map.groupBy(events, String)].map(([what, all]) => [what, String(all.length)]),
+  ]);
+  const unequal = await converged(cluster, names[0] ?? "", 60_000).then(
+    () => [],
+    (error: unknown) => [String(error)],
+  );
+  const crashes = workers.exitCodes.filter((code) => code !== 0).map((code) => `exit code ${code}`);
+  return [
+    ...judgeJobs({ accepted, seen: workers.seen, stored }),
+    ...flows,
+    finding("no worker ended with an error", workers.exitCodes.length, crashes),
+    finding("all replicas hold the same (L2)", names.length, unequal),
+    finding("no region stopped over a broken invariant", names.length, heard.stops),
+    finding("every fault could be done and undone", storm.ledger.faults.length, undone),
+  ];
+}
+
+/** Sends each job until it is accepted, with the same key. */
+async function produce(
+  url: string,
+  name: string,
+  random: Random,
+  pauseMs: number,
+  isOver: () => boolean,
+): Promise<Evidence["accepted"]> {
+  const synod = new Synod(url, { timeout: 2 });
+  const accepted: { id: string; key: string }[] = [];
+  while (!isOver()) {
+    const key = `${name}-${accepted.length}`;
+    // Some jobs need renewals, some need several attempts, and some never succeed.
+    const ms = random.next() < 0.02 ? 6_000 : integerBetween(random, 0, 300);
+    const task: Task = { key, ms, failures: random.next() < 0.1 ? integerBetween(random, 1, attemptsPerJob) : 0 };
+    const options = { key, group: name, delay: integerBetween(random, 0, 1) };
+    const { id } = await eventually(`the job ${key}`, async () => synod.enqueue(queue, task, options), 300_000);
+    accepted.push({ id, key });
+    await pause(pauseMs);
+  }
+  return accepted;
+}
