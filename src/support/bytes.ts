@@ -13,8 +13,9 @@ export const asBytes = (held: BytesOrText): Uint8Array => (typeof held === "stri
 
 export const isAscii = (text: string): boolean => !/[^\u0000-\u007f]/.test(text);
 
-/** The length of the UTF-8 form. It is only encoded if the text is not ASCII. */
-export const utf8Length = (text: string): number => (isAscii(text) ? text.length : utf8(text).length);
+/** The length of the UTF-8 form. For long text the platform's encoder is faster than the test for ASCII. */
+export const utf8Length = (text: string): number =>
+  text.length <= 4096 && isAscii(text) ? text.length : utf8(text).length;
 
 /** Up to this length, ASCII is decoded here, because a call of the platform's decoder takes longer. */
 const shortBytes = 64;

@@ -1,5 +1,5 @@
 /** The files that twins change: the source that is tested. A twin still finds its code after its file was moved. */
-import { globSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { placesOf } from "./anchor.ts";
 import type { Edit } from "./twin.ts";
@@ -12,9 +12,8 @@ const sources = (): readonly string[] => globSync("{src,workers,scripts}/**/*.ts
 
 /** @returns the file that the edit names, or the only one that has its code. @throws {Error} when there is no such file. */
 export function fileOf({ file, find }: Edit): string {
-  const all = sources();
-  if (all.includes(file)) return file;
-  const having = all.filter((one) => placesOf(find, sourceOf(one)).length > 0);
+  if (existsSync(`${root}/${file}`)) return file;
+  const having = sources().filter((one) => placesOf(find, sourceOf(one)).length > 0);
   const [only] = having;
   if (only !== undefined && having.length === 1) return only;
   throw new Error(`${file} does not exist, and ${having.length} files have: ${find}`);
