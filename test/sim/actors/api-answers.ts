@@ -28,8 +28,10 @@ export function claimOf(call: ApiCall): Claim {
     : sent.path.startsWith("/v1/")
       ? ofConsul(call)
       : ofSynod(call);
-  // A refusal for want of a majority, or of room, speaks of the last copy only. etcd calls the latter 429.
-  return claim.type === "none" && call.inDoubt && (status >= 500 || status === 429) ? unknown : claim;
+  // U1: a refusal for lack of a majority, of room (etcd's 429) or of the body concerns only the last copy.
+  return claim.type === "none" && call.inDoubt && (status >= 500 || status === 429 || call.isIncomplete)
+    ? unknown
+    : claim;
 }
 
 function ofSynod({ status, body, headers }: ApiCall): Claim {

@@ -47,6 +47,8 @@ export interface ApiCall {
   lostItsGateway: () => boolean;
   /** An earlier copy of the request had no answer that says what came of it. */
   inDoubt: boolean;
+  /** The body of the last copy broke off. */
+  isIncomplete: boolean;
 }
 
 /** A change that a client asked for. */
@@ -208,6 +210,7 @@ export class ApiDesk {
       body: null,
       lostItsGateway: () => false,
       inDoubt: false,
+      isIncomplete: false,
     };
     this.calls.push(call);
     return call;
@@ -221,7 +224,7 @@ export class ApiDesk {
       const { life } = gateway;
       call.lostItsGateway = () => gateway.life !== life;
       call.askedAt = this.now;
-      const answer = await this.#send(sent, gateway);
+      const answer = await this.#send(call, gateway);
       // What was heard of an earlier copy says nothing of this one.
       call.status = answer?.status ?? null;
       call.headers = answer?.headers ?? new Headers();
@@ -259,7 +262,10 @@ export class ApiDesk {
     return stream;
   }
 
-  async #send({ method, path, headers = {}, body, key }: Sent, gateway: GatewayNode): Promise<HttpAnswer | null> {
+  async #send(call: ApiCall, gateway: GatewayNode): Promise<HttpAnswer | null> {
+    const { method, path, headers = {}, body, key } = call.sent;
+    const upload = body === undefined ? {} : this.#upload(typeof body === "string" ? body : JSON.stringify(body));
+    call.isIncomplete = "duplex" in upload;
     const { desk, dice } = this;
     const { network, swarm } = desk.cluster;
     const loss = network.isCalm ? 0 : swarm.weather.loss;
@@ -268,7 +274,7 @@ export class ApiDesk {
       method,
       headers: { ...headers, ...(key === undefined ? {} : { "idempotency-key": key }) },
       signal: hangUp.signal,
-      ...(body === undefined ? {} : this.#upload(typeof body === "string" ? body : JSON.stringify(body))),
+      ...upload,
     });
     // Without a media type the body is taken for what the path takes.
     request.headers.delete("content-type");

@@ -5,7 +5,7 @@
 import { claimIn, claimOf, json } from "../actors/api-answers.ts";
 import type { Claim } from "../actors/api-answers.ts";
 import type { Marked } from "../actors/api-desk.ts";
-import { partialRevisions, revisionsByMark } from "./api-story.ts";
+import { partialRevisions, registryPuts, revisionsByMark } from "./api-story.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";
@@ -29,7 +29,16 @@ export const apiChanges: CheckerOf = ({ cluster, chosen, api, healthyFrom }) => 
       cluster.world.count(`api-change-${claim.type}`);
       judgeClaim(marked, claim, revisions.get(marked.mark) ?? []);
     }
-    judgeWholes(whole, revisions);
+    const firstParts = registryPuts(replay);
+    /** The same, but the other parts were lost. The client was told that the outcome is unknown. */
+    const isCutShort = ({ call, mark }: Marked): boolean =>
+      call.calledAt < healthyFrom() &&
+      claimOf(call).type === "unknown" &&
+      revisions.get(mark)?.some((revision) => firstParts.has(revision)) === true;
+    judgeWholes(
+      whole.filter((marked) => !isCutShort(marked)),
+      revisions,
+    );
   },
 });
 

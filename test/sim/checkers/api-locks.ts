@@ -15,14 +15,15 @@ import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";
 
-export const apiLocks: CheckerOf = ({ cluster, chosen, api }) => ({
+export const apiLocks: CheckerOf = ({ cluster, chosen, api, healthyFrom }) => ({
   end() {
     const { model } = replayOf(chosen);
     /** X6: whoever is told that a queue is full asks again, and is told how it is then. */
     const judgeFullness = ({ call, queue }: Held): void => {
       if (json(call.body)["code"] !== "queue-full") return;
       cluster.world.count("api-queue-full");
-      const present = presentOf(chosen, { ...call, calledAt: call.askedAt });
+      // During faults a retry may get the refusal of an earlier attempt: see the exceptions of X6.
+      const present = presentOf(chosen, call.calledAt < healthyFrom() ? call : { ...call, calledAt: call.askedAt });
       const places = present.map((at) => placesIn(queue, model.past[at] ?? new Map()).length);
       if (Math.max(...places) < limits.queuePlaces)
         violated(

@@ -33,6 +33,14 @@ export function revisionsByMark({ model }: Replay): ReadonlyMap<string, readonly
 export const partialRevisions = ({ carried }: Replay): ReadonlySet<number> =>
   new Set([...carried.values()].filter(({ command }) => command.id.startsWith("part/")).map(({ after }) => after));
 
+/** Revisions made by a single put to the registry. The first part of a registration is one, under the request's own id. */
+export const registryPuts = ({ carried }: Replay): ReadonlySet<number> =>
+  new Set(
+    [...carried.values()]
+      .filter(({ command: { operation } }) => operation.type === "put" && operation.key.startsWith("s"))
+      .map(({ after }) => after),
+  );
+
 /** A client's keys under a prefix, with their values as text, at a revision. */
 export function userKeysAt(
   { model }: Replay,
