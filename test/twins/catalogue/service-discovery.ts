@@ -113,8 +113,8 @@ export const serviceDiscovery: readonly Twin[] = [
     file: "src/registry/earlier-results.ts",
     find: "subjectOf(before) !== subjectOf(check)",
     replace: "before.kind !== check.kind",
-    check,
-    expected: /\[S8\] .* never in service/,
+    check: "test/unit/workers/registering.test.ts",
+    expected: /\[S8\] from one URL/,
   },
   {
     name: "refuses-renewals-without-a-checker",
