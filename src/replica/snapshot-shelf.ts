@@ -24,6 +24,7 @@ export class SnapshotShelf {
   /** @param id null: opens a new snapshot or shares a recent one. */
   page(id: string | null, cursor: string | null, now: Instant, random: Random): PeerReply {
     if (this.#open !== null && now - this.#open.openedAt > limits.snapshotLifeMs) this.#open = null;
+    const earlier = this.#open;
     if (id === null) {
       if (this.#store.appliedSlot === 0 || this.#store.loading) return { type: "no-snapshot" };
       if (this.#open === null || now - this.#open.openedAt > shareMs) {
@@ -33,8 +34,10 @@ export class SnapshotShelf {
     if (this.#open === null) return { type: "no-snapshot" };
     const page = this.#open.snapshot.page(cursor);
     if (page.type !== "page") {
+      const wasShared = id === null && this.#open === earlier;
       this.#open = null;
-      return { type: "no-snapshot" };
+      // The shared snapshot has lost rows to a compaction. A new one has all.
+      return wasShared ? this.page(null, cursor, now, random) : { type: "no-snapshot" };
     }
     return {
       type: "snapshot-page",

@@ -170,6 +170,11 @@ export class History {
     this.#unchanged.clear(this.#oldest, this.#newest, (batch) => this.#old.forget(batch));
   }
 
+  /** A peer reads the snapshot of this slot, and will need all batches after it. */
+  keepAfter(at: Slot): void {
+    if (this.#newest !== null) this.#unchanged.keepAfter(at, this.#newest);
+  }
+
   /**
    * Clears all batches before `first`, as the source of a snapshot had done. The source may have cleared some before
    * they were read, so there may be gaps.

@@ -91,6 +91,7 @@ export class Snapshot {
     // a key that was already read. The peer repeats it, so the key does not reappear.
     const isSwept = at.type !== "captured" && compaction.swept > this.slot;
     if (oldest === null || oldest.slot > needed || isSwept || !this.#isCurrent()) return { type: "gone" };
+    history.keepAfter(this.slot);
     const page = new SnapshotPageText(this.#tables.limits);
     for (const [place, encoded] of this.#from(at, oldest.slot)) {
       if (!page.add(encoded)) return { type: "page", rows: page.toString(), next: writeCursor(place) };

@@ -23,6 +23,8 @@ export class UnchangedBatches {
   #at: number;
   /** After a restart, batches up to this slot may be missing. */
   #mark: number;
+  /** Batches after this slot are kept until this log time. */
+  #needed = { after: 0, until: 0 };
 
   constructor(sql: Sql, limits: StoreLimits, exists: boolean) {
     this.#sql = sql;
@@ -37,6 +39,11 @@ export class UnchangedBatches {
     return slot(this.#mark + 1);
   }
 
+  /** Without this, a peer whose snapshot takes longer than `unchangedBatchMs` would need another one, again and again. */
+  keepAfter(after: Slot, newest: Milestone): void {
+    this.#needed = { after, until: newest.stamp + this.#limits.unchangedBatchMs };
+  }
+
   /**
    * Examines a few batches. @param oldest its row is kept, because it tells where the history begins. @param deleted
    * called with each batch whose row was deleted.
@@ -48,7 +55,7 @@ export class UnchangedBatches {
       const next = this.#next();
       if (next === undefined || !this.#isOld(next, newest)) return;
       if (next.before === next.revision) {
-        if (next.slot > this.#mark && !this.#moveMark(next.slot, newest.slot)) return;
+        if (next.slot > this.#mark && !this.#moveMark(next.slot, newest)) return;
         this.#sql.all("DELETE FROM batches WHERE slot = ?", next.slot);
         deleted(next.slot);
       }
@@ -57,10 +64,11 @@ export class UnchangedBatches {
   }
 
   /** The mark is a row of its own, so it moves in steps. @returns false if there are too few old batches for one. */
-  #moveMark(at: Slot, newest: Slot): boolean {
+  #moveMark(at: Slot, newest: Milestone): boolean {
     const { keptSlots } = this.#limits;
     const to = at + Math.floor(keptSlots / 10);
-    if (to > newest - keptSlots) return false;
+    if (to > newest.slot - keptSlots) return false;
+    if (to > this.#needed.after && newest.stamp < this.#needed.until) return false;
     this.#mark = to;
     this.#sql.all("INSERT OR REPLACE INTO store_meta (name, value) VALUES ('thinned', ?)", String(to));
     return true;

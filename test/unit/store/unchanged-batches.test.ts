@@ -3,7 +3,9 @@ import { expect, test } from "vitest";
 import { startOf } from "../../../src/store/events.ts";
 import type { StoreEvent } from "../../../src/store/events.ts";
 import { prefixRange } from "../../../src/store/transaction.ts";
-import { slot } from "../../../src/support/brand.ts";
+import { SnapshotShelf } from "../../../src/replica/snapshot-shelf.ts";
+import { instant, slot } from "../../../src/support/brand.ts";
+import { seededRandom } from "../../../src/support/random.ts";
 import { Driver, grant, key, loadFrom, put, renew } from "./driver.ts";
 
 const long = { historyMs: 1_000_000, historyRevisions: 1_000, keptSlots: 4, commandLifeMs: 5, stampAheadMs: 5 };
@@ -56,6 +58,34 @@ test("[L7] a replica that needs one of them is told to load a snapshot, also aft
     expect(slots.at(-1)).toBe(store.appliedSlot);
     driver.reopen();
   }
+});
+
+test("[L7] the batches after a snapshot are kept for as long as a peer reads it", () => {
+  const driver = grown(20);
+  const snapshot = driver.store.openSnapshot();
+  const renewOften = (isRead: boolean): void => {
+    for (let n = 0; n < 100; n += 1) {
+      if (isRead) snapshot.page(null);
+      driver.now += 1;
+      driver.one(renew("L"));
+    }
+  };
+  renewOften(true);
+  expect(driver.store.firstKeptSlot).toBe(snapshot.slot + 1);
+  renewOften(false);
+  expect(driver.store.firstKeptSlot).toBeGreaterThan(snapshot.slot + 1);
+});
+
+test("[L7] a peer gets a new snapshot if the history of the shared one is gone", () => {
+  const driver = grown(20);
+  const shelf = new SnapshotShelf(driver.store);
+  const open = (): unknown => shelf.page(null, null, instant(1), seededRandom(1));
+  open();
+  for (let n = 0; n < 100; n += 1) {
+    driver.one(put("a", "new"));
+    driver.one({ type: "compact", revision: driver.store.revision });
+  }
+  expect(open()).toMatchObject({ type: "snapshot-page", slot: driver.store.appliedSlot });
 });
 
 test("costs no further written rows, but for one in every tenth of the slots that are kept", () => {
