@@ -74,6 +74,8 @@ describe("members and maintenance", () => {
     const ns = freshNamespace();
     await etcd(`${ns}/v3/kv/put`, { key: b64("a") });
     const hashed = await etcd(`${ns}/v3/maintenance/hash`);
+    // A lease makes no revision.
+    await etcd(`${ns}/v3/lease/grant`, { TTL: 600 });
     for (const call of ["maintenance/hashkv", "kv/hashkv"]) {
       expect(await etcd(`${ns}/v3/${call}`, { revision: 2 })).toEqual(hashed);
       expect((await etcdError(await post(`${ns}/v3/${call}`, { revision: 1 })))[0]).toBe(501);

@@ -1,9 +1,14 @@
 /** The services `Maintenance` and `Cluster`, and etcd's version and health routes. */
 import { assert } from "../../../src/support/assert.ts";
+import { byteString } from "../../../src/support/bytes.ts";
+import { Hash } from "../../../src/support/hash.ts";
+import { limits } from "../../../src/support/limits.ts";
 import { allOf } from "../../../src/store/ranges.ts";
 import { userKey } from "../../../src/store/key-space.ts";
 import { replicaPlace, replicaStatus } from "../../replicas/objects.ts";
-import { clusterId, header, memberId, message, raftTerm } from "./answers.ts";
+import { read } from "../../replicas/reads.ts";
+import { pause } from "../../context.ts";
+import { clusterId, header, memberId, message, raftTerm, regionIn } from "./answers.ts";
 import type { Call } from "./calls.ts";
 import { failing } from "./errors.ts";
 import { readRange } from "./kv.ts";
@@ -36,15 +41,26 @@ export async function status({ context }: Call): Promise<object> {
   });
 }
 
-/** A hash of one replica's data. It is equal at equal revisions. */
+/** A hash of the clients' keys, read page by page. Renewals make no revision, so they must not change it. */
 export async function hash({ context }: Call): Promise<object> {
-  for (const region of context.regions) {
-    const answer = await replicaStatus(context, region, true);
-    if (answer === null || answer.digest === null) continue;
-    const digits = answer.digest.slice(0, 8);
-    return message({ header: header(context, region, answer.revision), hash: Number.parseInt(digits, 16) });
+  const query = { type: "list", prefix: userKey(new Uint8Array(0)), limit: limits.pageKeys } as const;
+  let page = await read(context, { type: "local", maxAgeMs: null }, { ...query, after: null, revision: null }, "page");
+  const { revision, headers } = page;
+  const sum = new Hash();
+  for (;;) {
+    const { entries, more } = page.result;
+    for (const one of entries)
+      sum.add(one.key, one.createRevision, one.modRevision, one.version, one.lease ?? 0, byteString(one.value));
+    if (!more) break;
+    // Other requests of a local runtime are served in this pause.
+    await pause(context, 0);
+    const after = entries.at(-1)?.key ?? null;
+    page = await read(context, { type: "session", atLeast: revision }, { ...query, after, revision }, "page");
   }
-  throw failing.timedOut();
+  return message({
+    header: header(context, regionIn(headers), revision),
+    hash: Number.parseInt(sum.hex().slice(0, 8), 16),
+  });
 }
 
 /**
