@@ -17,12 +17,16 @@ for (const { client, why } of tried) if (why !== null) console.warn(`SKIPPED: th
 
 describe("the registry", () => {
   const stage = new Stage();
+  /** Two clients of Consul would share one agent, and change each other's indexes. */
+  const apart = new Stage();
 
-  beforeAll(async () => stage.begin());
+  beforeAll(async () => {
+    await Promise.all([stage.begin(), apart.begin()]);
+  });
 
   afterAll(async () => {
     await endPrograms();
-    await stage.end();
+    await Promise.all([stage.end(), apart.end()]);
     endLaunched();
   });
 
@@ -45,7 +49,8 @@ describe("the registry", () => {
   describe.concurrent("under", () => {
     for (const part of tried) {
       it.skipIf(part.why !== null)(part.client, { timeout: patienceMs }, async () => {
-        const { mismatches, assertions } = await outcomeOf(part, { stage, long: false });
+        const own = part.client === "python3-consul" ? apart : stage;
+        const { mismatches, assertions } = await outcomeOf(part, { stage: own, long: false });
         expect(mismatches).toEqual([]);
         expect(assertions).toBeGreaterThan(0);
       });

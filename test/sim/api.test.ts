@@ -27,7 +27,7 @@ const happened = [
   "api-held-etcd",
   "api-held-consul",
   "api-queue-full",
-  "client-overloaded",
+  "api-overloaded",
   "api-lease-checked",
   "api-life-checked",
   "api-decision-done",

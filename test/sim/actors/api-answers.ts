@@ -51,7 +51,8 @@ export function claimIn(status: number, body: Json, said: number | null = null):
 
 /** etcd's clients take a time-out for "who knows". */
 function ofEtcd({ status, body, sent }: ApiCall): Claim {
-  const { code, header, succeeded } = json(body);
+  // A stream reports its error in a message.
+  const { error, code = json(error)["grpc_code"], header, succeeded } = json(body);
   const isRefused = succeeded === false || (sent.path === "/v3/kv/txn" && succeeded === undefined);
   // A long wait has begun its answer before it ends.
   if (status === 200 && code === undefined) {

@@ -230,6 +230,7 @@ export class ApiDesk {
       call.headers = answer?.headers ?? new Headers();
       call.body = answer === null ? null : parsed(answer.text);
       call.returnedAt = answer === null ? null : this.now;
+      if (answer?.text.includes('"code":"overloaded"') === true) world.count("api-overloaded");
       const isOpen = answer === null || answer.status >= 500;
       world.count("api-answer", `${client} ${sent.method} ${sent.path} ${answer?.status ?? "nothing"}`);
       if (!isOpen || sent.key === undefined || attempt === 3 || !this.running) return call;

@@ -98,8 +98,10 @@ export class ReplicaInstance {
         ...rules,
       }),
       isHere: (row) => {
-        if (row.region !== region) world.count("copy-dropped", region);
-        return row.region === region;
+        if (row.region === region) return true;
+        world.count("copy-dropped", region);
+        this.#asleep = null;
+        return false;
       },
       // Checkers read the store between the turns, which can write buffered rows: the disk does not fail them.
       transaction: (work) => this.sql.transaction(work, this.#isInTurn ? this.#around.failsAfter() : null),
