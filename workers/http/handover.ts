@@ -33,6 +33,8 @@ export function handedOver(
     },
     async pull(controller) {
       await pause(context, pauseMs);
+      // A busy runtime runs that timer before it has written the line, or seen the reset. Each timer lets it do I/O once.
+      for (let turn = 0; turn < 3; turn += 1) await pause(context, 1);
       if (settled) return;
       settled = true;
       controller.enqueue(encoder.encode(`${JSON.stringify(body)}\n`));
