@@ -17,10 +17,16 @@ import { ephemeralTimeKey } from "./scripts/runtime/time-key.ts";
  */
 const retry = { count: 1, condition: /timed out/i };
 
+/** These take longest. If one of them began last, the other cores would have nothing to do meanwhile. */
+const longest =
+  /\/(sim|survival|chaos|bench|client|hung-region|greedy-clients|ntp|registry|objects|locks|snapshot-size)\.test\.ts$/;
+
 /** The projects take turns with their files. Else all files of one would come first. */
 class TakingTurns extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const projects = [...Map.groupBy(await super.sort(files), ({ project }) => project.name).values()];
+    const rank = ({ moduleId }: TestSpecification): number => (longest.test(moduleId) ? 0 : 1);
+    const sorted = (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+    const projects = [...Map.groupBy(sorted, ({ project }) => project.name).values()];
     const most = Math.max(0, ...projects.map(({ length }) => length));
     return Array.from({ length: most }, (_, i) => projects.flatMap((own) => own.slice(i, i + 1))).flat();
   }

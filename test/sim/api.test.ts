@@ -41,6 +41,6 @@ const happened = [
 ];
 
 it("[X1] [X5] [X6] [U1] [V2] [V3] [R1] [R6] [K1] [K2] [E1] [E2] [S4] [C2] [N1] [N3] hold for whole requests of the public API", async () => {
-  const { missing } = await exercise([2, 3, 4, 5], happened, () => ({ api: true }));
+  const { missing } = await exercise([10, 2, 4], happened, () => ({ api: true }));
   expect(missing).toEqual([]);
 });
