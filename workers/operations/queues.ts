@@ -179,15 +179,15 @@ async function enqueue(
 }
 
 /**
- * Finds out whether the entry was created. Another command under the same id either gets the outcome of the first, or
- * prevents it from being applied (SPEC X1). The lease belongs to this request only, so it can be ended.
+ * Removes an entry that may have been created. First a command that changes nothing takes the same id, so that the entry
+ * cannot be created later (SPEC X1). Then the lease is ended, which belongs to this request only.
  */
 async function giveUpUnknown(context: RequestContext, identity: WriteIdentity, lease: LeaseId): Promise<void> {
   const operation = { type: "revoke", lease } as const;
-  const taken = await retryUntilDone(context, async () =>
-    writeAs(context, { identity, guard: null, operation }, "enqueued"),
+  const nothing = { type: "revoke", lease: leaseId(`${lease}/none`) } as const;
+  await retryUntilDone(context, async () =>
+    writeAs(context, { identity, guard: null, operation: nothing }, "enqueued"),
   );
-  if (taken === null) return;
   await retryUntilDone(context, async () =>
     writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, "revoked"),
   );

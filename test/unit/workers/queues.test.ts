@@ -72,6 +72,21 @@ describe("taking a lock", () => {
     },
   );
 
+  it("[X1] [K2] removes a place under an id of its own after an outage that outlasts the outcome", async () => {
+    const store = new OneStore();
+    let lost = 0;
+    store.before = (request): Fate => {
+      if (!isOf(request, "enqueue")) return "answered";
+      lost += 1;
+      if (lost === 3) store.skip(60_000);
+      return "answer lost";
+    };
+    expect(await outcomeOf(store, wanted())).toBe("no-quorum");
+    await store.quiet();
+    const ids = store.asked.flatMap((request) => (request.type === "write" ? [request.id] : []));
+    expect([placesIn(store), ids.at(-1) === ids[0]]).toEqual([0, false]);
+  });
+
   it("[K2] leaves no place behind when the client hangs up, and nobody is reached for a while", async () => {
     const store = new OneStore();
     store.do(enqueue("l", "another", { ttlMs: anHour }));
