@@ -107,3 +107,16 @@ describe("Synod-Session", () => {
     expect((await put(`${ns}/kv/b`, "1", { ...at(1), "synod-session": "other" })).status).toBe(201);
   });
 });
+
+it("[U1] tells a retry that it has set a check, although the instance was removed since", async () => {
+  const path = `${freshNamespace()}/services/web/one`;
+  const type = { "content-type": "application/json" };
+  const instance = { address: "192.0.2.1", port: 80, ttl: 600, checks: [{ kind: "ttl", id: "beat", ttl: 600 }] };
+  const pass = async (key: string): Promise<unknown> =>
+    (await put(`${path}/checks/beat`, '{"status":"passing"}', { ...type, "idempotency-key": key })).json();
+  await put(path, JSON.stringify(instance), type);
+  expect(await pass("first")).toMatchObject({ status: "passing" });
+  await send("DELETE", path);
+  expect(await pass("first")).toMatchObject({ code: "instance-not-found", outcome: "applied" });
+  expect(await pass("other")).toMatchObject({ code: "instance-not-found", outcome: "not-applied" });
+});

@@ -25,7 +25,6 @@ import type { EntryValue } from "./queue-entries.ts";
 import { outcomeOf } from "../http/outcome.ts";
 import { Problem, withOutcome } from "../http/problems.ts";
 import { retryUntilDone } from "../replicas/retry-until-done.ts";
-import { read } from "../replicas/reads.ts";
 import { readWhole } from "../replicas/whole-ranges.ts";
 import type { RequestContext } from "../context.ts";
 import { readEvents } from "../replicas/watching.ts";
@@ -360,63 +359,4 @@ const hungUp = (): Problem => new Problem("lock-held", "the client disconnected 
 function askedInVain(error: unknown): null {
   if (error instanceof Problem && error.code !== "lock-lost") return null;
   throw error;
-}
-
-// --- a place that is known by its token ---
-
-/**
- * Renews an entry for its full time to live, if it is the first.
- * @throws {Problem} `lock-not-found` if the entry does not exist, `lock-lost` if it is not the first.
- */
-export async function renew(
-  context: RequestContext,
-  headers: Headers,
-  asked: Asked,
-  queue: Queue,
-  token: Revision,
-): Promise<Written<"renewed">> {
-  const { lease } = await entryBy(context, queue, token);
-  const identity = await identityOf(headers, context.random, asked);
-  const guard = { queue: queue.prefix, token };
-  return writeAs(context, { identity, guard, operation: { type: "renew", lease } }, "renewed");
-}
-
-/** Changes the value of an entry and renews it, if it is the first. @throws {Problem} like `renew`. */
-export async function proclaim(
-  context: RequestContext,
-  headers: Headers,
-  asked: Asked,
-  queue: Queue,
-  token: Revision,
-  value: Uint8Array,
-): Promise<Written<"put"> & { readonly ttlMs: number }> {
-  const { lease, place } = await entryBy(context, queue, token);
-  const identity = await identityOf(headers, context.random, asked);
-  const operation = {
-    type: "put",
-    key: placeKey(queue.prefix, token),
-    value: encodeEntry({ ...place, value }),
-    condition: { type: "present" },
-    lease: { id: lease, ttlMs: place.ttlMs },
-  } as const;
-  const written = await writeAs(context, { identity, guard: { queue: queue.prefix, token }, operation }, "put");
-  return { ...written, ttlMs: place.ttlMs };
-}
-
-/** The lease of an entry never changes, so a state of any age is sufficient. */
-async function entryBy(
-  context: RequestContext,
-  queue: Queue,
-  token: Revision,
-): Promise<{ readonly lease: LeaseId; readonly place: EntryValue }> {
-  for (const consistency of [{ type: "local", maxAgeMs: null }, { type: "linearizable" }] as const) {
-    const key = placeKey(queue.prefix, token);
-    const { result } = await read(context, consistency, { type: "get", key }, "entry");
-    const { entry } = result;
-    if (entry !== null && entry.lease !== null) return { lease: entry.lease, place: decodeEntry(entry.value) };
-  }
-  throw new Problem(
-    "lock-not-found",
-    "the queue has no entry with this token: it was removed, or its time to live is over",
-  );
 }

@@ -32,7 +32,8 @@ import { withEarlier } from "./earlier.ts";
 import { announce, disappeared, requireCheckers, withUncalled } from "./checkers.ts";
 import { inMessages, notWritten } from "./messages.ts";
 import { stepIdentity } from "../http/identity.ts";
-import { afterAnother, Problem } from "../http/problems.ts";
+import { afterAnother, Problem, withOutcome } from "../http/problems.ts";
+import { wasApplied } from "../replicas/earlier-attempts.ts";
 import { read } from "../replicas/reads.ts";
 import type { Read } from "../replicas/reads.ts";
 import type { RequestContext } from "../context.ts";
@@ -243,15 +244,24 @@ export async function setCheck(
   const identity = await author.identify(0);
   // A refusal would use up the client's sequence number. So such a request is sent only once, after a linearizable read.
   const isOrdered = identity.order !== undefined;
+  const identityOf = (attempt: number) =>
+    attempt === 0 || isOrdered ? identity : stepIdentity(identity, "retry", attempt);
+  /** The check may have been removed after an earlier request under the same key had set it. */
+  const refuse = async (error: unknown): Promise<never> => {
+    if (!(error instanceof Problem) || !goneCodes.includes(error.code)) throw error;
+    for (let attempt = 0; attempt <= lastAttempt; attempt += 1) {
+      if (await wasApplied(context, identityOf(attempt))) throw withOutcome(error, "applied");
+    }
+    throw error;
+  };
   for (let attempt = isOrdered ? lastAttempt : 0; ; attempt += 1) {
-    const { instance, definition } = await findCheck(context, address, kinds, attempt === 0);
+    const { instance, definition } = await findCheck(context, address, kinds, attempt === 0).catch(refuse);
     const { kind } = asRegistered(definition);
     if (!kinds.includes(kind)) {
       const detail = `the check ${definition.check} is of kind ${kind}; only ${kinds.join(" and ")} can be set`;
-      throw new Problem("check-not-settable", detail);
+      return refuse(new Problem("check-not-settable", detail));
     }
-    const isFirst = attempt === 0 || isOrdered;
-    const own = { ...author, identify: () => (isFirst ? identity : stepIdentity(identity, "retry", attempt)) };
+    const own = { ...author, identify: () => identityOf(attempt) };
     if (instance === null) {
       return changeOne(context, plainly(operations.setNodeState(address.node, definition, state)), own);
     }
@@ -268,6 +278,7 @@ export async function setCheck(
 
 /** The number of the attempt that does not depend on the registration that was read. */
 const lastAttempt = 2;
+const goneCodes: readonly string[] = ["instance-not-found", "check-not-found", "check-not-settable"];
 const outdatedCodes: readonly string[] = ["key-not-found", "instance-not-found"];
 
 /**

@@ -211,4 +211,15 @@ export const locks: readonly Twin[] = [
     check: "test/unit/workers/etcd-queues.test.ts",
     expected: /after an outage of an hour/,
   },
+  {
+    name: "denies-a-value-that-was-published",
+    area,
+    rule: "U1",
+    wrong: "A retry is told that nothing was applied, because the leadership has ended since the first attempt.",
+    file: "workers/operations/queue-renewals.ts",
+    find: "await wasApplied(context, identity)",
+    replace: "false",
+    check: "test/unit/workers/queues.test.ts",
+    expected: /its value was published/,
+  },
 ];

@@ -1,8 +1,9 @@
 /** Native locks with a failure between any two steps: nobody holds one without knowing, and none is stuck for a TTL. */
 import { describe, expect, it } from "vitest";
 import type { ClientRequest } from "../../../src/replica/messages.ts";
-import { leaseId } from "../../../src/support/brand.ts";
+import { leaseId, revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
+import { proclaim } from "../../../workers/operations/queue-renewals.ts";
 import { acquire } from "../../../workers/operations/queues.ts";
 import type { Wanted } from "../../../workers/operations/queues.ts";
 import { Problem } from "../../../workers/http/problems.ts";
@@ -150,4 +151,16 @@ describe("taking a lock", () => {
     expect(await outcomeOf(store, wanted({ headers }))).toBe("first");
     expect(placesIn(store)).toBe(1);
   });
+});
+
+it("[U1] tells a retry that its value was published, although the entry has ended since", async () => {
+  const store = new OneStore();
+  const taken = await acquire(store.context, wanted());
+  const token = taken.type === "first" ? taken.token : revision(0);
+  const publish = async (key: string): Promise<unknown> =>
+    proclaim(store.context, new Headers({ "idempotency-key": key }), wanted().asked, wanted().queue, token, utf8("v"));
+  await publish("first");
+  for (const { id } of store.driver.store.leases("", 1)) store.do({ type: "revoke", lease: id });
+  await expect(publish("first")).rejects.toMatchObject({ code: "lock-not-found", particulars: { outcome: "applied" } });
+  await expect(publish("other")).rejects.not.toMatchObject({ particulars: { outcome: "applied" } });
 });

@@ -13,7 +13,7 @@ import type { Query } from "../../http/query.ts";
 import { route, served } from "../../http/routes.ts";
 import type { RouteContext, Served } from "../../http/routes.ts";
 import * as queues from "./queue-routes.ts";
-import { renew } from "../../operations/queues.ts";
+import { renew } from "../../operations/queue-renewals.ts";
 import type { QueueEntry } from "../../operations/queues.ts";
 import { consistencyParameters } from "../../replicas/reads.ts";
 import {
