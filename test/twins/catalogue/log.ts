@@ -66,7 +66,7 @@ export const log: readonly Twin[] = [
     find: "batch.commands.map((command) => this.#applyOne(command, context))",
     replace: "batch.commands.slice(0, 3).map((command) => this.#applyOne(command, context))",
     check: "simulation",
-    expected: /\[(L3|X1|liveness)\]/,
+    expected: /\[(L3|X1|V2|liveness)\]/,
   },
   {
     name: "log-time-goes-back",

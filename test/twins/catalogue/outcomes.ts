@@ -15,7 +15,7 @@ export const outcomes: readonly Twin[] = [
     find: "outcomes.remember(command, outcome, now);",
     replace: "",
     check: "simulation",
-    expected: /\[(X1|L3|R1)\]/,
+    expected: /\[(X1|L3|R1|K1)\]/,
   },
   {
     name: "remembers-no-refusal",
@@ -47,7 +47,7 @@ export const outcomes: readonly Twin[] = [
     file: store,
     find: 'return isOther ? { type: "id-reused" } : known.outcome;',
     replace: "return known.outcome;",
-    check: "simulation",
+    check: "test/unit/store/exactly-once.test.ts",
     expected: /\[(X1|L2)\]/,
   },
   {

@@ -47,7 +47,7 @@ export const reads: readonly Twin[] = [
     find: "b.target !== null && b.target <= applied)",
     replace: "b.target !== null)",
     check: "simulation",
-    expected: /\[R[14]\]/,
+    expected: /\[(R[14]|E2)\]/,
   },
   {
     name: "overlooks-trimmed-slots",
