@@ -229,7 +229,7 @@ export type Outcome =
       readonly version: number;
       readonly createRevision: Revision;
       readonly renewedOnly: boolean;
-      /** Set if the value was kept and other parts of the same command made this revision. */
+      /** Set by commands with several operations: the revision that includes all of them. */
       readonly others?: Revision;
     }
   /** `existed` false: the key did not exist, and no revision was used. */

@@ -200,7 +200,7 @@ export class Operations {
     // Written once, at the end, because a key changes at most once within a revision (V1).
     this.#touch(write.cleared, write.at, context);
     if (first.type !== "put") return { ...first, revision: context.revision };
-    return first.renewedOnly && context.revision > before ? { ...first, others: context.revision } : first;
+    return { ...first, others: context.revision > before ? context.revision : first.revision };
   }
 
   /** @returns the parts to apply, or the outcome if nothing may be applied. */

@@ -262,7 +262,7 @@ export class StoreModel {
     const [first] = outcomes;
     if (first === undefined) throw new Error("nothing is required");
     if (first.type !== "put") return { ...first, revision: this.revision } as Outcome;
-    return first.renewedOnly && this.revision > start ? { ...first, others: this.revision } : first;
+    return { ...first, others: this.revision > start ? this.revision : first.revision };
   }
 
   #partRefused(part: Of<"put" | "delete">, hasLease: (id: string) => boolean): Outcome | null {

@@ -41,19 +41,37 @@ async function askInNewForm(
   if (known === oldestSemantics) return askOneByOne(context, region, request, until);
   const reply = await askTogether(context, region, request, until - context.now());
   if (reply?.type !== "batch" || request.type !== "batch") {
-    return isNotKnown(reply) ? askOneByOne(context, region, request, until) : reply;
+    return needsParts(request, reply) ? askOneByOne(context, region, request, until) : reply;
   }
-  const open = request.requests.filter((_, index) => isNotKnown(reply.replies[index] ?? null));
+  const isOpen = request.requests.map((one, index) => needsParts(one, reply.replies[index] ?? null));
+  const open = request.requests.filter((_, index) => isOpen[index]);
   if (open.length === 0) return reply;
   const again = await askOneByOne(context, region, { type: "batch", requests: open }, until);
   if (again?.type !== "batch") return null;
   const late = [...again.replies];
-  return { type: "batch", replies: reply.replies.map((one) => (isNotKnown(one) ? (late.shift() ?? one) : one)) };
+  return {
+    type: "batch",
+    replies: reply.replies.map((one, index) => (isOpen[index] === true ? (late.shift() ?? one) : one)),
+  };
 }
 
 function needsNewForm(request: ClientRequest): boolean {
   if (request.type === "batch") return request.requests.some(needsNewForm);
   return request.type === "write" && semanticsOf(request) > oldestSemantics;
+}
+
+const needsParts = (request: ClientRequest, reply: ClientReply | null): boolean =>
+  isNotKnown(reply) || isOfFirstPart(request, reply);
+
+/**
+ * True if an earlier attempt was sent in parts. The outcome is then that of the first part, and the others may be lost.
+ * Parts that only delete are no proof: a retry can have them although the first attempt was a single put.
+ */
+function isOfFirstPart(request: ClientRequest, reply: ClientReply | null): boolean {
+  if (request.type !== "write" || request.operation.type !== "together") return false;
+  if (reply?.type !== "outcome" || reply.outcome.type !== "put" || reply.outcome.others !== undefined) return false;
+  const { required, optional } = request.operation.older ?? request.operation;
+  return [...required.slice(1), ...optional].some(({ type }) => type === "put");
 }
 
 /** True if the replica refused the command because another replica may not support it. */

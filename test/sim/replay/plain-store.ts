@@ -233,7 +233,7 @@ export class PlainStore {
     const [first] = outcomes;
     if (first === undefined) throw new Error("nothing is required");
     if (first.type !== "put") return { ...first, revision: this.revision } as Outcome;
-    return first.renewedOnly && this.revision > before ? { ...first, others: this.revision } : first;
+    return { ...first, others: this.revision > before ? this.revision : first.revision };
   }
 
   #partRefused(part: Exclude<Part, { readonly type: "txn" }>, isThere: (lease: LeaseId) => boolean): Outcome | null {

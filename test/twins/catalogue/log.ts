@@ -124,6 +124,17 @@ export const log: readonly Twin[] = [
     expected: /\[L10\] go one by one to an older replica/,
   },
   {
+    name: "takes-the-first-part-for-the-whole",
+    area,
+    rule: "L10",
+    wrong: "A retry reports a registration as complete, although the parts with its checks were lost.",
+    file: "workers/replicas/forms.ts",
+    find: "isNotKnown(reply) || isOfFirstPart(request, reply)",
+    replace: "isNotKnown(reply)",
+    check: "test/unit/workers/forms.test.ts",
+    expected: /\[L10\] are completed by a retry/,
+  },
+  {
     name: "names-parts-as-clients-can-name-requests",
     area,
     rule: "X1",

@@ -25,6 +25,7 @@ describe("operations that are carried out together", () => {
     const step = txn(transaction([], [putStep("d", "1")]));
     expect(driver.one(together([put("a", "1"), remove("c"), step], [put("b", "1")]))).toEqual({
       type: "put",
+      others: 3,
       revision: 3,
       version: 1,
       createRevision: 3,
@@ -89,7 +90,7 @@ describe("operations that are carried out together", () => {
     driver.one(first);
     expect(driver.one(together([first, put("b", "1")]))).toMatchObject({ renewedOnly: true, revision: 2, others: 3 });
     const again = driver.one(together([first, put("b", "1", { keepIfEqual: true })]));
-    expect(again).toEqual({ type: "put", revision: 2, version: 1, createRevision: 2, renewedOnly: true });
+    expect(again).toEqual({ type: "put", revision: 2, others: 2, version: 1, createRevision: 2, renewedOnly: true });
     expect(driver.store.revision).toBe(3);
   });
 

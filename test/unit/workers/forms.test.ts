@@ -67,8 +67,9 @@ const each =
 
 describe("several operations in one write", () => {
   it("[L10] go as one to a replica of this version, which is asked once what it knows", async () => {
-    const { asked, ask } = replica(false, each(outcome(told(2), 2)));
-    expect(await ask(request)).toEqual(outcome(told(2), 2));
+    const whole = outcome({ ...told(2), others: revision(2) } as Outcome, 2);
+    const { asked, ask } = replica(false, each(whole));
+    expect(await ask(request)).toEqual(whole);
     await ask(request);
     expect(asked.map(({ type }) => type)).toEqual(["status", "write", "write"]);
   });
@@ -101,6 +102,19 @@ describe("several operations in one write", () => {
     const { asked, ask } = replica(false, (one) => (one.type === "batch" ? answers(one) : failed("unknown-semantics")));
     expect(await ask(request)).toMatchObject({ type: "outcome", revision: 4 });
     expect(asked.map(({ type }) => type)).toEqual(["status", "write", "batch"]);
+  });
+
+  it("[L10] are completed by a retry if an earlier attempt was sent in parts", async () => {
+    const { asked, ask } = replica(false, each(outcome(told(2), 2), outcome(told(8), 8), outcome(told(9), 9)));
+    expect(await ask(request)).toEqual(outcome(told(2), 9));
+    expect(asked.map(({ type }) => type)).toEqual(["status", "write", "batch"]);
+  });
+
+  it("[X1] delete nothing in a retry of a single put", async () => {
+    const { asked, ask } = replica(false, each(outcome(told(2), 2)));
+    const operation = together([put("a", "1"), { type: "delete", key: key("b"), condition: { type: "always" } }]);
+    expect(await ask({ ...request, operation })).toEqual(outcome(told(2), 2));
+    expect(asked.map(({ type }) => type)).toEqual(["status", "write"]);
   });
 
   it("[L10] keep the answers of those that came with them", async () => {
