@@ -6,9 +6,11 @@ import type { CheckDefinition, Registration } from "./model.ts";
 import { isSameProbe } from "./probes.ts";
 
 /** False also if the registration states another result in any case. */
-export function losesResult({ earlier, record, stated = [] }: Registration, check: CheckDefinition): boolean {
+export function losesResult({ earlier, record, stated = [], indexed }: Registration, check: CheckDefinition): boolean {
   const before = earlier?.checks.find((other) => other.check === check.check);
-  if (earlier === undefined || before === undefined || stated.includes(check.check)) return false;
+  if (earlier === undefined || stated.includes(check.check)) return false;
+  // A registration without checks is a plain put, which can leave the state of a former check with this name.
+  if (before === undefined) return !indexed;
   if (subjectOf(before) !== subjectOf(check)) return true;
   if (!isSameProbe(before, check)) return true;
   // A heartbeat speaks for the process that sent it. At another address there is another process.

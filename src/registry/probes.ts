@@ -1,6 +1,6 @@
 /**
  * Host checks: checks that Synod cannot run, and that `synod check` runs on the service's host. Each is stored as a ttl
- * check with a probe, so it becomes critical when its host stops reporting (SPEC S20). Called by the route handlers. Pure.
+ * check with a probe, so it becomes critical when its host stops reporting (SPEC S13). Called by the route handlers. Pure.
  */
 import { limits } from "../support/limits.ts";
 import { isForbidden, targetFault, unreachable } from "./check-target.ts";

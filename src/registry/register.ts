@@ -67,7 +67,8 @@ export function registerAll(registrations: readonly Registration[], first: reado
     };
   };
   const { required, optional } = join(true);
-  const isNew = (one: Registration): boolean => leavesOutStates(one) || hasNewMembers(one.record) || losesResults(one);
+  const isNew = (one: Registration): boolean =>
+    leavesOutStates(one) || hasNewMembers(one.record) || losesResults(one) || one.follows !== undefined;
   return together(required, optional, registrations.some(isNew) ? join(false) : undefined);
 }
 
@@ -81,7 +82,7 @@ const leavesOutStates = ({ record, indexed }: Registration): boolean =>
  */
 function partsOf(registration: Registration, isNewest: boolean): Parts {
   const storesExpiry = isNewest && leavesOutStates(registration);
-  const { place, record, condition = always, stated = [], dropped = [], earlier } = registration;
+  const { place, record, condition = always, stated = [], dropped = [], earlier, follows } = registration;
   const lease = leaseOf(place, record);
   const key = keys.instanceKey(place);
   const own: Put = {
@@ -102,6 +103,7 @@ function partsOf(registration: Registration, isNewest: boolean): Parts {
     ...(registration.indexed || (record.checks.length === 0 && earlier === undefined)
       ? []
       : [deleteUnlisted(place, record.checks)]),
+    ...(isNewest && follows !== undefined ? [refuseUnless([isNotNewer(key, follows)])] : []),
   ];
   const others = record.checks.filter(
     (one) => !isStated(one) && !needsNoState(registration, one, storesExpiry) && !losesResult(registration, one),
@@ -362,6 +364,13 @@ function refuseUnless(compares: Transaction["compares"]): Part {
   const failure: TxnOperation = { type: "put", key: keys.neverStored, value: null, lease: "keep", previous: false };
   return { type: "txn", transaction: { compares, success: [], failure: [failure] } };
 }
+
+/** Also holds if the key does not exist. */
+const isNotNewer = (key: ByteString, modRevision: number): Transaction["compares"][number] => ({
+  range: one(key),
+  result: "less",
+  operand: { type: "mod", number: modRevision + 1 },
+});
 
 /** Holds while the instance is registered as it was at that revision. */
 export const isRegisteredAs = (place: InstancePlace, modRevision: number): Transaction["compares"][number] => ({

@@ -27,7 +27,7 @@ export interface HostCheck {
   readonly version: string;
 }
 
-/** Changes with the definition of a check, and when its instance is removed and registered again (SPEC S20). */
+/** Changes with the definition of a check, and when its instance is removed and registered again (SPEC S13). */
 export const versionOf = async (definition: CheckDefinition, of: InstanceView | null): Promise<string> =>
   (await hexDigest(utf8(JSON.stringify([definition, of?.createRevision ?? 0])))).slice(0, 32);
 

@@ -1,6 +1,6 @@
 /**
  * Stores the results that `synod check` reports, in one message to a replica. A result counts only for the version of
- * the check that was run. The log decides that at the position where the result is applied (SPEC S20).
+ * the check that was run. The log decides that at the position where the result is applied (SPEC S13).
  */
 import * as keys from "../../src/registry/keys.ts";
 import type { CheckName, CheckState, InstanceName, InstanceView, NodeName } from "../../src/registry/model.ts";

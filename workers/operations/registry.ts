@@ -9,7 +9,6 @@ import { limits } from "../../src/support/limits.ts";
 import * as keys from "../../src/registry/keys.ts";
 import type {
   CheckName,
-  CheckState,
   InstanceName,
   InstancePlace,
   InstanceView,
@@ -19,7 +18,6 @@ import type {
   NodeRecord,
   Registration,
 } from "../../src/registry/model.ts";
-import { asRegistered } from "../../src/registry/probes.ts";
 import * as operations from "../../src/registry/register.ts";
 import type { Consistency, ReadRequest, RegistryResult } from "../../src/replica/messages.ts";
 import type { Outcome } from "../../src/store/command.ts";
@@ -29,11 +27,11 @@ import type { Compare, KeyRange } from "../../src/store/transaction.ts";
 import { anybody, changeAll, changeOne, plainly } from "./changes.ts";
 import type { Author, Change, Result } from "./changes.ts";
 import { withEarlier } from "./earlier.ts";
+import type { Reading } from "./earlier.ts";
 import { announce, disappeared, requireCheckers, withUncalled } from "./checkers.ts";
 import { inMessages, notWritten } from "./messages.ts";
 import { stepIdentity } from "../http/identity.ts";
-import { afterAnother, Problem, withOutcome } from "../http/problems.ts";
-import { wasApplied } from "../replicas/earlier-attempts.ts";
+import { afterAnother, Problem } from "../http/problems.ts";
 import { read } from "../replicas/reads.ts";
 import type { Read } from "../replicas/reads.ts";
 import type { RequestContext } from "../context.ts";
@@ -55,7 +53,7 @@ type Query = Extract<ReadRequest["query"], { readonly type: RegistryResult["type
  * Asks the nearest replica first. If it does not find the record, a linearizable read follows, because another replica
  * may have applied the registration first.
  */
-async function find<Type extends RegistryResult["type"]>(
+export async function find<Type extends RegistryResult["type"]>(
   context: RequestContext,
   query: Query & { readonly type: Type },
   isFound: (result: Extract<RegistryResult, { readonly type: Type }>) => boolean,
@@ -66,7 +64,7 @@ async function find<Type extends RegistryResult["type"]>(
 }
 
 /** Finds an instance for which `holds` returns true. A local result for which it does not is read again. */
-async function instanceWith(
+export async function instanceWith(
   context: RequestContext,
   node: NodeName,
   instance: InstanceName,
@@ -121,6 +119,9 @@ export type Task =
   /** The same by a Checker. */
   | { readonly type: "remove-dead"; readonly place: InstancePlace; readonly onlyIf: readonly Compare[] };
 
+/** The number of the attempt that does not depend on the registration that was read. */
+export const lastAttempt = 2;
+
 /**
  * Applies all tasks in one message to a replica, if they fit. This is normally one slot of the log.
  * @returns the result of each task, in order. @throws {Problem} if no replica answered at all.
@@ -130,8 +131,50 @@ export async function carryOutAll(
   tasks: readonly Task[],
   author: Author = anybody(context),
 ): Promise<readonly Result[]> {
+  const identities = await Promise.all(tasks.map(async (_, index) => author.identify(index)));
+  const identify = (index: number) => identities[index] ?? author.identify(index);
+  const checked = checkedAmong(tasks);
+  // A refusal would use up the client's sequence number. So such a request is sent only once, after a linearizable read.
+  const mayRetry = checked.size > 0 && identities.every(({ order }) => order === undefined);
+  const reading: Reading = { isNear: mayRetry || checked.size === 0, isChecked: (one) => mayRetry && checked.has(one) };
+  const results = [...(await attemptAll(context, tasks, { ...author, identify }, reading))];
+  for (let attempt = 1; attempt <= lastAttempt; attempt += 1) {
+    const open = tasks.flatMap((task, index) => (isOutdated(task, results[index]) ? [{ task, index }] : []));
+    if (open.length === 0) break;
+    const again = await attemptAll(
+      context,
+      open.map(({ task }) => task),
+      { ...author, identify: async (at) => stepIdentity(await identify(open[at]?.index ?? 0), "retry", attempt) },
+      { isNear: false, isChecked: () => attempt < lastAttempt },
+    ).catch((problem: unknown) => {
+      if (!(problem instanceof Problem)) throw problem;
+      return open.map((): Result => ({ type: "problem", problem }));
+    });
+    for (const [at, result] of again.entries()) results[open[at]?.index ?? 0] = result;
+  }
+  return results;
+}
+
+/** The registrations that keep results of checks. An instance with several tasks is left out: a retry would reorder them. */
+function checkedAmong(tasks: readonly Task[]): ReadonlySet<Registration> {
+  const groups = Map.groupBy(tasks, (task) => keys.instanceLease(("place" in task ? task : task.registration).place));
+  const single = [...groups.values()].filter(({ length }) => length === 1).flat();
+  const registrations = single.flatMap((task) => (task.type === "register" ? [task.registration] : []));
+  return new Set(registrations.filter(({ indexed, record }) => !indexed && record.checks.length > 0));
+}
+
+/** True if the log refused a registration because the stored one is newer than the one that was read. */
+const isOutdated = (task: Task, result: Result | undefined): boolean =>
+  task.type === "register" && result?.type === "problem" && result.problem.code === "key-not-found";
+
+async function attemptAll(
+  context: RequestContext,
+  tasks: readonly Task[],
+  author: Author,
+  reading: Reading,
+): Promise<readonly Result[]> {
   const asked = tasks.map((task) => (task.type === "register" ? task.registration : null));
-  const registrations = await announce(context, await withEarlier(context, asked));
+  const registrations = await announce(context, await withEarlier(context, asked, reading));
   const announced = tasks.map((task, index): Task | Problem => {
     const registration = registrations[index] ?? null;
     if (registration instanceof Problem) return registration;
@@ -169,7 +212,7 @@ function changeOf(task: Task, named: readonly CheckName[]): Change {
 }
 
 /** An instance that does not exist has no lease, and its transaction fails. */
-function missing(outcome: Outcome, { instance }: Pick<InstancePlace, "instance">): Problem | null {
+export function missing(outcome: Outcome, { instance }: Pick<InstancePlace, "instance">): Problem | null {
   const gone =
     (outcome.type === "refused" && outcome.why === "lease-not-found") || (outcome.type === "txn" && !outcome.succeeded);
   return gone ? new Problem("instance-not-found", `the instance ${instance} does not exist`) : null;
@@ -216,99 +259,6 @@ async function namedChecks(
       return [index, stored.map(keys.indexedCheck).filter((check) => check !== null)];
     }),
   );
-}
-
-/** A check's name on its node. With `of`, it must belong to this instance. */
-export interface CheckAddress {
-  readonly node: NodeName;
-  readonly check: CheckName;
-  readonly of?: InstancePlace;
-}
-
-type Kind = ReturnType<typeof asRegistered>["kind"];
-/** The kinds that clients may set. */
-const settable: readonly Kind[] = ["ttl", "plain"];
-
-/**
- * Sets the state of a check, as it is registered when the command is applied (SPEC S8). @param kinds the kinds that the caller
- * may set.
- * @throws {Problem} `check-not-found`, `check-not-settable`.
- */
-export async function setCheck(
-  context: RequestContext,
-  address: CheckAddress,
-  state: CheckState,
-  author: Author = anybody(context),
-  kinds: readonly Kind[] = settable,
-): Promise<Extract<Result, { type: "done" }>> {
-  const identity = await author.identify(0);
-  // A refusal would use up the client's sequence number. So such a request is sent only once, after a linearizable read.
-  const isOrdered = identity.order !== undefined;
-  const identityOf = (attempt: number) =>
-    attempt === 0 || isOrdered ? identity : stepIdentity(identity, "retry", attempt);
-  /** The check may have been removed after an earlier request under the same key had set it. */
-  const refuse = async (error: unknown): Promise<never> => {
-    if (!(error instanceof Problem) || !goneCodes.includes(error.code)) throw error;
-    for (let attempt = 0; attempt <= lastAttempt; attempt += 1) {
-      if (await wasApplied(context, identityOf(attempt))) throw withOutcome(error, "applied");
-    }
-    throw error;
-  };
-  for (let attempt = isOrdered ? lastAttempt : 0; ; attempt += 1) {
-    const { instance, definition } = await findCheck(context, address, kinds, attempt === 0).catch(refuse);
-    const { kind } = asRegistered(definition);
-    if (!kinds.includes(kind)) {
-      const detail = `the check ${definition.check} is of kind ${kind}; only ${kinds.join(" and ")} can be set`;
-      return refuse(new Problem("check-not-settable", detail));
-    }
-    const own = { ...author, identify: () => identityOf(attempt) };
-    if (instance === null) {
-      return changeOne(context, plainly(operations.setNodeState(address.node, definition, state)), own);
-    }
-    const onlyIf = attempt === lastAttempt ? [] : [operations.isRegisteredAs(instance, instance.modRevision)];
-    const operation = operations.setState(instance, instance, definition, state, onlyIf);
-    const change: Change = { operation, problem: (outcome) => missing(outcome, instance) };
-    const [result] = await changeAll(context, [change], own);
-    assert(result !== undefined, "one change has one result");
-    if (result.type === "done") return result;
-    // A near replica was behind, or the registration has changed in the meantime.
-    if (attempt === lastAttempt || !outdatedCodes.includes(result.problem.code)) throw result.problem;
-  }
-}
-
-/** The number of the attempt that does not depend on the registration that was read. */
-const lastAttempt = 2;
-const goneCodes: readonly string[] = ["instance-not-found", "check-not-found", "check-not-settable"];
-const outdatedCodes: readonly string[] = ["key-not-found", "instance-not-found"];
-
-/**
- * @param kinds expected kinds. A near replica that knows the check as another kind may be behind, so it is not trusted.
- * @param near whether to ask the nearest replica first.
- */
-async function findCheck(
-  context: RequestContext,
-  { node, check, of }: CheckAddress,
-  kinds: readonly Kind[],
-  near: boolean,
-): Promise<{ readonly instance: InstanceView | null; readonly definition: InstanceView["checks"][number] }> {
-  const isExpected = (one: InstanceView["checks"][number] | undefined): boolean =>
-    near && one !== undefined && kinds.includes(asRegistered(one).kind);
-  if (of !== undefined) {
-    const isMeant = (one: InstanceView): boolean => one.service === of.service;
-    const own = (one: InstanceView) => one.checks.find((each) => each.check === check);
-    const found = await instanceWith(context, node, of.instance, (one) => isMeant(one) && isExpected(own(one)));
-    if (found === null || !isMeant(found)) {
-      throw new Problem("instance-not-found", `the service ${of.service} has no instance ${of.instance}`);
-    }
-    const definition = own(found);
-    if (definition !== undefined) return { instance: found, definition };
-  } else {
-    const { result } = await find(context, { type: "check", node, check }, (found) =>
-      isExpected(found.check?.view.definition),
-    );
-    if (result.check !== null) return { instance: result.instance, definition: result.check.view.definition };
-  }
-  throw new Problem("check-not-found", `the check ${check} does not exist`);
 }
 
 /** @param reason null ends the maintenance. @throws {Problem} `instance-not-found`. */

@@ -19,7 +19,8 @@ import type {
   NodeName,
   ServiceName,
 } from "../../../src/registry/model.ts";
-import { carryOutAll, putNode, setCheck, setMaintenance } from "../../../workers/operations/registry.ts";
+import { setCheck } from "../../../workers/operations/check-states.ts";
+import { carryOutAll, putNode, setMaintenance } from "../../../workers/operations/registry.ts";
 import type { Task } from "../../../workers/operations/registry.ts";
 import { patienceMs } from "./registry-desk.ts";
 import type { Came, RegistryDesk } from "./registry-desk.ts";

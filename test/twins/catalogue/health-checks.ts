@@ -4,7 +4,7 @@ import type { Twin } from "../twin.ts";
 const area = "health checks";
 const register = "src/registry/register.ts";
 const reader = "src/registry/reader.ts";
-const gateway = "workers/operations/registry.ts";
+const gateway = "workers/operations/check-states.ts";
 
 export const healthChecks: readonly Twin[] = [
   {
@@ -91,6 +91,17 @@ export const healthChecks: readonly Twin[] = [
     replace: "attempt <= lastAttempt ? [] :",
     check: "test/unit/workers/registering.test.ts",
     expected: /\[S8\]/,
+  },
+  {
+    name: "registers-by-an-outdated-read",
+    area,
+    rule: "S8",
+    wrong: "A replica that is behind hides a change of the check's target, and the other target's result stays.",
+    file: register,
+    find: "[refuseUnless([isNotNewer(key, follows)])]",
+    replace: "[]",
+    check: "test/unit/workers/registering.test.ts",
+    expected: /\[S8\] does not decide whether the result/,
   },
   {
     name: "takes-the-result-of-an-earlier-check",

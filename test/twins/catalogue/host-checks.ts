@@ -1,7 +1,7 @@
 /** Twins of checks that a host runs: results that count for the wrong check, or for too long. */
 import type { Twin } from "../twin.ts";
 
-const common = { area: "registry", rule: "S20", check: "test/unit/workers/host-checks.test.ts" } as const;
+const common = { area: "registry", rule: "S13", check: "test/unit/workers/host-checks.test.ts" } as const;
 const file = "workers/operations/host-results.ts";
 
 export const hostChecks: readonly Twin[] = [

@@ -95,7 +95,7 @@ describe("a host check", () => {
     expect(await host.register(http, { Tags: ["new"] })).toMatchObject({ status: "passing", version: check.version });
   });
 
-  it("[S20] has no result of an earlier definition or instance", async () => {
+  it("[S13] has no result of an earlier definition or instance", async () => {
     const host = new Host();
     const first = await host.register(http);
     await host.report(first, "passing");
@@ -106,14 +106,14 @@ describe("a host check", () => {
     expect(await host.report(second, "passing")).toBe(404);
   });
 
-  it("[S20] does not inherit the status of a ttl check", async () => {
+  it("[S13] does not inherit the status of a ttl check", async () => {
     const host = new Host();
     await host.native({ kind: "ttl", ttl: 3600, status: "passing" });
     await host.native({ kind: "tcp", host: "127.0.0.5", port: 80, interval: 1 });
     expect(await host.first()).toMatchObject({ status: "critical" });
   });
 
-  it.each(["service", "check"])("[S20] takes no result that agent/%s/register has overtaken", async (of) => {
+  it.each(["service", "check"])("[S13] takes no result that agent/%s/register has overtaken", async (of) => {
     const host = new Host();
     const register = async (Check: object) =>
       host.put(`${agent}/${of}/register`, { Name: "web", ...(of === "check" ? Check : { Check }) });
@@ -126,7 +126,7 @@ describe("a host check", () => {
     expect(await host.first()).toMatchObject({ status: "passing" });
   });
 
-  it("[S20] removes its instance only after the host has seen it fail for long enough", async () => {
+  it("[S13] removes its instance only after the host has seen it fail for long enough", async () => {
     const host = new Host();
     const check = await host.register({ ...http, DeregisterCriticalServiceAfter: "1m" });
     await host.report(check, "critical", 59);
@@ -140,7 +140,7 @@ describe("a host check", () => {
   });
 });
 
-it("[S20] the check of a silent host is critical, and its instance stays", async () => {
+it("[S13] the check of a silent host is critical, and its instance stays", async () => {
   const host = new Host();
   host.store.endsLeases = true;
   await host.report(await host.register({ ...http, DeregisterCriticalServiceAfter: "1m" }), "passing");

@@ -6,7 +6,8 @@ import type { CheckDefinition, Registration } from "../../../src/registry/model.
 import { register } from "../../../src/registry/register.ts";
 import { requestId } from "../../../src/support/brand.ts";
 import { freshIdentity } from "../../../workers/http/identity.ts";
-import { registerAll, setCheck } from "../../../workers/operations/registry.ts";
+import { setCheck } from "../../../workers/operations/check-states.ts";
+import { registerAll } from "../../../workers/operations/registry.ts";
 import type { ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { checkOf, checks, placeOf, recordOf } from "../registry/examples.ts";
@@ -100,6 +101,27 @@ describe("a replica that is behind", () => {
     },
   );
 
+  it.each([
+    ["another target", [{ ...http, url: "https://b.example.org" }], "critical"],
+    ["another interval", [{ ...http, intervalMs: 60_000 }], "passing"],
+  ] as const)("[S8] does not decide whether the result for %s stays", async (_, stored, status) => {
+    const [store, old] = [new OneStore(), new OneStore()];
+    const { place } = web("web-1", []);
+    for (const each of [old, store]) each.do(register(web("web-1", [http])));
+    store.do(register({ ...web("web-1", stored), initial: { [http.check]: { status: "passing", output: "" } } }));
+    const context = withCheckers(store, () => true);
+    const call: typeof context.transport.call = async (port, to, payload, timeoutMs) =>
+      (payload.includes('"local"') ? old.context : context).transport.call(port, to, payload, timeoutMs);
+    const behind = { ...context, transport: { ...context.transport, call } };
+    const author = { guard: null, identify: (at: number) => ({ id: requestId(`key/${at}`), fingerprint: "f" }) };
+    const send = async () => registerAll(behind, [web("web-2", []), web("web-1", [http])], author);
+    const results = await send();
+    expect(results).toMatchObject([{ type: "done" }, { type: "done" }]);
+    const found = findInstance(store.driver.store, place.node, place.instance).instance;
+    expect(found).toMatchObject({ status, checks: [http] });
+    expect((await send())[1]).toEqual(results[1]);
+  });
+
   it("does not decide that a check cannot be set", async () => {
     const [store, old] = [new OneStore(), new OneStore()];
     const same = checkOf("same");
@@ -191,6 +213,15 @@ describe("a registration that changes the checks of an instance", () => {
     await setCheck(store.context, { node: place.node, check: ttl.check, of: place }, passing);
     store.do(register({ ...moved, earlier: first.record }));
     expect(statusIn(store)).toBe("passing");
+  });
+
+  it("[S8] and adds one does not use the result of a former check with its name", async () => {
+    const store = new OneStore();
+    const plain = { ...checks[4], check: checkOf("c") };
+    store.do(register({ ...web("web-1", [plain]), initial: { c: passing } }));
+    store.do(register(web("web-1", [])));
+    await registerAll(store.context, [web("web-1", [plain])]);
+    expect(statusIn(store)).toBe("critical");
   });
 
   it("[S8] and lists none leaves no result behind", async () => {

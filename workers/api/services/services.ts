@@ -21,7 +21,8 @@ import type { Query } from "../../http/query.ts";
 import { route, served } from "../../http/routes.ts";
 import type { RouteContext, Served } from "../../http/routes.ts";
 import { consistencyIn, consistencyParameters, read } from "../../replicas/reads.ts";
-import { carryOutAll, existed, setCheck, setMaintenance } from "../../operations/registry.ts";
+import { setCheck } from "../../operations/check-states.ts";
+import { carryOutAll, existed, setMaintenance } from "../../operations/registry.ts";
 import type { Author, Result, Task } from "../../operations/registry.ts";
 import {
   readAnswerHeaders,

@@ -253,7 +253,7 @@ function registrationOf(intended: Intended, existing: InstanceView | null): Regi
   };
 }
 
-/** S20: the result of a host check does not count for another check with its name, nor the other way round. */
+/** S13: the result of a host check does not count for another check with its name, nor the other way round. */
 function changesProbe({ definition }: NewCheck, existing: InstanceView | null): boolean {
   const before = existing?.checks.find(({ check }) => check === definition.check);
   return before !== undefined && !isSameProbe(before, definition);

@@ -1,0 +1,103 @@
+/** Sets the states of checks that clients report, for all APIs. A result counts only for its registration (SPEC S8). */
+import { assert } from "../../src/support/assert.ts";
+import type { CheckName, CheckState, InstancePlace, InstanceView, NodeName } from "../../src/registry/model.ts";
+import { asRegistered } from "../../src/registry/probes.ts";
+import * as operations from "../../src/registry/register.ts";
+import type { RequestContext } from "../context.ts";
+import { stepIdentity } from "../http/identity.ts";
+import { Problem, withOutcome } from "../http/problems.ts";
+import { wasApplied } from "../replicas/earlier-attempts.ts";
+import { anybody, changeAll, changeOne, plainly } from "./changes.ts";
+import type { Author, Change, Result } from "./changes.ts";
+import { find, instanceWith, lastAttempt, missing } from "./registry.ts";
+
+/** A check's name on its node. With `of`, it must belong to this instance. */
+export interface CheckAddress {
+  readonly node: NodeName;
+  readonly check: CheckName;
+  readonly of?: InstancePlace;
+}
+
+type Kind = ReturnType<typeof asRegistered>["kind"];
+/** The kinds that clients may set. */
+const settable: readonly Kind[] = ["ttl", "plain"];
+
+/**
+ * Sets the state of a check, as it is registered when the command is applied (SPEC S8). @param kinds the kinds that the caller
+ * may set.
+ * @throws {Problem} `check-not-found`, `check-not-settable`.
+ */
+export async function setCheck(
+  context: RequestContext,
+  address: CheckAddress,
+  state: CheckState,
+  author: Author = anybody(context),
+  kinds: readonly Kind[] = settable,
+): Promise<Extract<Result, { type: "done" }>> {
+  const identity = await author.identify(0);
+  // A refusal would use up the client's sequence number. So such a request is sent only once, after a linearizable read.
+  const isOrdered = identity.order !== undefined;
+  const identityOf = (attempt: number) =>
+    attempt === 0 || isOrdered ? identity : stepIdentity(identity, "retry", attempt);
+  /** The check may have been removed after an earlier request under the same key had set it. */
+  const refuse = async (error: unknown): Promise<never> => {
+    if (!(error instanceof Problem) || !goneCodes.includes(error.code)) throw error;
+    for (let attempt = 0; attempt <= lastAttempt; attempt += 1) {
+      if (await wasApplied(context, identityOf(attempt))) throw withOutcome(error, "applied");
+    }
+    throw error;
+  };
+  for (let attempt = isOrdered ? lastAttempt : 0; ; attempt += 1) {
+    const { instance, definition } = await findCheck(context, address, kinds, attempt === 0).catch(refuse);
+    const { kind } = asRegistered(definition);
+    if (!kinds.includes(kind)) {
+      const detail = `the check ${definition.check} is of kind ${kind}; only ${kinds.join(" and ")} can be set`;
+      return refuse(new Problem("check-not-settable", detail));
+    }
+    const own = { ...author, identify: () => identityOf(attempt) };
+    if (instance === null) {
+      return changeOne(context, plainly(operations.setNodeState(address.node, definition, state)), own);
+    }
+    const onlyIf = attempt === lastAttempt ? [] : [operations.isRegisteredAs(instance, instance.modRevision)];
+    const operation = operations.setState(instance, instance, definition, state, onlyIf);
+    const change: Change = { operation, problem: (outcome) => missing(outcome, instance) };
+    const [result] = await changeAll(context, [change], own);
+    assert(result !== undefined, "one change has one result");
+    if (result.type === "done") return result;
+    // A near replica was behind, or the registration has changed in the meantime.
+    if (attempt === lastAttempt || !outdatedCodes.includes(result.problem.code)) throw result.problem;
+  }
+}
+
+const goneCodes: readonly string[] = ["instance-not-found", "check-not-found", "check-not-settable"];
+const outdatedCodes: readonly string[] = ["key-not-found", "instance-not-found"];
+
+/**
+ * @param kinds expected kinds. A near replica that knows the check as another kind may be behind, so it is not trusted.
+ * @param near whether to ask the nearest replica first.
+ */
+async function findCheck(
+  context: RequestContext,
+  { node, check, of }: CheckAddress,
+  kinds: readonly Kind[],
+  near: boolean,
+): Promise<{ readonly instance: InstanceView | null; readonly definition: InstanceView["checks"][number] }> {
+  const isExpected = (one: InstanceView["checks"][number] | undefined): boolean =>
+    near && one !== undefined && kinds.includes(asRegistered(one).kind);
+  if (of !== undefined) {
+    const isMeant = (one: InstanceView): boolean => one.service === of.service;
+    const own = (one: InstanceView) => one.checks.find((each) => each.check === check);
+    const found = await instanceWith(context, node, of.instance, (one) => isMeant(one) && isExpected(own(one)));
+    if (found === null || !isMeant(found)) {
+      throw new Problem("instance-not-found", `the service ${of.service} has no instance ${of.instance}`);
+    }
+    const definition = own(found);
+    if (definition !== undefined) return { instance: found, definition };
+  } else {
+    const { result } = await find(context, { type: "check", node, check }, (found) =>
+      isExpected(found.check?.view.definition),
+    );
+    if (result.check !== null) return { instance: result.instance, definition: result.check.view.definition };
+  }
+  throw new Problem("check-not-found", `the check ${check} does not exist`);
+}
