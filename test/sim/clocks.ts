@@ -1,6 +1,6 @@
 /**
- * The clock of one simulated machine. It may be off, run too fast or too slow, stand still, or be set. Whoever waits by it
- * waits in real time: a timer does not notice that the clock was set.
+ * The clock of one simulated machine. It can have an offset, drift, stop or jump. Timers run in the simulation's true
+ * time, so setting the clock does not affect them.
  */
 import { instant } from "../../src/support/brand.ts";
 import type { Instant } from "../../src/support/brand.ts";
@@ -12,7 +12,7 @@ export class Clock {
   #rate = 1;
   #since: number;
   #frozenAt: number | null = null;
-  /** The latest time that it has shown. */
+  /** The highest time that the clock has returned. */
   latest = 0;
 
   constructor(world: World) {
@@ -31,7 +31,7 @@ export class Clock {
     return now + this.#offset + (now - this.#since) * (this.#rate - 1);
   }
 
-  /** Sets it: forward or back. @param offsetMs against a perfect clock. @param rate 1 for a perfect one. */
+  /** @param offsetMs the difference from true time. @param rate 1 for a clock without drift. */
   set(offsetMs: number, rate = 1): void {
     this.#offset = offsetMs;
     this.#rate = rate;
@@ -43,12 +43,12 @@ export class Clock {
     this.set(this.#offset - ms);
   }
 
-  /** Set forward, or back, by so much, from where it stands. */
+  /** Moves the clock by `ms` from its current reading. A negative value moves it back. */
   step(ms: number): void {
     this.set(this.#running() + ms - this.#world.now, this.#rate);
   }
 
-  /** From now on it gains, or loses, this share of the time that passes. */
+  /** From now on the clock gains this fraction of the elapsed time. A negative value slows it. */
   slew(share: number): void {
     this.set(this.#running() - this.#world.now, 1 + share);
   }

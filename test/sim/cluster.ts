@@ -9,11 +9,11 @@ import type { ReplicaTurn } from "./nodes/replica-node.ts";
 import type { Swarm } from "./swarm.ts";
 import type { World } from "./world.ts";
 
-/** Who watches what happens inside, to judge it. */
+/** Hooks through which the checkers observe the nodes. */
 export interface Watchers {
-  /** An acceptor has taken a message, and what it wrote is durable (or never will be, for a zombie's). */
+  /** An acceptor has handled a message, and its writes are durable. Also called for a zombie's answer. */
   acceptorTurned(turn: AcceptorTurn): void;
-  /** A replica's turn is durable. */
+  /** The writes of a replica's step are durable. */
   replicaTurned(turn: ReplicaTurn): void;
 }
 
@@ -64,7 +64,7 @@ export class Cluster {
   }
 
   #toReplica(from: string, to: string, message: string, answer: (reply: string | null) => void): void {
-    // A command that arrives once more after its outcome was forgotten would be told what only the first is meant to hear.
+    // Forwards are not duplicated: a copy that arrives after the stored outcome has expired would get a wrong answer.
     const once = typeOf(message) === "forward";
     const deliver = (): void =>
       this.replica(to).fromPeer(message, (reply) => {
@@ -102,13 +102,13 @@ export class Cluster {
     this.replica(region).setUp(up);
   }
 
-  /** Regions whose replicas may lose their rows: what is trimmed rests on a majority of the others (L5). */
+  /** The minority of regions whose replicas may lose their rows. Trimming relies on the other replicas (L5). */
   get mortalRegions(): readonly string[] {
     return this.regions.slice(0, Math.floor((this.regions.length - 1) / 2));
   }
 }
 
-/** The innermost kind of a message between replicas, for the trace. */
+/** The type of a message between replicas, for the trace. */
 const typeOf = (message: string | null): string => /"type":"([a-z-]+)"/.exec(message ?? "")?.[1] ?? "nothing";
 
 function found<T>(nodes: ReadonlyMap<string, T>, region: string): T {

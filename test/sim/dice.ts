@@ -1,6 +1,6 @@
 /**
- * Draws from a stream of its own, so that whoever takes part in some runs only changes nothing in those where it does not.
- * Used by actors that are not in every run.
+ * A separate stream of random numbers for optional actors. Their draws do not change the sequence that the rest of the
+ * simulation sees.
  */
 import { seededRandom } from "../../src/support/random.ts";
 import type { Random } from "../../src/support/random.ts";
@@ -30,7 +30,7 @@ export class Dice {
     return item;
   }
 
-  /** Each of them with this chance, in their order. */
+  /** Keeps each item with the given probability, in the original order. */
   some<T>(items: readonly T[], probability: number): readonly T[] {
     return items.filter(() => this.chance(probability));
   }

@@ -1,4 +1,4 @@
-/** Where an object keeps its rows: now and then it fails in the middle of a transaction, which the platform then rolls back. */
+/** The disk of a simulated object. It can fail in the middle of a transaction, which is then rolled back. */
 import type { World } from "./world.ts";
 
 export class Disk {
@@ -10,7 +10,7 @@ export class Disk {
     this.#world = world;
   }
 
-  /** Drawn once a transaction. @returns after how many statements that write it fails; null: it does not. */
+  /** Call once per transaction. @returns the number of writes after which it fails, or null if it succeeds. */
   failsAfter(): number | null {
     if (this.failChance === 0 || !this.#world.chance(this.failChance)) return null;
     this.#world.count("disk-failed");

@@ -1,11 +1,11 @@
 /**
- * Runs simulations until all has happened that must have: a run that passes because nothing went wrong shows nothing. Used
- * by the tests; `main.ts` counts for itself.
+ * Runs simulations until every required kind of event has occurred, so that a test cannot pass without faults. Only the
+ * tests use it. `main.ts` counts events itself.
  */
 import { run } from "./run.ts";
 import type { RunOptions, RunResult } from "./run.ts";
 
-/** Beyond the seeds that a test names, for all that they miss. */
+/** The highest seed that is tried if the test's own seeds miss a kind of event. */
 const mostSeeds = 40;
 
 type Options = Omit<RunOptions, "seed">;
@@ -14,13 +14,13 @@ interface Exercised {
   /** Kinds of events that never happened. */
   readonly missing: readonly string[];
   readonly counts: Readonly<Record<string, number>>;
-  /** Slots of all logs. */
+  /** The number of slots in all runs together. */
   readonly slots: number;
 }
 
 /**
- * @param seeds between them they show all kinds. When the code changes they may not any more: then others follow.
- * @param kinds of events that must happen at least once.
+ * @param seeds known to cover all kinds. If a code change breaks that, more seeds are tried.
+ * @param kinds of events that must occur at least once.
  */
 export async function exercise(
   seeds: readonly number[],
@@ -43,7 +43,7 @@ export async function exercise(
   return { missing: [...missing], counts, slots };
 }
 
-/** @throws {Error} that says how to see the run again. */
+/** @throws {Error} with the command that replays the run. */
 export async function runSeed(seed: number, options: Options = {}): Promise<RunResult> {
   try {
     return await run({ seed, ...options });

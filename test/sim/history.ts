@@ -1,4 +1,4 @@
-/** What clients asked and were told, in virtual time: the evidence that the checkers judge. */
+/** The requests of clients and their responses, with virtual timestamps. The checkers verify this history. */
 import type { ClientReply, Consistency } from "../../src/replica/messages.ts";
 import type { Condition, Outcome } from "../../src/store/command.ts";
 import type { Decided } from "../../src/wire/decision-value.ts";
@@ -15,35 +15,35 @@ export interface Operation {
   readonly asked: Asked;
   /** Null for writes. */
   readonly consistency: Consistency | null;
-  /** Names the command, with its fingerprint; null for reads. */
+  /** The command's id with its fingerprint. Null for reads. */
   readonly id: string | null;
   readonly calledAt: number;
-  /** Null: its client died, or the run ended, before an answer came. */
+  /** Null if the client crashed or the run ended before the response. */
   returnedAt: number | null;
   reply: ClientReply | null;
-  /** For writes without an outcome: whether the client was told that it will never take effect. */
+  /** For a write without an outcome: whether the response said that it will never take effect. */
   notApplied: boolean;
-  /** Its deadline was so short that it may pass on the way. */
+  /** The deadline is so short that it may expire in transit. */
   readonly hasty: boolean;
-  /** The client that asked is gone. */
+  /** The client has crashed. */
   abandoned: boolean;
 }
 
-/** A proposal of a decision, or a question about it. */
+/** A proposal for a decision, or a read of it. */
 export interface DecisionAsked {
   readonly id: string;
-  /** The proposal's own id; null for a question. */
+  /** The id of the proposal. Null for a read. */
   readonly proposal: string | null;
   readonly calledAt: number;
   returnedAt: number | null;
-  /** What it was told is decided; `nothing`: it was told that nothing is. */
+  /** The decided value in the response. `nothing` means that the response reported no decision. */
   told: Decided | "nothing" | null;
   notApplied: boolean;
 }
 
-/** Refused for its deadline alone: that speaks of one attempt, and need not be in the log (X4). */
+/** Whether a command was rejected only for its deadline. This concerns one attempt and need not be in the log (X4). */
 export const isMisdated = ({ type }: Outcome): boolean => type === "past-deadline" || type === "deadline-too-far";
 
-/** An id with its fingerprint, as clients and the log name a command. */
+/** Identifies a command in the history and in the log by its id and fingerprint. */
 export const nameOfCommand = (id: string, fingerprint: string | undefined | null): string =>
   `${fingerprint ?? ""} ${id}`;

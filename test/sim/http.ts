@@ -1,7 +1,4 @@
-/**
- * The public API in the simulator: the deployment's own routes answer, with a simulated request's surroundings. Nothing
- * here knows what a path means.
- */
+/** Runs the production routes of the public API with a simulated request context. It interprets no paths itself. */
 import { createHash } from "node:crypto";
 import { integerBetween, seededRandom } from "../../src/support/random.ts";
 import type { RequestContext } from "../../workers/context.ts";
@@ -17,7 +14,7 @@ interface App {
 }
 type Answering = (request: Request, env: object, execution: object) => Promise<Response> | Response;
 
-/** By a name that the compiler does not follow: the types of Node and of the platform do not go together. */
+/** The path is a variable so that the compiler skips the import: the types of Node and of Workers conflict. */
 const app: string = "../../workers/app.ts";
 const routes = (await import(app)) as App;
 
@@ -35,7 +32,7 @@ export async function answerHttp(context: RequestContext, request: Request): Pro
   return { status: response.status, headers: response.headers, text: await response.text() };
 }
 
-/** @param each told every piece of the answer's body as it comes. A stream goes on until its request is aborted. */
+/** @param each receives every chunk of the response body. A stream continues until its request is aborted. */
 export async function followHttp(
   context: RequestContext,
   request: Request,
@@ -45,7 +42,7 @@ export async function followHttp(
   if (body === null) return;
   const reader: ReadableStreamDefaultReader<Uint8Array> = body.getReader();
   const leave = (): void => context.afterwards(reader.cancel());
-  // As the platform does for a client that is gone, also when it left before there was an answer.
+  // Like the platform, cancel the body when the client disconnects, even if that was before the response.
   if (request.signal.aborted) return leave();
   request.signal.addEventListener("abort", leave);
   const decoder = new TextDecoder();
@@ -61,7 +58,7 @@ async function responseTo(context: RequestContext, request: Request): Promise<Re
   return answer(request, {}, execution);
 }
 
-/** Until the function that this returns is called, UUIDs follow from the seed, as everything else that is drawn. */
+/** Makes `crypto.randomUUID` depend on the seed. @returns a function that restores it. */
 export function drawUuids(seed: number): () => void {
   const random = seededRandom(seed);
   const draw = (): string => {
@@ -75,8 +72,8 @@ export function drawUuids(seed: number): () => void {
 }
 
 /**
- * WebCrypto computes digests on another thread, whose time no seed decides. Until the function that this returns is called,
- * they are computed at once.
+ * Computes WebCrypto digests on this thread, because the timing of another thread is not deterministic.
+ * @returns a function that restores the original.
  */
 export function digestAtOnce(): () => void {
   const digest = async (_: string, data: ArrayBuffer | Uint8Array): Promise<ArrayBuffer> => {

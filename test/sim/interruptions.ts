@@ -1,11 +1,11 @@
 /**
- * A request that fails between two of its steps: from one of its calls to an object on, all of them fail for some time. Lost
- * messages alone seldom stop a request there, because another replica is asked.
+ * Makes a request fail between two of its steps: starting with one call to an object, all its calls fail for a while.
+ * Message loss alone rarely causes this, because the gateway tries another replica.
  */
 export interface Interruption {
   /** The first call that fails, counted from 1. */
   readonly at: number;
-  /** `refused`: the object hears nothing, and the gateway learns so at once. `unanswered`: the object answers in vain. */
+  /** `refused`: the call fails at once without reaching the object. `unanswered`: the object's reply is lost. */
   readonly how: "refused" | "unanswered";
   readonly forMs: number;
 }
@@ -20,7 +20,7 @@ export class Steps {
     this.#interruption = interruption;
   }
 
-  /** @returns how the call that is made now fails; null: it does not. */
+  /** @returns how the current call fails, or null if it succeeds. */
   next(now: number): Interruption["how"] | null {
     if (this.#interruption === null) return null;
     const { at, how, forMs } = this.#interruption;

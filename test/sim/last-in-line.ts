@@ -1,4 +1,4 @@
-/** Before each file that only computes: the processor is its own when no other process wants it. Called by Vitest. */
+/** Lowers the process priority of CPU-bound test files. Vitest runs it before each of them. */
 import { setPriority } from "node:os";
 
 setPriority(5);

@@ -1,9 +1,9 @@
 /**
- * `npm run sim -- --seeds N --from S`: runs simulations, one seed after the other, and prints what happened.
- * `--minutes M` goes on from S for so long instead; `--seed S --trace` shows one run, event by event; `--stop` ends with
- * the first seed that fails; `--registry` lets those who live by the registry take part, `--api` clients of the public API,
- * `--crowds` readers who come together. `--clocks MODE` says how wrong the clocks are, instead of the seed (`swarm.ts`).
- * `--services` runs the simulation of service discovery instead (`services/run.ts`), and `--jobs` that of jobs (`jobs/run.ts`).
+ * `npm run sim -- --seeds N --from S` runs one simulation per seed and prints the results. `--minutes M` limits the
+ * time instead of the seeds. `--stop` ends at the first failure. `--seed S --trace` prints every event of one run.
+ * `--registry`, `--api` and `--crowds` add registry clients, clients of the public API and bursts of readers. `--clocks
+ * MODE` overrides the seed's clock mode (`swarm.ts`). `--services` and `--jobs` select the simulations of service
+ * discovery (`services/run.ts`) and of jobs (`jobs/run.ts`).
  */
 import { parseArgs } from "node:util";
 import { run } from "./run.ts";
@@ -13,7 +13,7 @@ import type { ClockMode } from "./swarm.ts";
 
 interface Plan {
   readonly from: number;
-  /** Infinity: until the time is over. */
+  /** Infinity if only `minutes` limits the runs. */
   readonly seeds: number;
   readonly minutes: number;
   readonly trace: boolean;

@@ -1,6 +1,6 @@
 /**
- * The simulated network: carries messages between regions, each way with a delay of its own, and delays, loses, doubles,
- * cuts and slows them. Order is kept by nobody.
+ * The simulated network between regions. Each direction of a link has its own delay. Messages can be lost, duplicated
+ * and reordered. Links can be cut or slowed.
  */
 import type { Weather } from "./swarm.ts";
 import type { World } from "./world.ts";
@@ -20,20 +20,20 @@ export class Network {
     for (const from of regions) {
       for (const to of regions) {
         const back = this.#delays.get(`${to}>${from}`);
-        // The way back takes about as long as the way there.
+        // The two directions of a link have similar delays.
         const ms = back === undefined ? weather.delayMs * world.between(0.3, 1.7) : back * world.between(0.8, 1.2);
         this.#delays.set(`${from}>${to}`, from === to ? 0 : ms);
       }
     }
   }
 
-  /** Stops what is sent from one region to the other, in that direction only. */
+  /** Drops all messages from one region to the other, in that direction only. */
   cut(from: string, to: string): void {
     this.#world.count("cut", `${from}>${to}`);
     this.#cuts.add(`${from}>${to}`);
   }
 
-  /** Everything to and from this region takes so many times as long. */
+  /** Multiplies the delay of all messages to and from this region. */
   slow(region: string, factor: number): void {
     this.#world.count("slow-region", region);
     this.#slow.set(region, factor);
@@ -48,15 +48,15 @@ export class Network {
     return this.#calm;
   }
 
-  /** No more loss, doubling, cuts or slowness from now on. */
+  /** Permanently ends loss, duplication, cuts and slowness. */
   calm(): void {
     this.#calm = true;
     this.heal();
   }
 
   /**
-   * Carries one message: late, twice, or never. Within a region it is quick, but not safer.
-   * @param once the platform doubles no calls: what is not made to be safe against it is not doubled here.
+   * Delivers a message after a delay, twice or never. Messages within a region are faster but equally unreliable.
+   * @param once disables duplication, for calls that rely on the platform's at-most-once delivery.
    */
   carry(from: string, to: string, deliver: () => void, once = false): void {
     const world = this.#world;

@@ -1,6 +1,7 @@
 /**
- * One simulated run from one seed: clients read, write, decide and register while the network and the machines fail; then
- * everything heals, and the run demands that all open requests end and all replicas become equal. Checkers watch and judge.
+ * One simulated run from one seed. In the fault phase (the "storm"), clients read, write, decide and register while the
+ * network and the machines fail. Then the faults end. All open requests must finish, and all replicas must converge.
+ * The checkers verify the run while it proceeds and at its end.
  */
 import type { PlacementRule } from "../../src/replica/leader-placement.ts";
 import { utf8 } from "../../src/support/bytes.ts";
@@ -47,9 +48,9 @@ import type { Trace } from "./world.ts";
 
 /** Votes that acceptors keep below what a majority of replicas has applied. */
 const keptSlots = 10;
-/** Trimming, clearing and snapshots happen within seconds instead of hours. */
+/** Trimming, deletion of history and snapshots happen within seconds instead of hours. */
 const keptHistory = { keptSlots: 20, historyMs: 3_000, historyRevisions: 30, unwrittenRows: 80 };
-// Three instances are a herd, and two of them most of it.
+// In a lease group of three instances, two missing ones count as a mass expiry.
 const expiryGuard = { percent: 60, atLeast: 2, holdTtls: 1 };
 const soon: Tuning = {
   trimming: { keptSlots, step: 5 },
@@ -63,41 +64,41 @@ const soon: Tuning = {
   },
 };
 
-/** Founding needs all acceptors: a quiet moment first. */
+/** Initialization needs all acceptors, so the run starts without faults. */
 const quietMs = 500;
 const stormMs = 20_000;
-/** After the storm: until requests succeed again, ... */
+/** The time after the fault phase until requests must succeed again. */
 const recoveryMs = 8_000;
-/** ... how long they are then made, ... */
+/** How long clients send requests after that. */
 const healthyMs = 7_000;
-/** ... and how long everything has to come to rest. */
+/** The time for all remaining work to finish. */
 const restMs = 10_000;
 
-/** Leadership moves as often as it ever could: after any four commands of which three came from one other region. */
+/** Moves leadership as often as possible: after any four commands of which three came from one other region. */
 const restless: PlacementRule = { windowMs: 200, commands: 4, share: 0.75, restMs: 0 };
 
 export interface RunOptions {
   readonly seed: number;
-  /** Leadership follows the writers, restlessly. */
+  /** Leadership moves to the writers' region as often as possible. */
   readonly placement?: boolean;
-  /** Regions, weather and faults; without it, the seed says. */
+  /** Regions, network conditions and faults. By default the seed selects them. */
   readonly swarm?: Swarm;
   readonly trace?: Trace;
-  /** With those who live by the registry among the others. */
+  /** Adds clients of the registry. */
   readonly registry?: boolean;
-  /** With readers who come together. */
+  /** Adds bursts of simultaneous readers. */
   readonly crowds?: boolean;
-  /** With clients of the public API. */
+  /** Adds clients of the public API. */
   readonly api?: boolean;
-  /** With producers and workers of jobs, instead of all other clients. */
+  /** Replaces all other clients with producers and workers of jobs. */
   readonly jobs?: boolean;
-  /** How wrong the clocks are; without it, the seed says. */
+  /** By default the seed selects the clock mode. */
   readonly clocks?: ClockMode;
 }
 
 export interface RunResult {
   readonly traceHash: string;
-  /** Scheduled events carried out. */
+  /** The number of scheduled events that ran. */
   readonly events: number;
   readonly simulatedMs: number;
   readonly counts: Readonly<Record<string, number>>;
@@ -132,7 +133,7 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   const desk = new Desk(cluster);
   const registry = new RegistryDesk(desk, options.seed);
   const api = new ApiDesk(desk, options.seed);
-  // Clients of the public API do what most of the others do, through the routes.
+  // Clients of the public API replace most other clients, because they do the same through the routes.
   const others = (count: number): number => (options.api === true ? 0 : count);
   const scene: Scene = {
     cluster,
@@ -195,7 +196,7 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   scene.watchers.stop();
   askers?.stop();
   await wakeAll(scene, pass);
-  // Leases that nobody gave back may still end: the run is over once nothing has for a while.
+  // Unrevoked leases may still expire. The run ends when the log has stopped growing.
   for (let slots = -1; slots !== scene.chosen.slots;) {
     ({ slots } = scene.chosen);
     await pass(2_000);
@@ -213,7 +214,7 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   };
 }
 
-/** The checkers at work. */
+/** The checkers of one run. */
 class Judges {
   readonly #checkers: (readonly [string, Checker])[] = [];
 
@@ -221,7 +222,7 @@ class Judges {
     for (const [name, checkerOf] of Object.entries(checkers)) this.#checkers.push([name, checkerOf(scene)]);
   }
 
-  /** @throws {Error} what the checker threw, with its name behind the rule's. */
+  /** @throws {Error} the checker's error, with the checker's name inserted after the rule id. */
   each(ask: (checker: Checker) => void): void {
     for (const [name, checker] of this.#checkers) {
       try {
@@ -237,7 +238,7 @@ class Judges {
   }
 }
 
-/** Replicas that slept through the end are woken by a read, and must catch up. */
+/** Sends a read to every replica, so that idle replicas must catch up. */
 async function wakeAll({ cluster }: Scene, pass: (ms: number) => Promise<void>): Promise<void> {
   const silent = new Set(cluster.regions);
   const query = { type: "get", key: userKey(utf8("k0")) } as const;

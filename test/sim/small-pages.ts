@@ -1,6 +1,6 @@
 /**
- * Pages of a few rows: what is told page by page is told in several of them, although a simulated store is small. Limits are
- * read whenever a page begins, so they are changed for as long as a run lasts.
+ * Lowers the page sizes, so that even a small simulated store needs several pages. The code reads the limits at the
+ * start of each page, so they stay lowered for the whole run.
  */
 import { limits } from "../../src/support/limits.ts";
 
@@ -9,27 +9,27 @@ const few = {
   messagePageRows: 6,
   /** Entries of a range, and instances of a lookup. */
   pageKeys: 9,
-  /** Events for one question of a watcher: fewer than some transactions make. */
+  /** Events per watch request. Some transactions produce more. */
   watchEvents: 3,
 };
 
 const fewer = {
-  /** Some who want a lock find its queue full, and have a place a little later. */
+  /** Some lock requests find the queue full and succeed on a retry. */
   queuePlaces: 2,
-  /** History is compacted between two of so many pages. */
+  /** With more pages, a compaction can happen between two of them. */
   pageKeys: 5,
   /** Chosen batches wait for the next event. */
   examinedKeysPerEvent: 20,
-  /** As it is, but put back after a run that ended while it was lower (`narrowQueues`). */
+  /** Unchanged. It is listed so that it is restored if a run ends during `narrowQueues`. */
   waitingCommands: limits.waitingCommands,
 };
 
-/** @returns puts all back as it was. */
+/** @returns a function that restores the limits. */
 export const turnSmallPages = (): (() => void) => lower(few);
-/** Where clients of the public API take part. */
+/** For runs with clients of the public API. */
 export const turnSmallerPages = (): (() => void) => lower(fewer);
 
-/** Replicas take so few commands at a time that a batch does not fit. @returns ends this. */
+/** Makes the replicas' command queues too short for a batch. @returns a function that restores the limit. */
 export const narrowQueues = (): (() => void) => lower({ waitingCommands: 6 });
 
 /** @returns a function that restores the limits. */

@@ -1,7 +1,7 @@
 /**
- * What a seed decides before anything happens: how many regions, how bad the weather is, how wrong the clocks are, and
- * which kinds of faults take part at all. Runs that lack some faults reach states that runs with all of them never do
- * (Groce et al., "Swarm Testing", 2012).
+ * The configuration that a seed selects before the run: regions, network conditions, clock mode and enabled faults.
+ * Runs with a subset of the faults reach states that runs with all faults never reach (Groce et al., "Swarm Testing",
+ * 2012).
  */
 import type { World } from "./world.ts";
 
@@ -10,17 +10,18 @@ export interface Weather {
   readonly loss: number;
   /** Chance that a message arrives twice. */
   readonly duplication: number;
-  /** Middle one-way delay between two regions, in ms. */
+  /** Mean one-way delay between two regions, in ms. */
   readonly delayMs: number;
-  /** Added to each message at random, up to this many ms: what turns their order around. */
+  /** The maximum random delay added to each message, in ms. It reorders messages. */
   readonly jitterMs: number;
 }
 
 /**
- * `true`: all clocks are perfect. `set-back`: but for being set back now and then, which must make no state look younger
- * (R4). `skewed`: they differ, but by less than the `maxSkewMs` that leases rest on. `wild`:
- * they stand still, are set by minutes, and drift; nothing is promised then about when leases end (E2). `wrong`: a majority of
- * the acceptors' clocks is `skewed`, and all others are set to and fro by up to a day, and run too fast or too slow.
+ * - `true`: all clocks are exact.
+ * - `set-back`: clocks are sometimes set back. This must not make any state appear fresher (R4).
+ * - `skewed`: clocks differ by less than `maxSkewMs`, which leases rely on.
+ * - `wild`: clocks stop, jump by minutes and drift. Lease expiry times are not guaranteed (E2).
+ * - `wrong`: a majority of the acceptors' clocks is `skewed`. All others drift, and jump either way by up to a day.
  */
 export const clockModes = ["true", "set-back", "skewed", "wild", "wrong"] as const;
 export type ClockMode = (typeof clockModes)[number];
@@ -29,20 +30,20 @@ export interface Swarm {
   readonly regions: readonly string[];
   readonly weather: Weather;
   readonly clocks: ClockMode;
-  /** Names of the faults that take part. */
+  /** Names of the enabled faults. */
   readonly faults: ReadonlySet<string>;
   /** How long the platform takes to confirm what an object wrote, in ms. */
   readonly confirmMs: number;
-  /** Chance that an acceptor dies around one message. */
+  /** Chance that an acceptor crashes while it handles a message. */
   readonly acceptorCrash: number;
-  /** Chance that a replica dies in one turn, between two effects. */
+  /** Chance that a replica crashes between two effects of a step. */
   readonly replicaCrash: number;
-  /** Chance that an alarm rings late, and that it rings twice. */
+  /** Chance that an alarm fires late, and chance that it fires twice. */
   readonly badAlarm: number;
   readonly clients: number;
 }
 
-/** @param given how wrong the clocks are, where the seed is not to say. */
+/** @param given overrides the seed's clock mode. */
 export function drawSwarm(world: World, faultNames: readonly string[], given?: ClockMode): Swarm {
   const weather = {
     loss: world.pick([0, 0, 0.02, 0.1, 0.2]),
@@ -53,8 +54,8 @@ export function drawSwarm(world: World, faultNames: readonly string[], given?: C
   const drawn = world.pick(["true", "skewed", "set-back", "wild", "wrong", "wrong"] as const);
   const clocks = given ?? drawn;
   const faults = new Set(faultNames.filter(() => world.chance(0.5)));
-  // An acceptor whose clock is wild and another one that lost its rows are two faults of three acceptors: a stamp that
-  // only the wild one would vote for then waits until the other clocks have come near it (T2).
+  // A wrong clock at one acceptor and data loss at another are two faults among three acceptors. A timestamp that only
+  // the first one accepts would block the log until the other clocks approach it (T2).
   if (clocks === "wild" || clocks === "set-back" || clocks === "wrong") {
     faults.delete("acceptor-amnesia");
     faults.add(clocks === "wrong" ? "wrong-clock" : "wild-clock");
@@ -72,7 +73,7 @@ export function drawSwarm(world: World, faultNames: readonly string[], given?: C
   };
 }
 
-/** A run in which nothing goes wrong. */
+/** A run without faults. */
 export const fairWeather: Swarm = {
   regions: ["wnam", "enam", "weur"],
   weather: { loss: 0, duplication: 0, delayMs: 10, jitterMs: 1 },
@@ -85,7 +86,7 @@ export const fairWeather: Swarm = {
   clients: 5,
 };
 
-/** The same between regions that are far from each other. */
+/** A run without faults, with distant regions. */
 export const farRegions: Swarm = {
   ...fairWeather,
   regions: ["wnam", "enam", "weur", "eeur", "oc"],

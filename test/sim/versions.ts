@@ -1,6 +1,6 @@
 /**
- * Version skew: during a deployment old and new code talk to each other. The next version understands this one's
- * messages and its own; this one refuses the next one's by name (W1). Bodies are the same: what is tested is the envelope.
+ * Version skew: old and new code exchange messages during a deployment. The next version understands both formats. The
+ * current version rejects the next one's messages as `unknown-version` (W1). Only the envelopes of the two differ.
  */
 import type { Decoded, Undecodable } from "../../src/wire/envelope.ts";
 
@@ -16,27 +16,27 @@ export class Dialect {
   /** Runs the previous version: it reports the oldest semantics, and learns of no newer ones. */
   previous = false;
 
-  /** A message as it leaves. */
+  /** Converts an outgoing message to this node's version. */
   speak(message: string): string {
     if (this.previous) return withOldestSemantics(message);
     return this.next && message.startsWith(ours) ? theirs + message.slice(ours.length) : message;
   }
 
-  /** A message as it is understood here. */
+  /** Converts an incoming message as this node's version would read it. */
   hear(message: string): string {
     if (this.previous) return withOldestSemantics(message);
     return this.next && message.startsWith(theirs) ? ours + message.slice(theirs.length) : message;
   }
 }
 
-/** @returns null for a message of an unknown version. @throws {Error} for one that no version of ours would write. */
+/** @returns null for a message of an unknown version. @throws {Error} for a malformed message. */
 export function understood<T>(decoded: Decoded<T>): T | null {
   if (decoded.ok) return decoded.body;
   refuseForeign(decoded.why);
   return null;
 }
 
-/** @throws {Error} for a message that no version of ours would write. */
+/** @throws {Error} unless decoding failed because of an unknown version. */
 export function refuseForeign(why: Undecodable): void {
   if (why.type !== "unknown-version") throw new Error(`[W1] the codec refused its own message: ${JSON.stringify(why)}`);
 }

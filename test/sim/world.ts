@@ -1,7 +1,7 @@
 /**
- * The simulated world: one seeded scheduler in virtual time. Knows nothing of Paxos and nothing of networks. The same
- * seed gives the same order of everything, code that awaits included: whoever wakes it says so (`stir`), and before the
- * next task all promises have settled.
+ * A seeded scheduler in virtual time, independent of Paxos and of the network. The same seed gives the same order of
+ * events, also for asynchronous code. Code that settles a promise must call `stir`. The scheduler then runs all
+ * microtasks before the next task.
  */
 import type { Random } from "../../src/support/random.ts";
 import { seededRandom } from "../../src/support/random.ts";
@@ -12,12 +12,12 @@ interface Task {
   readonly run: () => void;
 }
 
-/** Where a trace goes, line by line. */
+/** Receives the lines of a trace. */
 export type Trace = (line: string) => void;
 
 export class World {
   readonly random: Random;
-  /** Virtual ms since the Unix epoch: what a perfect clock would show. */
+  /** The true virtual time, in ms since the Unix epoch. */
   now = 1_800_000_000_000;
   readonly began = 1_800_000_000_000;
   readonly counts: Record<string, number> = {};
@@ -33,7 +33,7 @@ export class World {
     this.#trace = trace;
   }
 
-  /** Counts an event by kind: a run must show that the faults it claims really happened. */
+  /** Counts an event by kind. Tests use the counts to verify that the faults really occurred. */
   count(kind: string, detail = ""): void {
     this.counts[kind] = (this.counts[kind] ?? 0) + 1;
     this.#mix(kind);
@@ -42,7 +42,7 @@ export class World {
     this.#trace?.(`${((this.now - this.began) / 1000).toFixed(3).padStart(8)} ${kind} ${detail}`);
   }
 
-  /** Shows something in the trace that is not worth counting. */
+  /** Adds a line to the trace without counting an event. */
   show(what: () => string): void {
     this.#trace?.(`${((this.now - this.began) / 1000).toFixed(3).padStart(8)} ${what()}`);
   }
@@ -51,7 +51,7 @@ export class World {
     for (let i = 0; i < text.length; i += 1) this.#hash = (Math.imul(this.#hash, 31) + text.charCodeAt(i)) | 0;
   }
 
-  /** A hash over all that happened: equal for equal seeds. */
+  /** A hash of all counted events. Equal seeds give equal hashes. */
   get traceHash(): string {
     return (this.#hash >>> 0).toString(16).padStart(8, "0");
   }
@@ -91,12 +91,12 @@ export class World {
     return first;
   }
 
-  /** Something that is awaited was settled: what follows it runs before the next task. */
+  /** Call when settling a promise. Its continuations then run before the next task. */
   stir(): void {
     this.#stirred = true;
   }
 
-  /** An error in code that nobody awaits ends the run. */
+  /** Ends the run with an error from code that is not awaited. */
   fail(error: unknown): void {
     this.#broken ??= { error };
   }
@@ -114,7 +114,7 @@ export class World {
       ran += 1;
       if (this.#stirred) {
         this.#stirred = false;
-        // A turn of Node's own loop: all microtasks are done before it.
+        // Yield to Node's event loop, which runs all microtasks first.
         await new Promise((resolve) => setImmediate(resolve));
       }
       if (this.#broken !== null) throw this.#broken.error;

@@ -1,6 +1,6 @@
 /**
- * Clients that move money between accounts, several keys in one transaction, under comparisons of what they read before;
- * and look at all accounts at once, now and in the past. Whatever happens, the sum stays what it was (V1, V2, V3).
+ * Clients that transfer money between accounts with multi-key transactions, conditional on their earlier reads. They
+ * also read all accounts at current and past revisions. The total must never change (V1, V2, V3).
  */
 import { revision } from "../../../src/support/brand.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
@@ -17,12 +17,12 @@ const prefix = "account/";
 export const accountRange: KeyRange = prefixRange(userKey(utf8(prefix)));
 export const accounts: readonly ByteString[] = [0, 1, 2, 3, 4].map((n) => userKey(utf8(`${prefix}${n}`)));
 const balance = 100;
-/** What all accounts hold together, once they were opened. */
+/** The sum of all accounts after they are opened. */
 export const total = balance * accounts.length;
 
 const text = new TextDecoder();
 
-/** An account's value: how much, and by which transfer. */
+/** Parses an account's value: the balance and the id of the last transfer. */
 export function amountIn(value: Uint8Array): { readonly amount: number; readonly mark: string } {
   const [amount = "", mark = ""] = text.decode(value).split(" ");
   return { amount: Number(amount), mark };
@@ -74,7 +74,7 @@ export class Accounts {
     return { type: "txn", transaction: this.#transferring(seen, mark, nested) } as const;
   }
 
-  /** Moves an amount from one account to another, if both are as they were; else looks at them. */
+  /** Transfers an amount if both accounts are unchanged. Otherwise it reads all accounts. */
   #transferring(seen: readonly Entry[], mark: string, nested: boolean): Transaction {
     const { world } = this.#desk;
     if (seen.length < 2) return opening(mark);
@@ -88,7 +88,8 @@ export class Accounts {
     ];
     const failure: readonly TxnOperation[] = [{ type: "range", query: allOf(accountRange) }];
     if (!nested) return { compares, success: puts, failure };
-    // The same in two nested halves, one of which judges what the other changes: against the state before both.
+    // The same as two nested transactions. The second compares a key that the first changes, and must see the old
+    // state.
     const halves = puts.map((one): TxnOperation => ({
       type: "txn",
       transaction: { compares, success: [one], failure: [] },
@@ -111,7 +112,7 @@ const unchanged = ({ key, modRevision }: Entry): Compare => ({
   operand: { type: "mod", number: modRevision },
 });
 
-/** Opens all accounts, if there is none. */
+/** Opens all accounts if none exists. */
 const opening = (mark: string): Transaction => ({
   compares: [{ range: accountRange, result: "equal", operand: { type: "version", number: 0 } }],
   success: accounts.map((key) => put(key, balance, mark)),
@@ -124,7 +125,7 @@ const lookAt = (at: number | null): Query => ({
   place: rangeStart,
 });
 
-/** Two looks in one transaction that only reads. */
+/** A read-only transaction with two range reads. */
 const auditing: Query = {
   type: "transaction",
   transaction: {

@@ -1,9 +1,9 @@
-/** What an answer of the public API claims, in the words of each of its languages: Synod's own, etcd's and Consul's. */
+/** Extracts the reported outcome from a response of the native, etcd or Consul API. */
 import type { ApiCall } from "./api-desk.ts";
 
 /**
- * `done`: carried out. `none`: it was not, and never will be. `unknown`: either. `revision`: which one the change made, where
- * the answer says so.
+ * `done`: the change was applied. `none`: it was not and never will be. `unknown`: both are possible. `revision` is the
+ * revision of the change, if the response contains it.
  */
 export type Claim =
   | { readonly type: "done"; readonly revision: number | null }
@@ -19,7 +19,7 @@ export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(val
 export const numberOf = (value: unknown): number | null =>
   typeof value === "number" || (typeof value === "string" && /^\d+$/.test(value)) ? Number(value) : null;
 
-/** Of a whole request. */
+/** The reported outcome of a whole request. */
 export function claimOf(call: ApiCall): Claim {
   const { status, sent } = call;
   if (status === null) return unknown;
@@ -28,7 +28,7 @@ export function claimOf(call: ApiCall): Claim {
     : sent.path.startsWith("/v1/")
       ? ofConsul(call)
       : ofSynod(call);
-  // U1: a refusal for lack of a majority, of room (etcd's 429) or of the body concerns only the last copy.
+  // U1: a rejection for no quorum, overload (etcd's 429) or an incomplete body concerns only the last attempt.
   return claim.type === "none" && call.inDoubt && (status >= 500 || status === 429 || call.isIncomplete)
     ? unknown
     : claim;
@@ -38,7 +38,7 @@ function ofSynod({ status, body, headers }: ApiCall): Claim {
   return claimIn(status ?? 0, json(body), numberOf(headers.get("synod-revision")));
 }
 
-/** Of one operation of a batch, too. */
+/** The reported outcome of a native request, or of one operation of a batch. */
 export function claimIn(status: number, body: Json, said: number | null = null): Claim {
   if (status < 300) {
     if (body["succeeded"] === false) return none;
@@ -49,12 +49,12 @@ export function claimIn(status: number, body: Json, said: number | null = null):
   return outcome === "not-applied" ? none : unknown;
 }
 
-/** etcd's clients take a time-out for "who knows". */
+/** etcd's clients treat a timeout as an unknown outcome. */
 function ofEtcd({ status, body, sent }: ApiCall): Claim {
   // A stream reports its error in a message.
   const { error, code = json(error)["grpc_code"], header, succeeded } = json(body);
   const isRefused = succeeded === false || (sent.path === "/v3/kv/txn" && succeeded === undefined);
-  // A long wait has begun its answer before it ends.
+  // After a long wait, status 200 has been sent before the result is known.
   if (status === 200 && code === undefined) {
     if (isRefused) return none;
     return { type: "done", revision: numberOf(json(header)["revision"]) };

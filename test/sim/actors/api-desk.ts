@@ -1,7 +1,7 @@
 /**
- * Where clients of the public API ask: each call is an HTTP request to some region's gateway, whose own routes answer it.
- * Requests and answers are lost, requests fail between two of their steps, clients hang up, and those that named their request (`Idempotency-Key`) send it again,
- * anywhere. All of it is written down for the checkers.
+ * Sends the HTTP requests of API clients to the gateway of a random region, and records them for the checkers. Requests
+ * and responses can be lost, requests can fail between two steps, and clients can disconnect. A request with an
+ * `Idempotency-Key` is retried at any gateway.
  */
 import { utf8 } from "../../../src/support/bytes.ts";
 import { Dice } from "../dice.ts";
@@ -10,11 +10,11 @@ import type { Interruption } from "../interruptions.ts";
 import type { GatewayNode } from "../nodes/gateway-node.ts";
 import type { Desk } from "./desk.ts";
 
-/** A client gives up waiting after this long, in virtual ms: more than a gateway keeps it waiting. */
+/** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
 const patienceMs = 6_000;
 
 export const keyPrefix = "api/";
-/** Keys that all clients share: more than one page of a range holds. */
+/** Keys that all clients share. They fill more than one page of a range. */
 export const keyNames: readonly string[] = Array.from(
   { length: 24 },
   (_, i) => `${keyPrefix}${String(i).padStart(2, "0")}`,
@@ -24,53 +24,53 @@ export interface Sent {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Text as it is; anything else as JSON. */
+  /** A string is sent unchanged. Other values are sent as JSON. */
   readonly body?: unknown;
-  /** Names the request: it may be sent again. */
+  /** The idempotency key, which allows retries. */
   readonly key?: string;
 }
 
-/** One request of a client, and what it heard in the end. */
+/** One request of a client and its final response. */
 export interface ApiCall {
   readonly client: string;
   readonly sent: Sent;
   readonly calledAt: number;
-  /** When the last copy was sent: the one that was answered. */
+  /** When the last attempt was sent. The response belongs to that attempt. */
   askedAt: number;
   returnedAt: number | null;
-  /** Null: nothing was heard. */
+  /** Null if no response arrived. */
   status: number | null;
   headers: Headers;
-  /** JSON as it was read, or text. */
+  /** Parsed JSON, or text. */
   body: unknown;
-  /** Whether the gateway that was asked has died since. */
+  /** Whether the gateway has restarted since the request. */
   lostItsGateway: () => boolean;
-  /** An earlier copy of the request had no answer that says what came of it. */
+  /** The outcome of an earlier attempt is unknown. */
   inDoubt: boolean;
-  /** The body of the last copy broke off. */
+  /** The body of the last attempt was truncated. */
   isIncomplete: boolean;
 }
 
 /** A change that a client asked for. */
 export interface Marked {
   readonly call: ApiCall;
-  /** What the change can be known by in the log. */
+  /** A unique text that identifies the change in the log. */
   readonly mark: string;
-  /** Its place among the operations of a batch; null: it is the whole request, or changes with all of it. */
+  /** The index of the operation in a batch. Null if the change shares the outcome of the whole request. */
   readonly part: number | null;
-  /** Its client asks for the same again, which makes it once more should it be gone by then. */
+  /** The client repeats this change, which is applied again if its result was deleted in between. */
   readonly again?: boolean;
 }
 
-/** Somebody read a range of keys, or one, perhaps within a transaction; or deleted one, which must be gone then. */
+/** A read of a key or range, possibly in a transaction. Also a deletion, after which the key must be absent. */
 export interface Looked {
   readonly call: ApiCall;
   readonly language: "synod" | "etcd" | "consul";
-  /** As clients know it. */
+  /** Without the prefix of the key space. */
   readonly prefix: string;
 }
 
-/** Somebody gave a key a value that it may have had before, or (null) removed it. */
+/** A write of a value that the key may have had before. A null value means a deletion. */
 export interface Placed {
   readonly call: ApiCall;
   readonly key: string;
@@ -84,48 +84,48 @@ export interface Compared {
   readonly exists: boolean;
 }
 
-/** Somebody asked for the instances of a service; or (`agent`) for those that are registered without a node. */
+/** A lookup of a service's instances. With `agent`, a lookup of the instances registered without a node. */
 export interface Found {
   readonly call: ApiCall;
   readonly service: string;
   readonly language: "synod" | "consul" | "agent";
 }
 
-/** Somebody proposed a decision, or (null) asked for one. */
+/** A proposal for a decision. A null value means a read of the decision. */
 export interface Proposed {
   readonly call: ApiCall;
   readonly id: string;
   readonly value: string | null;
 }
 
-/** Somebody asked for a lock or to lead, to write under a lock, or (`shown`) who holds it. */
+/** A request for a lock or leadership, a write under a lock, or (`shown`) a read of the holder. */
 export interface Held {
   readonly call: ApiCall;
   readonly how: "taken" | "guarded" | "shown" | "etcd" | "consul";
-  /** What the queue's places begin with in the store; with Consul, the key that is locked. */
+  /** The key prefix of the queue's entries. For Consul, the locked key. */
   readonly queue: string;
-  /** The token that guards the write, or the session that locks; null: the answer says by what it is held. */
+  /** The token that guards the write, or the session that locks. Null if the response identifies the holder. */
   readonly by: string | null;
 }
 
-/** Somebody was told, or not, that a lease lives on for its time to live. */
+/** A request that keeps a lease alive for its TTL, if it succeeds. */
 export interface Kept {
   readonly call: ApiCall;
   readonly lease: string;
   readonly ttlMs: number;
 }
 
-/** Somebody asked to compact history up to a revision. */
+/** A request to compact history up to a revision. */
 export interface Compacted {
   readonly call: ApiCall;
   readonly revision: number;
 }
 
-/** An event stream, as far as it arrived before its client hung up. */
+/** The part of an event stream that arrived before the client disconnected. */
 export interface Followed {
   readonly client: string;
   readonly path: string;
-  /** The id of an earlier event, after which it was to go on. */
+  /** The id of the event after which the stream resumes. */
   readonly after: string | null;
   readonly calledAt: number;
   returnedAt: number | null;
@@ -136,7 +136,7 @@ export class ApiDesk {
   readonly desk: Desk;
   readonly dice: Dice;
   readonly calls: ApiCall[] = [];
-  // What the calls were about, for the checkers.
+  // The calls by kind, for the checkers.
   readonly marked: Marked[] = [];
   readonly looked: Looked[] = [];
   readonly placed: Placed[] = [];
@@ -149,7 +149,7 @@ export class ApiDesk {
   readonly followed: Followed[] = [];
   /** Answers of etcd's maintenance calls. */
   readonly states: ApiCall[] = [];
-  /** Leases that were asked for. */
+  /** Requests to grant a lease. */
   readonly granted: ApiCall[] = [];
   readonly #names = new Map<string, number>();
   /** Chance that a request is interrupted between two steps. */
@@ -175,8 +175,8 @@ export class ApiDesk {
   }
 
   /**
-   * Half of the requests are named. Some names begin as another one does, or look like a part of it: none is used for two
-   * requests.
+   * Gives half of the requests a unique idempotency key. Some keys are prefixes of others, or look like the key of a
+   * part of another request.
    */
   named(client: string): Pick<Sent, "key"> {
     if (this.dice.chance(0.5)) return {};
@@ -186,18 +186,18 @@ export class ApiDesk {
     return { key: [stem, `${stem}/0`, `${stem}/1`][names % 3] ?? stem };
   }
 
-  /** Some decide and ask for the same at the same time, and everybody for something new a little later. */
+  /** One of a few ids that change over time, so that clients compete for the same decisions. */
   decisionId(): string {
     return `api-${Math.floor(this.now / 4_000)}-${this.dice.whole(1, 4)}`;
   }
 
-  /** A text that stands in one change only. */
+  /** A unique text for one change. */
   mark(client: string): string {
     this.#marks += 1;
     return `#${client}.${this.#marks}#`;
   }
 
-  /** Writes down a call that is made now. */
+  /** Records a call that starts now. */
   note(client: string, sent: Sent): ApiCall {
     const call: ApiCall = {
       client,
@@ -225,7 +225,7 @@ export class ApiDesk {
       call.lostItsGateway = () => gateway.life !== life;
       call.askedAt = this.now;
       const answer = await this.#send(call, gateway);
-      // What was heard of an earlier copy says nothing of this one.
+      // The result of this attempt replaces that of the previous one.
       call.status = answer?.status ?? null;
       call.headers = answer?.headers ?? new Headers();
       call.body = answer === null ? null : parsed(answer.text);
@@ -236,14 +236,14 @@ export class ApiDesk {
       if (!isOpen || sent.key === undefined || attempt === 3 || !this.running) return call;
       call.inDoubt ||= answer === null || !/"outcome":"not-applied"/.test(answer.text);
       world.count("api-retry", client);
-      // Some wait for as long as they are told to.
+      // Some clients respect `Retry-After`.
       const isPatient = this.dice.chance(0.5);
       const afterSeconds = isPatient ? Number(answer?.headers.get("retry-after") ?? 0) : 0;
       await this.pause(afterSeconds * 1_000 + this.dice.between(1, 300));
     }
   }
 
-  /** Follows an event stream for so long, and hangs up. @param after the id of the last event of an earlier stream. */
+  /** Reads an event stream for `forMs`, then disconnects. @param after the last event id of an earlier stream. */
   async follow(client: string, path: string, after: string | null, forMs: number): Promise<Followed> {
     const gateway = this.desk.cluster.gateway(this.dice.pick(this.desk.regions));
     const stream: Followed = { client, path, after, calledAt: this.now, returnedAt: null, text: "" };
@@ -258,7 +258,7 @@ export class ApiDesk {
     stream.returnedAt = this.now;
     this.desk.world.stir();
     hangUp.abort();
-    // Node forgets to pass this on once nothing refers to the request any more.
+    // This keeps `request` reachable. Node does not propagate the abort to a garbage-collected request.
     if (!request.signal.aborted) throw new Error(`${client} did not hang up`);
     return stream;
   }
@@ -277,7 +277,7 @@ export class ApiDesk {
       signal: hangUp.signal,
       ...upload,
     });
-    // Without a media type the body is taken for what the path takes.
+    // Without a media type, the route assumes the type that it expects.
     request.headers.delete("content-type");
     const [requestLost, answerLost] = [dice.chance(loss), dice.chance(loss)];
     const heard = await desk.hear<HttpAnswer>(
@@ -294,7 +294,7 @@ export class ApiDesk {
     return heard?.type === "answer" ? heard.answer : null;
   }
 
-  /** Some bodies break off in the middle. The answer to what was sent until then is heard all the same. */
+  /** Truncates some bodies. The client still receives the response. */
   #upload(text: string): RequestInit & { readonly duplex?: "half" } {
     const { desk, dice } = this;
     if (desk.cluster.network.isCalm || !dice.chance(0.02)) return { body: text };
@@ -313,10 +313,10 @@ export class ApiDesk {
 
   #interruption(path: string): Interruption | null {
     const { dice } = this;
-    // A decision asks acceptors up to four times, and fails in a way of its own behind each of them.
+    // A decision needs up to four rounds of calls to the acceptors, and fails differently after each.
     const [chance, steps] = path.startsWith("/decisions/") ? [3 * this.#interrupted, 12] : [this.#interrupted, 5];
     if (this.desk.cluster.network.isCalm || !dice.chance(chance)) return null;
-    // For so short that clearing up behind the request succeeds, or for longer than any request lasts.
+    // Short failures let the request's cleanup succeed. The longest one outlasts every request.
     const forMs = dice.pick([100, 1_000, 8_000]);
     return { at: dice.whole(1, steps), how: dice.pick(["refused", "unanswered"] as const), forMs };
   }

@@ -1,4 +1,7 @@
-/** Clients that keep keys by leases of the public API, Synod's own and etcd's: they renew them for a while, and end them or not. */
+/**
+ * Clients that attach keys to leases through the native and etcd APIs. They renew each lease for a while, then revoke
+ * it or let it expire.
+ */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
 import { json } from "./api-answers.ts";
 import { keyPrefix } from "./api-desk.ts";

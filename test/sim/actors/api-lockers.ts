@@ -1,13 +1,13 @@
 /**
- * Clients that want locks, or to lead, by the public API, in all of its languages. They wait, write under their lock, give
- * it back, die with it, or lose it to time.
+ * Clients of locks and elections in the native, etcd and Consul APIs. They wait for a lock and write under it. Then
+ * they release it, crash or let it expire.
  */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
 import { json } from "./api-answers.ts";
 import type { ApiCall, ApiDesk, Held } from "./api-desk.ts";
 
 const ttlSeconds = 2;
-/** A place of a lease that lasts is gone only if somebody removes it. */
+/** A lease with this TTL outlasts the run, so its queue entry must be removed explicitly. */
 const longSeconds = 3_600;
 const base64 = (text: string): string => base64Of(utf8(text));
 
@@ -30,7 +30,7 @@ export class ApiLockers {
     ];
     while (this.#api.running) {
       await this.#api.pause(dice.between(100, 900));
-      // All of them want the same for a while: otherwise few would have to wait.
+      // All clients use the same lock for a while, to create contention.
       await acts[Math.floor(this.#api.now / 4_000) % acts.length]?.();
     }
   }
@@ -40,9 +40,9 @@ export class ApiLockers {
     return call;
   }
 
-  // --- Synod's own ---
+  // --- native API ---
 
-  /** Asks for a place and waits in it. @returns its token; null: it has none, or does not know it. */
+  /** Joins the queue and waits. @returns the token, or null if the request failed or its outcome is unknown. */
   async #take(client: string, path: string, queue: string, said: object): Promise<number | null> {
     const api = this.#api;
     const body = { ttl: ttlSeconds, wait: api.dice.pick([0, 1, 3]), ...said };
@@ -64,7 +64,7 @@ export class ApiLockers {
     const guarded = await api.call(client, { method: "PUT", path: `/kv/${name}`, headers, body: mark });
     api.marked.push({ call: guarded, mark, part: null });
     this.#held(guarded, "guarded", queue, String(token));
-    // What cannot be guarded is refused, instead of being done whoever holds the lock.
+    // A request that cannot be guarded must be rejected. It must not ignore the guard.
     const decided = await api.call(client, { method: "PUT", path: `/decisions/${client}`, headers, body: mark });
     this.#held(decided, "guarded", queue);
     if (api.dice.chance(0.7)) await api.call(client, { method: "DELETE", path: `/locks/${name}/${token}` });
@@ -87,7 +87,7 @@ export class ApiLockers {
     if (api.dice.chance(0.7)) await api.call(client, { method: "DELETE", path: `${path}/${token}` });
   }
 
-  // --- etcd's ---
+  // --- etcd API ---
 
   async #post(client: string, name: string, body: object, named = false): Promise<ApiCall> {
     const key = named ? this.#api.named(client) : {};
@@ -106,7 +106,7 @@ export class ApiLockers {
     return granted.status === 200 && typeof lease === "string" ? lease : null;
   }
 
-  /** Others get on once nobody holds it any more: a client that goes on asks until that is sure. */
+  /** Revokes the lease so that other clients can proceed. Retries if no response arrives. */
   async #end(client: string, lease: string): Promise<void> {
     for (let left = 10; left > 0; left -= 1) {
       if ((await this.#post(client, "lease/revoke", { ID: lease })).status !== null) return;
@@ -118,7 +118,7 @@ export class ApiLockers {
     if (lease === null) return;
     const call = await this.#post(client, "lock/lock", { name: base64("api-mutex"), lease });
     const { key } = json(this.#held(call, "etcd", "kapi-mutex/", lease).body);
-    // Sometimes for longer than the leases of those who wait last.
+    // The longest pause exceeds the TTL of the waiting clients' leases.
     await this.#api.pause(this.#api.dice.pick([10, 400, 3_000]));
     if (typeof key !== "string") return;
     if (this.#api.dice.chance(0.5)) await this.#post(client, "lock/unlock", { key });
@@ -141,7 +141,7 @@ export class ApiLockers {
     await this.#end(client, lease);
   }
 
-  // --- Consul's ---
+  // --- Consul API ---
 
   async #consul(client: string): Promise<void> {
     const api = this.#api;
@@ -150,7 +150,7 @@ export class ApiLockers {
     const { ID: by } = json(created.body);
     if (created.status !== 200 || typeof by !== "string") return;
     const key = "api-job/leader";
-    // Who holds it may take it again, also in a transaction that deletes it first.
+    // The holder may acquire the lock again, also in a transaction that first deletes the key.
     for (let times = api.dice.whole(1, 2); times > 0; times -= 1) {
       const mark = api.mark(client);
       const lock = { KV: { Verb: "lock", Key: key, Value: base64(mark), Session: by } };

@@ -1,7 +1,7 @@
 /**
- * Operators who use the public API: they compact history up to the present, again and again for a while, and ask how the
- * cluster is. So some ranges lose the revision at which their next page was to be read. While anything goes wrong, replicas
- * also take few commands at a time.
+ * Operators that read the cluster status and repeatedly compact history up to the current revision. Some paged reads
+ * therefore lose their revision between two pages. During the fault phase, this actor also shortens the replicas'
+ * command queues.
  */
 import { narrowQueues } from "../small-pages.ts";
 import { json, numberOf } from "./api-answers.ts";
@@ -16,7 +16,7 @@ export class ApiOperators {
     api.desk.begin(async () => this.#crowd());
   }
 
-  /** Now and then, as long as anything goes wrong, replicas have too little room for all parts of a request. */
+  /** During the fault phase, sometimes makes the command queues too short for all parts of a request. */
   async #crowd(): Promise<void> {
     const api = this.#api;
     for (;;) {
@@ -41,8 +41,8 @@ export class ApiOperators {
   }
 
   /**
-   * Others write meanwhile, so a revision a little ahead of the last one that is known is often the present by the time
-   * that the log compacts it. If it is not, nothing is compacted.
+   * Compacts to a revision slightly above the last known one. Concurrent writes have often reached that revision when
+   * the command is applied. Otherwise nothing is compacted.
    */
   async #compact(client: string): Promise<void> {
     const api = this.#api;
@@ -67,6 +67,6 @@ export class ApiOperators {
   }
 }
 
-/** The store's revision, as an answer names it. */
+/** The store revision in a response. */
 export const revisionIn = ({ body }: ApiCall): number | null =>
   numberOf(json(body)["revision"]) ?? numberOf(json(json(body)["header"])["revision"]);

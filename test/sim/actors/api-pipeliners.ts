@@ -1,6 +1,6 @@
 /**
- * Clients of `GET /pipeline`, without its socket: frames with several requests, answered in any order. They hang up at any
- * time, and send what has no answer again on another pipeline, if it has a name.
+ * Clients of `GET /pipeline`, without the socket. A frame contains several requests, which are answered in any order.
+ * Clients disconnect at any time. They retry unanswered requests with an idempotency key on another pipeline.
  */
 import { Pipeline } from "../../../workers/api/keys/pipeline.ts";
 import { json, listOf, numberOf } from "./api-answers.ts";
@@ -9,12 +9,12 @@ import type { ApiCall, ApiDesk, Sent } from "./api-desk.ts";
 
 const patienceMs = 6_000;
 
-/** A request of a frame, and what is known of it. */
+/** One request of a frame and its recorded call. */
 interface Asked {
   readonly call: ApiCall;
   readonly request: object;
   readonly key: string;
-  /** Null: it reads. */
+  /** Null for a read. */
   readonly mark: string | null;
 }
 
@@ -56,13 +56,13 @@ export class ApiPipeliners {
     return { call: api.note(client, sent), request, key, mark };
   }
 
-  /** Returns once all are answered, or the client hangs up. */
+  /** Returns when all requests are answered or the client disconnects. */
   async #send(asked: readonly Asked[]): Promise<void> {
     const { desk, dice } = this.#api;
     const gateway = desk.cluster.gateway(dice.pick(desk.regions));
     let isOpen = true;
     let left = asked.length;
-    // What was heard of an earlier copy says nothing of this one.
+    // Discard the results of the previous attempt.
     for (const { call } of asked)
       Object.assign(call, { askedAt: this.#api.now, status: null, body: null, returnedAt: null });
     const answered = (tell: (heard: null) => void, message: string): void => {
@@ -73,7 +73,7 @@ export class ApiPipeliners {
         if (call === undefined) throw new Error(`a pipeline was answered with the unknown id ${String(id)}`);
         call.status = Number(status);
         call.returnedAt = this.#api.now;
-        // As the key's own path would answer.
+        // Convert the result to the response of `/kv/{key}`.
         const revision = numberOf(members["revision"]);
         call.headers = new Headers(revision === null ? {} : { "synod-revision": `${revision}` });
         call.body = problem ?? (call.sent.method === "GET" ? members["value"] : members);

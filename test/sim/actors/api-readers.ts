@@ -1,6 +1,6 @@
 /**
- * Clients that read keys, services and decisions by the public API, in all of its languages: one by one, whole ranges of
- * several pages, and listings page by page.
+ * Clients that read keys, services and decisions through the native, etcd and Consul APIs. They read single keys, whole
+ * ranges of several pages, and paged listings.
  */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
 import { json } from "./api-answers.ts";
@@ -43,7 +43,7 @@ export class ApiReaders {
     this.#api.looked.push({ call: await this.#get(client, `/kv/${prefix}`), language: "synod", prefix });
   }
 
-  /** All pages are of the first one's revision. */
+  /** All pages have the revision of the first page. */
   async #pages(client: string): Promise<void> {
     let cursor = "";
     for (let pages = 0; pages < 6 && this.#api.running; pages += 1) {

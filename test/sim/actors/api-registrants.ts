@@ -1,11 +1,11 @@
 /**
- * Services that register by the public API, in Synod's language and in Consul's: with checks of their own, renewing for a
- * while, and then silent or removed.
+ * Services that register with checks through the native and Consul APIs. They renew for a while, then stop renewing or
+ * deregister.
  */
 import type { ApiCall, ApiDesk } from "./api-desk.ts";
 
 const ttlSeconds = 2;
-/** Long enough to be looked up by others. */
+/** Long enough for other clients to look the instance up. */
 const longSeconds = 6;
 
 const numbered = (session: string, sequence: number): Readonly<Record<string, string>> => ({
@@ -73,7 +73,7 @@ export class ApiRegistrants {
     if (api.dice.chance(0.5)) await api.call(client, { method: "DELETE", path });
   }
 
-  /** What comes after its time, by its number, is refused and changes nothing: not the instance, and not its check. */
+  /** Registers with an outdated sequence number. This must be rejected and change neither instance nor check. */
   async #late(client: string, instance: string): Promise<void> {
     const api = this.#api;
     const [mark, output] = [api.mark(client), api.mark(client)];
@@ -83,7 +83,7 @@ export class ApiRegistrants {
     api.marked.push({ call, mark, part: null }, { call, mark: output, part: null });
   }
 
-  /** More in one request than one page of a lookup holds. */
+  /** Registers more instances in one request than fit on one page of a lookup. */
   async #many(client: string, name: string): Promise<void> {
     const api = this.#api;
     const register = Array.from({ length: api.dice.whole(8, 14) }, (_, i) => ({
@@ -122,7 +122,7 @@ export class ApiRegistrants {
     if (api.dice.chance(0.5)) await api.call(client, { method: "PUT", path: "/v1/catalog/deregister", body: gone });
   }
 
-  /** By the calls of Consul's agent: any gateway is the same one. */
+  /** Uses Consul's agent API. All gateways act as the same agent. */
   async #agent(client: string, instance: string): Promise<void> {
     const api = this.#api;
     const put = async (path: string, body?: object): Promise<ApiCall> =>

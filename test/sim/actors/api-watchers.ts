@@ -1,6 +1,6 @@
 /**
- * Clients that follow keys by event streams of the public API. They hang up after a while, and go on from the last event's id
- * at any gateway, or begin anew.
+ * Clients that watch keys through event streams of the public API. They disconnect after a while. Then they resume from
+ * the last event id at any gateway, or start a new watch.
  */
 import { keyPrefix } from "./api-desk.ts";
 import type { ApiDesk } from "./api-desk.ts";
@@ -34,7 +34,7 @@ export class ApiWatchers {
   }
 }
 
-/** The events that arrived as a whole. */
+/** Parses the complete events of a stream. */
 export function eventsIn(text: string): readonly StreamEvent[] {
   return text
     .split("\n\n")

@@ -1,6 +1,6 @@
 /**
- * Clients that write keys and propose decisions by the public API, in all of its languages: single keys, transactions,
- * batches, deletions. Everything that they write carries a mark of its own.
+ * Clients that write keys and propose decisions through the native, etcd and Consul APIs. They send single writes,
+ * transactions, batches and deletions. Unique marks in the values identify the writes in the log.
  */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
 import { keyNames, keyPrefix } from "./api-desk.ts";
@@ -21,7 +21,7 @@ export class ApiWriters {
 
   async #live(client: string): Promise<void> {
     const { dice } = this.#api;
-    // A range of several pages from the beginning.
+    // Create all keys first, so that the range has several pages from the start.
     await this.#batch(client, keyNames);
     const some = async (): Promise<void> => this.#batch(client, dice.some(keyNames, 0.2));
     const acts = [
@@ -66,7 +66,7 @@ export class ApiWriters {
     this.#api.looked.push({ call: await this.#api.call(client, sent[language]), language, prefix: key });
   }
 
-  /** Two keys, or none; both branches also read the whole range. */
+  /** Writes two keys or none. Both branches also read the whole range. */
   async #txn(client: string): Promise<void> {
     const { dice } = this.#api;
     const mark = this.#api.mark(client);
@@ -75,7 +75,7 @@ export class ApiWriters {
     const get = { get: { prefix: keyPrefix } };
     const body = {
       if: [{ key, version: exists ? { greater: 0 } : { equal: 0 } }],
-      // oxlint-disable-next-line unicorn/no-thenable -- a list, which nobody takes for a promise
+      // oxlint-disable-next-line unicorn/no-thenable -- an array does not make the object thenable
       then: [...[...keys].map((one) => ({ put: { key: one, value: mark } })), get],
       else: [get],
     };
@@ -122,8 +122,8 @@ export class ApiWriters {
   }
 
   /**
-   * Changes one key several times in a row, each time at another gateway, to one of two values, which it may have already. A
-   * replica that is behind still has an earlier one.
+   * Sets one key repeatedly through random gateways to one of two values. The key may already have that value, and a
+   * lagging replica may still have an earlier one.
    */
   async #flag(client: string): Promise<void> {
     const { dice } = this.#api;
@@ -145,7 +145,7 @@ export class ApiWriters {
     }
   }
 
-  /** Each gateway remembers what was decided: who asks again is told the same. */
+  /** Gateways cache decisions. A repeated request must get the same value. */
   async #decide(client: string): Promise<void> {
     const [id, value] = [this.#api.decisionId(), this.#api.mark(client)];
     const sent = { method: "PUT", path: `/decisions/${id}`, body: value, ...this.#api.named(client) } as const;

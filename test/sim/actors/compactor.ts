@@ -1,4 +1,4 @@
-/** Somebody who compacts history now and then: to a revision of a little while ago, sometimes to one too low or too high (V3). */
+/** A client that periodically compacts history to a recent revision. Some revisions are too low or too high (V3). */
 import { revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { userKey } from "../../../src/store/key-space.ts";

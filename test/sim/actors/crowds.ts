@@ -1,6 +1,6 @@
 /**
- * Readers who come together: several at one gateway in the same moment, again and again, so that what it remembers of
- * single keys answers some of them, and one linearizable read speaks for others (SPEC R5).
+ * Sends bursts of simultaneous reads to one gateway. The gateway then answers some from its entry cache, and shares one
+ * linearizable read among several clients (SPEC R5).
  */
 import { utf8 } from "../../../src/support/bytes.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
@@ -13,7 +13,7 @@ const visits = 6;
 const readers = 5;
 
 export class Crowds {
-  /** Apart from the others' history: the search for one order of the whole store takes twice as long for each more. */
+  /** Separate from the other clients' history: each concurrent read doubles the search time for the whole store. */
   readonly history: Operation[] = [];
   readonly #cluster: Cluster;
   #running = true;
@@ -32,7 +32,7 @@ export class Crowds {
 
   #later(context: number): void {
     const { world } = this.#cluster;
-    // After some visits it rests: a store is quiet now and then only while few write.
+    // Pause after a few bursts. The store is only idle while few clients write.
     world.after(context % visits === 0 ? world.between(500, 2_500) : world.between(1, 60), () => {
       if (!this.#running) return;
       const region = world.pick(this.#cluster.regions);

@@ -1,4 +1,6 @@
-/** Clients that propose and ask for decisions, through gateways: several at once for each, and some much later. */
+/**
+ * Clients that propose and read decisions through gateways. Several compete for each decision, and some arrive late.
+ */
 import { utf8 } from "../../../src/support/bytes.ts";
 import type { Decided } from "../../../src/wire/decision-value.ts";
 import type { Cluster } from "../cluster.ts";

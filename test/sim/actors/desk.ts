@@ -1,6 +1,6 @@
 /**
- * Where actors ask that live as one piece of code after the other: each request goes through a gateway, ends in an answer
- * or in none, and is written down for the checkers. A life that throws ends the run.
+ * Runs actors that are written as async functions. It sends their requests through a gateway and records requests and
+ * responses for the checkers. An exception in an actor ends the run.
  */
 import { logTime, requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -19,25 +19,25 @@ import { isMisdated, nameOfCommand } from "../history.ts";
 import type { Heard } from "../nodes/gateway-node.ts";
 import type { World } from "../world.ts";
 
-/** A client gives up waiting after this long, in virtual ms: more than a gateway keeps it waiting. */
+/** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
 const patienceMs = 6_000;
 
-/** One request and what came of it. */
+/** One request and its result. */
 export interface AskedAtDesk {
   readonly client: string;
   readonly request: WriteRequest | ReadRequest;
-  /** Names the command, with its fingerprint; null for reads. */
+  /** The command's id with its fingerprint. Null for reads. */
   readonly id: string | null;
   readonly calledAt: number;
-  /** Null: no answer came while the client waited. */
+  /** Null if no response arrived before the timeout. */
   returnedAt: number | null;
   reply: ClientReply | null;
   notApplied: boolean;
-  /** Why there is no answer, as a problem's code; null when nothing was heard at all. */
+  /** The problem code of a failed request. Null if the client received no problem. */
   problem: string | null;
 }
 
-/** A read's answer: what was read, and at which revision of the store. */
+/** The result of a read and the store revision at which it was read. */
 export interface ReadAt<Type extends QueryResult["type"]> {
   readonly result: Extract<QueryResult, { readonly type: Type }>;
   readonly revision: number;
@@ -65,7 +65,7 @@ export class Desk {
     return this.#cluster.regions;
   }
 
-  /** False from then on: lives are asked to come to their end. */
+  /** False after `stop`. Actors must then finish. */
   get running(): boolean {
     return this.#running;
   }
@@ -74,7 +74,7 @@ export class Desk {
     this.#running = false;
   }
 
-  /** Begins a life. */
+  /** Starts an actor. */
   begin(live: () => Promise<void>): void {
     live().catch((error: unknown) => this.world.fail(error));
   }
@@ -88,7 +88,7 @@ export class Desk {
     return promise;
   }
 
-  /** What is heard of something within this time. */
+  /** Waits for a response. @returns null after `withinMs`. */
   async hear<T>(ask: (tell: (heard: Heard<T>) => void) => void, withinMs: number): Promise<Heard<T>> {
     const { world } = this;
     const { promise, resolve } = Promise.withResolvers<Heard<T>>();
@@ -103,14 +103,14 @@ export class Desk {
 
   // --- requests ---
 
-  /** @returns null when nobody could say what came of it. */
+  /** @returns null if the client received no outcome. */
   async write(client: string, operation: Operation, options: WriteOptions = {}): Promise<Outcome | null> {
     const asked = this.#note(client, this.#writing(client, operation, options));
     await this.#send([asked], options.region);
     return asked.reply?.type === "outcome" ? asked.reply.outcome : null;
   }
 
-  /** @returns null when no answer came, or another one than was asked for. */
+  /** @returns null if no result of the expected type arrived. */
   async read<Type extends QueryResult["type"]>(
     client: string,
     query: Query,
@@ -142,7 +142,7 @@ export class Desk {
     return {
       type: "write",
       id: requestId(`${client}.${this.#commands}`),
-      // Set again when it is sent: by the clock of the gateway that sends it.
+      // `#send` sets the real deadline from the gateway's clock.
       deadline: logTime(0),
       operation,
       ...(guard === undefined ? {} : { guard }),
@@ -188,7 +188,7 @@ export class Desk {
     const { answer } = heard;
     world.count(`desk-${answer.type}`, "revision" in answer ? `${asked.client} ${answer.revision}` : asked.client);
     if (answer.type === "failed") {
-      // Of one request of a batch: as the gateway would tell it.
+      // One request of a batch failed. Record it as the gateway would report it.
       asked.problem = answer.failure;
       return;
     }
@@ -202,7 +202,7 @@ export class Desk {
 
 export interface WriteOptions {
   readonly guard?: Guard;
-  /** Whose gateway is asked; any, if none is named. */
+  /** The region of the gateway. The default is a random one. */
   readonly region?: string;
 }
 

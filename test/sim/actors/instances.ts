@@ -1,6 +1,6 @@
 /**
- * Service instances that register, renew for a while and fall silent, and a lookup that checks on them: one renewed in
- * time is never missing (E1, E2), one that fell silent is gone in the end.
+ * Service instances that register, renew for a while and then stop, and a periodic lookup. An instance that renews in
+ * time must always be found (E1, E2). An instance that stopped must eventually be removed.
  */
 import { regionName, requestId } from "../../../src/support/brand.ts";
 import { wholeService } from "../../../src/registry/lookup.ts";
@@ -27,9 +27,9 @@ const record: InstanceRecord = {
 
 interface Life {
   readonly name: string;
-  /** Until when the last acknowledged renewal keeps it alive at least. */
+  /** The earliest expiry time that the last acknowledged renewal allows. */
   dueAt: number;
-  /** It has registered and has never since been late. */
+  /** The instance is registered and has renewed in time. */
   alive: boolean;
   renewals: number;
   readonly fallsSilentAfter: number;
@@ -71,7 +71,7 @@ export class Instances {
       .replica(world.pick(regions))
       .ask({ type: "write", id: requestId(`renew${this.#count}`), operation }, (reply) => {
         if (reply?.type !== "outcome" || reply.outcome.type !== "put") return;
-        // Its stamp is not before the request was made, but for the skew, which the other side waits for.
+        // The renewal's timestamp precedes the request by at most the clock skew, and expiry waits for that skew.
         life.dueAt = Math.max(life.dueAt, startedAt + ttlMs);
         life.alive = world.now <= life.dueAt;
       });

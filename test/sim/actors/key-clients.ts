@@ -1,7 +1,7 @@
 /**
- * Clients of the key-value store, each at the gateway of its region: they put, delete, read one key or list all, with
- * conditions, under every consistency. Some choose their own id and ask again under it, anywhere, when nobody can say what
- * happened; some die between request and answer.
+ * Clients of the key-value store, each at the gateway of its region. They put and delete with conditions, and get and
+ * list at every consistency level. Some choose their own ids and retry at any gateway if the outcome is unknown. Some
+ * crash between request and response.
  */
 import { logTime, requestId, revision } from "../../../src/support/brand.ts";
 import type { Revision } from "../../../src/support/brand.ts";
@@ -15,19 +15,19 @@ import type { Asked, Operation } from "../history.ts";
 import { nameOfCommand } from "../history.ts";
 import type { Heard } from "../nodes/gateway-node.ts";
 
-/** A client gives up waiting after this long, in virtual ms: more than a gateway keeps it waiting. */
+/** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
 const patienceMs = 6_000;
 export const keyNames = ["k0", "k1", "k2", "k3"];
 const prefix = userKey(utf8("k"));
 
 interface Client {
   readonly name: string;
-  /** Chooses its own ids (`Idempotency-Key`), and asks again under them. */
+  /** The client chooses its own ids (`Idempotency-Key`) and retries with them. */
   readonly keyed: boolean;
   region: string;
-  /** The highest revision it was told: what its session reads must not be behind. */
+  /** The highest revision that the client has received. Its session reads must not be older. */
   seen: Revision;
-  /** What it last saw of each key. */
+  /** The last mod revision that the client saw for each key. */
   readonly known: Map<string, Revision>;
   operations: number;
 }
@@ -85,7 +85,7 @@ export class KeyClients {
     this.history.push(operation);
     this.#send(client, operation, this.#requestOf(client, operation), 1);
     if (!world.chance(0.01)) return;
-    // It dies: its request is on its way, and somebody else takes its place.
+    // The client crashes while its request is in flight. A new client replaces it.
     world.count("client-died", client.name);
     operation.abandoned = true;
     this.#later({ ...client, name: `${client.name}'`, known: new Map(), seen: revision(0), operations: 0 }, 100);
@@ -181,7 +181,7 @@ export class KeyClients {
     if (operation.abandoned) return;
     operation.returnedAt = world.now;
     if (heard?.type === "answer") this.#note(client, operation, heard.answer);
-    // A refusal speaks of its own attempt, not of earlier ones that nobody answered for (U1).
+    // A rejection concerns only its own attempt. Earlier unanswered attempts may have been applied (U1).
     if (heard !== null && isRefusal(heard) && attempt === 1) operation.notApplied = true;
     this.#later(client, 150);
   }
@@ -200,11 +200,11 @@ export class KeyClients {
   }
 }
 
-/** As `workers/replicas/writes.ts` tells it to the client. */
+/** Matches how `workers/replicas/writes.ts` reports a rejection. */
 const isRefusal = (heard: Exclude<Heard<ClientReply>, null>): boolean =>
   heard.type === "problem" && heard.outcome === "not-applied";
 
-/** Who chooses its own ids errs now and then: every ninth is the one before, for another request (X1). */
+/** A client with its own ids wrongly reuses the previous id for every ninth request (X1). */
 function identityOf({ name, keyed, operations }: Client): readonly [string, string | undefined] {
   const reused = keyed && operations % 9 === 0;
   return [`${name}.${reused ? operations - 1 : operations}`, keyed ? `f${operations}` : undefined];

@@ -1,6 +1,6 @@
 /**
- * Clients that live by a lease: they grant one, tie keys to it, renew it for a while, and then revoke it or fall silent.
- * As long as one is renewed in time it is there with all its keys (E1, E2).
+ * Clients that grant a lease, attach keys, renew it for a while, and then revoke it or let it expire. A lease that is
+ * renewed in time must exist with all its keys (E1, E2).
  */
 import { leaseId } from "../../../src/support/brand.ts";
 import type { ByteString, LeaseId } from "../../../src/support/brand.ts";
@@ -9,13 +9,13 @@ import { userKey } from "../../../src/store/key-space.ts";
 import type { TxnOperation } from "../../../src/store/transaction.ts";
 import type { Desk } from "./desk.ts";
 
-/** Somebody looked whether a lease is there. */
+/** The result of one read of a lease. */
 export interface Sight {
   readonly lease: string;
   readonly returnedAt: number;
-  /** Until when the last renewal that was acknowledged before keeps it alive. */
+  /** The earliest expiry time, given the last renewal acknowledged before the read. */
   readonly dueAt: number;
-  /** Keys that were found tied to it; null: there was no such lease. */
+  /** The number of attached keys. Null if the lease did not exist. */
   readonly keys: number | null;
   readonly expectedKeys: number;
 }
@@ -40,7 +40,7 @@ export class LeaseHolders {
     const { world } = this.#desk;
     for (let life = 1; this.#desk.running; life += 1) {
       await this.#desk.pause(world.between(100, 1_500));
-      // Granted leases are numbers, as etcd's are.
+      // The ids of granted leases are numbers, as in etcd.
       const held: Held = {
         lease: leaseId(String(number * 1_000 + life)),
         ttlMs: world.pick([1_500, 3_000]),
@@ -71,11 +71,11 @@ export class LeaseHolders {
     }
     await this.#look(client, held);
     if (world.chance(0.4)) await desk.write(client, { type: "revoke", lease });
-    // Silent from now on: it is looked for once more when it must be gone, or may still be there.
+    // Stop renewing and let the lease expire.
     else await desk.pause(ttlMs);
   }
 
-  /** @returns false when nobody can say how many keys are tied now. */
+  /** @returns false if the number of attached keys is now unknown. */
   async #tie(client: string, held: Held): Promise<boolean> {
     const { lease } = held;
     const key = (name: string): ByteString => userKey(utf8(`leased/${lease}/${name}`));

@@ -1,6 +1,6 @@
 /**
- * Clients that want the same lock: they take a place in its queue, wait for their turn, count up under the lock with their
- * token, and release it, or die, or stall until somebody else holds it and come back as if nothing had happened (K1).
+ * Clients that compete for locks. Each joins the queue, waits, and increments a counter guarded by its token. Then it
+ * releases the lock or crashes. Some stall until another client holds the lock, then use their old token (K1).
  */
 import { leaseId } from "../../../src/support/brand.ts";
 import type { ByteString, LeaseId, Revision } from "../../../src/support/brand.ts";
@@ -16,7 +16,7 @@ const ttlMs = 2_000;
 
 export interface Lock {
   readonly queue: ByteString;
-  /** What is counted up under it, and by nobody without it: its value is how often it was written. */
+  /** A key that only the lock holder increments. Its value must equal the number of its writes. */
   readonly counter: ByteString;
 }
 
@@ -25,18 +25,18 @@ export const locks: readonly Lock[] = ["door", "gate"].map((name) => ({
   counter: userKey(utf8(`counter/${name}`)),
 }));
 
-/** One place in a queue, from its client's side. */
+/** A queue entry as its client sees it. */
 export interface Stay {
   readonly client: string;
   readonly lock: Lock;
   readonly lease: LeaseId;
   readonly token: number;
-  /** When it was told that it holds the lock; null: never. */
+  /** When the client learned that it holds the lock. Null if it never did. */
   heldAt: number | null;
   readonly since: number;
-  /** When its lease was last acknowledged to be renewed. */
+  /** When the last renewal of the lease was acknowledged. */
   renewedAt: number;
-  /** When it stopped waiting or holding: released, died, gave up, or found its place gone. */
+  /** When the client released the lock, crashed, gave up or found its entry deleted. */
   endedAt: number | null;
 }
 
@@ -76,7 +76,7 @@ export class LockHolders {
     }
   }
 
-  /** Asks again under the same lease: who has a place keeps it. */
+  /** Retries with the same lease, which keeps an existing queue entry. */
   async #enqueue(client: string, { queue }: Lock, id: LeaseId): Promise<Revision | null> {
     const desk = this.#desk;
     for (let attempt = 1; attempt <= 3 && desk.running; attempt += 1) {
@@ -91,7 +91,7 @@ export class LockHolders {
     return null;
   }
 
-  /** @returns false when its place is gone, or it is not to wait any more. */
+  /** @returns false if the queue entry is gone or the run is ending. */
   async #wait(stay: Stay): Promise<boolean> {
     const desk = this.#desk;
     const { client, lock, lease } = stay;
@@ -134,12 +134,12 @@ export class LockHolders {
       if (renewed?.type !== "renewed") break;
       stay.renewedAt = world.now;
     }
-    // Or it dies: others get on once its lease has ended.
+    // If the holder crashes, the other clients proceed when its lease expires.
     if (world.chance(0.3)) return world.count("lock-holder-died", client);
     await desk.write(client, { type: "revoke", lease });
   }
 
-  /** Reads the counter and writes the next number, guarded by the token alone. @returns whether it may go on. */
+  /** Reads the counter and writes the next number, guarded only by the token. @returns whether to continue. */
   async #count({ client, lock, token }: Stay): Promise<boolean> {
     const desk = this.#desk;
     const { world } = desk;
@@ -156,7 +156,7 @@ export class LockHolders {
       { type: "put", key: lock.counter, value: utf8(String(counted + 1)), condition: { type: "always" } },
       { guard },
     );
-    // What nobody knows may still happen, as long as the lock is held: it must not be counted on top of that.
+    // A write with an unknown outcome may still be applied while the lock is held, so the client must stop counting.
     if (outcome?.type === "put") world.count("guarded-write", client);
     if (outcome?.type === "refused") world.count("guarded-write-refused", client);
     return outcome?.type === "put";

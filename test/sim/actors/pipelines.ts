@@ -1,6 +1,6 @@
 /**
- * Clients that do not wait: each sends a few numbered writes at once and goes on from where the store says it stands. Their
- * writes must take effect in the order they were sent, across every change of leader (X3).
+ * Clients that send several numbered writes without waiting, then continue with the number that the store expects. The
+ * writes must take effect in order, also across leader changes (X3).
  */
 import { requestId } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
@@ -15,13 +15,13 @@ export class Pipelines {
   readonly #cluster: Cluster;
   #running = true;
   #attempts = 0;
-  /** The revision that each numbered write of each session was told, once it was. */
+  /** The acknowledged revision of each write, by session and sequence number. */
   readonly revisions = new Map<string, Map<number, number>>();
-  /** Ids of writes that were told to be not applied. */
+  /** Ids of writes that were reported as not applied. */
   readonly refused: string[] = [];
-  /** What writes were told, by the names of their commands. */
+  /** The replies to writes, with the names of their commands. */
   readonly told: { readonly id: string; readonly reply: ClientReply }[] = [];
-  /** When each session last heard that one of its writes took effect. */
+  /** When each session last received the acknowledgement of a write. */
   readonly advanced = new Map<string, number>();
 
   constructor(cluster: Cluster, clients: number) {

@@ -1,8 +1,8 @@
 /**
- * Those who register instances of services, one owner in each region: alone and many at once, with checks and without, on
- * nodes or on none. They renew, set checks, go into maintenance, register again, and then remove themselves or fall silent;
- * now and then a whole region falls silent, for a while or for good. As long as an instance is renewed in time it is found,
- * and as well as its owner was told that it is.
+ * Clients that register service instances, with one owner per region. They register singly and in bulk, with or without
+ * checks and nodes. They renew, update checks, enter maintenance and register again. Finally they deregister or stop
+ * renewing. Sometimes a whole region stops renewing. An instance that renews in time must be found, with the status
+ * that was acknowledged to its owner.
  */
 import { regionName } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -25,9 +25,9 @@ import type { Task } from "../../../workers/operations/registry.ts";
 import { patienceMs } from "./registry-desk.ts";
 import type { Came, RegistryDesk } from "./registry-desk.ts";
 
-/** One name begins with another: neither's range may reach into the other's. */
+/** One name is a prefix of another. Their key ranges must not overlap. */
 export const services = ["web", "web-2", "db"] as readonly string[] as readonly ServiceName[];
-/** Registered with a check of its own; written in other letters than keys are. */
+/** A node with its own check. Its name has capitals, while keys use lower case. */
 export const hostNode = "Host-A" as NodeName;
 const hostCheck = "host" as CheckName;
 export const tags = ["Blue", "v2"] as const;
@@ -35,7 +35,7 @@ export const tags = ["Blue", "v2"] as const;
 const common = { name: "", notes: "", deregisterAfterMs: null };
 const beat = { kind: "ttl", ...common, check: "beat" as CheckName, ttlMs: 1_500 } as const;
 const hand = { kind: "plain", ...common, check: "hand" as CheckName } as const;
-/** Whoever lives by this check lives as long as it is heard of. */
+/** An instance with this check stays registered as long as the check is updated. */
 const pulse = { kind: "ttl", ...common, check: "pulse" as CheckName, ttlMs: 1_500, deregisterAfterMs: 1_000 } as const;
 
 const statuses: readonly CheckStatus[] = ["passing", "warning", "critical"];
@@ -43,25 +43,25 @@ const statuses: readonly CheckStatus[] = ["passing", "warning", "critical"];
 interface Own {
   readonly place: InstancePlace;
   record: InstanceRecord;
-  /** What its checks say as long as nobody has looked: the same with every registration. */
+  /** The initial states of the checks. Every registration sends the same ones. */
   readonly initial: Readonly<Record<string, CheckState>>;
-  /** Until when the last acknowledged renewal keeps it alive; Infinity: until it is removed. */
+  /** The earliest expiry time that the last acknowledged renewal allows. Infinity without a TTL. */
   dueAt: number;
   registered: boolean;
-  /** What its checks said last, and until when that holds; without: nobody can say. */
+  /** The last status of each check and when it expires. A missing entry means unknown. */
   readonly says: Map<CheckName, { readonly status: CheckStatus; readonly until: number }>;
   maintained: boolean;
-  /** Something came to an unknown end, which may still come true. */
+  /** A request had an unknown outcome and may still take effect. */
   muddled: boolean;
-  /** Until when a registration that came to an unknown end may still come true: its deadline (X2). */
+  /** The deadline until which a registration with an unknown outcome may still take effect (X2). */
   mayComeUntil: number;
 }
 
 export class Registrants {
   readonly #at: RegistryDesk;
-  /** Regions from which nothing is heard until then. */
+  /** For each region, the time until which its owners send nothing. */
   readonly #dark = new Map<string, number>();
-  /** Whose owners have left them, removed or silent. */
+  /** Instances that their owners have deregistered or stopped renewing. */
   readonly #departed: Own[] = [];
   #lives = 0;
 
@@ -83,7 +83,7 @@ export class Registrants {
     }
   }
 
-  /** The node that some stand on, and its own check. */
+  /** Periodically writes the shared node and its check. */
   async #keepNode(): Promise<void> {
     const { desk, dice } = this.#at;
     const record = { name: hostNode, id: "", address: "10.1.0.1", taggedAddresses: {}, meta: {} };
@@ -97,7 +97,7 @@ export class Registrants {
     }
   }
 
-  /** Speaks for the checks of instances that are about to go, or are gone, as far as it knows. */
+  /** Updates the checks of instances that are about to be removed or are already gone. */
   async #monitor(): Promise<void> {
     const { desk, dice } = this.#at;
     while (desk.running) {
@@ -185,7 +185,7 @@ export class Registrants {
       await this.#renew(client, group);
       if (dice.chance(0.5)) await this.#doSomething(client, dice.pick(group));
     }
-    // Who does not end by itself is removed, sooner or later.
+    // Instances that never expire are always deregistered.
     const lasting = group.filter((own) => lifeOf(own.record) === Infinity);
     const leaving = dice.chance(0.5) ? group : lasting;
     this.#departed.push(...group);
@@ -194,7 +194,7 @@ export class Registrants {
     if (doubtful.length > 0) desk.begin(async () => this.#leaveOnceMore(client, doubtful));
   }
 
-  /** It was not there to be removed, and could still come: it is removed again when it no longer can. */
+  /** Deregisters again after the deadline of a registration that could still take effect. */
   async #leaveOnceMore(client: string, doubtful: readonly Own[]): Promise<void> {
     await this.#at.pause(Math.max(...doubtful.map(({ mayComeUntil }) => mayComeUntil)) - this.#at.now);
     await this.#leave(client, doubtful, doubtful);
@@ -223,7 +223,7 @@ export class Registrants {
         own.registered = true;
         for (const one of own.record.checks) this.#said(own, one, own.initial[one.check]?.status, startedAt);
       }
-      // It may have been gone in between, with all that was said of it: then only what is said from now on is certain.
+      // The instance may have expired in between and lost its check states. Only later updates are certain.
       else if (!known) own.muddled = true;
       if (came.type === "done") own.dueAt = startedAt + lifeOf(own.record);
     }
@@ -257,7 +257,7 @@ export class Registrants {
     if (again.length > 0) await this.#register(client, again);
   }
 
-  /** Told that it is gone. */
+  /** Records that a renewal did not find the instance. */
   #missed(own: Own): void {
     this.#at.sights.push({
       who: "renewal",
@@ -294,7 +294,7 @@ export class Registrants {
     if (came.type === "unknown") own.muddled = true;
     if (came.type !== "done") return;
     this.#said(own, check, status, startedAt);
-    // A sign of life of the check is one of the instance.
+    // An update of this check also renews the instance.
     if (check.check === pulse.check && status !== "critical") {
       own.dueAt = Math.max(own.dueAt, startedAt + lifeOf(own.record));
     }
@@ -309,7 +309,7 @@ export class Registrants {
     else own.muddled = true;
   }
 
-  /** Somebody takes the same name for another service: refused as long as the first one lives. */
+  /** Registers the same instance name for another service. This must be rejected while the first instance exists. */
   async #double(client: string, own: Own): Promise<void> {
     if (lifeOf(own.record) === Infinity) return;
     const { dueAt, record } = own;
@@ -359,11 +359,11 @@ export class Registrants {
 
 const stateOf = (status: CheckStatus): CheckState => ({ status, output: "" });
 
-/** How long it lives after a sign of life, in ms. */
+/** How long an instance stays registered after a renewal, in ms. */
 const lifeOf = ({ ttlMs, checks }: InstanceRecord): number =>
   ttlMs ?? (checks.includes(pulse) ? pulse.ttlMs + pulse.deregisterAfterMs : Infinity);
 
-/** As its owner knows it; null where that cannot be known. */
+/** The status that the owner expects, or null if it cannot know. */
 function expectedStatus({ place, record, says, maintained }: Own, at: number): CheckStatus | null {
   if (maintained) return "critical";
   const known = record.checks.map(({ check }) => says.get(check));

@@ -1,6 +1,6 @@
 /**
- * Those who look instances up, with every filter and order and as fresh as they like, and those who wait for something to
- * happen to one service (long polls): they look, wait for a change of what the answer rests on, and look again.
+ * Clients that look up instances with every filter, order and consistency level, and clients that long-poll one
+ * service. A long poll reads, waits for a change in the key ranges of the result, and reads again.
  */
 import { regionName } from "../../../src/support/brand.ts";
 import type { Revision } from "../../../src/support/brand.ts";

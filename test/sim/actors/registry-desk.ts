@@ -1,6 +1,6 @@
 /**
- * Where those ask that live by the registry: every request goes through the gateway's real code, ends in an answer or in
- * none, and is written down for the checker of the registry. What the actors promise each other is said here, too.
+ * Sends the requests of registry clients through the production gateway code, and records requests and responses for
+ * the registry checker. It also defines the records that the registry actors share.
  */
 import { requestId } from "../../../src/support/brand.ts";
 import type { Revision } from "../../../src/support/brand.ts";
@@ -17,14 +17,14 @@ import { nameOfCommand } from "../history.ts";
 import type { Heard } from "../nodes/gateway-node.ts";
 import type { Desk } from "./desk.ts";
 
-/** A client gives up waiting after this long, in virtual ms: more than a gateway keeps it waiting. */
+/** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
 export const patienceMs = 6_000;
 
-/** What came of a change. "unknown": it may have happened, may still happen, or not. */
+/** The outcome of a change. An `unknown` change may have been applied, or may be applied later. */
 export type Came =
   { readonly type: "done" } | { readonly type: "refused"; readonly code: string } | { type: "unknown" };
 
-/** What the log must agree with: a command and its outcome, as its client was told. */
+/** A command and the reply that its client received. The log must agree with it. */
 export interface ToldOfRegistry {
   readonly id: string | null;
   readonly reply: ClientReply | null;
@@ -33,7 +33,7 @@ export interface ToldOfRegistry {
 type Asked = Extract<Query, { readonly type: "instances" | "instance" | "services" }>;
 type Answer<Type extends QueryResult["type"]> = Extract<QueryResult, { readonly type: Type }>;
 
-/** Somebody looked something up. */
+/** One lookup and its result. */
 export interface Look {
   readonly who: string;
   readonly query: Asked;
@@ -44,31 +44,31 @@ export interface Look {
   readonly revision: Revision;
 }
 
-/** Who registered an instance looked for it; `expected` says what it had been told of it before. */
+/** An owner's lookup of its own instance. `expected` follows from the owner's acknowledged writes. */
 export interface Sight {
   readonly who: string;
   readonly instance: string;
   readonly service: string;
   readonly returnedAt: number;
-  /** Until when the last renewal that was acknowledged before keeps it alive. */
+  /** The earliest expiry time, given the last renewal acknowledged before the lookup. */
   readonly dueAt: number;
   readonly found: InstanceView | undefined;
-  /** Null: nobody can say. */
+  /** Null if unknown. */
   readonly expected: { readonly status: string | null; readonly tags: readonly string[] } | null;
 }
 
-/** Somebody waited for a change. */
+/** One long poll. */
 export interface Waited {
   readonly who: string;
   readonly ranges: readonly KeyRange[];
   readonly since: number;
   readonly calledAt: number;
   readonly returnedAt: number;
-  /** The revision that ended it; null: its time was over. */
+  /** The revision that ended the wait. Null after a timeout. */
   readonly told: number | null;
 }
 
-/** An instance was taken under a second service although it must have been alive. */
+/** An instance name was registered for a second service. That is an error before `dueAt`. */
 export interface Doubled {
   readonly instance: string;
   readonly returnedAt: number;
@@ -110,9 +110,9 @@ export class RegistryDesk {
     return this.desk.hear<T>((tell) => this.desk.cluster.gateway(region).serve(work, tell), withinMs);
   }
 
-  // --- changing ---
+  // --- writes ---
 
-  /** Several changes in one request. @returns what came of each. */
+  /** Sends several changes in one request. @returns the outcome of each. */
   async changeAll(
     client: string,
     region: string,
@@ -156,7 +156,7 @@ export class RegistryDesk {
     return particulars.outcome === "unknown" ? { type: "unknown" } : { type: "refused", code };
   }
 
-  // --- looking ---
+  // --- reads ---
 
   async look<Type extends Asked["type"]>(
     who: string,
@@ -178,7 +178,7 @@ export class RegistryDesk {
     return this.look(who, region, consistency, { type: "instances", lookup });
   }
 
-  /** Waits for a change of any of these ranges. @returns undefined when nobody answered. */
+  /** Waits for a change in any of these ranges. @returns undefined if the request failed. */
   async wait(
     who: string,
     region: string,

@@ -1,6 +1,6 @@
 /**
- * Clients that try whatever a transaction may say: comparisons of all kinds, ranges read and deleted, values and leases
- * kept, branches within branches. Few keys, so that they meet; what came of it is judged by the model alone.
+ * Clients that send random transactions: all kinds of comparisons, range reads and deletions, puts that keep the value
+ * or lease, and nested branches. They use few keys, to cause conflicts. Only the reference model checks the results.
  */
 import { leaseId, revision } from "../../../src/support/brand.ts";
 import type { ByteString, LeaseId } from "../../../src/support/brand.ts";
@@ -15,16 +15,16 @@ import type { Desk } from "./desk.ts";
 
 export const tinkeredRange: KeyRange = prefixRange(userKey(utf8("t/")));
 const keys: readonly ByteString[] = [0, 1, 2, 3].map((n) => userKey(utf8(`t/${n}`)));
-/** Leases that several of them grant, use and revoke: nobody owns one. */
+/** Shared leases that any of these clients may grant, use and revoke. */
 const leases: readonly LeaseId[] = ["71", "72"].map((id) => leaseId(id));
-/** Comes and goes with the keys that are tied to it. */
+/** A lease that exists only while keys are attached to it. */
 const fleeting = leaseId("fleeting");
 
 export class Tinkerers {
   readonly #desk: Desk;
   readonly #world: World;
   #count = 0;
-  /** What was last seen of the keys. */
+  /** The entries of the last read. */
   #seen: readonly Entry[] = [];
   #at = 1;
 
@@ -81,7 +81,7 @@ export class Tinkerers {
   #drawn(readOnly: boolean): Transaction {
     for (;;) {
       const transaction = this.#transaction(readOnly, 1);
-      // The doors refuse these.
+      // The routes reject transactions that change a key twice.
       if (!changesKeyTwice(transaction)) return transaction;
     }
   }
@@ -122,7 +122,7 @@ export class Tinkerers {
 
   #query(readOnly: boolean): RangeQuery {
     const world = this.#world;
-    // What writes reads the present alone: whether the past is kept must make no difference to what comes of it (V4).
+    // Some writing transactions ask for a past revision. Their result must not depend on the retained history (V4).
     const past = !readOnly && world.chance(0.1);
     return {
       ...allOf(this.#range()),

@@ -1,7 +1,7 @@
 /**
- * Clients that follow ranges of keys: one question after another, at any gateway, each from where the answer before ended.
- * They begin somewhere, go on after every failure, fall behind, begin again where they are told to, and look back (N1-N4).
- * Those of one group follow the same, mostly at the same gateway: they share questions there.
+ * Clients that watch key ranges. Each request goes to any gateway and continues where the previous response ended. The
+ * clients retry after failures, fall behind, restart after a compaction, and rewind (N1-N4). The clients of one group
+ * use the same filter and mostly the same gateway, which shares their requests.
  */
 import { limits } from "../../../src/support/limits.ts";
 import { startOf } from "../../../src/store/events.ts";
@@ -17,18 +17,18 @@ import { tinkeredRange } from "./tinkerers.ts";
 
 const ranges: readonly KeyRange[] = [accountRange, tinkeredRange, userRange, prefixRange(lockSpace)];
 
-/** One question after events. */
+/** One request for events. */
 export interface Question {
   readonly watcher: string;
   readonly followed: WatchFilter;
   readonly from: EventPlace;
   readonly calledAt: number;
   returnedAt: number;
-  /** Null: no answer. A number: what is before it is not kept any more. */
+  /** Null without a response. A number is the revision before which history was compacted. */
   told: EventPage | number | null;
 }
 
-/** Somebody asked where "from now on" begins. */
+/** A request for the current position, where a new watch starts. */
 export interface Beginning {
   readonly calledAt: number;
   readonly place: EventPlace;
@@ -39,7 +39,7 @@ export class Watchers {
   readonly questions: Question[] = [];
   readonly beginnings: Beginning[] = [];
   readonly #answers = new WeakSet<EventPage>();
-  /** When they were asked to stop, in virtual ms. */
+  /** When `stop` was called, in virtual ms. */
   stoppedAt = Infinity;
 
   constructor(desk: Desk, groups: number, members: number) {
@@ -59,7 +59,7 @@ export class Watchers {
     }
   }
 
-  /** From now on nobody goes away or looks back: each asks until it was told of all that has happened, and leaves. */
+  /** Watchers no longer pause or rewind. Each reads all events up to the present and then ends. */
   stop(): void {
     this.stoppedAt = this.#desk.world.now;
   }
@@ -73,7 +73,7 @@ export class Watchers {
     const { world } = desk;
     let region = home;
     let from: EventPlace | null = world.chance(0.5) ? startOf(2) : null;
-    // Once it is to stop: how far it asks on.
+    // After `stop`: the position that the watcher must reach.
     let end: EventPlace | null = null;
     while (from === null || end === null || isBefore(from, end)) {
       from ??= await this.#now(region, followed.range);
@@ -87,11 +87,11 @@ export class Watchers {
       if (told === null || world.chance(0.1)) region = world.chance(0.5) ? home : world.pick(desk.regions);
       if (told === null) await desk.pause(world.between(20, 300));
       else if (from !== null && this.#running && world.chance(0.03)) {
-        // It forgot where it was, or was away.
+        // The watcher rewinds or pauses.
         if (world.chance(0.5)) from = startOf(Math.max(2, from.revision - Math.floor(world.between(1, 60))));
         else await desk.pause(world.between(1_000, 6_000));
       }
-      // What was chosen until then lies before this place (R1).
+      // Every change chosen before `stop` precedes this position (R1).
       if (!this.#running) end ??= await this.#now(region, followed.range);
     }
   }
@@ -115,7 +115,7 @@ export class Watchers {
     const question: Question = { watcher, followed, from, calledAt: world.now, returnedAt: Infinity, told: null };
     this.questions.push(question);
     const gateway = desk.cluster.gateway(region);
-    // Some have room for little in one answer: then it may end in the middle of a revision (N2).
+    // With a small size limit, a response may end in the middle of a revision (N2).
     const maxBytes = world.pick([null, null, 1, 200]);
     const heard = await desk.hear<EventPage>(
       (tell) => gateway.readEvents(followed, from, waitMs, maxBytes, tell),

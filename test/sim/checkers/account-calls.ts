@@ -1,4 +1,4 @@
-/** What was asked of the accounts, in the form that the linearizability checker takes: transactions, and looks at all of them. */
+/** Converts the transactions and range reads of the accounts to the input of the linearizability checker. */
 import type { KeyValueCall, KeyValueInput, KeyValueOutput, Step } from "../../linearizability/key-value-calls.ts";
 import type { ClientReply } from "../../../src/replica/messages.ts";
 import type { Transaction, TxnOperation } from "../../../src/store/transaction.ts";
@@ -7,7 +7,7 @@ import { accountRange, accounts } from "../actors/accounts.ts";
 
 const text = new TextDecoder();
 
-/** @returns every write to the accounts that may have happened, and the looks that claim to be linearizable. */
+/** @returns every write to the accounts that may have been applied, and the linearizable reads. */
 export function accountCalls(asked: readonly AskedAtDesk[]): readonly KeyValueCall[] {
   return asked.flatMap(({ client, request, reply, calledAt, returnedAt, notApplied }): readonly KeyValueCall[] => {
     const times = { client, calledAt, returnedAt: returnedAt ?? Infinity };
@@ -39,7 +39,7 @@ function lookedAt(
   return { type: "entries", entries, revision: reply.revision };
 }
 
-/** Two nested halves under the same comparisons are one transaction; reads in it are judged elsewhere. */
+/** Merges two nested transactions with equal comparisons into one. Another checker verifies their reads. */
 function flattened(transaction: Transaction): { readonly input: KeyValueInput; readonly nested: boolean } {
   const halves = transaction.success.flatMap((one) => (one.type === "txn" ? [one.transaction] : []));
   const [half = transaction] = halves;
@@ -54,7 +54,7 @@ function flattened(transaction: Transaction): { readonly input: KeyValueInput; r
 const stepOf = (one: TxnOperation): readonly Step[] =>
   one.type === "put" ? [{ type: "put", key: one.key, value: text.decode(one.value ?? new Uint8Array(0)) }] : [];
 
-/** @returns null for what says nothing about whether an earlier copy took effect. */
+/** @returns null if the reply does not show whether an earlier attempt took effect. */
 function outputOf(reply: ClientReply, nested: boolean): KeyValueOutput | null {
   if (reply.type !== "outcome" || reply.outcome.type !== "txn") return null;
   const { succeeded, responses, revision } = reply.outcome;

@@ -1,4 +1,6 @@
-/** C1, C2, L1: what a replica applies is what the acceptors' votes made chosen, slot after slot, and stays so. */
+/**
+ * C1, C2, L1: replicas apply exactly the values that the acceptors chose, in slot order. A chosen value never changes.
+ */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 

@@ -1,4 +1,4 @@
-/** All checkers. A new one is a file of its own and one more line here. */
+/** The list of all checkers. A new checker needs its own file and one line here. */
 import { agreement } from "./agreement.ts";
 import { apiChanges } from "./api-changes.ts";
 import { apiDecisions } from "./api-decisions.ts";
@@ -35,7 +35,7 @@ import { transactions } from "./transactions.ts";
 import { trimming } from "./trimming.ts";
 import { watches } from "./watches.ts";
 
-/** In the order in which they judge a turn, and the end. */
+/** The checkers run in this order, after each step and at the end. */
 export const checkers: Readonly<Record<string, CheckerOf>> = {
   promises,
   agreement,

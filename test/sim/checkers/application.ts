@@ -1,6 +1,6 @@
 /**
- * L1, T1: what a replica has applied never shrinks as long as it lives, what it has durably applied never does, and log
- * time never goes back with either.
+ * L1, T1: a replica's applied slot never decreases while the instance runs. Its durably applied slot never decreases,
+ * even across restarts. Log time never goes back.
  */
 import type { ReplicaInstance } from "../nodes/replica-instance.ts";
 import type { CheckerOf } from "./checker.ts";
@@ -24,7 +24,7 @@ export const application: CheckerOf = ({ cluster }) => {
       const before = known.get(region);
       if (before?.applied === applied && before.instance === instance && before.rowsReplaced === rowsReplaced) return;
       known.set(region, { instance, applied, durable: instance.durableSlot, logTime, rowsReplaced });
-      // Whose rows were lost, or replaced by older ones, starts again from there.
+      // A replica whose rows were lost or replaced starts again from its new state.
       if (before?.rowsReplaced !== rowsReplaced) return;
       const least = before.instance === instance ? before.applied : before.durable;
       if (applied < least) violated("L1", `${region} had applied ${least}, and now only ${applied}`);

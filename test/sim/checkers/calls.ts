@@ -6,14 +6,14 @@ import type { Operation } from "../history.ts";
 
 const text = new TextDecoder();
 
-/** @returns writes, and the reads that claim to be linearizable; what was certainly not applied is left out. */
+/** @returns the writes and the linearizable reads, except for writes that were certainly not applied. */
 export function callsOf(history: readonly Operation[]): readonly KeyValueCall[] {
   return history.flatMap((op) => {
     const isWrite = op.consistency === null;
     if (!isWrite && op.consistency?.type !== "linearizable") return [];
     if (op.notApplied) return [];
     const output = op.reply === null ? null : outputOf(op.reply);
-    // A read without an answer says nothing.
+    // A read without a response constrains nothing.
     if (output === null && !isWrite) return [];
     if (output === "refused") return [];
     return [

@@ -1,4 +1,6 @@
-/** What every checker is: it watches a run, or judges its history in the end, and throws an error that names the rule. */
+/**
+ * The interface of a checker. It observes a run or verifies the final history, and throws an error with the rule id.
+ */
 import type { ApiDesk } from "../actors/api-desk.ts";
 import type { Crowds } from "../actors/crowds.ts";
 import type { Deciders } from "../actors/deciders.ts";
@@ -17,7 +19,7 @@ import type { AcceptorTurn } from "../nodes/acceptor-node.ts";
 import type { ReplicaTurn } from "../nodes/replica-node.ts";
 import type { ChosenLog } from "./chosen-log.ts";
 
-/** All that there is to judge. */
+/** The parts of a run that checkers can inspect. */
 export interface Scene {
   readonly cluster: Cluster;
   readonly chosen: ChosenLog;
@@ -26,33 +28,33 @@ export interface Scene {
   readonly decisions: Deciders;
   readonly instances: Instances;
   readonly pipelines: Pipelines;
-  /** All that the other actors asked and were told. */
+  /** The requests and responses of the remaining actors. */
   readonly desk: Desk;
   readonly leaseHolders: LeaseHolders;
   readonly lockHolders: LockHolders;
   readonly watchers: Watchers;
-  /** What was asked of the registry; nothing in a run without it. */
+  /** The requests to the registry. Empty in a run without registry clients. */
   readonly registry: RegistryDesk;
-  /** What was asked of the public API. */
+  /** The requests to the public API. */
   readonly api: ApiDesk;
   /** How long history is kept. */
   readonly history: Pick<StoreLimits, "historyMs" | "historyRevisions" | "keptSlots">;
-  /** When so many of a herd are missing, they are held (H1). */
+  /** How many leases of a group must miss their renewals before they are held (H1). */
   readonly expiryGuard: ExpiryGuard;
   /** Votes that acceptors keep below what a majority of replicas has applied. */
   readonly keptSlots: number;
-  /** From here on, in virtual ms, nothing goes wrong any more, and everything must have recovered. */
+  /** The virtual time in ms by which all faults have ended and the cluster must have recovered. */
   readonly healthyFrom: () => number;
 }
 
 export interface Checker {
-  /** After each turn of an acceptor that is durable, or that a replaced instance answered. */
+  /** Called after each durable step of an acceptor, and after each answer of a replaced instance. */
   acceptorTurned?(turn: AcceptorTurn): void;
-  /** After each durable turn of a replica. */
+  /** Called after each durable step of a replica. */
   replicaTurned?(turn: ReplicaTurn): void;
-  /** Now and then. */
+  /** Called periodically. */
   moment?(): void;
-  /** After healing, when nothing is under way any more. */
+  /** Called after recovery, when no request is in flight. */
   end?(): void;
 }
 

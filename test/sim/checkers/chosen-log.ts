@@ -1,7 +1,6 @@
 /**
- * What has been chosen, found out from outside: by counting the votes that became durable at the acceptors, and by nothing
- * that a proposer, a learner or a store believes. Whoever sees two values chosen for one slot, or for one decision, sees
- * C2 broken.
+ * Determines the chosen values by counting the acceptors' durable votes. It never uses the state of a proposer, learner
+ * or store. It reports a violation of C2 if two values are chosen for one slot or decision.
  */
 import type { AcceptorTurn } from "../nodes/acceptor-node.ts";
 import type { World } from "../world.ts";
@@ -9,7 +8,7 @@ import { violated } from "./checker.ts";
 
 export class ChosenLog {
   readonly #majority: number;
-  /** By subject and slot, then by ballot: who voted, and for what. */
+  /** The voters and their value, by subject and slot, then by ballot. */
   readonly #votes = new Map<
     string,
     Map<string, { readonly value: string; readonly since: number; readonly voters: Set<string> }>
@@ -22,22 +21,22 @@ export class ChosenLog {
 
   constructor(world: World, acceptors: number) {
     this.#world = world;
-    // Counted here, and not by the code under test.
+    // Computed independently of the code under test.
     this.#majority = Math.floor(acceptors / 2) + 1;
   }
 
-  /** The value chosen for a slot of the log, as far as that is known. */
+  /** The value chosen for a slot of the log, or null if there is none yet. */
   at(slot: number): string | null {
     return this.#chosen.get(`log ${slot}`) ?? null;
   }
 
-  /** When an acceptor first voted for what was chosen for a slot of the log, in virtual ms. */
+  /** The time of the first vote for the slot's chosen value, in virtual ms. */
   votedAt(slot: number): number {
     const ballots = [...(this.#votes.get(`log ${slot}`)?.values() ?? [])];
     return Math.min(...ballots.filter(({ value }) => value === this.at(slot)).map(({ since }) => since));
   }
 
-  /** When the last acceptor of a majority had voted for it, in virtual ms. */
+  /** The time of the vote that completed the slot's majority, in virtual ms. */
   chosenAt(slot: number): number {
     return this.#chosenAt.get(`log ${slot}`) ?? Infinity;
   }
@@ -46,7 +45,7 @@ export class ChosenLog {
     return this.#chosen.get(`${subject} 1`) ?? null;
   }
 
-  /** When that was, in virtual ms. */
+  /** When the decision was chosen, in virtual ms. */
   decidedAt(subject: string): number {
     return this.#chosenAt.get(`${subject} 1`) ?? Infinity;
   }

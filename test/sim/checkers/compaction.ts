@@ -1,20 +1,20 @@
 /**
- * V3, N3: what is asked of the past is refused once it was compacted, or its time was up, and not before; and what nobody
- * has made yet is called the future.
+ * V3, N3: a read of a past revision is rejected after the revision was compacted or has aged out, and never before. A
+ * revision that does not exist yet is reported as a future revision.
  */
 import type { CheckerOf, Scene } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf, sameStory } from "./replay.ts";
 import type { Replay } from "./replay.ts";
 
-/** Somebody asked for a revision and was answered, at a store's revision, or refused. */
+/** A request for a revision, which was either answered or rejected. */
 interface Asked {
   readonly who: string;
   readonly revision: number;
   readonly returnedAt: number;
-  /** The store's, of an answer. */
+  /** For an answer: the revision of the store. */
   readonly at: number | null;
-  /** The first that is kept, of a refusal. */
+  /** For a rejection: the first retained revision. */
   readonly kept: number | null;
 }
 
@@ -59,7 +59,7 @@ function askedIn({ desk, watchers }: Scene): readonly Asked[] {
     if (told === null) return [];
     const { revision } = from;
     if (typeof told === "number") return [{ who, revision, returnedAt, at: null, kept: told }];
-    // Who waits may be answered long after it was asked; only what was told is of the past.
+    // A waiting watch may be answered much later. Only the returned events count as a read of history.
     return told.events.length === 0
       ? []
       : [{ who, revision: told.events[0]?.entry.modRevision ?? revision, returnedAt, at: told.revision, kept: null }];
@@ -67,7 +67,7 @@ function askedIn({ desk, watchers }: Scene): readonly Asked[] {
   return [...reads, ...watched];
 }
 
-/** The highest revision that reading may have begun at then: by commands, or because all before it was old enough. */
+/** The highest revision at which retained history may start at time `at`, through compaction or age. */
 export function mayBeginAt({ chosen, history }: Scene, { stands }: Replay, at: number): number {
   const upTo = stands.findLastIndex((_, slot) => slot > 0 && chosen.votedAt(slot) <= at);
   const newest = stands[upTo];

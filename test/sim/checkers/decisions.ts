@@ -1,6 +1,7 @@
 /**
- * C2, U1, R1 for decisions: everybody is told the same proposal, one that was really made; it is what the acceptors chose;
- * nobody is told "nothing" after it was told to somebody; and what was refused for good is never decided.
+ * C2, U1, R1 for decisions. All clients receive the proposal that the acceptors chose, and a client has made that
+ * proposal. After one client has received it, no later read returns "nothing". A proposal that was reported as not
+ * applied is never decided.
  */
 import { decodeProposal } from "../../../src/wire/decision-value.ts";
 import type { CheckerOf } from "./checker.ts";

@@ -1,6 +1,6 @@
 /**
- * L10: an empty batch, with which a new leader fills a hole in the log, has the oldest semantics. A replica of the version
- * before stops at any other.
+ * L10: a new leader fills a gap in the log with an empty batch, which must have the oldest semantics. A replica of the
+ * previous version would stop at a newer one.
  */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";

@@ -1,4 +1,4 @@
-/** F1, F2, F4, F5: an acceptor that lost its rows, or was given other ones, never again answers with authority. */
+/** F1, F2, F4, F5: an acceptor whose rows were lost or replaced never takes part in the protocol again. */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 

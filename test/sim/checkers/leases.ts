@@ -1,7 +1,7 @@
 /**
- * E1, E2, H1: a lease renewed in time is always found, with its keys (actors look), and none is ended before its last renewal,
- * plus its time to live, plus the skew that clocks are allowed. No key outlives its lease, at any replica, at any revision;
- * and in the end all that fell silent are gone.
+ * E1, E2, H1: a lease that is renewed in time is always found with its keys. No lease expires before its last renewal
+ * plus its TTL plus the allowed clock skew. No key outlives its lease at any replica or revision. Every lease that is
+ * no longer renewed is gone at the end.
  */
 import type { ByteString } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -10,9 +10,9 @@ import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";
 
-/** How much the clocks of a `skewed` run, and a majority's of a `wrong` one, are off at most, in ms. */
+/** The maximum error in ms of all clocks in a `skewed` run, and of a majority in a `wrong` run. */
 const offMs = 200;
-/** No run lasts so long. */
+/** Longer than any run. */
 const endlessMs = 3_600_000;
 const everything = { key: "" as ByteString, end: "\u00ff" as ByteString };
 
@@ -38,7 +38,7 @@ export const leases: CheckerOf = ({ cluster, chosen, instances, leaseHolders }) 
       world.counts["instance-checked"] = instances.checked;
       if (swarm.clocks === "wild" || swarm.clocks === "set-back") return;
       const isOff = swarm.clocks === "skewed" || swarm.clocks === "wrong";
-      // By true time, whatever the clocks of replicas and gateways say.
+      // These checks use true time, regardless of the clocks of replicas and gateways.
       const earlyMs = swarm.clocks === "wrong" ? limits.maxSkewMs : 0;
       for (const { lease, returnedAt, dueAt, keys, expectedKeys } of leaseHolders.sights) {
         if (returnedAt > dueAt - earlyMs) continue;
@@ -59,7 +59,7 @@ export const leases: CheckerOf = ({ cluster, chosen, instances, leaseHolders }) 
           violated("E2", `${lease} was due at ${dueAt}, and its end was voted on at ${votedAt}`);
       }
       for (const { region, store } of cluster.replicas.values()) {
-        // What is registered without a time to live has a lease that lasts for ever.
+        // An instance without a TTL has a lease that never expires.
         const left = store.leases("", 100).flatMap(({ id, ttlMs }) => (ttlMs < endlessMs ? [id] : []));
         if (left.length > 0) violated("E1", `silent leases are still there in ${region}: ${left.join(", ")}`);
       }

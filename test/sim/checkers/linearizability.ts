@@ -1,6 +1,6 @@
 /**
- * R1, L1, U1: the history of clients is linearizable: key by key, by values alone, and as one store with one sequence of
- * revisions; and so are the transactions between the accounts. A search without an answer within its budget is not a pass.
+ * R1, L1, U1: the client history is linearizable. It is checked per key by values, and for the whole store with its
+ * revisions. The account transactions are checked too. A search that exceeds its budget counts as a failure.
  */
 import { checkRegisters, checkStore } from "../../linearizability/key-value-model.ts";
 import type { Verdict } from "../../linearizability/history.ts";

@@ -1,6 +1,6 @@
 /**
- * Every request ends: no replica still owes anybody an answer when all is quiet. And from some virtual time after healing
- * on, requests succeed again, and every client that goes on gets on.
+ * Liveness: every request ends, and no replica has an unanswered request at the end of the run. After the recovery
+ * time, requests succeed again and every active client makes progress.
  */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";

@@ -1,7 +1,7 @@
 /**
- * R4: the age of a `local` read is honest: its state holds every change acknowledged before that long ago. One that is
- * older than its client allowed was made sure of after it was asked for. Ages count by one machine's clock, so nothing is
- * asked of runs whose clocks are wild or wrong; that they are set back must not matter.
+ * R4: a `local` read reports its age correctly: its state contains every change acknowledged longer ago than that age.
+ * If the age exceeds the client's limit, the state was confirmed after the request started. Ages use one machine's
+ * clock, so `wild` and `wrong` runs are skipped. The rule must hold when clocks are set back.
  */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
@@ -21,13 +21,13 @@ export const localReads: CheckerOf = ({ cluster, keys, crowds }) => ({
       if (consistency?.type !== "local" || reply?.type !== "result") continue;
       const { maxAgeMs } = consistency;
       const waitedMs = ((returnedAt ?? 0) - calledAt) * 1.001 + 1;
-      // A clock that is set right again meanwhile makes a state look older than it is, and the wait longer than it was.
+      // Correcting a clock that was set back inflates both the age and the measured wait.
       const strict = maxAgeMs !== null && cluster.swarm.clocks !== "set-back";
       if (strict && (reply.ageMs === null || reply.ageMs > Math.max(maxAgeMs, waitedMs)))
         violated("R4", `${client} allowed ${maxAgeMs} ms and was served a state ${reply.ageMs} ms old`);
       if (reply.ageMs === null) continue;
       cluster.world.count("aged-read");
-      // Clocks here run too fast or too slow by at most one part in ten thousand.
+      // Clocks in these runs drift by at most 100 ppm.
       const before = calledAt - reply.ageMs * 1.001 - 1;
       const due = acknowledged.findLast(({ at }) => at < before)?.highest ?? 0;
       if (reply.revision < due)

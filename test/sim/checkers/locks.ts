@@ -1,7 +1,7 @@
 /**
- * K1: no two replicas show two holders of a lock at one revision, tokens never go back, nothing guarded is carried out but
- * under the token that holds the lock at that slot, and so what is counted under a lock is never lost. After healing
- * everybody who waits gets on.
+ * K1: all replicas show the same lock holder at a revision, and tokens never decrease. A guarded write is applied only
+ * if its token holds the lock at that slot, so no increment of a counter is lost. After recovery, every waiting client
+ * makes progress.
  */
 import type { ByteString } from "../../../src/support/brand.ts";
 import { allOf, rangeStart } from "../../../src/store/ranges.ts";
@@ -14,11 +14,11 @@ import { violated } from "./checker.ts";
 import { replayOf, sameStory } from "./replay.ts";
 
 const text = new TextDecoder();
-/** A holder's lease, the skew, the time until its end is looked for, and a change of leader. */
+/** The sum of a holder's TTL, the clock skew, the delay of the expiry scan and a leader change. */
 const lapseMs = 6_500;
 
 export const lockSafety: CheckerOf = (scene) => {
-  /** By lock and revision: the holder's token, 0 when nobody holds it. */
+  /** The holder's token by lock and revision. 0 means that the lock is free. */
   const holders = new Map<ByteString, Map<number, { readonly token: number; readonly region: string }>>();
   const look = (): void => {
     for (const { region, store, up } of scene.cluster.replicas.values()) {
@@ -64,14 +64,14 @@ function holderIn(store: Store, queue: ByteString): number {
   return "type" in found ? 0 : (found.entries[0]?.createRevision ?? 0);
 }
 
-/** Who took a place after somebody else had been given one has the higher token. */
+/** A client that joins a queue after another client's entry was acknowledged gets a higher token. */
 function judgeTokens({ desk }: Scene): void {
   const places = desk.asked.flatMap(({ request, reply, calledAt, returnedAt }) => {
     if (request.type !== "write" || request.operation.type !== "enqueue" || reply?.type !== "outcome") return [];
     const { outcome } = reply;
     if (outcome.type !== "enqueued" || returnedAt === null) return [];
     const { token, created } = outcome;
-    // Who had the place already is told its old token.
+    // A client that was already queued gets its old token.
     if (!created) return [];
     return [{ queue: request.operation.queue, lease: request.operation.lease.id, token, calledAt, returnedAt }];
   });

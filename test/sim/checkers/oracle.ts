@@ -1,6 +1,7 @@
 /**
- * X1, X2, X3, V1, V2, V4, K1, E1, H1, L3: the chosen log, carried out by the plainest model of a store there is, must give
- * every client the outcome it was told, carry out no command twice, and end in the rows and leases that the replicas hold.
+ * X1, X2, X3, V1, V2, V4, K1, E1, H1, L3: replays the chosen log on the reference model of the store. The model must
+ * produce the outcomes that the clients received and apply no command twice. It must end with the same rows and leases
+ * as the replicas.
  */
 import type { Entry } from "../../../src/store/command.ts";
 import { allOf, rangeStart } from "../../../src/store/ranges.ts";
@@ -31,13 +32,13 @@ export const oracle: CheckerOf = (scene) => ({
       if (id === null || reply?.type !== "outcome") continue;
       cluster.world.count("outcome-checked");
       if (carried.has(id)) continue;
-      // Told from memory, without another copy in the log: then the id must stand there under another request.
+      // A replica can answer `id-reused` without a log entry. The log must then have that id for another request.
       if (reply.outcome.type === "id-reused" && !outcomes.has(id)) {
         const taken = [...outcomes.keys()].some((name) => name !== id && plainId(name) === plainId(id));
         if (!taken) violated("X1", `${id} was told that its id is taken, and it is not`);
         continue;
       }
-      // X4: a replica refuses it before it enters the log.
+      // X4: a replica rejects such a command before it enters the log.
       if (isMisdated(reply.outcome) && !outcomes.has(id)) continue;
       const had = outcomes.get(id);
       const told = canonical(reply.outcome);
@@ -52,7 +53,7 @@ export const oracle: CheckerOf = (scene) => ({
   },
 });
 
-/** What the first answer that differs is about. One that differs in its numbers only follows from something untold. */
+/** The rule that the first mismatch violates. If only numbers differ, the cause is an earlier, unreported change. */
 function ruleOf({ command }: Carried, told: string, says: string): string {
   if (told.replaceAll(/\d+/g, "#") === says.replaceAll(/\d+/g, "#")) return "L3";
   if (command.guard !== undefined || command.operation.type === "enqueue") return "K1";

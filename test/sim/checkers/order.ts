@@ -1,4 +1,4 @@
-/** X3: a client's numbered writes take effect in their order, each once, whoever led meanwhile. */
+/** X3: a client's numbered writes take effect once each and in order, also across leader changes. */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 

@@ -1,4 +1,4 @@
-/** U1: what a client was told is not applied never takes effect, as the chosen log itself shows. */
+/** U1: a write that was reported as not applied never takes effect in the chosen log. */
 import { nameOfCommand } from "../history.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
@@ -9,7 +9,7 @@ export const outcomes: CheckerOf = ({ cluster, chosen, keys, pipelines, desk }) 
     const { carried } = replayOf(chosen);
     const refused = [
       ...[...keys.history, ...desk.asked].flatMap(({ id, notApplied }) => (notApplied && id !== null ? [id] : [])),
-      // Those who ask a replica without a gateway hear its own word.
+      // These clients call a replica directly, so their rejections come from the replica.
       ...pipelines.refused.map((id) => nameOfCommand(id, null)),
     ];
     for (const id of refused) {

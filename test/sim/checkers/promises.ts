@@ -1,7 +1,7 @@
 /**
- * A1-A3, D2, L6, T2: what is durable at an acceptor, turn after turn: the log's promise and floor never go down, not even
- * by a restart; it votes neither below the promise nor at or below the floor, nor for a stamp far ahead of its clock; every
- * answer with authority raises its counter.
+ * A1-A3, D2, L6, T2: checks an acceptor's durable state after every step. The log's promise and floor never decrease,
+ * even across restarts. The acceptor never votes below its promise, at or below its floor, or for a timestamp far ahead
+ * of its clock. Every protocol reply increases its counter.
  */
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -15,7 +15,7 @@ interface Known {
   readonly counter: number;
 }
 
-/** B1, written down once more: a judge must not trust what it judges. */
+/** The ballot order of B1, implemented independently of the code under test. */
 const outranks = (a: Ballot, b: Ballot): boolean =>
   a.round !== b.round
     ? a.round > b.round

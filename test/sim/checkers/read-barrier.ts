@@ -1,6 +1,6 @@
 /**
- * R1, R2 by real time alone: whatever began after something was acknowledged sees at least its revision, whichever keys
- * the two are about. Cheap, and independent of the search for an order.
+ * R1, R2, checked by real-time order: a read that starts after an acknowledgement sees at least that revision, for any
+ * keys. This check is cheap and independent of the linearizability search.
  */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
@@ -40,7 +40,7 @@ export const readBarrier: CheckerOf = ({ cluster, keys, crowds }) => ({
         next += 1;
       }
       cluster.world.count("order-checked");
-      // Who wrote used up a revision of its own; but a retry is told its first outcome, however late.
+      // Writes are exempt, because a late retry returns the revision of the first attempt.
       if (!point.wrote && point.revision < highest)
         violated(
           "R1",

@@ -1,4 +1,4 @@
-/** What a lookup was answered, beside what the plain registry says. Used by `registry.ts`; nobody else judges answers. */
+/** Compares lookup results with the reference model of the registry. Only `registry.ts` uses it. */
 import type { InstanceView, Lookup } from "../../../src/registry/model.ts";
 import type { Query, QueryResult } from "../../../src/replica/messages.ts";
 import { canonical } from "../replay/canonical.ts";
@@ -14,7 +14,7 @@ const stateOf = (view: InstanceView["states"][number] | PlainState) => ({
   modRevision: view.modRevision,
 });
 
-/** All of an instance that both stories tell, as text. */
+/** The members of an instance that both the result and the model have, as text. */
 export function shownInstance(one: InstanceView | PlainInstance): string {
   const { states, nodeStates, ...others } = one;
   return canonical({ ...others, states: states.map(stateOf), nodeStates: nodeStates.map(stateOf) });
@@ -48,7 +48,7 @@ export function judgeInstances(
     if (right.join() !== shown.join()) tell(right);
     return;
   }
-  // Drawn: as many as there may be, each once, of those that are asked for; and nearest first where that is asked.
+  // A random selection must have the right size and only distinct, matching instances. `near` puts the nearest first.
   const right = chosen.map(shownInstance);
   const isOne = new Set(shown).size === shown.length && shown.every((one) => right.includes(one));
   if (!isOne || shown.length !== Math.min(limit, right.length)) tell(right);
@@ -67,7 +67,7 @@ export function judgeServices(
   { services, more }: Answer<"services">,
   plain: PlainRegistry,
 ): void {
-  // In the order of keys, in which a name comes before those that it is the beginning of.
+  // Key order: a name precedes the names of which it is a prefix.
   const names = [...new Set(plain.stands.map(({ service }) => service))]
     .filter((name) => name.startsWith(prefix) && (after === null || name > after))
     .toSorted();

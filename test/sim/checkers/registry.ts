@@ -1,7 +1,7 @@
 /**
- * S1-S6: the registry, judged by what those were told who live by it. Whoever renewed in time is found, and as well as its
- * owner says; whoever fell silent goes; a lookup, however fresh, shows what a plain model reads from the log at the same
- * revision; an index tells one answer from another; and who waits is told of the first change, and of nothing else.
+ * S1-S6: checks the responses to registry clients. An instance that renews in time is found with the status that its
+ * owner set. An instance that stops renewing is removed. Every lookup equals the reference model at the same revision.
+ * Different results have different indexes. A long poll returns for the first relevant change and for no other.
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { KeyRange } from "../../../src/store/transaction.ts";
@@ -17,9 +17,9 @@ import { judgeInstances, judgeServices, shownInstance } from "./registry-answers
 import { replayOf, sameStory } from "./replay.ts";
 import type { Replay } from "./replay.ts";
 
-/** How long after a change was chosen who waits for it is told, once nothing is wrong any more. */
+/** The maximum delay between choosing a change and answering a long poll, after recovery. */
 const promptMs = 2_000;
-/** How long after it might have ended a lease is there at most, once nothing is wrong any more. */
+/** The maximum delay of a lease's expiry, after recovery. */
 const tardyMs = 6_000;
 
 export const registry: CheckerOf = (scene) => ({
@@ -35,10 +35,10 @@ export const registry: CheckerOf = (scene) => ({
   },
 });
 
-/** Nothing is promised about when leases end where clocks are wild, or were set back. */
+/** Lease expiry times are only checked if all clocks stay within the allowed skew. */
 const isTimely = ({ swarm: { clocks } }: Scene["cluster"]): boolean => clocks === "true" || clocks === "skewed";
 
-/** S1, S3: by what clients were told alone. */
+/** S1, S3: uses only the responses to clients. */
 function judgeSights({ cluster, registry: { sights, doubled } }: Scene): void {
   if (!isTimely(cluster)) return;
   for (const { who, instance, service, returnedAt, dueAt, found, expected } of sights) {
@@ -59,7 +59,7 @@ function judgeSights({ cluster, registry: { sights, doubled } }: Scene): void {
   }
 }
 
-/** S4: every answer is that of the plain model, at the same revision. */
+/** S4: every result equals that of the reference model at the same revision. */
 function judgeLooks(scene: Scene): void {
   const replay = replayOf(scene.chosen);
   const { model } = replay;
@@ -91,7 +91,9 @@ function judgeLooks(scene: Scene): void {
   }
 }
 
-/** S5: not below the newest change of what the answer rests on; nor above it, but for what may have been deleted since. */
+/**
+ * S5: the index is the revision of the last change in the result's ranges. Only deleted history allows a higher one.
+ */
 function judgeIndex(scene: Scene, replay: Replay, { who, result, revision, returnedAt }: Look): void {
   const newest = lastChange(replay.model, result.ranges, revision);
   const { index } = result;
@@ -111,7 +113,7 @@ function lastChange(model: PlainStore, ranges: readonly KeyRange[], upTo: number
 const concerns = (model: PlainStore, ranges: readonly KeyRange[], at: number): boolean =>
   model.changes[at]?.some(({ key }) => ranges.some((range) => isWithin(range, key))) ?? false;
 
-/** S5: one question, one index, one answer; whoever has it need not be told again. By answers alone. */
+/** S5: equal queries with equal indexes have equal results. Uses only the responses. */
 function judgeIndices({ cluster, registry: { looks } }: Scene): void {
   const known = new Map<string, Look>();
   for (const look of looks) {
@@ -130,7 +132,7 @@ function judgeIndices({ cluster, registry: { looks } }: Scene): void {
   }
 }
 
-/** S6: who waited was told of the first change after the place it waited from; early of nothing else, and soon. */
+/** S6: a long poll promptly reports the first change after its start revision, and no unrelated change. */
 function judgeWaits(scene: Scene): void {
   const { cluster, chosen, healthyFrom } = scene;
   const replay = replayOf(chosen);
@@ -143,7 +145,7 @@ function judgeWaits(scene: Scene): void {
     const where = `${who} waited from ${since} on, at ${calledAt}, until ${returnedAt}`;
     cluster.world.count(told === null ? "wait-over" : "wait-checked", who);
     if (told !== null && told !== first) {
-      // Where history is gone it is told to look again.
+      // If history was compacted, the long poll returns so that the client reads again.
       const kept = mayBeginAt(scene, replay, returnedAt);
       if (told >= kept || told > first)
         violated(
@@ -159,7 +161,7 @@ function judgeWaits(scene: Scene): void {
   }
 }
 
-/** R1: whatever was acknowledged before a linearizable lookup began is in it. */
+/** R1: a linearizable lookup includes everything that was acknowledged before it started. */
 function judgeOrder({ cluster, registry: { looks } }: Scene): void {
   const byReturn = looks.toSorted((a, b) => a.returnedAt - b.returnedAt);
   let [highest, next] = [0, 0];
@@ -175,7 +177,7 @@ function judgeOrder({ cluster, registry: { looks } }: Scene): void {
   }
 }
 
-/** S2, S3: what is in the log at all, whoever looks. Nothing is left in the end. */
+/** S2, S3: checks the registry's keys at every revision of the log. No instance is left at the end. */
 function judgeKeys(scene: Scene): void {
   const { model } = replayOf(scene.chosen);
   const story = sameStory(scene);
@@ -204,7 +206,7 @@ function judgeKeys(scene: Scene): void {
     violated("S2", `in the end there are still ${left.map((key) => JSON.stringify(key)).join(", ")}`);
 }
 
-/** S2, H1: whoever is silent goes soon after its time, or after its hold; and nobody unheld together with most of its herd. */
+/** S2, H1: an unrenewed lease expires soon after its TTL or hold. If most of its group is missing, it is held first. */
 function judgeEnds({ cluster, chosen, healthyFrom, expiryGuard: { percent, atLeast } }: Scene): void {
   const { model } = replayOf(chosen);
   for (const { lease, by, slot, dueAt, held, group } of model.ends) {

@@ -1,4 +1,4 @@
-/** The chosen log, carried out by the plainest model of a store there is: what every replica ought to have done. */
+/** Applies the chosen log to the reference model of the store. The result is what every replica should have done. */
 import { decodeBatch } from "../../../src/store/batch-codec.ts";
 import type { ClientReply } from "../../../src/replica/messages.ts";
 import type { Command, Outcome } from "../../../src/store/command.ts";
@@ -10,12 +10,12 @@ import type { Scene } from "./checker.ts";
 import { violated } from "./checker.ts";
 import type { ChosenLog } from "./chosen-log.ts";
 
-/** A command of the log, where it was carried out or refused for the first time. */
+/** A command at the position in the log where it was first applied or rejected. */
 export interface Carried {
   readonly command: Command;
   readonly outcome: Outcome;
   readonly slot: number;
-  /** The store's revisions before and after it. */
+  /** The store's revisions before and after the command. */
   readonly before: number;
   readonly after: number;
 }
@@ -24,7 +24,7 @@ const isMomentary = (outcome: Outcome): boolean => outcome.type === "refused" &&
 
 const isEqual = (a: Outcome, b: Outcome): boolean => canonical(a) === canonical(b);
 
-/** Where the store stood after a slot. */
+/** The state of the store after a slot. */
 export interface Stand {
   readonly revision: number;
   readonly stamp: number;
@@ -33,17 +33,17 @@ export interface Stand {
 
 export interface Replay {
   readonly model: PlainStore;
-  /** By command: every outcome that a copy of it had, in canonical text. */
+  /** By command: the outcomes of all its copies, as canonical text. */
   readonly outcomes: ReadonlyMap<string, ReadonlySet<string>>;
   /** By command: its first copy. */
   readonly first: ReadonlyMap<string, Carried>;
-  /** By command: its first copy that was judged in time, and for good. */
+  /** By command: the first copy that met its deadline and has a final outcome. */
   readonly carried: ReadonlyMap<string, Carried>;
   /** By slot; 0 is before the first. */
   readonly stands: readonly Stand[];
 }
 
-/** What somebody was told that came of a command. */
+/** The reply that a client received for a command. */
 export interface Told {
   readonly id: string | null;
   readonly reply: ClientReply | null;
@@ -56,7 +56,7 @@ export const everythingTold = ({ keys, desk, pipelines, registry }: Scene): read
   ...registry.told,
 ];
 
-/** The first command of the log of which somebody was told something else than the log says; null when there is none. */
+/** The first command whose reported outcome differs from the model's, or null if all agree. */
 export function firstAmiss(scene: Scene): (Carried & { readonly name: string; readonly told: string }) | null {
   const { carried, first: copies, outcomes } = replayOf(scene.chosen);
   let first: (Carried & { readonly name: string; readonly told: string }) | null = null;
@@ -74,8 +74,8 @@ export function firstAmiss(scene: Scene): (Carried & { readonly name: string; re
 const parted = new WeakMap<ChosenLog, { readonly slot: number; readonly revision: number }>();
 
 /**
- * How far the model and what was told are the same story. Beyond, everything differs, for whatever reason: who judges by the
- * model has nothing to say there that is about its own rule.
+ * The position up to which the model and the responses agree. Checkers that use the model stop there, because later
+ * differences are consequences of the first one.
  */
 export function sameStory(scene: Scene): { readonly slot: number; readonly revision: number } {
   const known = parted.get(scene.chosen);
@@ -109,8 +109,8 @@ function replay(chosen: ChosenLog): Replay {
       const name = nameOfCommand(command.id, command.fingerprint);
       const after = model.revision;
       outcomes.set(name, (outcomes.get(name) ?? new Set()).add(canonical(outcome)));
-      // A later copy is told what the first one did; once that is forgotten, it must not be carried out again. But what was
-      // refused for a moment only is judged anew when its client asks again (X6).
+      // A later copy gets the outcome of the first. It must not be applied again after that outcome has expired. Only a
+      // temporary rejection is evaluated again on a retry (X6).
       const known = carried.get(name);
       const isAnew = known !== undefined && isMomentary(known.outcome) && !isEqual(known.outcome, outcome);
       const earlier = isAnew ? undefined : known;

@@ -1,6 +1,6 @@
 /**
- * R3: a `session` read is served at or above the revision it names, and so never goes back for its client; and what it
- * shows is what the store held at the revision it says: no key may show a change that came later, nor miss one before.
+ * R3: a `session` read is served at or above the requested revision, so a client's reads are monotonic. A read returns
+ * the state at its reported revision: it includes all earlier changes and no later ones.
  */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
@@ -26,7 +26,7 @@ export const sessions: CheckerOf = ({ cluster, keys, crowds }) => ({
       if (asked.type !== "get" || reply.result.type !== "entry") continue;
       const shown = reply.result.entry?.modRevision ?? 0;
       if (shown > reply.revision) violated("R3", `${client} was shown ${shown} at revision ${reply.revision}`);
-      // An absent key may have been deleted by somebody who was never told so.
+      // An absent key may have been deleted by a request that was never acknowledged.
       const missed = changes.get(asked.key)?.find((at) => at > shown && at <= reply.revision);
       if (shown > 0 && missed !== undefined)
         violated("R3", `${client} at revision ${reply.revision} was shown ${asked.key}@${shown}, not @${missed}`);

@@ -1,4 +1,4 @@
-/** L2, L3, L7: replicas that have applied the same slots hold the same logical rows, during the storm and after it. */
+/** L2, L3, L7: replicas that have applied the same slots hold the same logical rows, during and after the faults. */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 
@@ -6,7 +6,7 @@ export const stores: CheckerOf = ({ cluster }) => {
   const digests = new Map<number, { readonly region: string; readonly digest: string }>();
   const look = (): void => {
     for (const { region, store, up } of cluster.replicas.values()) {
-      // What was in the memory of one that is down may be ahead of its rows.
+      // The memory of a stopped replica may be ahead of its rows.
       if (!up || store.loading || !store.exists) continue;
       const slot = store.appliedSlot;
       const digest = store.digest();

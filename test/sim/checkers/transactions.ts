@@ -1,7 +1,7 @@
 /**
- * V1, V2, V3, R1: the whole store, judged along the chosen log. The log gives the order, so nothing has to be searched for:
- * what began after something ended comes after it in the log, and every read, of one key, of a range, of a transaction, now
- * or in the past, shows exactly what the log says for its revision. Accounts always hold what they held together.
+ * V1, V2, V3, R1: checks the whole store against the order of the chosen log, without a search. An operation that
+ * starts after another has ended follows it in the log. Every read of a key, range or transaction returns exactly the
+ * model's state at its revision, current or past. The sum of the accounts never changes.
  */
 import type { ClientReply, Query } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/command.ts";
@@ -35,7 +35,7 @@ export const transactions: CheckerOf = (scene) => ({
   },
 });
 
-/** @throws {Error} unless all accounts are there, or none, and hold `total`; what one transfer wrote has one revision. */
+/** @throws {Error} if existing accounts do not sum to `total`, or if one transfer has several revisions. */
 function judgeAccounts(entries: readonly Entry[], where: string): void {
   if (entries.length === 0) return;
   const held = entries.map(({ value }) => amountIn(value));
@@ -77,15 +77,15 @@ function judgeRead(
   if (query.range.range.key === accountRange.key) judgeAccounts(result.range.entries, `${client} at revision ${at}`);
 }
 
-/** Something that ended, and where it stands in the log. */
+/** A completed operation and its position in the log. */
 interface Point {
   readonly what: string;
   readonly calledAt: number;
   readonly returnedAt: number;
-  /** The store's revisions before and after it: equal for what changed nothing. */
+  /** The store's revisions before and after the operation. They are equal if it changed nothing. */
   readonly before: number;
   readonly after: number;
-  /** Null for reads, which have no place of their own. */
+  /** Null for reads, which are not in the log. */
   readonly slot: number | null;
 }
 

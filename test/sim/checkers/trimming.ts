@@ -1,4 +1,4 @@
-/** L5: votes go only once a majority of replicas had durably applied their slots, and the kept tail above them. */
+/** L5: a vote is deleted only after a majority of replicas has durably applied its slot and `keptSlots` more. */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 

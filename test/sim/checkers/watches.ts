@@ -1,7 +1,7 @@
 /**
- * N1-N4: every answer to a watcher holds exactly the changes of its range, in order, between the place it asked from and the
- * place it is told to go on from, as the replayed log has them; whichever replica answered, and whoever did before. Once all
- * is healed, answers come soon, and in the end every watcher was told of all that was chosen before it was to stop.
+ * N1-N4: every watch response contains exactly the changes of its range between its start and its next position, in log
+ * order. This holds regardless of which replicas answer. After recovery, responses arrive promptly. At the end, every
+ * watcher has received all changes chosen before it was stopped.
  */
 import type { EventPlace, StoreEvent } from "../../../src/store/events.ts";
 import type { Question } from "../actors/watchers.ts";
@@ -14,10 +14,10 @@ import { violated } from "./checker.ts";
 import type { ChosenLog } from "./chosen-log.ts";
 import { replayOf, sameStory } from "./replay.ts";
 
-/** How long after a change was chosen who waits for it is told, once nothing is wrong any more. */
+/** The maximum delay between choosing a change and answering a waiting watch, after recovery. */
 const promptMs = 2_000;
 
-/** Until then after everything is healed one may join a question whose answer was lost before. */
+/** For this long after recovery, a watcher may still join a shared request whose response was lost. */
 const lostMs = 1_000;
 
 export const watches: CheckerOf = (scene) => ({
@@ -39,16 +39,16 @@ export const watches: CheckerOf = (scene) => ({
     for (const name of new Set(watchers.questions.map(({ watcher }) => watcher))) {
       const last = watchers.questions.findLast(({ watcher, told }) => watcher === name && told !== null);
       if (last?.told === null || last?.told === undefined) violated("liveness", `${name} was not told anything`);
-      // It has only just been told where to begin again.
+      // The last response only reported a compaction.
       if (typeof last.told === "number") continue;
-      // It may have looked back in the very end: then what it heard before counts.
+      // The watcher may have rewound at the end, so use the furthest position that it reached.
       const places = watchers.questions.flatMap(({ watcher, told }) =>
         watcher === name && told !== null && typeof told !== "number" ? [told.next] : [],
       );
       const next = places.reduce((far, one) => (isBefore(far, one) ? one : far));
-      // An answer that waited says where it stood when it began to: what it did not concern may have happened since.
+      // A response after a wait has the position at the start of the wait. Unrelated changes may follow it.
       const [missed] = toldFrom(model, { ...last, from: next });
-      // Where clocks were set, leases may end so late that nobody watches any more.
+      // After clock jumps, leases may expire when the watchers have already stopped.
       if (missed !== undefined && chosenAtOf(chosen, missed) < watchers.stoppedAt)
         violated("N4", `${name} was told of everything before ${next.revision}, not of ${canonical(missed)}`);
     }
@@ -79,7 +79,7 @@ function judgeAnswer(model: PlainStore, { watcher, followed, from, told }: Quest
   if (shown.join() !== expected.join()) violated("N1", `${where}, in the wrong order: ${shown.join(" ")}`);
 }
 
-/** What concerns a watcher from one place on, up to another: in order. */
+/** The changes that match a watcher's filter between two positions, in order. */
 export function toldFrom(
   model: PlainStore,
   { followed, from }: Pick<Question, "followed" | "from">,
@@ -106,7 +106,7 @@ function asEvent({ key, revision, entry, previous }: PlainChange, withPrevious: 
 const chosenAtOf = (chosen: ChosenLog, { revision: made }: PlainChange): number =>
   chosen.chosenAt(replayOf(chosen).stands.findIndex(({ revision }) => revision >= made));
 
-/** A question that waits is answered as soon as there is something to tell. */
+/** A waiting watch request is answered promptly after a matching change. */
 function judgeDelay({ cluster, chosen, watchers, healthyFrom }: Scene): void {
   const { model } = replayOf(chosen);
   for (const { watcher, followed, from, calledAt, returnedAt } of watchers.questions) {
@@ -123,7 +123,7 @@ function judgeDelay({ cluster, chosen, watchers, healthyFrom }: Scene): void {
   }
 }
 
-/** "From now on" leaves nothing out that comes after it was asked for, and repeats nothing that was acknowledged before. */
+/** A watch "from now" misses no later change, and repeats no change that was acknowledged before the request. */
 function judgeBeginnings({ cluster, desk, keys, watchers }: Scene): void {
   for (const { calledAt, place } of watchers.beginnings) {
     for (const { reply, returnedAt } of [...desk.asked, ...keys.history]) {

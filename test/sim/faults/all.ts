@@ -37,7 +37,7 @@ const faults: readonly Fault[] = [
 
 export const faultNames: readonly string[] = faults.map((fault) => fault.name);
 
-/** Sets up what is wrong from the beginning. */
+/** Enables the faults that are active during the whole fault phase. */
 export function brew(cluster: Cluster): void {
   const { acceptorCrash, replicaCrash, badAlarm } = cluster.swarm;
   for (const node of cluster.acceptors.values()) node.crashChance = acceptorCrash;
@@ -47,7 +47,7 @@ export function brew(cluster: Cluster): void {
   }
 }
 
-/** One more thing goes wrong, or the links are healed. */
+/** Injects one random fault, or repairs the links. */
 export function strike(cluster: Cluster): void {
   const { world, swarm } = cluster;
   const taking = [healLinks, ...faults.filter(({ name }) => swarm.faults.has(name))];
@@ -59,7 +59,7 @@ export function strike(cluster: Cluster): void {
   }
 }
 
-/** Everything works again from now on, but for what can never be mended: acceptors that lost their rows. */
+/** Ends all faults. Acceptors that lost their rows cannot be repaired. */
 export function heal(cluster: Cluster): void {
   cluster.network.calm();
   rightClocks(cluster);

@@ -1,6 +1,6 @@
 /**
- * Clocks: set forward or back, standing still, running too fast or too slow. Only in runs whose clocks may be wild, or
- * wrong: then a majority of the acceptors' clocks is right, and nobody else's need be.
+ * Clock faults: jumps, stops and drift. They occur only in the clock modes `set-back`, `wild` and `wrong`. In mode
+ * `wrong`, a majority of the acceptors' clocks stays correct.
  */
 import type { Clock } from "../clocks.ts";
 import type { Cluster } from "../cluster.ts";
@@ -38,7 +38,7 @@ export const wildClock: Fault = {
   },
 };
 
-/** Clocks that may be wrong where a majority of the acceptors' must be right: all others, and those of a minority. */
+/** The clocks that may fail in mode `wrong`: those of all replicas, all gateways and a minority of the acceptors. */
 function fallibleClocks({ regions, acceptors, replicas, gateways }: Cluster): readonly Clock[] {
   const minority = regions.slice(0, Math.floor((regions.length - 1) / 2));
   const voters = [...acceptors.values()].filter(({ region }) => minority.includes(region));
@@ -72,20 +72,20 @@ export const wrongClock: Fault = {
   },
 };
 
-/** How wrong the clocks are from the beginning. Skewed ones never differ by more than 400 ms: `maxSkewMs` is 500. */
+/** Sets the initial clock errors. Skewed clocks differ by at most 400 ms, and `maxSkewMs` is 500. */
 export function setClocks(cluster: Cluster): void {
   const { world, swarm } = cluster;
   if (swarm.clocks === "true" || swarm.clocks === "set-back") return;
   for (const clock of clocksOf(cluster)) clock.set(world.between(-190, 190), 1 + world.between(-1e-4, 1e-4));
 }
 
-/** Where a majority of the acceptors' clocks is right, the others stay as wrong as they are: that must do no harm. */
+/** Repairs the clocks after the fault phase. In mode `wrong` they keep their errors, which must be harmless. */
 export function rightClocks(cluster: Cluster): void {
   const { world, swarm } = cluster;
   const clocks = clocksOf(cluster);
-  // Those that were set back are right again by being set forward, which makes states look older, not younger.
+  // Correcting these clocks moves them forward, which only makes states appear older.
   if (swarm.clocks === "set-back") for (const clock of clocks) clock.set(0);
-  // A batch that only a clock far ahead has voted for waits until a majority of clocks reaches its stamp (T2).
+  // A batch accepted only by an acceptor with a fast clock waits until a majority of clocks reaches its timestamp (T2).
   const ahead = Math.max(0, ...clocks.map(({ latest }) => latest - world.now));
   if (swarm.clocks === "wild") for (const clock of clocks) clock.set(ahead);
 }

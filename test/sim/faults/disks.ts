@@ -1,4 +1,4 @@
-/** Disks: for a while some of an object's transactions fail in the middle, and are rolled back. */
+/** Disk faults: for a while, some of an object's transactions fail midway and are rolled back. */
 import { anyRegion } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 

@@ -1,10 +1,10 @@
-/** A kind of fault: something that goes wrong now and then while the storm lasts. */
+/** The interface of a fault, which is injected at random times during the fault phase. */
 import type { Cluster } from "../cluster.ts";
 
 export interface Fault {
-  /** Drawn or not by the seed (`swarm.ts`); counted under its own names when it strikes. */
+  /** The seed enables faults by this name (`swarm.ts`). Their counters can have other names. */
   readonly name: string;
-  /** How often it strikes, beside the others. */
+  /** The frequency relative to the other faults. */
   readonly weight: number;
   strike(cluster: Cluster): void;
 }

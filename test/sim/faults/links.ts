@@ -1,4 +1,4 @@
-/** Links: cut in one direction or in both, between two regions or around one, and slow. */
+/** Network faults: links cut in one or both directions, isolated regions and slow regions. */
 import { anyRegion } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
@@ -14,7 +14,7 @@ export const cutLink: Fault = {
   },
 };
 
-/** A region hears nobody, or is heard by nobody, or both: it may still believe that it leads. */
+/** Cuts a region's incoming links, outgoing links or both. Its replica may still act as the leader. */
 export const isolate: Fault = {
   name: "isolate",
   weight: 1,

@@ -1,4 +1,4 @@
-/** Machines: whole regions down, objects evicted in the middle of the protocol, rejecting, or replaced while still running. */
+/** Machine faults: region outages, and objects that are evicted, overloaded or replaced while they still run. */
 import { anyRegion } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
@@ -38,7 +38,7 @@ export const restartGateway: Fault = {
   },
 };
 
-/** The platform rejects calls to an object that is given too many: they were certainly not carried out. */
+/** The platform rejects calls to an overloaded object. These calls are certainly not executed. */
 export const overload: Fault = {
   name: "overload",
   weight: 1,
@@ -62,7 +62,7 @@ export const acceptorZombie: Fault = {
   },
 };
 
-/** Leaders most of all: an old one that goes on proposing beside its successor. */
+/** Prefers the leader, whose old instance then keeps proposing alongside the new one. */
 export const replicaZombie: Fault = {
   name: "replica-zombie",
   weight: 2,

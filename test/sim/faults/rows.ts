@@ -1,7 +1,7 @@
 /**
- * Rows: what an object stored is lost, set back to an older copy, or replaced by another object's. For a replica that is
- * harmless, as long as a majority of them keeps its own (L5). An acceptor must notice, and never vote again (F1, F2, F5);
- * so at most a minority of them is ever hit, and only in a founded namespace.
+ * Storage faults: an object's rows are lost, restored from an old backup or replaced by another object's rows. This is
+ * harmless for a minority of the replicas (L5). An acceptor must detect it and never vote again (F1, F2, F5). The fault
+ * therefore affects at most a minority of the acceptors, and only after initialization.
  */
 import type { Cluster } from "../cluster.ts";
 import type { AcceptorNode } from "../nodes/acceptor-node.ts";
@@ -36,7 +36,7 @@ export const replicaAmnesia: Fault = {
   },
 };
 
-/** One more acceptor may forget: fewer than a majority would have. */
+/** Whether a majority stays intact if one more acceptor loses its rows. */
 function mayForget(cluster: Cluster): boolean {
   const forgetful = [...cluster.acceptors.values()].filter((acceptor) => acceptor.amnesia !== null);
   return forgetful.length < Math.floor((cluster.regions.length - 1) / 2);
@@ -45,7 +45,9 @@ function mayForget(cluster: Cluster): boolean {
 const isWhole = (acceptor: AcceptorNode): boolean =>
   acceptor.up && acceptor.amnesia === null && acceptor.storage.enrolment?.open === true;
 
-/** Once it is up again, and has voted since: a copy that nothing was added to is no older state. */
+/**
+ * Restores the backup once the acceptor is up and has voted again. Before that, the backup equals the current state.
+ */
 function restoreSoon(cluster: Cluster, acceptor: AcceptorNode, tries: number): void {
   if (!mayForget(cluster) || acceptor.amnesia !== null) return;
   if (isWhole(acceptor) && acceptor.hasOldBackup) acceptor.restore();

@@ -1,4 +1,4 @@
-/** Versions: some objects and gateways already run the next one, whose messages the others do not understand. */
+/** Version skew: some objects and gateways run the next version, whose messages the others do not understand. */
 import { anyRegion } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 

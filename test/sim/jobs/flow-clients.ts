@@ -21,7 +21,7 @@ function definition(version: number): Sent {
   return { method: "PUT", path: "/workflows/film", body: { steps } };
 }
 
-/** All run each minute. Their jitter spreads them over the storm. */
+/** Every schedule runs once a minute. The jitter spreads them over the fault phase. */
 export const schedules = { all1: "all", all2: "all", latest1: "latest", latest2: "latest" } as const;
 export const jitterSeconds = 25;
 
@@ -55,7 +55,7 @@ export async function startRuns(api: ApiDesk, client: string): Promise<void> {
       if (typeof id === "string") ids.push(id);
     }
     if (dice.chance(0.5)) await api.call(client, definition(dice.whole(1, 2)));
-    // Other data must not move a planned time.
+    // Changing the job's data must not move a planned time.
     if (dice.chance(0.7)) await api.call(client, schedule("all1", "all", dice.whole(1, 1000)));
     await api.pause(dice.between(1_000, 12_000));
     if (ids.length === 0) continue;

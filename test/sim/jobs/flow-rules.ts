@@ -1,4 +1,4 @@
-/** J5 to J8, judged by the jobs that runs and schedules have added, and by the data that workers received. */
+/** Checks J5 to J8 against the jobs that runs and schedules added, and the data that workers received. */
 import { isDeepStrictEqual } from "node:util";
 import { json, listOf } from "../actors/api-answers.ts";
 import type { ApiDesk } from "../actors/api-desk.ts";

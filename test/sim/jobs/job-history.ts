@@ -1,6 +1,6 @@
 /**
- * Every state that each job ever had, from applying the chosen log to a new store. The store only provides the history:
- * the checkers judge it by the rules, and compare it with what clients were told.
+ * Every state of every job, obtained by applying the chosen log to a new store. The store only provides the history.
+ * The checkers verify it against the rules and against the responses to clients.
  */
 import { decodeBatch } from "../../../src/store/batch-codec.ts";
 import { startOf } from "../../../src/store/events.ts";

@@ -1,4 +1,4 @@
-/** J1 to J4 in the answers: everything that producers and workers were told agrees with the history of the jobs. */
+/** J1 to J4 in the responses: everything that producers and workers received agrees with the history of the jobs. */
 import { isDeepStrictEqual } from "node:util";
 import { claimOf, json, listOf } from "../actors/api-answers.ts";
 import type { ApiCall, ApiDesk } from "../actors/api-desk.ts";
@@ -60,7 +60,9 @@ export class QueueAnswers {
     }
   }
 
-  /** In a queue without limits, no job stays ready during a whole claim that returns none, or for long while one waits. */
+  /**
+   * In a queue without limits, a claim must not miss a job that is ready throughout, or wait long while one is ready.
+   */
   #missedNothing({ client, body, askedAt, returnedAt }: ApiCall): void {
     const isEmpty = claimedIn(body).length === 0;
     const { clocks } = this.#api.desk.cluster.swarm;

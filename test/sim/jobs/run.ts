@@ -1,6 +1,6 @@
 /**
- * One simulated run with jobs: `npm run sim -- --jobs`. Cluster and faults are those of `../run.ts`. The storm lasts
- * longer, because leases and schedules are slow. Afterwards the workers finish what is left, and every job must end.
+ * One simulated run with jobs: `npm run sim -- --jobs`. Cluster and faults are those of `../run.ts`. The fault phase is
+ * longer, because leases and schedules are slow. Afterwards the workers finish the remaining jobs. Every job must end.
  */
 import { json } from "../actors/api-answers.ts";
 import { ApiDesk } from "../actors/api-desk.ts";
@@ -55,7 +55,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
       if (world.now > end) violated("liveness", "a healthy cluster does not answer");
   };
 
-  // The first planned time of the schedules is in the middle of the storm.
+  // The first planned time of the schedules is in the middle of the fault phase.
   await pass(35_000);
   await passDuring(async () => {
     for (const [queue, body] of Object.entries(queues))
@@ -89,7 +89,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   isOver = true;
   await pass(restMs);
   const query = { type: "leases", after: "", limit: 1 } as const;
-  // Replicas that slept through the end catch up.
+  // A read makes idle replicas catch up.
   for (const node of cluster.replicas.values())
     node.ask({ type: "read", consistency: { type: "linearizable" }, query }, () => undefined);
   await pass(restMs);
@@ -122,7 +122,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
 const logTimeOf = ({ replicas }: Cluster): number =>
   Math.max(...[...replicas.values()].map(({ store }) => store.logTime));
 
-/** Waits until no job waits or runs. If the time is over first, the checkers name what is left. */
+/** Waits until no job is waiting or running. After a timeout, the checkers report the remaining jobs. */
 async function drained(api: ApiDesk): Promise<void> {
   const end = api.now + drainMs;
   for (const path of ["/workflows/film", ...Object.keys(queues).map((queue) => `/queues/${queue}`)]) {

@@ -1,7 +1,7 @@
 /**
- * A simulated acceptor: the executor that the Durable Object runs, on real SQLite, behind the real codec. It can fail to
- * write, crash before a turn is committed, or after it but before the answer leaves; be replaced while the old instance goes on
- * answering; and lose its rows, or be given other ones.
+ * A simulated acceptor: the production executor and codec on real SQLite. Its writes can fail. It can crash before a
+ * commit, or between the commit and the reply. It can be replaced while the old instance (a "zombie") keeps answering.
+ * Its rows can be lost or replaced.
  */
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import type { AcceptorReply, AcceptorRequest } from "../../../src/paxos/messages.ts";
@@ -15,20 +15,20 @@ import type { World } from "../world.ts";
 import { OutputGate } from "./output-gate.ts";
 import { SimSql, WriteFailed } from "./sim-sql.ts";
 
-/** What a turn looked like from outside: for the checkers. */
+/** One handled request, as the checkers see it. */
 export interface AcceptorTurn {
   readonly acceptor: AcceptorNode;
   readonly request: AcceptorRequest;
   readonly reply: AcceptorReply;
-  /** What it remembers of the log after the turn. */
+  /** The acceptor's state for the log after the step. */
   readonly after: { readonly promised: Ballot | null; readonly floor: number };
-  /** What its clock showed, in ms. */
+  /** The acceptor's clock reading, in ms. */
   readonly clock: number;
-  /** Of an instance that was replaced: its writes are not confirmed, and nothing leaves that rests on one. */
+  /** The instance was replaced. Its writes are never confirmed, and replies that depend on them are never sent. */
   readonly zombie: boolean;
 }
 
-/** What became of its rows. */
+/** How an acceptor lost its rows. */
 export type Amnesia = "emptied" | "restored" | "copied";
 
 interface Instance {
@@ -37,7 +37,7 @@ interface Instance {
   readonly executor: AcceptorExecutor;
 }
 
-/** A copy of an acceptor's rows, and when it was taken. */
+/** A copy of an acceptor's rows, with its counter at that time. */
 interface Backup {
   readonly sql: SimSql;
   readonly counter: number;
@@ -54,12 +54,12 @@ export class AcceptorNode {
   #instance: Instance;
   #zombies: Instance[] = [];
   #backup: Backup | null = null;
-  /** Restored, and not yet retired for it. */
+  /** The acceptor was restored from a backup and has not retired yet. */
   #unnoticed = false;
   amnesia: Amnesia | null = null;
   up = true;
   overloaded = false;
-  /** Chance of dying around one message; set by the run. */
+  /** Chance of a crash while handling a message. The run sets it. */
   crashChance = 0;
 
   constructor(world: World, region: string, confirmMs: number, watch: (turn: AcceptorTurn) => void) {
@@ -87,18 +87,18 @@ export class AcceptorNode {
     return this.#instance.executor.storage;
   }
 
-  /** The object is evicted or killed: memory is gone, what was committed stays. */
+  /** Evicts or kills the object. Its memory is lost, and committed rows remain. */
   restart(): void {
     this.#world.count("acceptor-restart", this.region);
     this.#instance.gate.lose();
     this.#instance = this.#open(this.#instance.sql);
   }
 
-  /** Another instance takes over; the old one goes on answering some callers, from its memory and a copy of the rows. */
+  /** Starts a new instance. The old one keeps answering some callers from its memory and a copy of the rows. */
   replace(lifeMs: number): void {
-    // The one answer that rests on no write is trusted not to come from such an instance (F6).
+    // F6 assumes that the only reply without a write never comes from a replaced instance.
     if (this.storage.enrolment?.open !== true) return;
-    // What it has written and not had confirmed never will be: it can say nothing any more.
+    // With unconfirmed writes, the old instance could never reply again. That equals a restart.
     if (this.#instance.gate.holds) return this.restart();
     this.#world.count("acceptor-zombie", this.region);
     const old = this.#instance;
@@ -113,7 +113,7 @@ export class AcceptorNode {
     this.#zombies = this.#zombies.filter((other) => other !== zombie);
   }
 
-  /** @param answer called once it leaves, if it does. */
+  /** @param answer called if and when the reply is sent. */
   receive(sent: string, answer: (reply: string) => void): void {
     if (!this.up) return;
     if (this.overloaded && this.#world.chance(0.8)) return this.#world.count("overloaded");
@@ -132,12 +132,12 @@ export class AcceptorNode {
     const dies = this.#world.chance(this.crashChance) ? this.#world.pick(["before", "after"] as const) : null;
     gate.begin();
     const turn = this.#step(this.#instance, request);
-    // Whoever asked hears that the call failed; the object goes on.
+    // The write failed. The caller gets no reply, and the object keeps running.
     if (turn === null) return gate.end(() => undefined);
     this.#world.count("acceptor-turn", `${this.region} ${inWords(request, turn.reply)}`);
     if (dies === "before") return this.restart();
     gate.end(() => {
-      // It has retired, durably.
+      // The acceptor's retirement is now durable.
       if (turn.reply.type !== "protocol") this.#unnoticed = false;
       this.#watch(turn);
       if (dies === null) say(turn.reply);
@@ -145,7 +145,7 @@ export class AcceptorNode {
     if (dies === "after") this.restart();
   }
 
-  /** The platform holds back what rests on a write that it cannot confirm, and ends the object. */
+  /** If a replaced instance writes, the platform drops its reply and stops it. */
   #zombieTurn(zombie: Instance, request: AcceptorRequest, say: (reply: AcceptorReply) => void): void {
     const before = zombie.sql.changes;
     const turn = this.#step(zombie, request);
@@ -158,7 +158,7 @@ export class AcceptorNode {
     say(turn.reply);
   }
 
-  /** @returns null when what it wrote was rolled back. */
+  /** @returns null if the writes were rolled back. */
   #step({ executor }: Instance, request: AcceptorRequest): AcceptorTurn | null {
     const clock = this.clock.now();
     try {
@@ -171,9 +171,9 @@ export class AcceptorNode {
     }
   }
 
-  // --- amnesia ---
+  // --- data loss ---
 
-  /** Remembers the rows, to be put back later. */
+  /** Copies the rows for a later `restore`. */
   backUp(): void {
     if (this.storage.enrolment?.open !== true) return;
     this.#instance.gate.confirm();
@@ -191,7 +191,7 @@ export class AcceptorNode {
     this.#instance = this.#open(this.#instance.sql);
   }
 
-  /** The rows are set back to the backup. That is forbidden (F5), and noticed by whoever has seen the later counter. */
+  /** Restores the backup, which F5 forbids. A request from a caller that has seen a higher counter reveals it. */
   restore(): void {
     if (this.#backup === null) return;
     this.#forget("restored");
@@ -217,8 +217,8 @@ export class AcceptorNode {
   }
 
   /**
-   * Noticing a restored acceptor is best effort: one whom nobody speaks to who has seen the later counter votes again.
-   * The runbook forbids that; the simulation keeps to the runbook by letting nobody through before one who notices.
+   * Detection of a restored acceptor is best effort: it keeps voting until a caller has seen a higher counter. The
+   * runbook forbids that situation. The simulation therefore drops requests until one arrives that reveals the restore.
    */
   #keptAway(request: AcceptorRequest): boolean {
     if (!this.#unnoticed || request.type !== "protocol") return false;

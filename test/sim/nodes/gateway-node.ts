@@ -1,7 +1,7 @@
 /**
- * A simulated gateway: the real code that asks replicas and acceptors, with its memory, its patience and its second
- * tries, on the simulated network and clock. It keeps nothing: when it dies, whoever waits for it hears nothing, and what
- * a request had still to do is not done.
+ * A simulated gateway: the production code that calls replicas and acceptors, with its caches, timeouts and retries, on
+ * the simulated network and clock. It stores nothing durably. After a crash, waiting clients get no response and
+ * unfinished requests stop.
  */
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import type { EventPlace } from "../../../src/store/events.ts";
@@ -27,9 +27,9 @@ import { Dialect } from "../versions.ts";
 import type { World } from "../world.ts";
 import { Witness } from "./witness.ts";
 
-/** Somebody always writes here: so short a pause is taken for quiet. */
+/** Simulated clients write constantly, so a very short pause counts as idle. */
 const quietMs = 5;
-/** Few clients share a gateway: two writes are several here. */
+/** Few clients share a simulated gateway, so two writes count as several. */
 const severalWrites = 2;
 
 /** How a gateway's calls reach objects. */
@@ -43,7 +43,7 @@ export interface GatewayWires {
   ): void;
 }
 
-/** What came of a request, as its client hears it; null: nothing was heard. */
+/** The result of a request as its client sees it. Null if no response arrived. */
 export type Heard<T> =
   | { readonly type: "answer"; readonly answer: T }
   | {
@@ -65,24 +65,24 @@ export class GatewayNode {
   #counted = { remembered: 0, inferred: 0 };
   #witness = new Witness();
   #life = 0;
-  /** Those who wait for something to be done. */
+  /** Callbacks that end the open requests after a crash. */
   readonly #waiting = new Set<() => void>();
 
   constructor(world: World, region: string, regions: readonly string[], wires: GatewayWires) {
     this.#world = world;
     this.region = region;
-    // Nearest first, as far as this gateway is concerned: its own region, then the others.
+    // Nearest first: the gateway's own region, then the others.
     this.#regions = [region, ...regions.filter((other) => other !== region)];
     this.#wires = wires;
     this.clock = new Clock(world);
   }
 
-  /** Another number after each death. */
+  /** Increases with every restart. */
   get life(): number {
     return this.#life;
   }
 
-  /** Its isolate ends: requests under way are lost to their clients, and the memory is empty. */
+  /** Ends the isolate. Open requests get no response, and the caches are emptied. */
   restart(): void {
     this.#world.count("gateway-restart", this.region);
     this.#life += 1;
@@ -99,18 +99,18 @@ export class GatewayNode {
       const leader = leaderFor(context, request);
       if (leader !== null) this.#world.count("asked-leader", leader);
       const { reply, inDoubt } = await askInLogTime(context, request);
-      // The other refusals are outcomes that clients compare; these speak of the attempt only, so they are told as they are.
+      // Deadline rejections concern only this attempt and become problems. Other rejections stay outcomes to compare.
       if (reply.type === "outcome" && isMisdated(reply.outcome)) throw refusal(reply.outcome, inDoubt);
       return reply;
     }, heard);
   }
 
-  /** Where "from now on" begins. */
+  /** Reads the position at which a watch "from now" starts. */
   now(range: KeyRange, heard: (reply: Heard<EventPlace>) => void): void {
     this.serve(async (context) => fromNow(context, { range }), heard);
   }
 
-  /** @param maxBytes of one answer; null: as many as the gateway asks for. */
+  /** @param maxBytes the size limit of one response. Null uses the gateway's default. */
   readEvents(
     followed: WatchFilter,
     from: EventPlace,
@@ -129,7 +129,7 @@ export class GatewayNode {
     }, heard);
   }
 
-  /** The deadline that the gateway gives a write, so that no late attempt outlives its outcome's memory (X1). */
+  /** The deadline for a write. It ensures that no attempt is applied after the stored outcome has expired (X1). */
   deadline(lifeMs: number): number {
     return deadlineIn(this.#context(new Steps(null)), lifeMs);
   }
@@ -142,12 +142,12 @@ export class GatewayNode {
     this.serve(async (context) => inquire(context, id, decisionDeadline(context)), heard);
   }
 
-  /** Answers a request of the public API by the deployment's own routes. */
+  /** Handles a request of the public API with the production routes. */
   fetch(request: Request, heard: (answer: Heard<HttpAnswer>) => void, interruption: Interruption | null = null): void {
     this.serve(async (context) => answerHttp(context, request), heard, new Steps(interruption));
   }
 
-  /** Answers a request by a stream, which ends with its client. @param each told every piece of it. */
+  /** Handles a streaming request until its client disconnects. @param each receives every chunk. */
   follow(request: Request, each: (text: string) => void): void {
     this.serve(
       async (context) => followHttp(context, request, each),
@@ -155,7 +155,7 @@ export class GatewayNode {
     );
   }
 
-  /** Carries out any of the gateway's real code, as a door does. */
+  /** Runs production gateway code with a request context, as a route does. */
   serve<T>(
     work: (context: RequestContext) => Promise<T>,
     heard: (reply: Heard<T>) => void,
@@ -180,7 +180,7 @@ export class GatewayNode {
       .catch((error: unknown) => this.#world.fail(error));
   }
 
-  /** Reads that this gateway answered without asking for them. */
+  /** Counts the reads that this gateway answered without their own call to a replica. */
   #countReads(): void {
     const { readsRemembered, readsInferred } = this.#memory.counters;
     for (; this.#counted.remembered < readsRemembered; this.#counted.remembered += 1)
@@ -214,7 +214,7 @@ export class GatewayNode {
           const heard = port === "acceptor" ? witness.asks(payload) : () => undefined;
           const answer = await this.#call(life, port, region, payload, timeoutMs);
           const reply = failing === null ? answer : null;
-          // Once the gateway has read it.
+          // Deferred until the gateway has processed the reply.
           world.after(0, () => heard(reply));
           return reply;
         },
@@ -245,7 +245,7 @@ export class GatewayNode {
     };
   }
 
-  /** The platform says at once that it cannot reach the object. */
+  /** Simulates the platform's immediate error for an unreachable object. */
   async #refused(life: number): Promise<null> {
     return new Promise((resolve) => {
       this.#world.after(1, () => {
@@ -256,7 +256,7 @@ export class GatewayNode {
     });
   }
 
-  /** @param life what asks; once that is over nothing is sent, and nothing goes on. */
+  /** @param life the caller's restart count. After a restart, nothing is sent and the promise never settles. */
   async #call(life: number, port: string, region: string, payload: string, timeoutMs: number): Promise<string | null> {
     const world = this.#world;
     return new Promise((resolve) => {

@@ -1,7 +1,6 @@
 /**
- * The platform's output gate, simulated: what an object wrote is confirmed a while later, several turns at once, and
- * nothing leaves it before that. When it dies first, the unconfirmed tail is lost, whole turns of it, and with it all
- * that they wanted to say.
+ * Simulates the output gate of Durable Objects. Writes are confirmed after a delay, for several steps at once. No
+ * message leaves the object before that. A crash discards all unconfirmed steps with their outgoing messages.
  */
 import type { World } from "../world.ts";
 import type { SimSql } from "./sim-sql.ts";
@@ -9,7 +8,7 @@ import type { SimSql } from "./sim-sql.ts";
 export class OutputGate {
   readonly #world: World;
   readonly #sql: SimSql;
-  /** How long a confirmation takes, in ms; 0: each turn is confirmed before the next. */
+  /** The duration of a confirmation, in ms. With 0, each step is confirmed before the next. */
   readonly #confirmMs: number;
   #open = false;
   #before = 0;
@@ -23,7 +22,7 @@ export class OutputGate {
     this.#confirmMs = confirmMs;
   }
 
-  /** A turn begins: it sees what earlier ones wrote, confirmed or not. */
+  /** Starts a step. It sees all earlier writes, including unconfirmed ones. */
   begin(): void {
     if (this.#open) return;
     this.#open = true;
@@ -31,7 +30,7 @@ export class OutputGate {
     this.#before = this.#confirmMs === 0 ? 0 : this.#sql.changes;
   }
 
-  /** The turn is over: its effects leave once all that was written up to now is confirmed. */
+  /** Ends a step. Its effects run when all writes so far are confirmed. */
   end(effects: () => void): void {
     this.#held.push(effects);
     if (this.#confirmMs === 0 || this.#sql.changes === this.#before) return this.confirm();
@@ -49,7 +48,7 @@ export class OutputGate {
     this.#close().forEach((effects) => effects());
   }
 
-  /** It died: nothing since the last confirmation has happened. */
+  /** Discards everything since the last confirmation, as a crash does. */
   lose(): void {
     if (!this.#open) return;
     if (this.#held.length > 0) this.#world.count("tail-lost");
@@ -57,7 +56,7 @@ export class OutputGate {
     this.#close();
   }
 
-  /** Writes wait for their confirmation. */
+  /** Whether any writes are unconfirmed. */
   get holds(): boolean {
     return this.#held.length > 0;
   }

@@ -1,6 +1,6 @@
 /**
- * One life of a simulated replica: the executor that the Durable Object runs, on a simulated platform. What leaves the
- * object waits until the rows are confirmed; writes may fail in the middle, and the object may die between any two effects.
+ * One instance of a simulated replica, from start to crash: the production executor on a simulated platform. Outgoing
+ * messages wait until the rows are confirmed. Writes can fail midway, and the object can crash between any two effects.
  */
 import type { PlacementRule } from "../../../src/replica/leader-placement.ts";
 import type { Trimming } from "../../../src/replica/start.ts";
@@ -19,7 +19,7 @@ import { WriteFailed } from "./sim-sql.ts";
 import type { SimSql } from "./sim-sql.ts";
 import { Witness } from "./witness.ts";
 
-/** How an instance's calls reach others; `answer` is called with null when the call fails. */
+/** Sends a call to another object. `answer` receives null if the call fails. */
 export type Wire = (from: string, to: string, message: string, answer: (reply: string | null) => void) => void;
 
 export interface Wires {
@@ -27,12 +27,12 @@ export interface Wires {
   readonly peer: Wire;
 }
 
-/** What simulations make happen sooner than it would. */
+/** Settings that make rare events happen sooner in simulations. */
 export interface Tuning {
   readonly limits?: Partial<StoreLimits>;
   readonly trimming?: Trimming;
   readonly expiryGuard?: ExpiryGuard;
-  /** Absent: leadership stays where it is. */
+  /** If absent, leadership does not follow the writers. */
   readonly placement?: PlacementRule;
 }
 
@@ -45,10 +45,10 @@ export interface Surroundings {
   readonly wires: Wires;
   readonly tuning: Tuning;
   readonly confirmMs: number;
-  /** Drawn once a turn: whether it dies in this one. */
+  /** Called once per step: whether the instance crashes in it. */
   dies(): boolean;
   died(): void;
-  /** Drawn once a transaction: after how many statements it fails; null: it does not. */
+  /** Called once per transaction. @returns the number of statements after which it fails, or null. */
   failsAfter(): number | null;
   setAlarm(at: number): void;
   committed(instance: ReplicaInstance): void;
@@ -56,7 +56,7 @@ export interface Surroundings {
 
 type Answer = (reply: string | null) => void;
 
-/** A store is quiet after so long here: somebody always writes. */
+/** Simulated clients write constantly, so a store counts as idle after this short time. */
 const restMs = 15;
 
 export class ReplicaInstance {
@@ -64,13 +64,13 @@ export class ReplicaInstance {
   readonly #around: Surroundings;
   readonly #gate: OutputGate;
   readonly #executor: ReplicaExecutor;
-  /** What the rows say as long as nothing has begun the replica. */
+  /** A view of the stored rows, used until the replica has started. */
   #asleep: Store | null = null;
   #alive = true;
   #zombie: (() => void) | null = null;
-  /** Requests that were let in and have not been answered. */
+  /** Requests that were received and not yet answered. */
   readonly #open = new Set<Answer>();
-  /** What the turn under way wants to leave the object. */
+  /** The outgoing effects of the current step. */
   #leaving: (() => void)[] = [];
   #wasLoading = false;
   #isInTurn = false;
@@ -103,7 +103,7 @@ export class ReplicaInstance {
         this.#asleep = null;
         return false;
       },
-      // Checkers read the store between the turns, which can write buffered rows: the disk does not fail them.
+      // Checkers read the store between steps, which can write buffered rows. Those writes never fail.
       transaction: (work) => this.sql.transaction(work, this.#isInTurn ? this.#around.failsAfter() : null),
       after: (ms, then) => {
         let open = true;
@@ -131,7 +131,7 @@ export class ReplicaInstance {
         refuseForeign(why);
         world.count("version-refused");
       },
-      // Whatever it was, `#turn` hears of it.
+      // The error also reaches `#turn`, which handles it.
       stop: () => undefined,
       othersReadRows: () => false,
       onStarted: () => {
@@ -157,17 +157,17 @@ export class ReplicaInstance {
     return this.#asleep;
   }
 
-  /** Requests that were let in and have not been answered. */
+  /** The number of requests that were received and not yet answered. */
   get owes(): number {
     return this.#open.size;
   }
 
-  /** Writes wait for their confirmation. */
+  /** Whether any writes are unconfirmed. */
   get holds(): boolean {
     return this.#gate.holds;
   }
 
-  /** How far its rows say that it has come. */
+  /** The last slot in the stored rows. */
   get durableSlot(): number {
     const { state } = this.sql;
     if (this.#durable.state !== state) {
@@ -178,18 +178,18 @@ export class ReplicaInstance {
     return this.#durable.slot;
   }
 
-  /** Its rows, with all that it wrote. */
+  /** Confirms all writes and copies the rows. */
   confirmedCopy(): SimSql {
     this.#gate.confirm();
     return this.sql.copy();
   }
 
-  /** It was replaced: it goes on, but can confirm no write. @param ended called when it is over. */
+  /** Marks the instance as replaced. It keeps running, but no write is confirmed. @param ended called when it stops. */
   becomeZombie(ended: () => void): void {
     this.#zombie = ended;
   }
 
-  /** It stops here: whoever waits for it hears nothing, or an error. */
+  /** Stops the instance. All open requests fail. */
   end(): void {
     if (!this.#alive) return;
     this.#alive = false;
@@ -200,7 +200,7 @@ export class ReplicaInstance {
     for (const answer of abandoned) answer(null);
   }
 
-  // --- what comes in ---
+  // --- incoming events ---
 
   client(message: string, answer: Answer): void {
     const { dialect } = this.#around;
@@ -246,7 +246,7 @@ export class ReplicaInstance {
     });
   }
 
-  /** The object does something: what it wants to leave does so once the rows are confirmed, unless it dies before. */
+  /** Runs one step. Its effects are sent when the rows are confirmed, unless the instance crashes first. */
   #turn(work: () => void): void {
     if (!this.#alive) return;
     const { world } = this.#around;
@@ -264,7 +264,7 @@ export class ReplicaInstance {
     }
     const leaving = this.#leaving;
     if (this.#zombie !== null) return this.#leaveAsZombie(before, leaving);
-    // Death comes before the commit, or after it and after some of the effects.
+    // A crash happens before the commit, or after the commit and some of the effects.
     const lastBreath = this.#around.dies() ? Math.floor(world.between(-1, leaving.length + 1)) : Infinity;
     if (lastBreath < 0) return this.#around.died();
     this.#gate.end(() => {
@@ -275,7 +275,7 @@ export class ReplicaInstance {
     });
   }
 
-  /** The platform holds back what rests on a write that it cannot confirm, and ends the object. */
+  /** If a replaced instance writes, the platform drops its messages and stops it. */
   #leaveAsZombie(before: number, leaving: readonly (() => void)[]): void {
     const { world, region } = this.#around;
     if (this.sql.changes > before) {

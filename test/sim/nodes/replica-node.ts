@@ -1,6 +1,6 @@
 /**
- * A simulated replica: one object, and the instances of it that live one after the other, or for a while beside each
- * other. Its rows outlive them all, and so does its alarm.
+ * A simulated replica: one object and its successive instances, which can overlap for a while. The rows and the alarm
+ * outlive the instances.
  */
 import { encodeClientRequest } from "../../../src/wire/client-codec.ts";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
@@ -14,7 +14,7 @@ import { ReplicaInstance } from "./replica-instance.ts";
 import type { Surroundings, Tuning, Wires } from "./replica-instance.ts";
 import { SimSql } from "./sim-sql.ts";
 
-/** What a turn looked like from outside: for the checkers. */
+/** One handled event, as the checkers see it. */
 export interface ReplicaTurn {
   readonly replica: ReplicaNode;
   readonly instance: ReplicaInstance;
@@ -32,12 +32,12 @@ export class ReplicaNode {
   #backup: SimSql | null = null;
   #alarmAt: number | null = null;
   up = true;
-  /** How often its rows were lost, or replaced by other ones. */
+  /** How often the rows were lost or replaced. */
   rowsReplaced = 0;
   overloaded = false;
-  /** Chance of dying in a turn; set by the run. */
+  /** Chance of a crash in a step. The run sets it. */
   crashChance = 0;
-  /** Chance that an alarm is late, and that it rings twice. */
+  /** Chance that an alarm fires late, and chance that it fires twice. */
   badAlarmChance = 0;
 
   constructor(
@@ -74,7 +74,7 @@ export class ReplicaNode {
     return new ReplicaInstance(sql, this.#surroundings);
   }
 
-  /** Requests that were let in and have not been answered. */
+  /** The number of requests that were received and not yet answered. */
   get owes(): number {
     return this.#instance.owes;
   }
@@ -83,7 +83,7 @@ export class ReplicaNode {
     return this.#instance.store;
   }
 
-  /** The object is evicted or killed: memory is gone, what was committed stays. */
+  /** Evicts or kills the object. Its memory is lost, and committed rows remain. */
   restart(): void {
     this.#world.count("replica-restart", this.region);
     const old = this.#instance;
@@ -92,9 +92,9 @@ export class ReplicaNode {
     if (this.#alarmAt !== null) this.#ring(this.#alarmAt);
   }
 
-  /** Another instance takes over; the old one goes on, with all it has in memory and a copy of the rows. */
+  /** Starts a new instance. The old one (a "zombie") keeps running with its memory and a copy of the rows. */
   replace(lifeMs: number): void {
-    // What it has written and not had confirmed never will be: it can say nothing any more.
+    // With unconfirmed writes, the old instance could never reply again. That equals a restart.
     if (this.#instance.holds) return this.restart();
     this.#world.count("replica-zombie", this.region);
     const old = this.#instance;
@@ -108,9 +108,9 @@ export class ReplicaNode {
     this.#world.after(lifeMs, () => old.end());
   }
 
-  // --- amnesia: harmless for a minority of replicas, since all they hold follows from the log ---
+  // --- data loss: harmless for a minority of replicas, because their state follows from the log ---
 
-  /** All rows are lost: it comes back as if new. */
+  /** Deletes all rows. The replica restarts empty. */
   wipe(): void {
     this.#alarmAt = null;
     this.#replaceRows("wiped", (sql) => sql.wipe());
@@ -143,7 +143,7 @@ export class ReplicaNode {
 
   // --- calls ---
 
-  /** @param message and the answer as text, each in its sender's dialect. */
+  /** The message and the answer are text, each in its sender's version. */
   fromClient(message: string, answer: (reply: string | null) => void): void {
     this.#admit(answer)?.client(message, answer);
   }
@@ -152,7 +152,7 @@ export class ReplicaNode {
     this.#admit(answer)?.peer(message, answer);
   }
 
-  /** A client that sits right here, without a gateway and its network. */
+  /** Calls the replica directly, without a gateway or the network. */
   ask(request: ClientRequest, answer: (reply: ClientReply | null) => void): void {
     this.fromClient(this.dialect.speak(encodeClientRequest(request)), (text) => {
       answer(text === null ? null : understood(decodeClientReply(this.dialect.hear(text))));
@@ -167,7 +167,7 @@ export class ReplicaNode {
     return null;
   }
 
-  /** Goes down, or comes back. */
+  /** Stops or starts the replica. */
   setUp(up: boolean): void {
     if (this.up === up) return;
     this.up = up;

@@ -1,13 +1,13 @@
 /**
- * `Sql` on `node:sqlite` with the turn's transaction in hand, so that a crash can lose what was not committed, and with
- * the database itself in hand, so that an instance that was replaced can go on with a copy of its own.
+ * `Sql` on `node:sqlite`, with explicit transactions so that a crash can discard uncommitted writes. The database can
+ * be copied, so that a replaced instance continues with its own rows.
  */
 import { DatabaseSync } from "node:sqlite";
 import type { StatementSync } from "node:sqlite";
 import type { Sql, SqlRow, SqlValue } from "../../../src/support/sql.ts";
 import { checkPlatformLimits } from "../../support/platform-limits.ts";
 
-/** The platform could not write: the disk is full, or the process that keeps the rows is gone. */
+/** A write failed because the disk is full or the storage process is gone. */
 export class WriteFailed extends Error {}
 
 interface Prepared {
@@ -16,11 +16,11 @@ interface Prepared {
 }
 
 export class SimSql implements Sql {
-  /** How many statements may still write; null: any number. */
+  /** The number of writes before the next failure. Null means no limit. */
   #writesLeft: number | null = null;
   #database = new DatabaseSync(":memory:");
   readonly #prepared = new Map<string, Prepared>();
-  /** A transaction was begun. SQLite is told at its first write: most turns only read. */
+  /** A transaction is open. `BEGIN` is deferred to the first write, because most steps only read. */
   #isOpen = false;
   #hasWritten = false;
   #state = 0;
@@ -42,7 +42,7 @@ export class SimSql implements Sql {
     return prepared.statement.all(...bindings) as unknown as readonly SqlRow[];
   }
 
-  /** Equal as long as nothing may have changed a row: what was read is still so. */
+  /** A number that changes whenever a row may have changed. Callers use it to cache reads. */
   get state(): number {
     return this.#state;
   }
@@ -71,9 +71,9 @@ export class SimSql implements Sql {
     this.#hasWritten = false;
   }
 
-  /** All of some work, or nothing of it should it throw. @param writes after so many it fails; null: it does not. */
+  /** Runs `work` atomically. @param writes the number of writes after which it fails, or null. */
   transaction<Result>(work: () => Result, writes: number | null): Result {
-    // Whatever else throws ends the run.
+    // No savepoint is needed: any other error ends the run.
     if (writes === null) return work();
     this.#beginToWrite();
     this.#database.exec("SAVEPOINT work");
@@ -105,7 +105,7 @@ export class SimSql implements Sql {
     for (const { name } of this.#tables()) this.#database.exec(`DROP TABLE "${name}"`);
   }
 
-  /** All rows, as they are now, in a database of their own. */
+  /** Copies all rows to a new database. */
   copy(): SimSql {
     const copy = new SimSql();
     for (const { name, sql } of this.#tables()) {
@@ -123,14 +123,14 @@ export class SimSql implements Sql {
     return copy;
   }
 
-  /** From now on this reads and writes what `other` held. Not to be used through `other` any more. */
+  /** Takes over the database of `other`, which must not be used afterwards. */
   become(other: SimSql): void {
     this.#database.close();
     this.#forget();
     this.#database = other.#database;
   }
 
-  /** Hands the database on: whoever held this goes on with a copy. */
+  /** Gives the database to `heir`, and continues with a copy. */
   leaveTo(heir: SimSql): void {
     const mine = this.#database;
     heir.#database.close();

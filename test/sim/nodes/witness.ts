@@ -1,12 +1,12 @@
 /**
- * F5, from outside: what one caller heard of acceptors' counters, and whether its messages say so. A restored acceptor
- * is noticed by nothing else.
+ * Checks F5 for one caller: its messages must carry the highest counter that it has received from each acceptor. This
+ * is the only way to detect a restored acceptor.
  */
 import * as v from "valibot";
 import { decode } from "../../../src/wire/envelope.ts";
 import { violated } from "../checkers/checker.ts";
 
-/** All that is read here: acceptors and callers decode every member. */
+/** Only the members that this check needs. Acceptors and callers validate the rest. */
 const asked = v.object({
   type: v.literal("protocol"),
   address: v.object({ region: v.string(), incarnation: v.string(), seen: v.number() }),
@@ -14,10 +14,10 @@ const asked = v.object({
 const answered = v.object({ type: v.literal("protocol"), counter: v.number() });
 
 export class Witness {
-  /** By incarnation: another one counts anew. */
+  /** The highest counter by incarnation. Each incarnation has its own counter. */
   readonly #heard = new Map<string, number>();
 
-  /** @returns what to tell the answer's text. @throws {Error} for a message that says less than its sender saw. */
+  /** @returns a callback for the reply. @throws {Error} if the message has a lower counter than its sender has seen. */
   asks(message: string): (reply: string | null) => void {
     const request = decode(asked, message);
     if (!request.ok) return () => undefined;

@@ -1,4 +1,4 @@
-/** One text for equal values, whatever order their members were written in: what two stories of one outcome are compared by. */
+/** Serializes a value independently of the order of its members, so that outcomes can be compared as text. */
 export function canonical(value: unknown): string {
   if (value instanceof Uint8Array) return `<${value.join()}>`;
   if (Array.isArray(value)) return `[${value.map(canonical).join()}]`;

@@ -1,4 +1,4 @@
-/** The keys of one revision, and how ranges of them are read, as plainly as possible. Used by the other plain models. */
+/** The keys of one revision and simple range reads over them. The other reference models use it. */
 import type { Entry } from "../../../src/store/command.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
 import type { KeyRange } from "../../../src/store/transaction.ts";
@@ -11,7 +11,7 @@ export const isWithin = ({ key, end }: KeyRange, one: ByteString): boolean =>
 export const entriesIn = (keys: Keys, range: KeyRange): readonly Entry[] =>
   [...keys.values()].filter(({ key }) => isWithin(range, key)).toSorted((a, b) => (a.key < b.key ? -1 : 1));
 
-/** The place that came first. */
+/** The first entry of a queue. */
 export const firstPlace = (keys: Keys, queue: ByteString): Entry | undefined =>
   [...keys.values()].filter(({ key }) => key.startsWith(queue)).toSorted((a, b) => (a.key < b.key ? -1 : 1))[0];
 

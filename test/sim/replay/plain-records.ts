@@ -1,8 +1,8 @@
-/** What the plain store keeps, and what the checkers read of it. */
+/** The records of the store's reference model, which the checkers also read. */
 import type { Command, Entry, Outcome } from "../../../src/store/command.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
 
-/** One change of one key; `entry` null: it was deleted. */
+/** One change of one key. `entry` is null for a deletion. */
 export interface PlainChange {
   readonly key: ByteString;
   readonly revision: number;
@@ -16,7 +16,7 @@ export interface PlainLease {
   readonly renewedAt: number;
   readonly granted: boolean;
   readonly group: string | null;
-  /** A suspect is held until then. */
+  /** The end of the hold, if the lease is suspect. */
   readonly heldUntil: number | null;
 }
 
@@ -27,7 +27,7 @@ export interface LeaseHold {
   readonly heldUntil: number;
 }
 
-/** A lease that ended, and from which log time on it might have. */
+/** A lease that ended, with the log time at which it was due to expire. */
 export interface LeaseEnd {
   readonly lease: string;
   readonly by: "expire" | "revoke";
@@ -35,20 +35,20 @@ export interface LeaseEnd {
   readonly dueAt: number;
   readonly revision: number;
   readonly keys: number;
-  /** It was held before its end. */
+  /** The lease was held before it ended. */
   readonly held: boolean;
-  /** How many its herd was then, and how many of them were missing; null: it had none. */
+  /** The size of its lease group and the number of missing leases at that time. Null without a group. */
   readonly group: { readonly leases: number; readonly missing: number } | null;
 }
 
 export interface PlainLimits {
   readonly deadlineAheadMs: number;
   readonly sessionLifeMs: number;
-  /** Places that a queue takes. */
+  /** The maximum number of entries in a queue. */
   readonly queuePlaces: number;
 }
 
-/** Its earlier attempt was refused for a moment only. */
+/** Whether the command retries an attempt that was rejected temporarily. */
 export const isLaterAttempt = (
   { again, deadline }: Command,
   { outcome, deadline: before }: { readonly outcome: Outcome; readonly deadline: number },

@@ -1,19 +1,19 @@
 /**
- * The registry, written down as plainly as possible: what a lookup answers, read anew from all the keys of one revision.
- * Takes keys apart by itself, and shares no code with the registry that it judges.
+ * The reference model of the registry: it computes lookup results from all keys of one revision. It parses the keys
+ * itself and shares no code with the registry under test.
  */
 import type { Entry } from "../../../src/store/command.ts";
 import type { CheckDefinition, CheckStatus, InstanceRecord, Lookup } from "../../../src/registry/model.ts";
 import type { Keys } from "./plain-keys.ts";
 
-/** An instance, as far as answers are compared. */
+/** The members of an instance that the checkers compare. */
 export interface PlainInstance extends InstanceRecord {
   readonly service: string;
   readonly node: string;
   readonly instance: string;
   readonly status: CheckStatus;
   readonly suspect: boolean;
-  /** What each of its own checks says. */
+  /** The states of the instance's own checks. */
   readonly states: readonly PlainState[];
   readonly nodeStates: readonly PlainState[];
   readonly nodeAddress: string;
@@ -38,7 +38,7 @@ const valueOf = <Value>({ value }: Entry): Value => JSON.parse(decoder.decode(va
 const worst = (statuses: readonly CheckStatus[]): CheckStatus =>
   statuses.includes("critical") ? "critical" : statuses.includes("warning") ? "warning" : "passing";
 
-/** Where an instance is, and under which service. */
+/** The service, node and name of an instance, with its entry. */
 interface Stand {
   readonly service: string;
   readonly node: string;
@@ -84,10 +84,10 @@ export class PlainRegistry {
 
   #view(stand: Stand): PlainInstance {
     const { service, node, instance, entry } = stand;
-    // How an expired check is stored is no part of an answer.
+    // `storesExpiry` is a storage detail and does not appear in results.
     const { storesExpiry: _, ...record } = valueOf<InstanceRecord & { readonly storesExpiry?: true }>(entry);
     const states = this.#statesOf(stand, record.checks);
-    // This node stands for many machines.
+    // The node `synod` represents many machines, so its checks do not apply.
     const nodeStates = node === "synod" ? [] : this.#nodeStates(node);
     const said = [...this.#said].filter(([name]) => name.startsWith(`${service} ${node} ${instance} `));
     const leases = [entry, ...said.map(([, one]) => one.entry)].map(({ lease }) => lease ?? "");
@@ -108,7 +108,7 @@ export class PlainRegistry {
     };
   }
 
-  /** What was never said, or has run out, is critical; what stands for somebody else says what he says. */
+  /** A check without a result or with an expired one is critical. An alias check has the status of its target. */
   #statesOf(
     { service, node, instance, entry }: Stand,
     checks: readonly CheckDefinition[],
@@ -154,7 +154,7 @@ export class PlainRegistry {
   }
 }
 
-/** Those of a service's instances that are asked for, before they are put in an order or cut. */
+/** The instances that match the lookup's filters, before ordering and limiting. */
 export function chosenBy(lookup: Lookup, all: readonly PlainInstance[]): readonly PlainInstance[] {
   const lower = (texts: readonly string[]): readonly string[] => texts.map((text) => text.toLowerCase());
   const found = all.filter(({ status, tags, meta, region }) => {
@@ -176,7 +176,7 @@ export function chosenBy(lookup: Lookup, all: readonly PlainInstance[]): readonl
   return [];
 }
 
-/** The order that the lookup asks for; null where it is drawn. */
+/** The instances in the requested order. Null if that order is random. */
 export function orderedBy({ order }: Lookup, chosen: readonly PlainInstance[]): readonly PlainInstance[] | null {
   if (order.type === "name") return chosen;
   if (order.type === "weighted" || (order.type === "near" && order.seed !== undefined)) return null;

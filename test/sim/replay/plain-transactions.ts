@@ -1,7 +1,4 @@
-/**
- * What a transaction decides and reads, as plainly as the rest of the model: used by `plain-store.ts`, and by checkers of what
- * was read.
- */
+/** The reference model of a transaction's comparisons and reads. `plain-store.ts` and the read checkers use it. */
 import type { Entry } from "../../../src/store/command.ts";
 import type {
   Compare,
@@ -14,7 +11,7 @@ import type {
 import { entriesIn, lexical } from "./plain-keys.ts";
 import type { Keys } from "./plain-keys.ts";
 
-/** A transaction whose branches are chosen: all comparisons are judged against the state before it (V2). */
+/** A transaction with its branches selected. All comparisons use the state before the transaction (V2). */
 export interface Branch {
   readonly succeeded: boolean;
   readonly steps: readonly Step[];
@@ -33,7 +30,7 @@ export function branchOf(keys: Keys, { compares, success, failure }: Transaction
 export const flat = ({ steps }: Branch): readonly Plain[] =>
   steps.flatMap((step) => (step.type === "txn" ? flat(step.branch) : [step]));
 
-/** What a transaction that only reads answers in this state. */
+/** The result of a read-only transaction in this state. */
 export function readOnly(
   keys: Keys,
   transaction: Transaction,
@@ -48,7 +45,7 @@ export function readOnly(
   return { succeeded: branch.succeeded, responses: answer(branch) };
 }
 
-/** As `Ranges` promises it; actors of the simulator ask in the order of keys, and without bounds of revisions. */
+/** Models `Ranges` for the queries that simulated clients send: in key order and without revision filters. */
 export function rangeOf(keys: Keys, query: RangeQuery): RangeResult {
   const found = entriesIn(keys, query.range);
   const limit = query.limit === 0 ? Infinity : query.limit;
@@ -68,7 +65,7 @@ function compareHolds(keys: Keys, { range, result, operand }: Compare): boolean 
       case "mod":
         return inOrder((entry?.modRevision ?? 0) - operand.number, result);
       case "lease":
-        // Told apart only, here: their order is for who compares numbers.
+        // The model compares leases only for equality.
         return ((entry?.lease ?? null) === operand.lease) === (result === "equal");
       case "value":
         return entry !== null && inOrder(lexical(entry.value, operand.value), result);

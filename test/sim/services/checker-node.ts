@@ -11,7 +11,7 @@ import type { GatewayNode } from "../nodes/gateway-node.ts";
 import { SimSql } from "../nodes/sim-sql.ts";
 import type { World } from "../world.ts";
 
-/** What the process at a host does with a connection now. */
+/** How the process at a host currently responds to a connection. */
 export type Targets = (host: string) => "answers" | "hangs" | "refuses";
 
 export interface Surroundings {
@@ -40,7 +40,7 @@ export class CheckerNode {
     if (this.#up) this.#handle(async (executor) => executor.arm(this.address, payload).then(answer));
   }
 
-  /** The object loses its memory. @param up false: it stays away. */
+  /** Clears the object's memory. @param up false leaves the object down. */
   restart(up = true): void {
     this.#up = up;
     this.#executor = null;

@@ -97,7 +97,7 @@ export class Deployment {
     };
   }
 
-  /** The context of the isolate's current life. */
+  /** A request context that is valid until the isolate restarts. */
   #contextOf(isolate: GatewayNode): RequestContext {
     const found: RequestContext[] = [];
     isolate.serve(async (context) => found.push(context), ignore);

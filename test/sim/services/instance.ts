@@ -1,6 +1,6 @@
 /**
- * One instance id, and the processes that run under it one after the other. A process renews after each third of its ttl, and
- * tries each region once. A process with only an active check registers once and never again. Tells the truth what it does.
+ * One instance id and the successive processes that run under it. A process renews after each third of its TTL, and
+ * tries each region once. A process with only an active check registers only once. Its health is reported to `Truth`.
  */
 import type { Targets } from "./checker-node.ts";
 import type { Call, Deployment } from "./deployment.ts";
@@ -26,7 +26,7 @@ export class Instance {
   #openRequests = 0;
   #inDoubtUntil = 0;
 
-  /** @param isPinned it can reach only the gateway of its own region. */
+  /** @param isPinned the instance can reach only the gateway of its own region. */
   constructor(deployment: Deployment, truth: Truth, setup: Setup, isPinned = false) {
     this.#deployment = deployment;
     this.#truth = truth;
@@ -42,7 +42,10 @@ export class Instance {
     return this.#state;
   }
 
-  /** Starts a process, once no request of the last one can arrive. @param works false: it registers, and never gets ready. */
+  /**
+   * Starts a process when no request of the previous one can arrive any more.
+   * @param works false: the process registers but never becomes ready.
+   */
   async start(setup = this.#setup, works = true): Promise<void> {
     const { world } = this.#deployment;
     while (this.#openRequests > 0 || world.now < this.#inDoubtUntil) await this.#deployment.sleep(500);

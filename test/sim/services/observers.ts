@@ -1,6 +1,6 @@
 /**
- * Clients that find the service in every way: lookups, DNS, an event stream and blocking queries. The truth judges each answer.
- * It also judges each second what the waiting clients were told last, so a change that never reaches them is found.
+ * Clients that discover the service by lookups, DNS, an event stream and blocking queries. `Truth` checks each answer.
+ * It also checks the waiting clients' last results every second, to detect changes that never reach them.
  */
 import type { HttpAnswer } from "../http.ts";
 import type { Deployment } from "./deployment.ts";
@@ -43,7 +43,7 @@ const retryMs = 2_000;
 export class Observers {
   readonly #deployment: Deployment;
   readonly #truth: Truth;
-  /** What each waiting client was told last. */
+  /** The last result of each waiting client. */
   readonly #views = new Map<string, readonly string[]>();
 
   constructor(deployment: Deployment, truth: Truth) {

@@ -1,4 +1,4 @@
-/** The problems that SPEC S11 covers, and the plan of them that a seed draws. */
+/** The faults that SPEC S11 covers, and their schedule for a seed. */
 import type { Deployment, Site } from "./deployment.ts";
 
 export interface Problem {
@@ -117,7 +117,7 @@ export function planProblems(deployment: Deployment, seed: number, ttlMs: number
     const [extent] = kinds[kind];
     const count = { one: 1, majority: Math.ceil(sites.length / 2), all: sites.length }[extent];
     const offset = sites.indexOf(world.pick(sites));
-    // It ends about when leases do, or after that, or after a standby has taken over.
+    // The problem lasts about one TTL, several TTLs, or until a standby has taken over.
     const ms = world.pick([ttlMs * world.between(0.7, 1.1), ttlMs * world.between(1.2, 3), world.between(55e3, 75e3)]);
     const problem = { kind, sites: [...sites, ...sites].slice(offset, offset + count), from, until: from + ms };
     from = problem.until + world.between(ttlMs, 2 * ttlMs);

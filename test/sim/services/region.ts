@@ -5,10 +5,10 @@ export class Region {
   /** The world as the process sees it: its timers wait while it is suspended. */
   readonly world: World;
   readonly #outside: World;
-  /** What happens when the process continues. Null: it is not suspended. */
+  /** The work to run when the process resumes. Null if it is not suspended. */
   #waiting: (() => void)[] | null = null;
   up = true;
-  /** It reports that it knows only the commands of version 0.1.0. */
+  /** The region reports that it knows only the commands of version 0.1.0. */
   isOld = false;
 
   constructor(world: World) {
@@ -32,7 +32,7 @@ export class Region {
     this.#waiting ??= [];
   }
 
-  /** Timers and messages that have waited come in any order. */
+  /** Runs the delayed timers and messages in random order. */
   resume(): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = null;

@@ -1,17 +1,17 @@
-/** The ways in which a simulated instance shows that it lives, and its requests in Synod's API and in Consul's. */
+/** The health check setups of simulated instances, and their requests in the native and Consul APIs. */
 import type { Call } from "./deployment.ts";
 
 export interface Setup {
   readonly id: string;
   readonly address: string;
   readonly region: string;
-  /** `consul`: at the agent of its own machine. */
+  /** With `consul`, the instance registers at the agent of its own machine. */
   readonly api: "native" | "consul";
   /** The kind of its check, whose id is always the same. */
   readonly check: "ttl" | "http" | "tcp" | null;
   /** The instance itself has a ttl, and repeats its registration. */
   readonly renews: boolean;
-  /** Of the instance and of a ttl check. */
+  /** The TTL of the instance and of a `ttl` check. */
   readonly ttlMs: number;
   readonly intervalMs: number;
   readonly failuresBeforeCritical: number;

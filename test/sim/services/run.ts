@@ -1,6 +1,6 @@
 /**
- * One run of service discovery from one seed: instances follow their scripts while Synod has problems, and the truth judges
- * every answer. The run lasts until all limits of SPEC S11 are over.
+ * One run of service discovery from one seed. Instances follow their scripts during faults, and `Truth` checks every
+ * answer. The run lasts until all time limits of SPEC S11 have passed.
  */
 import { violated } from "../checkers/checker.ts";
 import { digestAtOnce, drawUuids } from "../http.ts";

@@ -1,4 +1,4 @@
-/** What the instances of a run do: each starts, and then lives on, dies, hangs, restarts or moves around one of the problems. */
+/** The scripts of a run's instances. Each keeps running, crashes, hangs, restarts or moves near the time of a fault. */
 import type { Deployment } from "./deployment.ts";
 import { Instance } from "./instance.ts";
 import type { Problem } from "./problems.ts";
@@ -57,7 +57,7 @@ export class Scripts {
     return undefined;
   }
 
-  /** Adds the instance that the problem endangers most, which chance alone seldom draws (S9, S10). */
+  /** Adds the instance that is most at risk from the problem, because random setups rarely include it (S9, S10). */
   #startExposed(problem: Problem): void {
     const { kind, sites, from, until } = problem;
     const isTakenOver = sites.length === 1 && until - from > 50_000;

@@ -1,6 +1,6 @@
 /**
- * Knows which instances are healthy at every moment, and judges answers by SPEC S11. It gets its knowledge from the scripts
- * of instances and problems. It never reads Synod's state or limits: the numbers here are those of SPEC.md.
+ * The ground truth of which instances are healthy at each moment, taken from the scripts of instances and problems. It
+ * checks answers against SPEC S11. It never reads Synod's state or limits: the numbers here come from SPEC.md.
  */
 import { violated } from "../checkers/checker.ts";
 import type { World } from "../world.ts";
@@ -8,17 +8,17 @@ import type { Problem } from "./problems.ts";
 import { checkTimeoutMs, hasActiveCheck } from "./registrations.ts";
 import type { Setup } from "./registrations.ts";
 
-/** A time in which an instance is healthy. Times that have not come yet are Infinity. */
+/** An interval in which an instance is healthy. Times that have not come yet are Infinity. */
 export interface Span {
   readonly setup: Setup;
-  /** When Synod had acknowledged all that the instance must send. */
+  /** When Synod had acknowledged all of the instance's initial requests. */
   acknowledgedAt: number;
   until: number;
-  /** It ended with acknowledged maintenance at this time. */
+  /** When maintenance was acknowledged, if that ended the interval. */
   maintainedAt: number;
 }
 
-/** What a client was told. */
+/** An answer that a client received. */
 export interface Answer {
   readonly by: string;
   readonly addresses: ReadonlySet<string>;
@@ -29,7 +29,7 @@ export interface Answer {
 
 const slackMs = 5_000;
 const takeoverMs = 40_000;
-/** How far answers that are not linearizable may be behind, and how long after a problem they may be further behind. */
+/** The maximum lag of answers that are not linearizable, and how long after a problem they may exceed it. */
 const lagMs = 2_000;
 const catchUpMs = 15_000;
 
@@ -91,7 +91,7 @@ export class Truth {
 
   #listedBy({ setup, acknowledgedAt }: Span): number {
     if (!hasActiveCheck(setup)) return acknowledgedAt;
-    // A Checker that has lately looked for other new checks in vain looks only every 8 s.
+    // A Checker whose recent polls found no new checks polls only every 8 s.
     return this.#deadline(acknowledgedAt, 8_000 + checkTimeoutMs + slackMs);
   }
 
