@@ -1,12 +1,11 @@
 /**
- * A doubly linked list of the numbers below `size`, in order, from which numbers are taken out and put back in the
- * reverse order ("dancing links"): what lets the search of `check.ts` go back a step at constant cost. Nothing else
- * uses it. `END` follows the last number.
+ * A doubly linked list of the numbers below `size`. Removed numbers can be reinserted in reverse order ("dancing
+ * links"), so the search in `check.ts` backtracks in constant time. `END` follows the last number.
  */
 export const END = -1;
 
 export class Chain {
-  /** One place more than numbers: place 0 is before the first and after the last. */
+  /** Index 0 is the sentinel before the first and after the last number. */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
 
@@ -19,7 +18,7 @@ export class Chain {
     return this.after(END);
   }
 
-  /** The number after one that is in the list. */
+  /** The successor of a number that is in the list. */
   after(number: number): number {
     return (this.#next[number + 1] ?? 0) - 1;
   }
@@ -30,7 +29,7 @@ export class Chain {
     this.#previous[after] = before;
   }
 
-  /** Only of the number taken last among those still out: its neighbours are then as it left them. */
+  /** Reinserts the most recently removed number. Only that number still has valid neighbours. */
   putBack(number: number): void {
     const [before, after] = this.#around(number);
     this.#next[before] = number + 1;

@@ -1,21 +1,19 @@
 /**
- * Is there an order of these calls that explains every answer and contradicts no clock? The search of Wing & Gong
- * ("Testing and Verifying Concurrent Objects", 1993) with Lowe's memory of what was tried ("Testing for
- * linearizability", 2017): two orders of the same calls that end in the same state have the same future, so the second
- * is not followed. Extended by answers that leave the state open (`step` gives several states, each is a branch), and by
- * calls whose outcome nobody knows (`output: null`), which may come late or never.
- *
- * Generic: the calls' meaning is the model's. No recursion: a history may be as long as memory allows.
+ * Searches for an order of the calls that explains every response and respects real time (Wing & Gong, "Testing and
+ * Verifying Concurrent Objects", 1993). It skips an order that has the same calls and state as an earlier one (Lowe,
+ * "Testing for linearizability", 2017). There are two extensions: `step` may return several states, and a call with an
+ * unknown outcome (`output: null`) may take effect late or never.
+ * The model defines what the calls mean. The search is iterative, so only memory limits the length of a history.
  */
 import type { Call, SequentialModel, Verdict } from "./history.ts";
 import { Pending } from "./pending.ts";
 
 export interface Budget {
-  /** Calls of the model's `step`, which is what a search costs. */
+  /** The maximum number of calls to the model's `step`. */
   readonly maxSteps: number;
 }
 
-/** Some hundred steps for each call of the longest histories, and what is remembered of them fits into memory. */
+/** Allows a few hundred steps per call of the longest histories. The visited states still fit in memory. */
 const defaultBudget: Budget = { maxSteps: 2_000_000 };
 
 export function checkLinearizable<State, Input, Output>(
@@ -26,13 +24,13 @@ export function checkLinearizable<State, Input, Output>(
   return new Search(model, calls).run(budget.maxSteps);
 }
 
-/** A call in the order, and what else could have been done in its place. */
+/** A call in the current order, with its untried alternatives. */
 interface Choice<State> {
   readonly turn: number;
-  /** Before the call. */
+  /** The state before the call. */
   readonly state: State;
   readonly outcomes: readonly State[];
-  /** The outcome after this one. */
+  /** The index of the next outcome to try. */
   readonly nextOutcome: number;
 }
 
@@ -45,7 +43,7 @@ interface Longest<State> {
   readonly left: number;
 }
 
-/** How many calls a report shows before the place where it went wrong, and after it. */
+/** How many calls a report shows before and after the point of failure. */
 const REPORTED = 10;
 
 class Search<State, Input, Output> {
@@ -64,7 +62,7 @@ class Search<State, Input, Output> {
   }
 
   run(maxSteps: number): Verdict {
-    /** The last turn that was tried after the order as it is. */
+    /** The last turn that was tried as the next call of the current order. */
     let tried = -1;
     while (this.#pending.left > 0) {
       const turn = this.#pending.nextAfter(tried);
@@ -86,7 +84,7 @@ class Search<State, Input, Output> {
     return { type: "linearizable", steps: this.#steps };
   }
 
-  /** Puts the call into the order with the first outcome that is new; false when there is none. */
+  /** Appends the call to the order with its first unvisited outcome. @returns false if there is none. */
   #follow(turn: number, outcomes: readonly State[], from: number): boolean {
     if (from >= outcomes.length) return false;
     this.#pending.take(turn);
@@ -95,7 +93,7 @@ class Search<State, Input, Output> {
     const { counter } = this.#model;
     for (const [index, outcome] of outcomes.entries()) {
       if (index < from) continue;
-      // Some call that is still pending could never follow.
+      // The counter is already too high for some pending call.
       if (counter !== undefined && counter.read(outcome) > lastCounter) continue;
       const key = `${calls} ${this.#model.text(outcome)}`;
       if (this.#tried.has(key)) continue;
@@ -108,7 +106,7 @@ class Search<State, Input, Output> {
     return false;
   }
 
-  /** Takes calls off the order until one has another outcome (-1) or can be passed over (its turn). Null: all was tried. */
+  /** Backtracks one call. @returns -1 if the call has another outcome, else its turn. Null if the order is empty. */
   #goBack(): number | null {
     const last = this.#order.pop();
     if (last === undefined) return null;
@@ -117,7 +115,7 @@ class Search<State, Input, Output> {
     return this.#follow(last.turn, last.outcomes, last.nextOutcome) ? -1 : last.turn;
   }
 
-  /** Only where the search cannot go on, so that a long search does not copy its way at every step. */
+  /** Records the longest order. Called only at dead ends, to avoid a copy at every step. */
   #remember(): void {
     const length = this.#pending.known - this.#pending.left;
     if (this.#longest !== null && length <= this.#longest.length) return;

@@ -1,6 +1,6 @@
 /**
- * Histories for the checker's tests: long ones from a seed, in which everything really happened at one moment between
- * its call and its return; and the same with one answer made wrong.
+ * Generates long histories from a seed for the checker's tests. Each call takes effect at one instant between its start
+ * and its return. A variant has one wrong response.
  */
 import { apply, emptyStore } from "./oracle.ts";
 import type { Condition, KeyValueCall, KeyValueInput, KeyValueOutput } from "./key-value-calls.ts";
@@ -10,11 +10,11 @@ export interface Shape {
   readonly calls: number;
   readonly clients: number;
   readonly keys: number;
-  /** Of all calls, how many lose their answer. Every second one of these takes effect all the same, some much later. */
+  /** The fraction of calls that lose their response. Half of them still take effect, some much later. */
   readonly unknown: number;
-  /** Of all calls, how many read the whole store. */
+  /** The fraction of calls that read the whole store. */
   readonly lists: number;
-  /** Without conditions and deletes, if false. */
+  /** Whether to include conditions and deletes. */
   readonly conditions: boolean;
 }
 
@@ -36,7 +36,7 @@ export function generateHistory(shape: Shape): readonly KeyValueCall[] {
     const held = store.entries.get(key)?.modRevision ?? null;
     const input = inputOf(shape, key, `v${number}`, held, random);
     const isRead = input.type === "get" || input.type === "list";
-    // Now and then somebody else takes a revision.
+    // Sometimes a client outside the history uses a revision.
     const taken = store.revision + (random() < 0.05 ? 1 : 0) + (isRead ? 0 : 1);
     const isDeleteOfNothing = input.type === "delete" && held === null;
     const applied =
@@ -81,7 +81,7 @@ function conditionOf(held: number | null, random: () => number): Condition {
   return { type: "unchanged-since", modRevision: Math.max(1, (held ?? 1) - (random() < 0.3 ? 1 : 0)) };
 }
 
-/** One get in the middle shows what an acknowledged put had replaced before it began. Its revision stays. */
+/** Makes one get in the middle return a value that was overwritten before it started. Its revision is unchanged. */
 export function withStaleRead(calls: readonly KeyValueCall[]): readonly KeyValueCall[] {
   const byCall = calls.toSorted((a, b) => a.calledAt - b.calledAt);
   for (let at = Math.floor(byCall.length / 2); at < byCall.length; at += 1) {
@@ -101,7 +101,7 @@ export function withStaleRead(calls: readonly KeyValueCall[]): readonly KeyValue
   throw new Error("no read to make stale");
 }
 
-/** Mulberry32: small, and the same everywhere. */
+/** Mulberry32, a small and portable generator. */
 function randomOf(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

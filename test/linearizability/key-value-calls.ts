@@ -1,10 +1,8 @@
 /**
- * Calls to Synod's store, as the simulator and the chaos runs write them down for the checker, and the part of a history
- * that concerns one key. The meaning of the calls is in `key-value-model.ts`.
- *
- * A write that was told `not-applied` has no place in a history, and one that may or may not have happened has the
- * output null. The history must hold every write to the keys it mentions; what others wrote to other keys shows as gaps
- * between revisions.
+ * The calls to Synod's store that the simulator and the chaos runs record, and their partition by key.
+ * `key-value-model.ts` defines their meaning.
+ * A history omits writes that were reported as `not-applied`. A write with an unknown outcome has the output null. The
+ * history must contain every write to the keys that it mentions. Writes to other keys appear as revision gaps.
  */
 import type { Call } from "./history.ts";
 
@@ -41,7 +39,7 @@ export type Step =
   | { readonly type: "put"; readonly key: string; readonly value: string }
   | { readonly type: "delete"; readonly key: string };
 
-/** What a get within a transaction shows; 0 and null when the key is absent. */
+/** The result of a get in a transaction. An absent key has null and 0. */
 export interface Got {
   readonly value: string | null;
   readonly modRevision: number;
@@ -53,7 +51,7 @@ export interface ListedEntry {
   readonly modRevision: number;
 }
 
-/** `revision` is the store's: the one that a write made, or at which a read was served. */
+/** `revision` is the store revision that a write created or at which a read was served. */
 export type KeyValueOutput =
   /** `modRevision` is 0 when the key is absent. */
   | { readonly type: "value"; readonly value: string | null; readonly modRevision: number; readonly revision: number }
@@ -62,7 +60,7 @@ export type KeyValueOutput =
   /** Null: the key is absent. */
   | { readonly type: "condition-failed"; readonly modRevision: number | null }
   | { readonly type: "entries"; readonly entries: readonly ListedEntry[]; readonly revision: number }
-  /** `revision` is the store's after it, whether it changed anything or not. */
+  /** `revision` is the store revision after the transaction, even if it changed nothing. */
   | { readonly type: "txn"; readonly succeeded: boolean; readonly got: readonly Got[]; readonly revision: number };
 
 export type KeyValueCall = Call<KeyValueInput, KeyValueOutput>;
@@ -80,15 +78,14 @@ export function keysOf(calls: readonly KeyValueCall[]): readonly string[] {
 }
 
 /**
- * What each key saw of the history. A list counts as a get of every key. The history is linearizable only if each part
- * is: an order of the whole, without the other keys' calls, is an order of the part. That the parts suffice is Herlihy &
- * Wing's locality (1990), and holds for values; not for lists, which read many keys at one moment, nor for revisions,
- * which all keys share. Those need the whole history.
+ * Splits the history by key. A list counts as a get of every key. If the history is linearizable, so is each part. The
+ * converse (locality, Herlihy & Wing 1990) holds for values only. Lists and revisions span all keys, so they need a
+ * check of the whole history.
  */
 export function partitionByKey(calls: readonly KeyValueCall[]): ReadonlyMap<string, readonly KeyValueCall[]> {
   const parts = new Map<string, KeyValueCall[]>(keysOf(calls).map((key) => [key, []]));
   for (const call of calls) {
-    // Of transactions no part is a call to one key: `checkStore` judges their histories as a whole.
+    // Transactions cannot be split by key. `checkStore` checks their histories as a whole.
     if (call.input.type === "txn") continue;
     if (call.input.type !== "list") parts.get(call.input.key)?.push(call);
     else for (const [key, part] of parts) part.push(asGet(call, key));

@@ -1,10 +1,9 @@
 /**
- * Synod's store, one call at a time, for the checker: what `src/store/operations.ts` promises about values, conditions
- * and revisions (SPEC R1), written again from the promise and not from the code. Leases and kept equal values are not
- * part of it; histories with transactions have a model of their own (`transaction-model.ts`).
- *
- * Revisions are one sequence: every change takes a higher one than all before it, a read is served at one that is no
- * lower. Others, who are not in the history, take revisions too, so there are gaps.
+ * The sequential model of the store's values, conditions and revisions (SPEC R1). It follows the contract of
+ * `src/store/operations.ts` and shares no code with it. It omits leases and `keepIfEqual`. Histories with transactions
+ * use `transaction-model.ts`.
+ * Revisions form one sequence. Every change has a higher revision than all earlier ones, and a read has no lower one.
+ * Clients outside the history also use revisions, so the sequence has gaps.
  */
 import { assertNever } from "../../src/support/assert.ts";
 import { checkLinearizable } from "./check.ts";
@@ -17,8 +16,9 @@ import { prepare } from "./unknown-outcomes.ts";
 import type { PreparedInput } from "./unknown-outcomes.ts";
 
 /**
- * `nameless`: there, by an unknown put of which no revision is ever seen (M1). `gone`: absent, by an unknown delete (M2).
- * `isOwed`: by an unknown put that was given this name, and was not named yet.
+ * - `nameless`: written by an unknown put whose revision is never observed (M1).
+ * - `gone`: removed by an unknown delete (M2).
+ * - `isOwed`: written by an unknown put that was assigned this revision, which no call has observed yet.
  */
 type Held =
   | { readonly type: "absent" }
@@ -30,17 +30,17 @@ export interface StoreState {
   /** All keys of the history, always in the same order. */
   readonly keys: ReadonlyMap<string, Held>;
   /**
-   * The lowest that the store's revision can be. A put that is named takes its revision at once; an unknown write that
-   * never is takes the lowest, which leaves the most room and so excludes nothing.
+   * A lower bound of the store's revision. A named put takes its observed revision. Any other unknown write takes the
+   * lowest possible one, which excludes no later call.
    */
   readonly revision: number;
-  /** M3: how many unknown calls of each kind are in the order. No part of the state's text: the order tells it. */
+  /** M3: the number of unknown calls of each kind in the order. `text` omits it, because the order implies it. */
   readonly used: ReadonlyMap<string, number>;
 }
 
 const absent: Held = { type: "absent" };
 
-/** Of prepared calls only: it leaves out what no smallest order does (`unknown-outcomes.ts`). */
+/** Accepts only prepared calls. It omits steps that occur in no minimal order (`unknown-outcomes.ts`). */
 export function storeModel(keys: readonly string[]): SequentialModel<StoreState, PreparedInput, KeyValueOutput> {
   return {
     initial: { keys: new Map(keys.map((key) => [key, absent])), revision: 0, used: new Map() },
@@ -69,7 +69,7 @@ export function storeModel(keys: readonly string[]): SequentialModel<StoreState,
   };
 }
 
-/** A write that made a revision comes below it, a read that was served at one not above it. */
+/** The store must be below the revision that a write creates, and at most at the revision of a read. */
 function lastRevisionFor(output: KeyValueOutput): number {
   switch (output.type) {
     case "put":
@@ -118,7 +118,7 @@ function shows(held: Held, value: string | null, modRevision: number): boolean {
   return held.type !== "nameless" && value === null && modRevision === 0;
 }
 
-/** Somebody was told what the key holds: an unknown call that made it so has mattered. */
+/** Records that a call observed the key, and thereby the unknown call that last changed it. */
 function seen(state: StoreState, key: string, revision: number): StoreState {
   const held = heldBy(state, key);
   if (held.type === "gone") return change(state, key, absent, revision);
@@ -153,7 +153,7 @@ function refuse(state: StoreState, key: string, condition: Condition, output: Ou
   return [seen(state, key, state.revision)];
 }
 
-/** The states in which the call took effect: where it did not, it need not be in the order. */
+/** The states after the call took effect. A call without an effect can be left out of the order. */
 function stepUnknown(state: StoreState, { input, names, mayBeNameless, equals, turn }: PreparedInput): States {
   if (input.type === "get" || input.type === "list" || input.type === "txn") return impossible;
   const { key, condition } = input;
@@ -177,14 +177,14 @@ function stepUnknown(state: StoreState, { input, names, mayBeNameless, equals, t
   return states;
 }
 
-/** What an unknown call did must matter to the next change of its key (M1, M2). Asked of puts whose condition holds. */
+/** The next change of a key must depend on the unknown call before it (M1, M2). For puts whose condition holds. */
 function mayFollow(held: Held, condition: Condition): boolean {
   if (held.type === "nameless") return condition.type === "present";
   if (held.type === "gone") return condition.type === "absent";
   return !isOwedAfter(held, condition);
 }
 
-/** Whether a name that was given away remains untold when the key changes under this condition. */
+/** Whether an assigned revision stays unobserved if the key changes under this condition. */
 function isOwedAfter(held: Held, condition: Condition): boolean {
   return held.type === "entry" && held.isOwed && condition.type !== "unchanged-since";
 }
@@ -198,7 +198,7 @@ function holds(condition: Condition, held: Held): boolean {
     case "present":
       return isPresent(held);
     case "unchanged-since":
-      // A revision that a condition names is a name: the key would be an entry.
+      // A condition observes the revision, so only a named entry can match.
       return held.type === "entry" && held.modRevision === condition.modRevision;
     default:
       return assertNever(condition, "condition");
@@ -262,8 +262,8 @@ function describeOutput(output: KeyValueOutput): string {
 }
 
 /**
- * The whole history: values, lists, and revisions as one sequence across all keys. First key by key: what is wrong with
- * one key is found there for a fraction of the steps, and reported without all the others. With transactions, as a whole.
+ * Checks the whole history: values, lists and the common sequence of revisions. It first checks each key alone, which
+ * takes fewer steps and gives shorter reports. A history with transactions is only checked as a whole.
  */
 export function checkStore(calls: readonly KeyValueCall[], budget?: Budget): Verdict {
   if (hasTransactions(calls)) return checkTransactions(calls, budget);
@@ -274,8 +274,8 @@ export function checkStore(calls: readonly KeyValueCall[], budget?: Budget): Ver
 }
 
 /**
- * Each key by itself, which is fast and leaves out what concerns several keys at once (`partitionByKey`). The worst of
- * their verdicts, with the key in its report; a budget is for each key. Steps are those of all keys.
+ * Checks each key alone (`partitionByKey`). This is fast, but misses errors that span several keys. The budget applies
+ * per key. @returns the worst verdict, with its key in the report and the steps of all keys.
  */
 export function checkRegisters(calls: readonly KeyValueCall[], budget?: Budget): Verdict {
   let steps = 0;
@@ -291,7 +291,7 @@ export function checkRegisters(calls: readonly KeyValueCall[], budget?: Budget):
   return undecided === null ? { type: "linearizable", steps } : { type: "undecided", steps, report: undecided };
 }
 
-/** One key, which is a store with one key. */
+/** A register is a store with one key. */
 function registerModel(key: string): SequentialModel<StoreState, PreparedInput, KeyValueOutput> {
   return storeModel([key]);
 }

@@ -1,6 +1,6 @@
 /**
- * Dumb twins of the checker's two halves, for its tests. A store that computes answers (the model only judges them), and
- * a judge that tries every order and every revision. It shares no code and no reasoning with either.
+ * Naive counterparts of the model and the search, for the checker's tests: a store that computes responses, and a
+ * search over every order and every revision. They share no code or reasoning with the checker.
  */
 import type { Condition, Got, KeyValueCall, KeyValueInput, KeyValueOutput } from "./key-value-calls.ts";
 
@@ -11,7 +11,7 @@ export interface DumbStore {
 
 export const emptyStore: DumbStore = { revision: 0, entries: new Map() };
 
-/** What happens if the store's revision is `revision` when it is read, or becomes it when it changes. Null: it cannot. */
+/** Applies a call that reads at `revision` or creates it. @returns null if that revision is impossible. */
 export function apply(store: DumbStore, input: KeyValueInput, revision: number): [DumbStore, KeyValueOutput] | null {
   const read = revision >= store.revision ? { ...store, revision } : null;
   if (input.type === "list") {
@@ -78,15 +78,15 @@ function conditionHolds(condition: Condition, modRevision: number | null): boole
   return modRevision === condition.modRevision;
 }
 
-/** Tries everything: for a handful of calls. */
+/** Brute force, for a few calls only. */
 export function isLinearizable(calls: readonly KeyValueCall[]): boolean {
   const revisions = calls.flatMap(({ input, output }) => [...revisionsAskedFor(input), ...revisionsOf(output)]);
-  // Unknown writes may take revisions that nobody mentions: at most one each.
+  // Each unknown write may use one revision that the history does not mention.
   const unknown = calls.filter(({ output }) => output === null).length;
   return isOrdered(calls, Math.max(0, ...revisions) + unknown, emptyStore);
 }
 
-/** An unknown write may have made them, and another one rest on it. */
+/** The revisions in a call's conditions. An unknown write may have created them. */
 function revisionsAskedFor(input: KeyValueInput): readonly number[] {
   if (input.type === "txn") return input.compares.map(({ modRevision }) => modRevision);
   if (input.type === "get" || input.type === "list" || input.condition.type !== "unchanged-since") return [];

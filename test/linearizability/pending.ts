@@ -1,35 +1,34 @@
 /**
- * The calls that an order does not hold yet, and which of them may come next. Used by the search in `check.ts` alone.
- *
- * A precedes B if A returned before B was called (Herlihy & Wing 1990); equal times are concurrent. So a call may come
- * next if it was called no later than the earliest return among those still pending. Calls without an outcome have no
- * return: they may come any time after their beginning, and nothing waits for them.
+ * The calls that are not in the order yet, and which of them may come next. Only `check.ts` uses it.
+ * A precedes B if A returned before B was called (Herlihy & Wing 1990). Equal times are concurrent. A call may
+ * therefore come next if it started no later than the earliest return of all pending calls. A call without an outcome
+ * never returns: it may come at any time after its start, and blocks no other call.
  */
 import { Chain, END } from "./chain.ts";
 import type { Call } from "./history.ts";
 
-/** Calls are named by their turn: those with an outcome by their return, the soonest first, then those without one. */
+/** A "turn" is the index of a call. Calls with an outcome come first, sorted by return time. */
 export class Pending<Input, Output> {
   /** By turn. */
   readonly calls: readonly Call<Input, Output>[];
-  /** How many of them have an outcome. */
+  /** The number of calls with an outcome. */
   readonly known: number;
-  /** How many of these are not in the order yet. */
+  /** The number of calls with an outcome that are not in the order yet. */
   left: number;
-  /** Turns of the calls with an outcome, by their beginning. */
+  /** The turns of the calls with an outcome, sorted by start time. A "place" is an index of this array. */
   readonly #turnOf: readonly number[];
-  /** The inverse: their places by beginning, for each turn. */
+  /** The inverse: the place of each turn. */
   readonly #placeOf: readonly number[];
   readonly #byCall: Chain;
   readonly #byReturn: Chain;
   readonly #unknown: Chain;
-  /** The calls with an outcome by the model's counter, and their places there. */
+  /** The calls with an outcome, sorted by the model's counter, and their positions in that order. */
   readonly #byCounter: Chain;
   readonly #counterPlaceOf: readonly number[];
   readonly #lastCounters: readonly number[];
   /** The furthest place in the order so far. */
   #furthest = -1;
-  /** What `#furthest` was before each taking. */
+  /** The value of `#furthest` before each `take`. */
   readonly #before: number[] = [];
   readonly #unknownSets = new UnknownSets();
 
@@ -57,9 +56,8 @@ export class Pending<Input, Output> {
   }
 
   /**
-   * The next turn above `turn` that real time lets come now; -1 when there is none. Known outcomes come first and the
-   * soonest return first among them, since that one holds up everything after it. Keeps nothing between calls, so the
-   * search goes on where it was after going back.
+   * The next turn above `turn` that real time allows now, or -1. Calls with an outcome come first, by return time,
+   * because the earliest return blocks all later calls. It keeps no state, so it works after backtracking.
    */
   nextAfter(turn: number): number {
     const earliest = this.#byReturn.first;
@@ -114,8 +112,8 @@ export class Pending<Input, Output> {
   }
 
   /**
-   * Which calls are in the order, exactly, and short: all places up to the furthest, except those named. A call that is
-   * left out below the furthest was pending when that one began, so there are no more exceptions than concurrent calls.
+   * An exact, short key for the set of ordered calls: the furthest place and the missing places below it. A missing
+   * call is concurrent with the furthest one, so the concurrency limits the key's length.
    */
   text(): string {
     let text = `${this.#unknownSets.current}:${this.#furthest}`;
@@ -139,9 +137,8 @@ export class Pending<Input, Output> {
 }
 
 /**
- * The sets of calls without an outcome that were ever put into an order, numbered. Such calls are no prefix of anything:
- * some are in the order and some never will be. Writing them out with every state the search remembers would cost the
- * square of the history; written out once for each set, they cost what the search really did with them.
+ * Numbers the sets of unknown calls that the search has put into an order. These sets are not prefixes, so they have no
+ * short key. Storing a set with every visited state would take memory quadratic in the length of the history.
  */
 class UnknownSets {
   readonly #numbers = new Map<string, number>([["", 0]]);

@@ -1,7 +1,7 @@
 /**
- * Synod's store with transactions, one call at a time, for the checker (SPEC V1, V2). Simpler than `key-value-model.ts`, and
- * slower: an unknown call may stand anywhere and take any revision that the history mentions and nobody is known to have
- * made, or one that it does not mention: of those the lowest, as it leaves the most room for what follows, and never read.
+ * The sequential model of the store with transactions (SPEC V1, V2). It is simpler and slower than
+ * `key-value-model.ts`. An unknown call may appear anywhere. It may take any mentioned revision that no known call
+ * created. It may also take the lowest unmentioned revision, which is never read and constrains later calls least.
  */
 import { checkLinearizable } from "./check.ts";
 import type { Budget } from "./check.ts";
@@ -17,7 +17,7 @@ type Keys = ReadonlyMap<string, Held>;
 
 export interface TransactionState {
   readonly keys: Keys;
-  /** The lowest that the store's revision can be. */
+  /** A lower bound of the store's revision. */
   readonly revision: number;
 }
 
@@ -25,18 +25,18 @@ export interface TransactionState {
 interface Named {
   readonly input: KeyValueInput;
   readonly names: readonly number[];
-  /** Those that would be noticed: a comparison that fails says that a key's last change was not this one. */
+  /** All revisions in the history. Even a failed comparison observes one, by excluding it as the key's last change. */
   readonly mentioned: ReadonlySet<number>;
 }
 
-/** What a call does in a state, if it makes this revision should it change anything. */
+/** The effect of a call on a state, given the revision for its changes. */
 interface Done {
   readonly keys: Keys;
   readonly changed: boolean;
   readonly output: KeyValueOutput;
 }
 
-/** A revision that stands for all that are not mentioned, in outputs that are never compared. */
+/** Represents any unmentioned revision, in outputs that are never compared. */
 const unmentioned = -1;
 
 export function transactionModel(): SequentialModel<TransactionState, Named, KeyValueOutput> {
@@ -68,7 +68,7 @@ function unknown(keys: Keys, at: number, { input, names, mentioned }: Named): re
   let unmentionedAfter = at + 1;
   while (mentioned.has(unmentionedAfter)) unmentionedAfter += 1;
   const unnamed = { done: carryOut(keys, input, null), revision: unmentionedAfter };
-  // Without an effect it may as well be left out.
+  // A call without an effect can be left out.
   return [...states, unnamed].flatMap(({ done, revision }) => (done.changed ? [{ keys: done.keys, revision }] : []));
 }
 
@@ -98,7 +98,7 @@ function carryOut(keys: Keys, input: KeyValueInput, revision: number | null): Do
       return { keys: after, changed: true, output };
     }
     case "txn": {
-      // All comparisons are of the state before it.
+      // All comparisons use the state before the transaction.
       const succeeded = input.compares.every(({ key, modRevision }) =>
         modRevision === 0 ? !keys.has(key) : keys.get(key)?.modRevision === modRevision,
       );
@@ -150,7 +150,7 @@ function holds(condition: Condition, held: Held | undefined): boolean {
   return held?.modRevision === condition.modRevision;
 }
 
-/** Every revision that a call names, of any key, and that no known call has made. */
+/** Adds the candidate revisions to the calls: those that the history mentions and no known call created. */
 export function named(calls: readonly KeyValueCall[]): readonly Call<Named, KeyValueOutput>[] {
   const mentioned = new Set<number>();
   const made = new Set<number>();
@@ -177,7 +177,7 @@ export function named(calls: readonly KeyValueCall[]): readonly Call<Named, KeyV
   }));
 }
 
-/** The whole history, transactions among it. */
+/** Checks a whole history that contains transactions. */
 export const checkTransactions = (calls: readonly KeyValueCall[], budget?: Budget): Verdict =>
   checkLinearizable(
     transactionModel(),

@@ -1,33 +1,7 @@
 /**
- * What can be said beforehand about writes whose outcome nobody knows. Without it each of them might stand anywhere in an
- * order, and a refused history would cost two to their number. Called by `key-value-model.ts`, whose model relies on the
- * rules below; wrong rules here would refuse good histories.
- *
- * If a history has valid orders at all, take one with as few unknown calls as possible. Removing an unknown call from it
- * then never leaves a valid order. (Removing one takes a revision away, which is no harm: gaps are allowed.) It follows:
- *
- * - **M0**: it holds no unknown read, and no unknown write whose condition does not hold at its place: without them all
- *   else is the same.
- * - A put in it is *named* if a call tells its revision before the key changes again, or by changing it: a get, a list, a
- *   refusal, or a write `unchanged-since` that revision which takes effect. The history then holds the revision, together
- *   with this value if it was read, and no acknowledged write has made it. So the revisions a put can be named by are
- *   known: its `names`. Whoever gives a put a name has to see that it is named.
- * - **M1**: an unknown put that is not named has a next call N on its key, or it could go. N reads nothing, or it would
- *   name the put; N takes effect (M0), under `always` or `present`, since `absent` fails and `unchanged-since` would name
- *   it. Before the put the key was absent: otherwise the put could go, and N would fare the same. It was not absent
- *   through an unknown delete: both could go. N is no put under `always`: the put could go. N is no unknown delete: both
- *   could go. So N is a delete that is known to have found the key, or a put under `present`.
- * - **M2**: an unknown delete finds a key whose put is named (M1: otherwise this delete would be its N). It has a next
- *   call N on its key, or it could go. N is no write under `always` that takes effect, known to have found the key or
- *   not: the delete could go. So N shows that the key is absent: a get, a list, a refusal, a put under `absent`, a delete
- *   that found nothing.
- * - **M3**: unknown puts of one key with the same condition and names are equal if none of the names was ever read: their
- *   values are never seen. Without any names `absent` and `always` are the same condition, since such a put stands only
- *   where the key is absent (M1). Unknown deletes of one key with the same condition are equal, and `present` and
- *   `always` are the same (M2). Of equal calls the one called first may stand wherever another may, so there is a smallest
- *   order that uses them in the order in which they were called.
- *
- * Nothing here needs values to be unique. If they are, a put has at most the names it was read under, which is one.
+ * Limits where writes with an unknown outcome can appear in an order. Without this, rejecting a history would take time
+ * exponential in their number. `key-value-model.ts` relies on the rules M0 to M3, which are derived at `prepare`. A
+ * wrong rule would reject valid histories.
  */
 import type { Call } from "./history.ts";
 import type { Condition, KeyValueCall, KeyValueInput, KeyValueOutput } from "./key-value-calls.ts";
@@ -36,19 +10,45 @@ import { keysOf } from "./key-value-calls.ts";
 /** A call, with what matters if its outcome is unknown. */
 export interface PreparedInput {
   readonly input: KeyValueInput;
-  /** Of a put: the revisions it can be named by. */
+  /** For a put: the revisions under which it can be observed. */
   readonly names: readonly number[];
-  /** Of a put: whether it may stand without being named (M1). */
+  /** For a put: whether it may be in the order without being named (M1). */
   readonly mayBeNameless: boolean;
-  /** M3: calls with the same text are equal, */
+  /** M3: calls with the same text are interchangeable. */
   readonly equals: string;
-  /** and this is its number among them, by their beginnings, from 0. */
+  /** The index of this call among its interchangeable calls, by start time. */
   readonly turn: number;
 }
 
 export type PreparedCall = Call<PreparedInput, KeyValueOutput>;
 
-/** The same history without those unknown calls that are in no smallest order. */
+/**
+ * Removes the unknown calls that occur in no minimal order.
+ *
+ * A minimal order is a valid order with as few unknown calls as possible, so none of them is removable. (A removal
+ * leaves a gap in the revisions, which is allowed.) These rules follow:
+ *
+ * - **M0**: the order has no unknown read, and no unknown write whose condition fails. Both would be removable.
+ * - A put is *named* if a call observes its revision before or during the next change of the key: a get, a list, a
+ *   failed condition, or a successful write `unchanged-since` that revision. The history then contains the revision,
+ *   with the put's value if it was read, and no acknowledged write created it. These candidate revisions are the put's
+ *   `names`. If the model assigns a name to a put, it must verify that a call observes it.
+ * - **M1**: an unnamed unknown put has a next call N on its key, or it would be removable. N is no read, which would
+ *   name the put. N takes effect (M0) under `always` or `present`, because `absent` fails and `unchanged-since` would
+ *   name the put. The key was absent before the put, and N is no put under `always`: otherwise the put would be
+ *   removable. Neither the previous change nor N is an unknown delete: otherwise the pair would be removable. So N is a
+ *   delete that is known to have found the key, or a put under `present`.
+ * - **M2**: an unknown delete removes a key whose put is named (otherwise the delete would be the N of M1). It has a
+ *   next call N on its key, and N is no effective write under `always`: otherwise the delete would be removable. So N
+ *   observes that the key is absent: a get, a list, a failed condition, a put under `absent`, or a delete that found
+ *   nothing.
+ * - **M3**: unknown puts with the same key, condition and names are interchangeable if none of the names was read,
+ *   because their values are never seen. For a put without names, `absent` equals `always` (M1). Unknown deletes with
+ *   the same key and condition are interchangeable, and `present` equals `always` (M2). The earliest of such calls can
+ *   replace any other, so some minimal order has them in the order of their start times.
+ *
+ * Values need not be unique. If they are, a put is read under at most one name.
+ */
 export function prepare(calls: readonly KeyValueCall[]): readonly PreparedCall[] {
   const traces = tracesOf(calls);
   const acknowledged = new Set(calls.map(({ output }) => revisionMade(output)));
@@ -68,7 +68,7 @@ export function prepare(calls: readonly KeyValueCall[]): readonly PreparedCall[]
     const names = input.type === "put" ? trace.namesFor(input.value).filter((name) => !acknowledged.has(name)) : [];
     const mayBeNameless = input.type === "put" && trace.presenceMatters && mayHold(condition, "absent");
     const mayDelete = input.type === "delete" && trace.absenceMatters && mayHold(condition, "present");
-    // M0, M1, M2: no place where it could matter.
+    // M0, M1, M2: the call cannot matter at any position.
     if (names.length === 0 && !mayBeNameless && !mayDelete) continue;
     const value = input.type === "put" && names.some((name) => trace.wasRead(name)) ? input.value : null;
     const kind = names.length === 0 && condition.type !== "unchanged-since" ? null : condition;
@@ -90,13 +90,13 @@ function revisionMade(output: KeyValueOutput | null): number | null {
   return output?.type === "deleted" && output.existed ? output.revision : null;
 }
 
-/** What the history shows of one key, apart from the writes' own answers. */
+/** The observations of one key in the history, apart from the writes' own responses. */
 class Trace {
   /** Every revision that a call names, with the values it was read with: none if it was never read. */
   readonly #named = new Map<number, Set<string>>();
-  /** M1: a call's answer may rest on the key being there, without naming the put that made it so. */
+  /** M1: a response may depend on the key's presence without naming the put that created it. */
   presenceMatters = false;
-  /** M2: a call's answer may rest on the key being absent. */
+  /** M2: a response may depend on the key's absence. */
   absenceMatters = false;
 
   name(modRevision: number, value: string | null): void {

@@ -1,11 +1,11 @@
 /**
- * Explorer: visits every state that a model can reach, breadth first, so that the first violation found is one with the
- * fewest steps. Knows nothing of Paxos: a model says where it starts, what can happen next, when two states are the
- * same, and what must hold. Of each state visited it keeps 128 bits (`fingerprints.ts`), whence it came and by what.
+ * Visits every reachable state of a model breadth first, so the first violation has a shortest trace. It is independent
+ * of Paxos: the model supplies the initial state, successors, state equality and invariants. For each state it stores a
+ * 128-bit fingerprint (`fingerprints.ts`), the parent and the event.
  */
 import { Fingerprints } from "./fingerprints.ts";
 
-/** One thing that can happen, in words, and the state after it. */
+/** The description of a possible event, and the state after it. */
 export interface Successor<State> {
   readonly event: string;
   readonly state: State;
@@ -16,11 +16,11 @@ type Predicates<State> = Readonly<Record<string, (state: State) => boolean>>;
 export interface Model<State> {
   readonly initial: State;
   successors(state: State): Iterable<Successor<State>>;
-  /** States with the same text are the same state: whatever can change the future or an invariant must be in it. */
+  /** States with equal texts are equal. The text must include everything that affects successors or invariants. */
   canonical(state: State): string;
-  /** True in every state, or the exploration ends there. */
+  /** Must hold in every state. A violation ends the exploration. */
   readonly invariants: Predicates<State>;
-  /** True in some state, or the exploration has shown nothing. */
+  /** Must hold in some state. They show that the exploration reached the interesting cases. */
   readonly landmarks: Predicates<State>;
 }
 
@@ -28,7 +28,7 @@ export interface Violation {
   /** The invariant's name, or `assertion` when the code under test threw. */
   readonly invariant: string;
   readonly detail: string;
-  /** What happened, from the initial state on: no shorter run breaks it. */
+  /** A shortest sequence of events from the initial state to the violation. */
   readonly trace: readonly string[];
 }
 
@@ -43,7 +43,7 @@ export interface Exploration {
   readonly violation: Violation | null;
 }
 
-/** @param maxStates a larger model is a mistake in its budgets. @throws {RangeError} beyond it: nothing is cut short silently. */
+/** @throws {RangeError} beyond `maxStates`, which means that the model's budgets are too large. */
 export function explore<State>(model: Model<State>, maxStates = 5_000_000): Exploration {
   const visited = new Fingerprints();
   // For each state, in the order of discovery: which state it was reached from, and by which of the events.

@@ -1,8 +1,8 @@
 /**
- * A set of texts that remembers 128 bits of each instead of the text: millions of states fit in memory. The bits are
- * those of MurmurHash3 (x86, 128 bits), which spreads like chance but resists no adversary: no states are chosen to
- * collide. Two of n texts share their fingerprint with a probability of about n² / 2^129: for a hundred million states
- * less than 1 in 10^22. A collision would hide a state; it could never invent a violation.
+ * A set of strings that stores only a 128-bit hash of each, so that millions of states fit in memory. The hash is
+ * MurmurHash3 (x86, 128 bits), which suffices because states are not adversarial. The chance of a collision among n
+ * strings is about n² / 2^129, or less than 1 in 10^22 for a hundred million. A collision could hide a state, but could
+ * never cause a false violation.
  */
 
 const initialCapacity = 1 << 12;
@@ -66,7 +66,7 @@ const c2 = 0xab0e9789;
 const c3 = 0x38b34ae5;
 const c4 = 0xa1e38b93;
 
-/** Two characters make one word of a block; the tail is filled with zeros, and the length tells it apart. */
+/** Two characters form one word of a block. The last block is padded with zeros, and the length is hashed too. */
 function fingerprint(text: string, into: Uint32Array): void {
   let [h1, h2, h3, h4] = [0, 0, 0, 0];
   const word = (at: number): number =>

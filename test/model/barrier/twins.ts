@@ -1,4 +1,6 @@
-/** Every broken twin of the read barrier's model: `barrierTwins`. The class comes first, and then what it is caught by. */
+/**
+ * The twins of the read barrier's model: first the broken classes, then `barrierTwins` with the expected violations.
+ */
 import { stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import type { ProtocolReply } from "../../../src/paxos/messages.ts";
 import { Barriers } from "../../../src/replica/barriers.ts";
@@ -38,7 +40,7 @@ class TakesTheLowest extends Barriers<Reader> {
   }
 }
 
-/** Lets a reader share the barrier that is under way. */
+/** Lets a reader join a barrier that has already started. */
 class LetsLateReadersJoin extends Barriers<Reader> {
   asking = false;
   late: readonly Reader[] = [];
@@ -60,7 +62,7 @@ class LetsLateReadersJoin extends Barriers<Reader> {
   }
 }
 
-/** Takes an answer to an earlier barrier for one to the latest. */
+/** Counts an answer to an earlier barrier for the latest one. */
 class MixesBarriersUp extends Barriers<Reader> {
   latest = 0;
   override inquire(step: Step, barrier: number, applied: Slot, regions?: readonly string[]): void {
@@ -72,14 +74,14 @@ class MixesBarriersUp extends Barriers<Reader> {
   }
 }
 
-/** Serves as soon as it knows what it would have to wait for. */
+/** Serves a read as soon as the target slot is known, without waiting for it. */
 class ServesBeforeTheTarget extends Barriers<Reader> {
   override met(): readonly Completed<Reader>[] {
     return super.met(slot(Number.MAX_SAFE_INTEGER));
   }
 }
 
-/** Calls a state as current as the latest question, whichever was answered. */
+/** Measures a state's age from the latest barrier, even if an earlier one completed. */
 class CountsAgeFromTheLatestQuestion extends Barriers<Reader> {
   latest: Instant = instant(0);
   override start(step: Step, applied: Slot): void {
@@ -91,7 +93,7 @@ class CountsAgeFromTheLatestQuestion extends Barriers<Reader> {
   }
 }
 
-/** A leader that calls its state as current as the moment of applying. */
+/** A leader that measures a state's age from the time of applying. */
 class CountsAgeFromApplying extends Log {
   latest: Instant = instant(0);
   override answered(step: Step, call: LogCall, reply: ProtocolReply | null, applied: Slot): LogEvent {

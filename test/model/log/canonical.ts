@@ -1,9 +1,8 @@
 /**
- * When two states of the log's model are the same. Acceptors are interchangeable: what concerns one of them is put
- * together without its name, the three parts are sorted, and the machines' memories are read with the acceptors renamed
- * to match. Left out is what no future depends on: requests that an acceptor has carried out or must refuse, votes under a
- * ballot that can reach no majority any more, and (where nobody restores a copy) the counters. That a request is refused
- * for ever rests on A1 and A2; the state that is kept still holds it, and the model goes on to deliver it.
+ * State equality for the log's model. Acceptors are symmetric: their parts of the state are sorted without their names,
+ * and the replicas' states are renamed to match. The text omits what cannot affect the future: requests that an
+ * acceptor has handled or must reject, votes that can no longer reach a majority, and (without restores) the counters.
+ * Omitting rejected requests relies on A1 and A2. The model still keeps and delivers them.
  */
 import { outranks, sameBallot } from "../../../src/paxos/ballot.ts";
 import type { Observer } from "./observer.ts";

@@ -1,4 +1,4 @@
-/** The tests that models of the log have in common: states pinned and printed, landmarks reached, twins caught. */
+/** Shared tests for models of the log: they check the number of states, the reached landmarks and the twins. */
 import { afterAll, expect, test } from "vitest";
 import { explore } from "../explorer.ts";
 import { logModel } from "./model.ts";
@@ -10,7 +10,7 @@ export interface Pinned {
   readonly title: string;
   readonly budgets: Partial<Budgets>;
   readonly states: number;
-  /** Landmarks that these budgets reach: no others, and all of these. */
+  /** Exactly the landmarks that these budgets reach. */
   readonly reached: readonly string[];
 }
 

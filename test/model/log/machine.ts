@@ -1,8 +1,7 @@
 /**
- * One replica's part in the model of the log: the real `Log`, `Barriers`, `AcceptorGroup` and `Calls`, and around them
- * what the rest of a replica does with them and no more: it proposes its own values as soon as it leads, applies the
- * contiguous prefix of what is chosen, and remembers which calls are open. It has no opinion about the protocol. Driven
- * only by `replay.ts`, one input at a time; it is never set back, but built anew from its inputs.
+ * One replica in the model of the log: the production `Log`, `Barriers`, `AcceptorGroup` and `Calls` with a minimal
+ * driver. The driver proposes its own values as leader, applies the contiguous chosen prefix and tracks open calls. It
+ * contains no protocol logic. Only `replay.ts` calls it, and rebuilds it from its inputs to return to a state.
  */
 import { ballot as ballotOf } from "../../../src/paxos/ballot.ts";
 import type { ProtocolReply } from "../../../src/paxos/messages.ts";
@@ -20,13 +19,13 @@ import { privateFields } from "./private-fields.ts";
 import { members, regions } from "./state.ts";
 import type { Budgets } from "./state.ts";
 
-/** A read that waits, and what it must find: the highest slot that was acknowledged when it was asked. */
+/** A waiting read. It must see `atLeast`, the highest slot that was acknowledged when it started. */
 export interface Reader {
   readonly name: string;
   readonly atLeast: number;
 }
 
-/** A read that was answered: at which applied slot, and as of when that state claims to be current (R4). */
+/** An answered read: the applied slot, and the time at which that state is reported as current (R4). */
 export interface Served extends Reader {
   readonly at: number;
   readonly startedAt: number;
@@ -35,7 +34,7 @@ export interface Served extends Reader {
 export type MakeLog = (place: Place, group: AcceptorGroup, incarnation: string, round: number) => Log;
 export type MakeBarriers = (...start: ConstructorParameters<typeof Barriers<Reader>>) => Barriers<Reader>;
 
-/** What a replica starts from: what is durable, and a fresh incarnation. */
+/** The initial state of a replica: its durable data and a new incarnation. */
 export interface Start {
   readonly name: string;
   readonly incarnation: string;
@@ -43,7 +42,7 @@ export interface Start {
   readonly applied: readonly string[];
 }
 
-/** What was asked of one acceptor: the message without its address. Repeated, it is the same request. */
+/** A request to one acceptor, without its address. A repetition counts as the same request. */
 export interface Asked {
   readonly region: string;
   readonly text: string;
@@ -60,13 +59,13 @@ export type Input =
       readonly counter: number;
       readonly now: number;
     }
-  /** The leader's next value, where it sends one at a time; with it goes the floor (L5). */
+  /** The leader proposes its next value, if it sends one at a time. The message includes the floor (L5). */
   | { readonly type: "go on"; readonly now: number }
-  /** Every open call of phase 2 fails, and time passes until they are made again. */
+  /** Every open call of phase 2 fails, and time advances until the calls are retried. */
   | { readonly type: "ask again"; readonly now: number }
-  /** A peer hands over chosen values. */
+  /** A peer sends chosen values. */
   | { readonly type: "learn"; readonly entries: readonly ChosenValue[]; readonly now: number }
-  /** A peer hands over the state after these slots, for their values are not kept any more. */
+  /** A peer sends a snapshot of these slots, because their values were trimmed. */
   | { readonly type: "snapshot"; readonly applied: readonly string[]; readonly now: number }
   | { readonly type: "read"; readonly reader: Reader; readonly now: number };
 
@@ -82,16 +81,16 @@ export class Machine {
   readonly barriers: Barriers<Reader>;
   readonly applied: string[];
   readonly served: Served[] = [];
-  /** R4: the latest confirmation that came of leading, as [the slot applied then, as of when]. */
+  /** R4: the leader's latest confirmation that its state is current, as [applied slot, time]. */
   confirmed: readonly [number, number] | null = null;
   /** Chosen slots that this replica has not learned were trimmed (L6). */
   behind = 0;
-  /** For each request that waits for an answer, the call that waits. */
+  /** The open call of each unanswered request. */
   readonly open = new Map<string, { readonly asked: Asked; readonly call: number }>();
-  /** How long it has waited, in ms, to ask again. */
+  /** The total time spent waiting for retries, in ms. */
   waited = 0;
   #barriersStarted = 0;
-  /** How an input left a machine that leads: asked of the first one that was given it, for asking takes long. */
+  /** Caches the leader's proposer state after each input, because reading private fields is slow. */
   readonly #leads: WeakMap<Input, Leading>;
 
   constructor(
@@ -107,7 +106,7 @@ export class Machine {
     this.#leads = leads;
     this.#group = new AcceptorGroup(place, this.#calls, members);
     this.log = makeLog(place, this.#group, start.incarnation, start.round);
-    // Nothing is measured here, so all are asked: who is not is one whose question was lost.
+    // Without latency measurements a barrier asks all acceptors. Message loss covers the case of asking fewer.
     this.barriers = makeBarriers(this.#group, this.log, new AcceptorLatency(start.name));
     this.applied = [...start.applied];
   }
@@ -119,7 +118,7 @@ export class Machine {
   /** The highest round in use: durable before it is sent (B2). */
   round = 0;
 
-  /** Whether it ever started a barrier: those of all others are as they were made. */
+  /** Whether this replica has started a barrier. If not, `barriers` is in its initial state. */
   get asks(): boolean {
     return this.#barriersStarted > 0;
   }
@@ -160,7 +159,7 @@ export class Machine {
     }
   }
 
-  /** Q2: the first answer to a call counts; there is no second. */
+  /** Q2: only the first answer to a call counts. */
   #answer(step: Step, input: Input & { readonly type: "answer" }): void {
     const { asked, counter } = input;
     const key = keyOf(asked);
@@ -183,7 +182,7 @@ export class Machine {
     }
   }
 
-  /** All slots that are left at once, or (`oneAtATime`) the next when nothing is in flight. */
+  /** Proposes all remaining slots. With `oneAtATime`, proposes the next slot when none is in flight. */
   #proposeOwn(step: Step, input: Input): void {
     if (this.log.phase !== "leading") return;
     const leading = this.#leads.get(input) ?? (privateFields(this.log).get("#proposer") as Leading);
@@ -197,7 +196,7 @@ export class Machine {
     }
   }
 
-  /** Nobody answered these calls, and nobody waits for them any more. */
+  /** Fails the open calls of the selected types. */
   #fail(step: Step, which: (type: string) => boolean): void {
     for (const [key, { asked, call }] of this.open) {
       const { type } = (JSON.parse(asked.text) as { readonly body: { readonly type: string } }).body;
@@ -210,7 +209,7 @@ export class Machine {
     }
   }
 
-  /** L1: the contiguous prefix, each once. */
+  /** L1: applies the contiguous prefix, each slot once. */
   #applyChosen(step: Step): void {
     for (;;) {
       const next = this.log.nextChosen(slot(this.applied.length));
@@ -230,7 +229,7 @@ export class Machine {
     return step.sends.flatMap(({ call, to, message }) => {
       if (!("address" in message)) return [];
       const { body, address } = message;
-      // A barrier's question has no number of its own; two of them are two requests.
+      // Barrier requests have no id on the wire. Number them so that they stay distinct.
       const barrier = body.type === "inquire" ? this.#barriersStarted : 0;
       const seen = this.#budgets.restoredAcceptors > 0 ? address.seen : 0;
       const asked = { region: to.region, text: JSON.stringify({ from: this.#start.name, barrier, seen, body }) };

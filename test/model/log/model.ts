@@ -1,7 +1,4 @@
-/**
- * The model of the log, put together for the explorer: what must hold in every state, and what must happen in some. What
- * it covers is said in `state.ts`.
- */
+/** The model of the log for the explorer, with its invariants and landmarks. `state.ts` describes its scope. */
 import { stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import { outranks } from "../../../src/paxos/ballot.ts";
 import { admit } from "../../../src/paxos/enrolment.ts";
@@ -47,7 +44,7 @@ export function logModel(budgets: Budgets, roles: Roles = realRoles): Model<Stat
   };
 }
 
-/** What the acceptors, the network and the observer show of a state: all but what the replicas know. */
+/** The part of a state outside the replicas: acceptors, network and observer. */
 export function outsideOf({ acceptors, sent, used, chosen }: State): string {
   const parts = acceptors.map(({ storage: { enrolment, subjectStates, votes }, cast }) =>
     JSON.stringify([enrolment?.retired, subjectStates, votes, cast]),
@@ -76,7 +73,7 @@ function invariantsOf(shell: Shell): Readonly<Record<Exclude<InvariantName, "ass
     "P3 a no-op stands only below a voted slot": keeps("P3 a no-op stands only below a voted slot"),
     "P3 new values come last": keeps("P3 new values come last"),
     validity: keeps("validity"),
-    // Whatever a replica makes of the answers that wait for it: neither its prefix nor what waits for a predecessor.
+    // For every order of a replica's pending answers. It covers applied slots and those that wait for a predecessor.
     [learnedIsChosen]: (s) => {
       const { chosen } = shell.judge(s);
       return s.machines.every((_, p) =>

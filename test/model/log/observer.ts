@@ -1,6 +1,6 @@
 /**
- * The observer: what was sent, voted and chosen, kept apart from the code under test, and the judgements that need no
- * more than that. Pairs of a slot and a ballot are numbered, so that a set of them is one number.
+ * Records what was sent, voted and chosen, independently of the code under test, and checks the rules that need only
+ * these records. Pairs of slot and ballot are numbered, so that a set of them is a bit mask.
  */
 import { outranks } from "../../../src/paxos/ballot.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
@@ -14,7 +14,7 @@ export interface Pair {
   readonly ballot: Ballot;
 }
 
-/** The rules that are judged from the notes. */
+/** The rules that are checked against the observer's records. */
 export type Rule =
   | "C2 a chosen value never changes"
   | "P1 a majority promised first"
@@ -22,16 +22,16 @@ export type Rule =
   /** A slot is closed by a no-op only where the same ballot found a vote above it. */
   | "P3 a no-op stands only below a voted slot"
   /**
-   * What X3 rests on: a ballot sends a value that nobody sent before only above every slot that is chosen under a lower
-   * ballot. So once a later value of a client is chosen, no earlier one can still appear below it.
+   * A ballot proposes a new value only above every slot chosen under a lower ballot. X3 relies on this: once a client's
+   * later value is chosen, no earlier one can still appear below it.
    */
   | "P3 new values come last"
   | "validity"
   | "A1-A2 no ballot below the promise is served";
 
-/** What can be said of the values sent and chosen. */
+/** The result of checking the sent and chosen values. */
 export interface Judgement {
-  /** Of chosen pairs, each value once for its slot. */
+  /** The chosen values, without duplicates. */
   readonly chosen: readonly ChosenValue[];
   /** The first rule broken, or null. */
   readonly broken: Rule | null;
@@ -51,7 +51,7 @@ export class Observer {
   readonly #sent = new Map<string, Sent>();
   readonly #judgements = new Map<number, Map<number, Judgement>>();
 
-  /** @param slots a value for a later slot is a mistake of the model. */
+  /** @param slots the number of slots. A value for a later slot is a bug in the model. */
   constructor(slots: number) {
     this.#slots = slots;
   }
@@ -88,7 +88,7 @@ export class Observer {
     return sent;
   }
 
-  /** The pairs whose votes may still matter: not chosen, but they can be. Rests on A1 and A2, which are judged. */
+  /** The pairs that are not chosen but can still be. This relies on A1 and A2, which the model checks. */
   undecided(acceptors: readonly AcceptorState[], chosen: number): number {
     let all = 0;
     for (const acceptor of acceptors) all |= acceptor.cast;
@@ -131,17 +131,17 @@ export class Observer {
       const origin = originOf(value);
       const sameBefore = entries.some((e) => e.slot === slot && e.value === value && outranks(ballot, e.ballot));
       if (origin === null) {
-        // A no-op of its own: only below a value that this ballot adopted.
+        // A ballot may propose a new no-op only below a value that it adopted.
         const adopts = entries.some((e) => {
           const from = originOf(e.value);
           const own = from === null || ballotText(from) === ballotText(ballot);
           const adopted = ballotText(e.ballot) === ballotText(ballot) && !own;
-          // What is known to be chosen is adopted without being sent again.
+          // A value that is known to be chosen is adopted without being sent again.
           return e.slot > slot && (adopted || (e.chosen && outranks(ballot, e.ballot)));
         });
         if (!sameBefore && !adopts) broken ??= "P3 a no-op stands only below a voted slot";
       } else if (ballotText(origin) === ballotText(ballot)) {
-        // A value of its own: above all that may have been chosen before.
+        // A new value must be above every slot that a lower ballot chose.
         if (settled.some((e) => e.slot >= slot && outranks(ballot, e.ballot))) broken ??= "P3 new values come last";
       } else if (!sameBefore) broken ??= "validity";
     }
@@ -158,7 +158,7 @@ function mayVote({ storage }: AcceptorState, ballot: Ballot): boolean {
   return promised === null || !outranks(promised, ballot);
 }
 
-/** Two of three: counted here, and not by the code under test. */
+/** Two of three, computed independently of the code under test. */
 export function majority([a, b, c]: readonly AcceptorState[]): number {
   const [x, y, z] = [a?.cast ?? 0, b?.cast ?? 0, c?.cast ?? 0];
   return (x & y) | (x & z) | (y & z);

@@ -1,26 +1,24 @@
 /**
- * Reads the private fields of an object. The model must tell two states of the real `Log` apart by all that it remembers;
- * asked of the engine itself, no field can be forgotten, also none that is added later. Reads only: nothing is ever
- * written back.
+ * Reads the private fields of an object through V8, and never writes them. The model compares states of the production
+ * `Log` by all its fields, which automatically includes fields that are added later.
  */
 import { setFlagsFromString } from "node:v8";
 import { runInThisContext } from "node:vm";
 
-// Lets later code call functions of the engine by name, and changes nothing else.
+// Allows code compiled after this line to call V8's runtime functions.
 setFlagsFromString("--allow-natives-syntax");
-/** V8's `PRIVATE_NAMES_ONLY`. The inspector tells the same, and takes thirty times as long. */
+/** V8's `PRIVATE_NAMES_ONLY`. The inspector returns the same fields but is thirty times slower. */
 const privateNames = 32;
 const keysOf = runInThisContext(`(object) => %GetOwnPropertyKeys(object, ${privateNames})`) as (
   object: object,
 ) => readonly symbol[];
 
-/** Classes of values that a text can be made of as they are. */
+/** Classes whose values can be serialized directly. */
 const plain = new Set(["Object", "Array", "Map", "Set"]);
 
 /**
- * By name, `#` included; those of the object's base classes too. A field that holds an object of a class of its own is
- * replaced by that object's fields.
- * @param outside fields that lead out of the object's own memory: left out.
+ * The private fields by name with `#`, including inherited ones. An instance of another class is expanded into its
+ * fields. @param outside fields to omit, because they refer to state outside the object.
  */
 export function privateFields(object: object, outside: ReadonlySet<string> = new Set()): Map<string, unknown> {
   const fields = new Map<string, unknown>();

@@ -1,9 +1,8 @@
 /**
- * What a machine can make of the answers that wait for it. An answer that makes it send nothing is no step of the model:
- * nobody else can tell when it was read, and an answer that waits can still be read later. So answers are read, any of
- * them and in any order, just before the machine does something that others can see. That is the model's partial-order
- * reduction; what is learned in between is judged in every state all the same, for every such reading. `log.test.ts`
- * compares it with the model in which every reading is a step.
+ * The model's partial-order reduction. Reading an answer that triggers no message is not a step, because other nodes
+ * cannot observe it and it can be postponed. A replica instead reads any subset of its pending answers, in any order,
+ * just before its next visible action. Every state still checks what the replica could learn from each such order.
+ * `log.test.ts` compares this with the unreduced model.
  */
 import type { ChosenValue } from "../../../src/replica/messages.ts";
 import type { Asked } from "./machine.ts";
@@ -16,13 +15,13 @@ export interface Waiting {
   readonly key: string;
   readonly reply: string | null;
   readonly counter: number;
-  /** In a trace. */
+  /** The description in a trace. */
   readonly title: string;
 }
 
 export interface Reading {
   readonly state: MachineState;
-  /** What was read. */
+  /** The titles of the answers that were read. */
   readonly titles: string;
 }
 
@@ -31,15 +30,15 @@ export interface Acted extends Reading {
 }
 
 export interface Readings {
-  /** After any of the answers, in any order, none included; nothing was sent. */
+  /** The states after every sequence of answers that sends nothing, including the empty sequence. */
   readonly quiet: readonly Reading[];
-  /** The last answer read made it send. */
+  /** The sequences whose last answer triggered a message. */
   readonly acted: readonly Acted[];
-  /** All that can be learned so. */
+  /** All values that any sequence learns. */
   readonly learned: readonly ChosenValue[];
   readonly faults: readonly string[];
   readonly mostServed: number;
-  /** Of those, reads before which something had been acknowledged. */
+  /** Like `mostServed`, but only reads that started after an acknowledgement. */
   readonly mostBinding: number;
 }
 
@@ -51,7 +50,7 @@ export class Reader {
     this.#replay = replay;
   }
 
-  /** @param chosen values that peers hand over in order; none where peers tell nothing. */
+  /** @param chosen the values that peers send, in order. Empty if peers send none. */
   readings(state: MachineState, waiting: readonly Waiting[], chosen: readonly ChosenValue[], now: number): Readings {
     const open = waiting.filter(({ key }) => state.open.has(key));
     let key = `${state.number},${now}`;
@@ -74,7 +73,7 @@ export class Reader {
         if (!acted.has(state.number)) acted.set(state.number, { ...reading, sends });
       } else if (!quiet.has(state.number)) quiet.set(state.number, reading);
     };
-    // A map may grow while it is walked, and the walk comes to what was added.
+    // Iteration over a Map also visits the entries that are added meanwhile.
     for (const reading of quiet.values()) {
       const { state } = reading;
       for (const { number, asked, key, reply, counter, title } of open) {

@@ -1,7 +1,7 @@
 /**
- * Makes values of the machines: a state of one is the list of inputs that led to it, and a text of all that it remembers.
- * A step builds a fresh machine, gives it those inputs and one more, and reads the text anew; equal texts are one state,
- * and no step is taken twice. So the real class is checked, although it changes in place and cannot be copied.
+ * Represents a mutable replica as an immutable state: the list of its inputs and a text of all its fields. A step
+ * builds a new replica, replays the inputs, adds one and serializes the fields again. Equal texts are one state, and
+ * steps are cached. The model can thus check the production classes, which cannot be copied.
  */
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import type { Leading, Proposer } from "../../../src/paxos/proposer.ts";
@@ -29,16 +29,16 @@ export interface MachineState {
   /** The highest round in use: durable. */
   readonly round: number;
   readonly applied: readonly string[];
-  /** Every slot whose value it takes to be chosen, with the value. */
+  /** Every slot that the replica considers chosen, with its value. */
   readonly learned: readonly ChosenValue[];
   /** Requests that wait for an answer. */
   readonly open: ReadonlyMap<string, Asked>;
   readonly behind: number;
   readonly seen: ReadonlyMap<string, number>;
-  /** Reads answered, and those of them before which something had been acknowledged. */
+  /** The number of answered reads, and of those that started after an acknowledgement. */
   readonly served: number;
   readonly binding: number;
-  /** Rules that its own answers to readers break. */
+  /** The rules that the replica's answers to readers violate. */
   readonly faults: readonly string[];
 }
 
@@ -47,7 +47,7 @@ export interface Stepped {
   readonly sends: readonly Asked[];
 }
 
-/** Every way to call the three acceptors by each other's names: the first is the way they are called. */
+/** All permutations of the three acceptors. The first is the identity. */
 export const renamings: readonly (readonly number[])[] = [
   [0, 1, 2],
   [0, 2, 1],
@@ -57,7 +57,7 @@ export const renamings: readonly (readonly number[])[] = [
   [2, 1, 0],
 ];
 
-/** Acceptor i is called by the name of the place that `renamings[r]` gives it. */
+/** For each permutation, a map from the acceptors' old names to their new names. */
 const namesUnder = renamings.map((order) => new Map(order.map((old, place) => [regions[old], regions[place] ?? ""])));
 
 export class Replay {
@@ -77,7 +77,7 @@ export class Replay {
     return this.#enter(this.#build(start, null), start, null);
   }
 
-  /** @param key names the input among all that this state may be given. */
+  /** @param key identifies the input among all inputs of this state. */
   step(state: MachineState, key: string, input: Input): Stepped {
     let steps = this.#steps.get(state.number);
     if (steps === undefined) {
@@ -104,10 +104,10 @@ export class Replay {
   #enter(machine: Machine, start: Start, inputs: Inputs | null): MachineState {
     const log = fieldsOf(machine.log);
     const proposer = log.get("#proposer") as Proposer;
-    // Read only until a majority has promised, and cleared before the next attempt.
+    // These fields are only read until a majority has promised, and are cleared before the next attempt.
     if (proposer.phase !== "preparing") for (const field of ["#leads", "#clocks", "#refusing"]) log.delete(field);
     const barriers = machine.asks ? fieldsOf(machine.barriers) : new Map<string, unknown>();
-    // Nothing in the model asks for them.
+    // The model never reads these fields.
     for (const field of ["#reported", "#stuck"]) barriers.delete(field);
     const { applied, behind, waited } = machine;
     const { clocks, restoredAcceptors } = this.#budgets;
@@ -165,7 +165,7 @@ export class Replay {
   }
 }
 
-/** The clock shows the highest slot acknowledged, so a claim to be current as of then is one about slots. */
+/** The model's clock is the highest acknowledged slot, so times can be compared with slots. */
 function faultsOf({ served, confirmed }: Machine): readonly string[] {
   const faults = new Set<string>();
   for (const read of served) {
@@ -176,7 +176,7 @@ function faultsOf({ served, confirmed }: Machine): readonly string[] {
   return [...faults].toSorted();
 }
 
-/** Where a field leads out of the machine's own memory. */
+/** Fields that refer to state outside the object. */
 const outside = new Set(["#place", "#group", "#log", "#calls"]);
 
 /** Private fields and public ones. */
@@ -184,7 +184,7 @@ function fieldsOf(object: object): Map<string, unknown> {
   return new Map([...Object.entries(object), ...privateFields(object, outside)]);
 }
 
-/** Maps and sets are sorted: nothing that they hold here is read in order of arrival, but to send in that order. */
+/** Sorts maps and sets. Their insertion order only affects the order in which messages are sent. */
 function render(value: unknown, names: ReadonlyMap<string | undefined, string>): string {
   if (typeof value === "string") return names.get(value) ?? value;
   if (typeof value !== "object" || value === null) return String(value);

@@ -1,7 +1,7 @@
 /**
- * The shell of the log's model: everything that can happen in a state, and the state after it. Carries messages as JSON
- * text, keeps storage, starts machines and writes the observer's notes. Has no opinion about the protocol: what an
- * acceptor or a replica does with a message is asked of the code under test. What was asked once is not asked again.
+ * Computes the successors of a state of the log's model. It delivers messages as JSON, holds the storage, starts
+ * replicas and updates the observer. It contains no protocol logic: the code under test handles every message. Results
+ * are cached.
  */
 import { outranks } from "../../../src/paxos/ballot.ts";
 import type { ProtocolReply, ProtocolRequest } from "../../../src/paxos/messages.ts";
@@ -25,9 +25,9 @@ type AcceptorParts = Omit<AcceptorState, "number">;
 
 interface Outcome {
   readonly after: AcceptorState;
-  /** Null: it refused to be spoken to. */
+  /** Null if the acceptor did not admit the request. */
   readonly answer: Answer | null;
-  /** The answer says no more than that the acceptor did nothing. */
+  /** The answer is a rejection without any effect. */
   readonly refused: boolean;
   readonly broken: Rule | null;
 }
@@ -58,7 +58,7 @@ export class Shell {
     this.#reader = new Reader(this.replay);
   }
 
-  /** Both proposers have begun: that their messages may wait covers every later beginning. */
+  /** Both proposers start at once. Delayed messages cover every later start. */
   initial(): State {
     const { ballots, reads, proposerCrashes, emptiedAcceptors, restoredAcceptors, asksAgain } = this.#budgets;
     const begin = (name: string): MachineState => this.replay.begin(this.#startOf(name, 0, 1, []));
@@ -116,7 +116,7 @@ export class Shell {
       const { after, answer, refused, broken } = this.#ask(acceptor, i, request);
       const waiting = answer !== null && at(state.machines, request.from).open.has(answer.key);
       const before = at(state.answers, i);
-      // A barrier's question is carried out once: a later answer to it would say no less.
+      // A barrier request is handled once: a later answer would report at least as much.
       if (request.body.type === "inquire" && (!waiting || before.list.some(({ key }) => key === answer.key))) continue;
       const kept = waiting && (!refused || (requestsOnce && refusalsHeard)) && !before.list.includes(answer);
       if (!requestsOnce && after === acceptor && !kept && broken === null) continue;
@@ -152,7 +152,7 @@ export class Shell {
         this.#keep(draft, i, this.#acceptor(i, { ...acceptor, copy: storage }));
       });
     }
-    // F5 promises nothing where nobody can notice: here everybody has seen more, and nothing sent before still arrives.
+    // F5 only covers detectable restores: every caller has seen a higher counter, and no earlier request arrives.
     const noticed = state.machines.every(
       (m, p) => at(state.used, p) === 0 || (m.seen.get(at(regions, i)) ?? 0) > (copy?.counter ?? Infinity),
     );
@@ -225,7 +225,7 @@ export class Shell {
     const voted = reply.type === "accepted" && body.type === "accept";
     const after = this.#acceptor(i, {
       ...acceptor,
-      // Repeated answers are counted too, but only where counters are followed does that make another state.
+      // Repeated answers also raise the counter. That creates a new state only in models with restores.
       storage: this.#budgets.restoredAcceptors > 0 ? next : { ...next, counter: 0 },
       cast: acceptor.cast | (voted ? 1 << this.observer.pair(body.slot, body.ballot) : 0),
       told: says !== null && outranks(says, told) ? says : told,
@@ -236,7 +236,7 @@ export class Shell {
 
   #answer(i: number, request: Request, reply: ProtocolReply, counter: number): Answer {
     const seen = this.#budgets.restoredAcceptors > 0 ? counter : 0;
-    // The reader proposes nothing: whom an acceptor promised is of no use to it.
+    // The reader never proposes, so it does not need the promised ballot.
     const told = reply.type !== "standing" ? reply : { ...reply, promised: null, ...this.#uncounted() };
     const text = JSON.stringify(told);
     const key = `${i}/${request.number}/${text}/${seen}`;
@@ -265,14 +265,14 @@ export class Shell {
 
   // --- machines ---
 
-  /** What a machine can make of its answers in this state. */
+  /** The possible results when a replica reads its pending answers in this state. */
   readings(state: State, p: number): Readings {
     const machine = at(state.machines, p);
     const waiting: Waiting[] = [];
     for (const [i, answers] of state.answers.entries()) {
       for (const answer of answers.list) if (answer.from === p) waiting.push(answer);
       if (!this.#budgets.refusalsHeard || this.#budgets.requestsOnce) continue;
-      // A refusal leaves nothing behind at the acceptor: it is asked for when it is read.
+      // A rejection does not change the acceptor, so it is computed when the replica reads it.
       for (const request of at(state.requests, i).list) {
         if (request.from !== p || !machine.open.has(`${at(regions, i)} ${request.text}`)) continue;
         const { answer, refused } = this.#ask(at(state.acceptors, i), i, request);
@@ -361,7 +361,7 @@ export class Shell {
     this.#follow(draft, readerIndex, state, sends);
   }
 
-  /** A machine has a new state, and sent something. */
+  /** Records a replica's new state and the requests that it sent. */
   #follow(draft: Draft, p: number, machine: MachineState, sends: readonly Asked[]): void {
     draft.machines = draft.machines.with(p, machine);
     for (const [i, answers] of draft.answers.entries()) {
@@ -380,7 +380,7 @@ export class Shell {
   }
 
   #noteSent(draft: Draft, { slot, ballot, value }: ProtocolRequest & { readonly type: "accept" }): void {
-    // Less than P1 asks, but enough: who promised this ballot has said yes to it, or to a higher one since.
+    // Weaker than P1, but sufficient: an acceptor that promised this ballot has confirmed it or a higher one.
     const promised = draft.acceptors.filter(({ told }) => told !== null && !outranks(ballot, told));
     if (promised.length < 2) draft.broken ??= "P1 a majority promised first";
     const sent = this.observer.send(draft.sent, this.observer.pair(slot, ballot), value);

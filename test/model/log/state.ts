@@ -1,17 +1,9 @@
 /**
- * The model of the log: three acceptors, two proposers and the network between them, around the real `admit`,
- * `stepAcceptor`, and the real classes `Log` (with the proposer and the learner in it), `AcceptorGroup`, `Calls` and
- * `Barriers`. A leader proposes all its slots before any is chosen; another takes over under a higher ballot, from
- * whatever votes a majority shows it; a third replica may read meanwhile. An observer writes down what was sent and what
- * the durable votes were; invariants are judged from those notes, never from the code under test.
- *
- * What can happen: a message in flight is delivered at any time, again (duplication) or never (loss: safety is judged in
- * every state, and a proposer may begin anew at any time); answers are read in any order, or never; a proposer crashes and
- * keeps its round and what it applied; an acceptor is emptied, or set back to a copy of its storage.
- *
- * What is not modelled: time beyond what `Budgets` says (so T2 never refuses a stamp); an acceptor that crashes between
- * memory and disk (D1: the model of one decision does that); who decides to lead, and when (`Leadership`: here anybody,
- * always); founding; snapshots page by page; a refusal that arrives late, for it is asked for when it is read.
+ * The model of the log: three acceptors, two proposers and a network, around the production `admit`, `stepAcceptor`,
+ * `Log`, `AcceptorGroup`, `Calls` and `Barriers`. A leader proposes all its slots before any is chosen. Another takes
+ * over with a higher ballot and the votes of any majority. A third replica may read concurrently. An observer records
+ * sent values and durable votes. The invariants use these records, never the code under test. `Budgets` lists which
+ * events the model covers.
  */
 import type { stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
@@ -35,8 +27,16 @@ export interface Roles {
 }
 
 /**
- * How often each thing may happen in one run. Never limited: how many messages are in flight, that they are lost, that
- * they overtake each other and (unless `requestsOnce`) that they are delivered again.
+ * How often each event may occur in one run. Messages in flight, loss, reordering and (unless `requestsOnce`)
+ * duplication are unlimited. A lost message is one that is never delivered: every state is checked, and a proposer may
+ * start again at any time. A crashed proposer keeps its round and its applied slots.
+ *
+ * The model does not cover:
+ * - time, apart from these budgets, so T2 never rejects a timestamp;
+ * - an acceptor crash before a write is durable (the single-decree model covers D1);
+ * - `Leadership`: any proposer may try to lead at any time;
+ * - initialization and paged snapshots;
+ * - delayed rejections: a rejection is computed when it is read.
  */
 export interface Budgets {
   readonly slots: number;
@@ -45,30 +45,30 @@ export interface Budgets {
   readonly proposerCrashes: number;
   /** An acceptor loses all that it stored, its identity included. */
   readonly emptiedAcceptors: number;
-  /** An acceptor is set back to a copy of its storage. Needs `requestsOnce`, for then counters are followed. */
+  /** An acceptor is restored from a backup. Needs `requestsOnce`, because the state then includes counters. */
   readonly restoredAcceptors: number;
-  /** Times that a leader's open calls all fail, and are made again. */
+  /** How often all open calls of a leader fail and are retried. */
   readonly asksAgain: number;
-  /** True: a proposer may be told that it was outranked, and leaps over the ballot it is told of. */
+  /** A proposer may receive `outranked`, and then chooses a ballot above the reported one. */
   readonly refusalsHeard: boolean;
   /** True: an answer may reach its proposer after the phase that asked for it is over. */
   readonly lateAnswers: boolean;
   /** Votes in one page of a promise. */
   readonly pageRows: number;
   /**
-   * True: the leader proposes a slot only when it applied the one before, and trims that with it, as if a third replica
-   * always kept up (L5). Who finds itself behind the floor loads a snapshot (L6).
+   * The leader proposes a slot only after applying the previous one. It also trims that one, as if a third replica
+   * always kept up (L5). A replica behind the floor loads a snapshot (L6).
    */
   readonly oneAtATime: boolean;
-  /** True: no request is delivered twice, so that counters end somewhere, and refusals are messages like others. */
+  /** No request is delivered twice, which bounds the counters. Rejections are then ordinary messages. */
   readonly requestsOnce: boolean;
   /** Barriers that a third replica starts; it proposes nothing. */
   readonly reads: number;
-  /** True: the reader counts the votes it is told of; false: it learns from peers alone. */
+  /** True: the reader counts the votes in the acceptors' answers. False: it learns only from peers. */
   readonly readerCounts: boolean;
   /**
-   * True: that answers are read is a step, also where nothing is sent. The model without its reduction (`readings.ts`):
-   * many more states, in which nobody else can be anywhere new.
+   * Disables the partial-order reduction (`readings.ts`): reading an answer is a step even if nothing is sent. The many
+   * additional states look the same to other nodes.
    */
   readonly readingIsAStep: boolean;
   /** True: the proposers' clocks show the highest slot acknowledged so far, as the reader's always does. */
@@ -96,9 +96,9 @@ export const noBudgets: Budgets = {
 export interface AcceptorState {
   readonly number: number;
   readonly storage: AcceptorStorage;
-  /** A copy that somebody made of its storage. */
+  /** A backup of the storage. */
   readonly copy: AcceptorStorage | null;
-  /** It was set back to that copy, and may stand below what it said. */
+  /** The backup was restored, so the storage may be older than the acceptor's answers. */
   readonly restored: boolean;
   /** Observer: every vote ever cast here, as a set of the numbers of its slot and ballot. */
   readonly cast: number;
@@ -112,7 +112,7 @@ export const regions: readonly string[] = members.map((m) => m.region);
 /** A message to an acceptor. */
 export interface Request {
   readonly number: number;
-  /** Of whom: an index of `State.machines`. */
+  /** The sender, as an index of `State.machines`. */
   readonly from: number;
   readonly text: string;
   readonly body: ProtocolRequest;
@@ -126,10 +126,10 @@ export interface SetOf<Item> {
   readonly list: readonly Item[];
 }
 
-/** An answer, and to which request. */
+/** An answer and its request. */
 export interface Answer extends Waiting {
   readonly from: number;
-  /** Its number without the name of who gave it. */
+  /** A number for the answer that does not depend on which acceptor sent it. */
   readonly nameless: number;
   readonly says: string;
 }
@@ -144,7 +144,7 @@ export interface State {
   readonly acceptors: readonly AcceptorState[];
   /** Requests that may (still) be delivered to each acceptor. */
   readonly requests: readonly SetOf<Request>[];
-  /** Answers of each acceptor that somebody waits for. */
+  /** The answers of each acceptor to calls that are still open. */
   readonly answers: readonly SetOf<Answer>[];
   /** Two proposers, and the reader where there is one. */
   readonly machines: readonly MachineState[];
@@ -153,7 +153,7 @@ export interface State {
   readonly sent: Sent;
   /** Observer: slots and ballots under which a majority voted, as a set of the pairs' numbers. */
   readonly chosen: number;
-  /** Observer: the highest slot whose outcome a client was told. */
+  /** Observer: the highest slot that was acknowledged to a client. */
   readonly acknowledged: number;
   readonly left: Pick<Budgets, "proposerCrashes" | "emptiedAcceptors" | "restoredAcceptors" | "asksAgain">;
   /** Observer: a rule that the last step broke. */

@@ -1,4 +1,4 @@
-/** Messages in few words, for the traces of the log's model. */
+/** Short descriptions of messages, for the traces of the log's model. */
 import type { ProtocolReply, ProtocolRequest } from "../../../src/paxos/messages.ts";
 
 function brief(value: string): string {

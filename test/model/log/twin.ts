@@ -1,4 +1,4 @@
-/** A broken twin of the log's model: the real code with one mistake in it, kept on purpose. The checker must catch every one. */
+/** A twin of the log's model: the production code with one deliberate bug, which the model checker must find. */
 import { explore } from "../explorer.ts";
 import type { Exploration } from "../explorer.ts";
 import { logModel, realRoles } from "./model.ts";
@@ -10,13 +10,13 @@ export interface LogTwin {
   readonly name: string;
   /** The rule of SPEC.md that it violates. */
   readonly rule: string;
-  /** What a shortest run to any violation ends in. */
+  /** The invariant that the shortest failing trace violates. */
   readonly firstBreaks: InvariantName;
   /** Explores until the first violation, which has a shortest trace. */
   readonly run: () => Exploration;
 }
 
-/** @param budgets the smallest under which the mistake shows. */
+/** @param budgets the smallest budgets that expose the bug. */
 export function logTwin(
   name: string,
   rule: string,

@@ -1,4 +1,4 @@
-/** Every broken twin of the log's model: `logTwins`. The class or function comes first, and then what it is caught by. */
+/** The twins of the log's model: first the broken code, then `logTwins` with the expected violations. */
 import { emptySubjectState, stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import { sameBallot } from "../../../src/paxos/ballot.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
@@ -38,7 +38,7 @@ class ProposesBeforePhaseOneEnds extends Log {
   }
 }
 
-/** Reads promises wrongly; how is up to the twin. */
+/** The base class of twins that misread promises. */
 abstract class MisreadsPromises extends Log {
   abstract misread(reply: ProtocolReply & { readonly type: "promise" }): ProtocolReply;
   override answered(step: Step, call: LogCall, reply: ProtocolReply | null, applied: Slot): LogEvent {
@@ -46,7 +46,7 @@ abstract class MisreadsPromises extends Log {
   }
 }
 
-/** For each slot, the vote that is heard first, whatever its ballot. */
+/** Adopts the first vote that arrives for each slot, regardless of its ballot. */
 class AdoptsTheFirstVote extends MisreadsPromises {
   heard: readonly Vote[] = [];
   heardFor: Ballot | null = null;
@@ -62,7 +62,7 @@ class AdoptsTheFirstVote extends MisreadsPromises {
   }
 }
 
-/** Takes over the first slot and forgets that several were under way. */
+/** Adopts only the first slot, although several were in flight. */
 class IgnoresTheSecondSlot extends MisreadsPromises {
   override misread(reply: ProtocolReply & { readonly type: "promise" }): ProtocolReply {
     const votes = reply.votes.filter((vote) => vote.slot < 2);
@@ -70,7 +70,7 @@ class IgnoresTheSecondSlot extends MisreadsPromises {
   }
 }
 
-/** Keeps the last page of a promise alone. */
+/** Keeps only the last page of a promise. */
 class ForgetsEarlierPages extends MisreadsPromises {
   override misread(reply: ProtocolReply & { readonly type: "promise" }): ProtocolReply {
     return reply.next === null ? reply : { ...reply, votes: [], highest: slot(0) };
@@ -92,7 +92,7 @@ class FillsHolesWithCommands extends Log {
   }
 }
 
-/** Counts votes for a value together, under whatever ballot they were cast. */
+/** Adds up the votes for a value across different ballots. */
 class CountsAcrossBallots extends Log {
   override countVote(acceptor: string, vote: Vote, applied: Slot): void {
     super.countVote(acceptor, { ...vote, ballot: { round: 1, proposer: vote.value, incarnation: "any" } }, applied);
@@ -107,7 +107,7 @@ class CountsAVoteTwice extends Log {
   }
 }
 
-/** Applies what is chosen as soon as it is, and not in order. */
+/** Applies values as soon as they are chosen, ignoring the slot order. */
 class AppliesAcrossHoles extends Log {
   waiting: readonly ChosenValue[] = [];
   override learn(entry: ChosenValue, applied: Slot): void {

@@ -1,8 +1,7 @@
 /**
- * When two states of the single-decree model are the same. What concerns one acceptor (its storage, the messages to and
- * from it, what each proposer knows of it) is put together without its name, and the three parts are sorted: acceptors
- * are interchangeable. Left out is what no behaviour of the model depends on (an acceptor's counter, for nobody restores
- * a copy) and what follows from the rest (`chosen`).
+ * State equality for the single-decree model. Acceptors are symmetric, so their parts of the state are sorted without
+ * their names. A part consists of the storage, the messages and each proposer's view of that acceptor. The text omits
+ * the counters, because this model has no restores, and `chosen`, which is derived.
  */
 import type { Attempt } from "../../../src/paxos/decision.ts";
 import type { AcceptorStorage } from "../../support/memory-acceptor.ts";
@@ -12,7 +11,7 @@ import type { AcceptorState, Flight, ProposerState, State } from "./state.ts";
 interface AttemptParts {
   readonly key: string;
   readonly whole: number;
-  /** What it knows of each acceptor. */
+  /** The attempt's view of each acceptor. */
   readonly of: readonly number[];
 }
 
@@ -23,7 +22,7 @@ export class Canonical {
   readonly #attempts = new WeakMap<Attempt, AttemptParts>();
   readonly #proposers = new WeakMap<ProposerState, number>();
   readonly #sent = new WeakMap<readonly string[], number>();
-  /** One object stands for all equal ones, so that what was computed for it need not be computed again. */
+  /** Interns equal states, so that they share cached results. */
   readonly #firstAcceptors = new Map<string, AcceptorState>();
   readonly #firstAttempts = new Map<string, Attempt>();
 

@@ -1,4 +1,4 @@
-/** The single-decree model, put together for the explorer. What it covers is said in `state.ts`. */
+/** The single-decree model for the explorer. `state.ts` describes its scope. */
 import type { Model } from "../explorer.ts";
 import { Canonical } from "./canonical.ts";
 import { Shell } from "./shell.ts";

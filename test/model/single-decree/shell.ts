@@ -1,8 +1,7 @@
 /**
- * The shell of the single-decree model: everything that can happen in a state, and the state after it. Carries messages
- * as JSON text, keeps storage, gives every attempt its ballot and writes the observer's notes. Has no opinion about the
- * protocol: what an acceptor or a proposer does with a message is asked of the functions under test. They are functions,
- * so an answer that was computed once for the same state and message is not computed again.
+ * Computes the successors of a state of the single-decree model. It delivers messages as JSON, holds the storage,
+ * assigns ballots and updates the observer. It contains no protocol logic: the functions under test handle every
+ * message. They are pure, so their results are cached.
  */
 import { outranks } from "../../../src/paxos/ballot.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
@@ -27,7 +26,7 @@ type Draft = { -readonly [Field in keyof State]: State[Field] };
 
 interface Asked {
   readonly after: AcceptorState;
-  /** As JSON text; null: it refused to be spoken to. */
+  /** As JSON. Null if the acceptor did not admit the request. */
   readonly answer: string | null;
 }
 
@@ -47,7 +46,7 @@ export class Shell {
     this.#canonical = canonical;
   }
 
-  /** Both proposers have begun: that their messages may wait in flight covers every later beginning. */
+  /** Both proposers start at once. Delayed messages cover every later start. */
   initial(): State {
     const acceptors = regions.map((region): AcceptorState => {
       const storage = enrolledStorage(members, region, false);
@@ -83,7 +82,7 @@ export class Shell {
     const { duplications, proposerCrashes, emptiedAcceptors } = state.left;
     for (const [index, flight] of state.flights.entries()) {
       for (const text of flight) {
-        // Where duplication has no limit no message has to leave: that it is lost is that it is not delivered again.
+        // With unlimited duplication, messages stay in flight. A lost message is one that is not delivered again.
         if (duplications !== unlimited) yield* this.#deliveries(state, index, text, true);
         if (duplications > 0) yield* this.#deliveries(state, index, text, false);
       }
@@ -229,7 +228,7 @@ export class Shell {
     return kept;
   }
 
-  /** Nobody who has not answered is waited for any longer: the attempt ends, and the next goes above all it saw. */
+  /** Fails all open calls, which ends the attempt. The next ballot exceeds all ballots that the proposer has seen. */
   #giveUp(draft: Draft, proposer: number): void {
     const before = at(draft.proposers, proposer).attempts;
     for (const index of regions.keys()) {
@@ -262,7 +261,7 @@ export class Shell {
     this.#follow(draft, index, this.#roles.startAttempt(subject, members, ballot, own));
   }
 
-  /** Nobody waits for them any more. */
+  /** Drops the answers to a proposer's finished attempt. */
   #dropAnswers(draft: Draft, index: number): void {
     const prefix = `{"type":"answer","proposer":${index},`;
     for (const region of regions.keys()) {

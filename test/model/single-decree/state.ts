@@ -1,14 +1,9 @@
 /**
- * The model of one decision: three acceptors, two proposers and the network between them, around the real `admit`,
- * `stepAcceptor`, `startAttempt` and `stepAttempt` (which counts by `countVote`). What surrounds them here is the shell:
- * it keeps storage, carries messages as JSON text and gives every attempt its ballot. An observer beside it writes down
- * what the durable votes were and what the acceptors said; invariants are judged from those notes and not by the code
- * under test.
- *
- * What can happen: any message in flight is delivered next (reordering) or never (loss: safety is judged in every state,
- * and a proposer may give up at any time), or is delivered and stays in flight (duplication); a proposer gives up, or
- * crashes and forgets all but its last round; an acceptor crashes and keeps what was durable, or is emptied. Acceptors
- * are interchangeable, and so are states that differ only in which acceptor is which.
+ * The model of one decision: three symmetric acceptors, two proposers and a network, around the production `admit`,
+ * `stepAcceptor`, `startAttempt` and `stepAttempt` (with `countVote`). An observer records the acceptors' durable votes
+ * and answers. The invariants use these records, never the code under test, and are checked in every state.
+ * Messages can be reordered, duplicated or never delivered. A proposer can give up at any time, or crash and keep only
+ * its last round. An acceptor can crash and keep its durable state, or lose all data.
  */
 import { stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import { ballot as ballotOf, outranks } from "../../../src/paxos/ballot.ts";
@@ -53,17 +48,16 @@ export interface Budgets {
   readonly proposerCrashes: number;
   /** An acceptor loses all that it stored, its identity included. */
   readonly emptiedAcceptors: number;
-  /** The second proposer has no value of its own: it only asks. */
+  /** The second proposer has no value and only reads the decision. */
   readonly secondOnlyAsks: boolean;
   /**
-   * `separate`: an answer is a message of its own. `at-once`: an answer arrives in the step in which it is given, or
-   * never. That loses no behaviour of the acceptors (an accept may still wait as long as it likes), and allows for more
-   * ballots; late answers are what `separate` is for.
+   * `separate`: an answer is its own message and can be late. `at-once`: an answer arrives in the same step or never.
+   * `at-once` makes more ballots feasible. It loses no acceptor behaviour, because requests can still be delayed.
    */
   readonly answers: "separate" | "at-once";
-  /** False: refusals are lost. A proposer may give up at any time, but does not leap over the ballots that outranked it. */
+  /** False: rejections are lost. A proposer may still give up, but does not learn of higher ballots. */
   readonly refusalsHeard: boolean;
-  /** True: answers carry no request's id, and reach whatever attempt their proposer has by then. */
+  /** Answers have no request id and reach the proposer's current attempt. */
   readonly strayAnswers: boolean;
 }
 
@@ -78,12 +72,12 @@ export const noBudgets: Budgets = {
   strayAnswers: false,
 };
 
-/** `text` is JSON: nothing in it is shared with whoever sent it. */
+/** Messages in flight, as JSON, so that they share no objects with their senders. */
 export type Flight = readonly string[];
 
 export interface AcceptorState {
   readonly durable: AcceptorStorage;
-  /** What it acts on; a crash sets it back to what is durable. */
+  /** The state in memory. A crash resets it to `durable`. */
   readonly memory: AcceptorStorage;
   /** Observer: every vote that was ever durable here, as `ballot=value`. */
   readonly cast: readonly string[];
@@ -99,9 +93,9 @@ export interface ProposerState {
   readonly starts: number;
   readonly above: Ballot | null;
   readonly own: string | null;
-  /** The value it was told, or found, to be chosen. */
+  /** The value that the proposer considers chosen. */
   readonly believes: string | null;
-  /** Observer: something had been chosen when the present attempt began. Followed for who only asks. */
+  /** Observer: a value was chosen before the current attempt began. Tracked only for a proposer that reads. */
   readonly beganAfterChoice: boolean;
   /** Observer: it answered `nothing` although something had been chosen when it began. */
   readonly missedChoice: boolean;
@@ -112,7 +106,7 @@ export interface State {
   /** Messages to and from each acceptor. */
   readonly flights: readonly Flight[];
   readonly proposers: readonly ProposerState[];
-  /** Observer: every accept that ever left, as `ballot=value`. */
+  /** Observer: every accept that was sent, as `ballot=value`. */
   readonly sent: readonly string[];
   /** Observer: every value that a proposer was given. */
   readonly given: readonly string[];
@@ -125,7 +119,7 @@ export const subject = decisionSubject("who");
 export const members = testMembers("a", "b", "c");
 export const regions: readonly string[] = members.map((m) => m.region);
 
-/** Two of three: counted here, and not by the code under test. */
+/** Two of three, computed independently of the code under test. */
 export function chosenValues(acceptors: readonly AcceptorState[]): readonly string[] {
   const votes = acceptors.flatMap((a) => a.cast);
   const majorities = votes.filter((vote) => acceptors.filter((a) => a.cast.includes(vote)).length >= 2);

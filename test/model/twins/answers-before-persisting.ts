@@ -1,6 +1,6 @@
 /**
- * Broken: a promise leaves first and its write follows; a crash in between loses the write. Violates D1: the acceptor
- * restarts without the promise that others already count on.
+ * Broken: a promise is sent before it is written, and a crash in between loses the write. Violates D1: the acceptor
+ * restarts without a promise that a proposer relies on.
  */
 import { twin } from "./twin.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Broken: answers are counted and not acceptors, so a repeated answer makes a majority. Violates Q1 and Q2: a majority
- * of answers from one acceptor meets no other majority.
+ * Broken: the proposer counts answers instead of acceptors, so a duplicate completes a majority. Violates Q1 and Q2:
+ * such a quorum need not intersect other quorums.
  */
 import { stepAttempt } from "../../../src/paxos/decision.ts";
 import { twin } from "./twin.ts";

@@ -1,6 +1,6 @@
 /**
- * Broken: a promise is answered but not stored; only accepting stores the ballot. Violates A1-A3: the acceptor goes on
- * accepting below what it promised, so a value can be chosen behind the back of a proposer that found nothing.
+ * Broken: a promise is sent but not stored. Only an accept stores the ballot. Violates A1-A3: the acceptor accepts
+ * lower ballots, so a value can be chosen after a proposer has found the slot empty.
  */
 import { stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import { twin } from "./twin.ts";

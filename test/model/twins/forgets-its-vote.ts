@@ -1,6 +1,6 @@
 /**
- * Broken: a promise is given without the vote cast before. Violates A4: the next proposer takes the slot for free, and a
- * second value is chosen.
+ * Broken: a promise omits the earlier vote. Violates A4: the next proposer finds the slot empty, and a second value is
+ * chosen.
  */
 import { emptySubjectState, stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import { twin } from "./twin.ts";

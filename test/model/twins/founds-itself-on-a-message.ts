@@ -1,6 +1,6 @@
 /**
- * Broken: an acceptor that holds nothing takes the set for granted when a protocol message arrives, and votes. Violates
- * F1: it may have been emptied, and then answers for a past that it forgot.
+ * Broken: an empty acceptor initializes itself on any protocol message, and votes. Violates F1: it may have lost its
+ * data, including earlier promises and votes.
  */
 import { admit } from "../../../src/paxos/enrolment.ts";
 import { enrolledStorage } from "../../support/memory-acceptor.ts";

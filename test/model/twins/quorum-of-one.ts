@@ -1,6 +1,6 @@
 /**
- * Broken: the first answer counts as a majority, in both phases. Violates P1 and C1: two quorums need not meet, so each
- * proposer settles its own value.
+ * Broken: the first answer counts as a majority in both phases. Violates P1 and C1: two quorums need not intersect, so
+ * each proposer decides its own value.
  */
 import { stepAttempt } from "../../../src/paxos/decision.ts";
 import { twin } from "./twin.ts";

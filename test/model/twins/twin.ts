@@ -1,4 +1,4 @@
-/** A broken twin: the real functions with one mistake in them, kept on purpose. The checker must catch every one. */
+/** A twin: the production functions with one deliberate bug, which the model checker must find. */
 import { noBudgets, realRoles, unlimited } from "../single-decree/state.ts";
 import type { Budgets, InvariantName, Roles } from "../single-decree/state.ts";
 
@@ -7,9 +7,9 @@ export interface Twin {
   /** The rule of SPEC.md that it violates. */
   readonly rule: string;
   readonly roles: Roles;
-  /** The smallest budgets under which the mistake shows. */
+  /** The smallest budgets that expose the bug. */
   readonly budgets: Budgets;
-  /** What a shortest run to any violation ends in. */
+  /** The invariant that the shortest failing trace violates. */
   readonly firstBreaks: InvariantName;
 }
 
