@@ -1,6 +1,6 @@
 /**
- * The other side of `suite/`: a real Synod, a faulty proxy for each case, and an HTTP interface through which a case in
- * any runtime orders its faults. The path names a method of `Stage`, and the body has its arguments.
+ * The server side of `suite/`: a real Synod, a faulty proxy for each case, and an HTTP interface through which a case
+ * in any runtime injects faults. The path names a method of `Stage`, and the body has its arguments.
  */
 import { rmSync } from "node:fs";
 import { createServer } from "node:http";

@@ -1,4 +1,4 @@
-/** Conditions on one key, and the outcomes that tell of it, for the model of the store. */
+/** Conditions on one key and their outcomes, for the reference model of the store. */
 import type { Condition, Outcome } from "../../src/store/command.ts";
 import { revision } from "../../src/support/brand.ts";
 import type { Kept } from "./transaction-model.ts";

@@ -1,6 +1,7 @@
 /**
- * Random logs. A draft says what a command is about relative to the state it will meet ("the revision this key has then,
- * or the one after"), so that comparisons, tokens and compactions hit as often as they miss; the oracle tells the state.
+ * Generates random logs. A draft describes a command relative to the state in which it will run, such as "this key's
+ * revision plus one". Comparisons, tokens and compactions therefore succeed about as often as they fail. The reference
+ * model supplies the state.
  */
 import fc from "fast-check";
 import type { Batch, Command, Condition, Guard, Operation, Part } from "../../src/store/command.ts";
@@ -14,14 +15,14 @@ import { smallLimits, startTime } from "../unit/store/driver.ts";
 import { StoreModel } from "./store-model.ts";
 import { inOrder } from "./transaction-model.ts";
 
-/** Null but for one in so many. */
+/** Generates a value in one of `oneIn` cases, and null otherwise. */
 const rarely = <T>(arbitrary: fc.Arbitrary<T>, oneIn: number): fc.Arbitrary<T | null> =>
   fc.oneof({ weight: oneIn - 1, arbitrary: fc.constant(null) }, { weight: 1, arbitrary });
 
-/** Made concrete once the state is known. */
+/** A value that is computed when the state is known. */
 type Late<T> = (state: StoreModel) => T;
 
-/** All but a few drafts draw from few names, so that they meet. */
+/** Most drafts use only a few names, so that commands conflict. */
 const key = fc.constantFrom("ka", "kab", "kb", "k\u00ff", "k\u00ff\u00ff", "k\0").map((text) => text as ByteString);
 const value = fc.oneof(
   fc.constant(new Uint8Array([7])),
@@ -32,7 +33,7 @@ export const leaseIds = ["L1", "L2", "7"].map(leaseId);
 const leaseName = fc.constantFrom(...leaseIds);
 const ttlMs = fc.integer({ min: 1, max: 120 });
 const lease = fc.record({ id: leaseName, ttlMs });
-/** Where a lease's keys may lie: nearly all of them, some, few. */
+/** The allowed prefixes of a lease's keys. They cover almost all, some or few keys. */
 const prefixes = fc
   .constantFrom(["k", "l"], ["k"], ["ka", "kb"], ["l"])
   .map((list) => list.map((text) => text as ByteString));
@@ -45,7 +46,7 @@ const ownLease = fc
   }));
 const needs = fc.record({ lease: leaseName, renew: fc.boolean() });
 const queue = fc.constantFrom("lq\0", "lr\0").map((text) => text as ByteString);
-/** A little below, exactly, a little above. */
+/** An offset from the exact value. */
 const off = fc.constantFrom(0, 0, 0, -1, 1);
 
 export const range: fc.Arbitrary<KeyRange> = fc.oneof(
@@ -102,7 +103,7 @@ const compare: fc.Arbitrary<Late<Compare>> = fc
     off,
     lease: fc.option(leaseName),
     value,
-    /** Take what is there. */
+    /** Compare with the key's current state. */
     current: fc.boolean(),
   })
   .map(({ range, result, target, off, lease, value, current }) => (state) => {
@@ -187,10 +188,10 @@ function nestedStep(depth: number): fc.Arbitrary<Late<TxnOperation>> {
 
 const nothingYet = new StoreModel(smallLimits);
 
-/** Those that change a key twice do not get past the codec; what they are is `test/unit/store/transactions.test.ts`. */
+/** The codec rejects transactions that change a key twice. `test/unit/store/transactions.test.ts` tests that rule. */
 const transaction = nested(2).filter((late) => !changesKeyTwice(late(nothingYet)));
 
-/** What a transaction reads in the end, of the past too. */
+/** A read of the current or a past revision, for the transactions at the end of a test. */
 const readingStep = fc.oneof(rangeQuery, pastQuery).map((query): TxnOperation => ({ type: "range", query }));
 export const readingTransaction: fc.Arbitrary<Late<Transaction>> = fc
   .tuple(fc.array(compare, { maxLength: 2 }), fc.array(readingStep, { maxLength: 3 }), readingStep)
@@ -238,10 +239,10 @@ const remove = fc
   .record({ key, condition })
   .map(({ key, condition }): Late<Part> => (state) => ({ type: "delete", key, condition: condition(key)(state) }));
 
-/** E5: so few that a lease has more keys than that. */
+/** E5: limits that are lower than the number of keys of some leases. */
 const atMost = fc.constantFrom({}, {}, { atMost: 1 }, { atMost: 2 });
 
-/** Of a lease as it is, or as it was seen a little earlier. */
+/** An expiry that names the lease's current renewal or a slightly older one. */
 const expire = fc
   .record({
     lease: leaseName,
@@ -281,7 +282,7 @@ const byLease = fc
         operation,
   );
 
-/** Mostly to where a few revisions stay, sometimes where nobody may. */
+/** Usually keeps a few revisions. Sometimes the revision is invalid. */
 const compact = fc.integer({ min: -2, max: 12 }).map((back): Late<Operation> => (state) => ({
   type: "compact",
   revision: revision(Math.max(1, state.revision - back)),
@@ -302,7 +303,7 @@ const part: fc.Arbitrary<Late<Part>> = fc.oneof(
   },
 );
 
-/** Of several that change the same key only the first is taken: the codec lets no others pass. */
+/** Keeps only the first part that changes each key, because the codec rejects a second change. */
 const several = fc
   .record({ count: fc.integer({ min: 1, max: 3 }), parts: fc.array(part, { minLength: 2, maxLength: 5 }) })
   .map(({ count, parts }): Late<Operation> => (state) => {
@@ -328,7 +329,7 @@ const operation: fc.Arbitrary<Late<Operation>> = fc.oneof(
   { weight: 3, arbitrary: enqueue },
 );
 
-/** The token of the place that is first now, or one beside it. */
+/** The token of the queue's first entry, or one that is off by one. */
 const guard: fc.Arbitrary<Late<Guard>> = fc.tuple(queue, off).map(([queue, off]) => (state) => ({
   queue,
   token: revision(Math.max(1, (inOrder(state.keys, prefixRange(queue))[0]?.[1].created ?? 1) + off)),
@@ -338,10 +339,10 @@ const guard: fc.Arbitrary<Late<Guard>> = fc.tuple(queue, off).map(([queue, off])
 
 /** A command whose deadline is still relative to its batch's stamp. */
 const draft = fc.record({
-  // Most of them fresh: a known id changes nothing, whether its command was carried out or refused.
+  // Most ids are new, because a command with a known id changes nothing.
   id: rarely(fc.integer({ min: 1, max: 6 }), 4),
   ahead: fc.integer({ min: -10, max: 400 }),
-  /** Ids of their own for deadlines too far ahead, which come near enough while the log goes on. */
+  /** Separate ids for deadlines that are too far ahead at first and become valid as log time advances. */
   far: rarely(fc.integer({ min: 1, max: 3 }), 20),
   fingerprint: rarely(fc.constantFrom("one", "other"), 4),
   order: rarely(fc.record({ session: fc.constantFrom("s1", "s2"), sequence: fc.integer({ min: 1, max: 3 }) }), 6),
@@ -356,7 +357,7 @@ export const draftLog = fc.array(draftBatch, { minLength: 1, maxLength: 40, size
 
 export type DraftLog = typeof draftLog extends fc.Arbitrary<infer Log> ? Log : never;
 
-/** Each batch of a log, made for the state that `model` is in when its turn comes. */
+/** Yields the batches of a log, each built for the state of `model` at that point. */
 export function* batchesOf(log: DraftLog, model: StoreModel): Generator<Batch> {
   let now = startTime;
   let fresh = 0;
@@ -370,7 +371,7 @@ export function* batchesOf(log: DraftLog, model: StoreModel): Generator<Batch> {
         id: requestId(drawn.id),
         deadline: logTime(drawn.deadline),
         ...(fingerprint === null ? {} : { fingerprint }),
-        // What is remembered under a known id was never refused for a moment only, so this changes nothing (X6).
+        // No stored outcome here is a temporary rejection, so `again` must have no effect (X6).
         ...(id !== null && ahead % 2 === 0 ? { again: true } : {}),
         ...(order === null ? {} : { order }),
         ...(guard === null ? {} : { guard: guard(model) }),

@@ -1,7 +1,7 @@
 /**
- * The oracle: what a store is, written down as plainly as possible. Keeps every revision and every change for ever,
- * remembers every command, knows nothing of rows, batches' memory or clearing. Times and limits as the store's tests
- * shrink them; maxima that no small test reaches are left out.
+ * The reference model (oracle) of the store. It keeps every revision, change and command for ever, and has no rows,
+ * caches or cleanup. It uses the reduced times and limits of the store's tests. It omits limits that small tests never
+ * reach.
  */
 import type { Batch, Command, ExpiryGuard, Guard, Operation, Outcome, Part, Refusal } from "../../src/store/command.ts";
 import type { EventQuery, StoreEvent } from "../../src/store/events.ts";
@@ -73,7 +73,7 @@ export class StoreModel {
     return this.#now;
   }
 
-  /** What commands have compacted it to. */
+  /** The revision up to which commands have compacted the history. */
   get compacted(): number {
     return this.#compacted;
   }
@@ -88,7 +88,7 @@ export class StoreModel {
     return batch.commands.map((command) => this.#command(command));
   }
 
-  /** All that happened from a place on. */
+  /** All matching events from a position on. */
   events({ range, also = [], from, puts, deletes, previous }: EventQuery): readonly StoreEvent[] {
     const ranges = [range, ...also];
     const index = (one: Changed): number => this.#changed.filter(({ at }) => at === one.at).indexOf(one);
@@ -107,7 +107,7 @@ export class StoreModel {
     return this.#changed.findLast(({ key }) => within(range, key))?.at ?? 0;
   }
 
-  /** A transaction that only reads, with the past as far as `floor`. */
+  /** Runs a read-only transaction. Revisions below `floor` count as compacted. */
   read(transaction: Transaction, floor: number) {
     const unreadable = (at: number): Refusal | null =>
       at > this.revision ? "future" : at < floor ? "compacted" : null;
@@ -218,7 +218,7 @@ export class StoreModel {
     const before = {
       keys: this.#keys,
       hasLease: (id: string) => this.leases.has(id),
-      // V4: an outcome that read the past would rest on what one replica happens to keep.
+      // V4: an outcome that read a past revision would depend on the history that a replica retains.
       unreadable: (): Refusal => "compacted",
     };
     const refused = refusalOf(before, decided);
@@ -228,7 +228,7 @@ export class StoreModel {
     return { type: "txn", revision: this.revision, succeeded: decided.succeeded, responses };
   }
 
-  /** V5: nothing is changed before everything was judged. */
+  /** V5: all parts are evaluated before anything changes. */
   #together({ required, optional }: Of<"together">): Outcome {
     const parts = [...required, ...optional];
     const granted = required.map((part) => (part.type === "put" ? part.lease?.id : undefined));
@@ -304,7 +304,7 @@ export class StoreModel {
 
   // --- leases ---
 
-  /** Suspicion ends with it; what is tied to the lease is written once more by the caller. */
+  /** Also ends a hold. The caller must then rewrite the lease's keys. */
   #renewLease(id: string, said: Partial<Pick<ModelLease, "ttlMs" | "granted" | "group">> = {}): void {
     const known = this.leases.get(id) ?? { ttlMs: 0, granted: false, group: null };
     this.leases.set(id, { ...known, ...said, renewal: this.#slot, renewedAt: this.#now, heldUntil: null });
@@ -313,7 +313,7 @@ export class StoreModel {
   #isElsewhere = (id: string, prefixes: readonly ByteString[]): boolean =>
     this.keysOf(id).some((key) => !prefixes.some((prefix) => key.startsWith(prefix)));
 
-  /** Renews it, and says so to who watches, if it was suspected. @returns false when there is no such lease. */
+  /** Renews a lease. If it was suspect, rewrites its keys so that watchers are notified. */
   #renewAndTell(id: string): void {
     const wasHeld = this.leases.get(id)?.heldUntil !== null;
     this.#renewLease(id);
@@ -351,7 +351,7 @@ export class StoreModel {
     }
     const isOver = lease !== undefined && this.#now >= lease.renewedAt + lease.ttlMs;
     const heldUntil = lease?.heldUntil ?? null;
-    // One with a guard was proposed before the hold.
+    // An expiry with a guard was proposed before the hold began.
     const isVoid = heldUntil !== null && (guard !== undefined || this.#now < heldUntil);
     const ends = isOver && lease.renewal === renewal && !isVoid;
     if (ends && guard !== undefined && this.#isMassExpiry(lease, guard)) {
@@ -409,7 +409,7 @@ export class StoreModel {
     return { type: "compacted", revision: this.revision };
   }
 
-  /** One revision, if anything changes; then leases that came with keys and have none left are gone. */
+  /** Creates one revision if anything changes. Then deletes the leases without keys, unless they were granted. */
   #change(edit: (draft: Changes) => unknown): void {
     const changes = new Changes(this, this.#keys);
     edit(changes);
@@ -425,7 +425,7 @@ export class StoreModel {
 
 const all: KeyRange = { key: "\0" as ByteString, end: "\u00ff\u00ff\u00ff" as ByteString };
 
-/** Writes a key once more as it is. */
+/** Rewrites a key with the same value and lease. */
 function touch(draft: Draft, keys: Keys, key: ByteString): void {
   const kept = keys.get(key);
   if (kept !== undefined) draft.put(key, kept.value, kept.lease);

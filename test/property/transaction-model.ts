@@ -1,7 +1,4 @@
-/**
- * The oracle's transactions and ranges: what they mean, written down over a plain map, with no thought of pages, statements
- * or rows. Part of `store-model.ts`.
- */
+/** Transactions and ranges of the reference model (`store-model.ts`), over a plain map without pages or SQL. */
 import type { Entry, Refusal } from "../../src/store/command.ts";
 import type {
   Compare,
@@ -61,7 +58,7 @@ function compareLeases(a: string, b: string): number {
   return a === b ? 0 : a < b ? -1 : 1;
 }
 
-/** @returns how `found` compares with what was asked for; null: not at all. */
+/** @returns the order of `found` relative to the operand, or null if they are not comparable. */
 function difference(found: Kept | undefined, operand: Compare["operand"]): number | null {
   switch (operand.type) {
     case "version":
@@ -140,7 +137,7 @@ export function decide(keys: Keys, { compares, success, failure }: Transaction):
   return { succeeded, steps };
 }
 
-/** What the oracle asks of the state before. */
+/** The state before a transaction. */
 export interface Before {
   readonly keys: Keys;
   hasLease(id: string): boolean;
@@ -148,7 +145,7 @@ export interface Before {
   unreadable(at: number): Refusal | null;
 }
 
-/** The first reason why not all of it can be done. */
+/** The first reason to reject the transaction, or null. */
 export function refusalOf(before: Before, { steps }: Decided): Refusal | null {
   for (const step of steps) {
     const refusal = step.type === "txn" ? refusalOf(before, step.decided) : refusalOfOne(before, step);
@@ -166,7 +163,7 @@ function refusalOfOne(before: Before, step: Exclude<DecidedStep, { type: "txn" }
   return named && !before.hasLease(step.lease) ? "lease-not-found" : null;
 }
 
-/** Keys under way to the next revision. */
+/** The keys while the next revision is being built. */
 export interface Draft {
   readonly keys: Keys;
   put(key: ByteString, value: Uint8Array, lease: string | null): void;

@@ -1,6 +1,6 @@
 /**
- * A cluster for scenarios: proposers and acceptors in memory, and a network in which only what the scenario names is
- * delivered. Everything said is written down, one line for each message that arrives.
+ * A cluster for scenarios: proposers and acceptors in memory, and a network that delivers only the messages that the
+ * scenario names. The transcript has one line for each delivered message.
  */
 import { ballot as ballotOf } from "../../src/paxos/ballot.ts";
 import type { Ballot } from "../../src/paxos/ballot.ts";
@@ -41,7 +41,7 @@ export class Transcript {
   readonly #requests = new Map<string, ProtocolRequest>();
   readonly #lines: string[] = [];
 
-  /** A fresh attempt: a ballot that nobody used. */
+  /** Starts an attempt with an unused ballot. */
   begin(proposer: string, round: number, own: string | null): void {
     this.#lines.push(`# ${proposer} begins ballot ${round}.${proposer}${own === null ? "" : ` with ${own}`}`);
     const ballot = ballotOf(round, proposer, `start-${round}`);

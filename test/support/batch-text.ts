@@ -4,7 +4,7 @@ import { encodeCommand } from "../../src/store/command-codec.ts";
 import { oldestSemantics, semanticsOf } from "../../src/store/command.ts";
 import type { Batch, Command } from "../../src/store/command.ts";
 
-/** L10: the lowest semantics that all of them can stand in. */
+/** L10: the lowest semantics that supports all of the commands. */
 export const semanticsIn = (commands: readonly Command[]): number =>
   Math.max(oldestSemantics, ...commands.map((command) => semanticsOf(command)));
 

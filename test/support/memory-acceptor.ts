@@ -1,7 +1,7 @@
 /**
- * An acceptor in memory, for tests: its storage is one immutable JSON value, and around it stands the smallest executor
- * that is right: admit, step, persist everything together with the counter, reply. Messages go through JSON both ways,
- * for shared references hide bugs.
+ * An in-memory acceptor for tests. Its storage is one immutable JSON value. A minimal executor admits a request, steps,
+ * persists all changes with the counter, and replies. Requests and replies pass through JSON, because shared references
+ * hide bugs.
  */
 import { emptySubjectState, stepAcceptor } from "../../src/paxos/acceptor.ts";
 import type { AcceptorChange, AcceptorView } from "../../src/paxos/acceptor.ts";
@@ -21,7 +21,7 @@ import type {
 } from "../../src/paxos/messages.ts";
 import { slot } from "../../src/support/brand.ts";
 
-/** All that an acceptor remembers across a crash. */
+/** The durable state of an acceptor. */
 export interface AcceptorStorage {
   readonly enrolment: Enrolment | null;
   readonly counter: number;
@@ -45,7 +45,7 @@ export function enrolledStorage(members: Members, region: string, open = true): 
   return { ...emptyStorage, enrolment };
 }
 
-/** @param rows at most so many votes a page; the model and most tests never need a second page. */
+/** @param rows the maximum number of votes per page. The model and most tests need only one page. */
 export function viewOf(storage: AcceptorStorage, rows = Number.POSITIVE_INFINITY): AcceptorView {
   return {
     subjectState: (subject) => storage.subjectStates[subject] ?? emptySubjectState,
@@ -57,7 +57,7 @@ export function viewOf(storage: AcceptorStorage, rows = Number.POSITIVE_INFINITY
   };
 }
 
-/** One event's writes, all together, and the counter with them. */
+/** Applies the writes of one event atomically and increments the counter. */
 export function persist(
   storage: AcceptorStorage,
   enrolment: Enrolment | null,
@@ -133,7 +133,7 @@ export class MemoryAcceptor {
     return { type: "protocol", counter: this.storage.counter, body: outcome.reply };
   }
 
-  /** Says `body` to this acceptor as a sender would who means `members`, and expects it to be admitted. */
+  /** Sends `body` with the address for `members`. @throws {Error} if the acceptor does not admit it. */
   ask(members: Members, body: ProtocolRequest): ProtocolReply {
     const reply = this.receive({ type: "protocol", address: addressOf(members, this.region), body });
     if (reply.type !== "protocol") throw new Error(`not admitted: ${JSON.stringify(reply)}`);
@@ -146,7 +146,7 @@ export function addressOf(members: Members, region: string, seen = 0): Address {
   return { namespace, region, set: setDigest(members), incarnation, seen };
 }
 
-/** A founded set with one acceptor for each region. */
+/** An initialized set of members with one acceptor per region. */
 export function testMembers(...regions: readonly string[]): Members {
   return membersOf(regions.map((region) => ({ region, incarnation: `${region}-0000000001` })));
 }

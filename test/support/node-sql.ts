@@ -1,4 +1,4 @@
-/** The `Sql` port over `node:sqlite`: what Node tests give to code that runs on a Durable Object's storage. */
+/** The `Sql` port over `node:sqlite`. It replaces a Durable Object's storage in Node tests. */
 import { DatabaseSync } from "node:sqlite";
 import type { StatementSync } from "node:sqlite";
 import type { Sql, SqlRow, SqlValue } from "../../src/support/sql.ts";
@@ -9,7 +9,7 @@ export class NodeSql implements Sql {
   readonly #prepared = new Map<string, StatementSync>();
   #bytesRead = 0;
 
-  /** @param path a file, to be found again by another instance; by default nothing outlives this object. */
+  /** @param path a database file that another instance can reopen. The default is in memory. */
   constructor(path = ":memory:") {
     this.#database = new DatabaseSync(path);
   }
@@ -29,7 +29,7 @@ export class NodeSql implements Sql {
     return Number(this.all("SELECT total_changes() AS n")[0]?.["n"] ?? 0);
   }
 
-  /** Bytes of keys and values that the database hands out during `work`. */
+  /** The bytes of keys and values that the database returns during `work`. */
   bytesReadBy(work: () => void): number {
     const before = this.#bytesRead;
     work();

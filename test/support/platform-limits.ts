@@ -1,5 +1,5 @@
 /**
- * What a Durable Object's database refuses, for the databases that stand for it in tests: `node:sqlite` would take more.
+ * Enforces the limits of a Durable Object's database in tests, because `node:sqlite` allows more.
  * @see https://developers.cloudflare.com/durable-objects/platform/limits/
  */
 import type { SqlValue } from "../../src/support/sql.ts";
@@ -8,7 +8,9 @@ const boundValues = 100;
 const statementBytes = 100_000;
 const valueBytes = 2 * 1024 * 1024;
 
-/** @throws {RangeError} where the platform would refuse: too long a statement, too many values, one that is too large or not whole. */
+/**
+ * @throws {RangeError} for a statement that is too long, too many bindings, a value that is too large or a non-integer.
+ */
 export function checkPlatformLimits(statement: string, bindings: readonly SqlValue[]): void {
   if (statement.length > statementBytes) throw new RangeError(`a statement has at most ${statementBytes} bytes`);
   if (bindings.length > boundValues)

@@ -1,4 +1,4 @@
-/** Something that answers on loopback for as long as a test wants: a server of the test's own, or a real Synod. */
+/** Runs a test's own server or a real Synod on loopback. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import type { Server } from "node:http";
@@ -12,7 +12,7 @@ export interface Served {
   readonly stop: () => Promise<void>;
 }
 
-/** On a port that nobody uses. */
+/** Starts the server on a free port. */
 export async function served(server: Server): Promise<Served> {
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -29,11 +29,11 @@ export async function served(server: Server): Promise<Served> {
 interface ServedOptions {
   /** The variables of a deployment. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Receives what it logs, a line at a time. */
+  /** Receives each line of the server's log. */
   readonly log?: (line: string) => void;
 }
 
-/** A Synod as `npm start` starts it; its data goes with it. */
+/** Starts Synod as `npm start` does. `stop` deletes its data. */
 export async function servedSynod(options: ServedOptions = {}): Promise<Served & { readonly pid: number }> {
   const directory = mkdtempSync(join(tmpdir(), "synod-served-"));
   const synod = await startSingle({ dataDir: join(directory, "data"), port: 0, ...options });

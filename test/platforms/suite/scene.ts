@@ -1,4 +1,4 @@
-/** What a case of the suite works with. Uses web standards only, because it runs in every runtime. */
+/** The fixtures and assertions of the suite's cases. Uses only web standards, because it runs in every runtime. */
 import type { Synod } from "synod";
 
 /** Faults and observations of the network between `client` and Synod. `../stage.ts` implements it. */
@@ -11,7 +11,7 @@ export interface Stage {
   silence(): Promise<void>;
   cut(): Promise<void>;
   endAnswers(): Promise<void>;
-  /** Of the requests whose path contains the text. 0: not answered. */
+  /** The statuses of the requests whose path contains the text. 0 means unanswered. */
   statuses(text: string): Promise<readonly number[]>;
   /** Resolves when all of these requests have ended. */
   ended(text: string): Promise<void>;

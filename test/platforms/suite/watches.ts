@@ -1,4 +1,4 @@
-/** Watches: no change is missing or double, and no connection stays behind. */
+/** Watches: no change is lost or duplicated, and no connection is leaked. */
 import type { Change, Stream } from "synod";
 import { codeOf, same } from "./scene.ts";
 import type { Cases, Scene, Stage } from "./scene.ts";

@@ -4,7 +4,7 @@ import type { DnsCode, DnsQuery } from "../../../src/wire/dns-message.ts";
 import { encodeReply } from "../../../src/wire/dns-writer.ts";
 import type { UpstreamAnswer } from "../../../src/cli/dns/upstream.ts";
 
-/** So many addresses, for 5 seconds. */
+/** A reply with `count` addresses and a TTL of 5 seconds. */
 export function replyTo(query: DnsQuery, count: number, code: DnsCode = dnsCodes.NOERROR): UpstreamAnswer {
   const answers = Array.from({ length: count }, (_, i) => ({
     name: query.question.name,

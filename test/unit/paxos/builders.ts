@@ -1,4 +1,4 @@
-/** Short names for what the unit tests of the core say all the time. */
+/** Builders of ballots and messages for the unit tests of the Paxos core. */
 import { ballot } from "../../../src/paxos/ballot.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import { LOG } from "../../../src/paxos/messages.ts";

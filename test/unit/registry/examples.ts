@@ -1,4 +1,4 @@
-/** Instances, nodes and checks for tests, and a registry over a real store that is told what to do in a word or two. */
+/** Example instances, nodes and checks, and a test driver for a registry over a real store. */
 import { remainderOf, statesLeftBy } from "../../../src/registry/expired-checks.ts";
 import { agentNode, checkName, instanceName, nodeName, serviceName } from "../../../src/registry/keys.ts";
 import { wholeService, findInstances } from "../../../src/registry/lookup.ts";
@@ -131,7 +131,7 @@ export class Registry {
     return this.do(register({ place: of, record: recordOf(parts), initial, indexed }));
   }
 
-  /** Lets time pass, and ends what is due. */
+  /** Advances time and expires the leases that are due. */
   pass(ms: number): void {
     this.driver.now += ms;
     for (const { id, renewal } of this.driver.store.dueLeases(instant(this.driver.now), 1000)) {
@@ -146,12 +146,12 @@ export class Registry {
     return findInstances(this.driver.store, { ...wholeService(serviceOf(of)), ...parts });
   }
 
-  /** The names of what is found, in order. */
+  /** The names of the matching instances, in order. */
   names(of: string, parts: Partial<Lookup> = {}): readonly string[] {
     return this.find(of, parts).instances.map((one) => one.instance);
   }
 
-  /** The statuses of what is found, by its names. */
+  /** The statuses of a service's instances, by name. */
   statuses(of: string): Readonly<Record<string, string>> {
     return Object.fromEntries(this.find(of).instances.map((one) => [one.instance, one.status]));
   }

@@ -1,4 +1,4 @@
-/** One of each question to the registry, and of each answer, for the test of their codec. */
+/** One example of each registry query and result, for the codec test. */
 import type { RegistryQuery, RegistryResult } from "../../../src/replica/messages.ts";
 import { regionName, revision } from "../../../src/support/brand.ts";
 import type { ByteString } from "../../../src/support/brand.ts";

@@ -1,4 +1,4 @@
-/** Steps a Checker's plan by hand: no clock but the test's, no network, no storage. Used by the tests of `check-plan.ts`. */
+/** Drives a Checker's plan with a manual clock and without network or storage, for the tests of `check-plan.ts`. */
 import { CheckPlan } from "../../../src/registry/check-plan.ts";
 import type { StoredProgress, PlanEvent, PlanOutcome, CheckRun } from "../../../src/registry/check-plan.ts";
 import { agentNode } from "../../../src/registry/keys.ts";
@@ -27,7 +27,7 @@ export function placed(
   };
 }
 
-/** A shell without I/O: keeps what it is told to keep, and forgets all else when it sleeps. */
+/** An executor without I/O. Only the progress that the plan stores survives `sleep`. */
 export class Shell {
   now = 1_800_000_000_000;
   readonly kept = new Map<string, StoredProgress>();
@@ -35,7 +35,7 @@ export class Shell {
   wakeAt: number | null = null;
   rowsWritten = 0;
   last!: PlanOutcome;
-  /** What it was told to run, and has not answered yet. */
+  /** The requested check runs that have no result yet. */
   runs: CheckRun[] = [];
   dead: PlanOutcome["remove"][number][] = [];
   #plan = new CheckPlan(this.kept, 0, this.now);
@@ -54,7 +54,7 @@ export class Shell {
     return this.last;
   }
 
-  /** To the next alarm. */
+  /** Advances time to the next alarm and fires it. */
   ring(): PlanOutcome {
     if (this.wakeAt === null) throw new Error("nothing wakes it any more");
     this.now = Math.max(this.now, this.wakeAt);
@@ -70,14 +70,14 @@ export class Shell {
     return this.step({ type: "listed", checks: places, revision: 100 });
   }
 
-  /** Everything that is to be run comes to this. @returns what is to be written for it. */
+  /** Completes all open runs with this state. @returns the resulting writes. */
   answer(state: CheckState): PlanOutcome["write"] {
     const runs = this.runs;
     this.runs = [];
     return runs.flatMap((run) => this.step({ type: "ran", run, state }).write);
   }
 
-  /** Rings until a run is due, answering looks with this list. */
+  /** Fires alarms until a run is due. Answers list requests with these checks. */
   untilRun(...places: readonly LocatedCheck[]): readonly CheckRun[] {
     for (let turn = 0; turn < 100; turn += 1) {
       if (this.ring().list !== null) this.list(...places);
@@ -86,7 +86,7 @@ export class Shell {
     throw new Error("nothing is run");
   }
 
-  /** Armed, woken, and told of these. */
+  /** Arms the plan, fires its alarm and lists these checks. */
   begin(...places: readonly LocatedCheck[]): readonly CheckRun[] {
     this.step({ type: "arm" });
     this.ring();

@@ -1,4 +1,4 @@
-/** One replica's core on a real store, stepped event by event: what it sent and replied is kept for the test to look at. */
+/** Steps one replica's core on a real store, and records its messages and replies for the test. */
 import { instant, requestId, slot } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { seededRandom } from "../../../src/support/random.ts";
@@ -71,7 +71,7 @@ export class Bench {
   ask(handle: number, request: ClientRequest): StepEffects {
     return this.step({ type: "client", handle, request });
   }
-  /** The founding question that is open to a region, answered. */
+  /** Answers the open initialization request to a region's acceptor. */
   identify(region: string, identity: Identity | null): void {
     const call = this.sent.findLast((s) => s.to.kind === "acceptor" && s.to.region === region)?.call ?? 0;
     this.step({ type: "acceptor-answer", call, reply: identity === null ? null : { type: "identity", identity } });
@@ -80,7 +80,7 @@ export class Bench {
     const call = this.sent.findLast((s) => s.to.kind === "replica")?.call ?? 0;
     this.step({ type: "replica-answer", call, reply });
   }
-  /** All acceptors that were asked say that they have promised and voted for nothing. */
+  /** Answers all open requests: the acceptors have no promise and no votes. */
   acceptorsHaveNothing(): void {
     for (const { call } of this.sent.splice(0)) {
       const extent = { floor: slot(0), highest: slot(0), next: null };
@@ -88,13 +88,13 @@ export class Bench {
       this.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } });
     }
   }
-  /** A peer pushes what was chosen next. */
+  /** Delivers the next chosen values from a peer. */
   learn(...values: readonly string[]): StepEffects {
     const first = this.store.appliedSlot + 1;
     const entries = values.map((value, at) => ({ slot: slot(first + at), value }));
     return this.step({ type: "peer", handle: 0, from: "enam", request: { type: "learn", entries, leader: "enam" } });
   }
-  /** All acceptors that were asked for a promise give it, and none has voted. */
+  /** Answers all open prepares with a promise without votes. */
   acceptorsPromise(): void {
     for (const { call, message } of this.sent.splice(0)) {
       if (message.type !== "protocol" || message.body.type !== "prepare") continue;
@@ -103,7 +103,7 @@ export class Bench {
       this.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 2, body } });
     }
   }
-  /** All acceptors that were asked for a vote give it. @returns the turn in which the batch was applied. */
+  /** Answers all open accepts with a vote. @returns the effects of the step that applied the batch. */
   acceptorsVote(): StepEffects | undefined {
     const before = this.store.appliedSlot;
     let applied: StepEffects | undefined;
@@ -119,7 +119,7 @@ export class Bench {
   get answered(): readonly number[] {
     return this.replies.map((r) => r.handle);
   }
-  /** What a client was answered, once. */
+  /** The reply to a client request. @throws {Error} if there are several. */
   answer(handle: number): ClientReply | null {
     const found = this.replies.filter((reply) => reply.handle === handle);
     if (found.length > 1) throw new Error(`${handle} was answered ${found.length} times`);

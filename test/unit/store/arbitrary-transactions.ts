@@ -1,4 +1,4 @@
-/** Transactions and their parts, drawn from few keys, so that they meet. For what comes of them see `test/property`. */
+/** Generates transactions and their parts over a few keys, so that they conflict. `test/property` tests the results. */
 import fc from "fast-check";
 import { PartWriter } from "../../../src/store/changes.ts";
 import type { Change } from "../../../src/store/changes.ts";
@@ -79,7 +79,7 @@ function nested(depth: number): fc.Arbitrary<Transaction> {
 
 export const transactions: fc.Arbitrary<Transaction> = nested(2);
 
-// --- what they answer ---
+// --- results ---
 
 const entry: fc.Arbitrary<Entry> = fc.record({
   key,
@@ -129,7 +129,7 @@ export const changes: fc.Arbitrary<readonly Change[]> = fc.array(
   { maxLength: 5 },
 );
 
-/** All parts that a list of changes takes. */
+/** Encodes a list of changes into parts. */
 export function encodeChanges(list: readonly Change[]): readonly string[] {
   const parts: string[] = [];
   const writer = new PartWriter((part) => parts.push(part));

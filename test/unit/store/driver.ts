@@ -54,7 +54,7 @@ export interface PutParts {
   /** A lease that must have been granted. */
   readonly tie?: string;
   readonly group?: string;
-  /** Names of keys that all of the lease's must begin with. */
+  /** The allowed prefixes of the lease's keys. */
   readonly within?: readonly string[];
   readonly needs?: { readonly lease: string; readonly renew: boolean; readonly within?: readonly string[] };
   readonly keepIfEqual?: boolean;
@@ -130,7 +130,9 @@ export interface CommandParts {
   readonly guard?: Guard;
 }
 
-/** A command whose value's bytes are there, and nothing else: of short text they are made only for who looks. */
+/**
+ * The command with plain value bytes, for comparisons. The bytes of short text values are otherwise computed lazily.
+ */
 export function lookedAt(command: Command): Command {
   const { operation } = command;
   if (operation.type === "put") return { ...command, operation: valueLookedAt(operation) };
@@ -195,7 +197,7 @@ export class Driver {
     return outcome;
   }
 
-  /** The process dies and another takes over the same database. */
+  /** Simulates a restart on the same database. */
   reopen(): void {
     this.store = new Store(this.sql, this.options);
   }
@@ -219,7 +221,7 @@ export class Driver {
   }
 }
 
-/** Carries a snapshot over. @returns a driver over the loaded store. */
+/** Loads a snapshot of `source` into a new store. @returns a driver for that store. */
 export function loadFrom(source: Driver, whileReading: (page: number) => void = () => undefined): Driver {
   const snapshot = source.store.openSnapshot();
   const target = new Driver(source.options);

@@ -1,4 +1,4 @@
-/** Commands drawn from few keys, leases, queues, sessions and ids, so that they meet: for logs that reach every rule. */
+/** Generates commands over a few keys, leases, queues, sessions and ids, so that they conflict and reach every rule. */
 import type { Condition, Operation } from "../../../src/store/command.ts";
 import { changesKeyTwice } from "../../../src/store/transaction.ts";
 import type { Compare, KeyRange, Transaction, TxnOperation } from "../../../src/store/transaction.ts";
@@ -10,11 +10,11 @@ import { compact, enqueue, expire, grant, key, put, queue, remove, renew, revoke
 import type { CommandParts } from "./driver.ts";
 import { queryOf, rangeFrom } from "./transactions.ts";
 
-/** What a draw must know of the store it is for. */
+/** The position of the store for which a command is generated. */
 export interface Stand {
-  /** Of the batch it is for: commands that end leases name one shortly before. */
+  /** The slot of the batch. Expiry commands name a slightly earlier one. */
   readonly slot: number;
-  /** About where the store is: commands that compact, and guards, name one shortly before. */
+  /** The approximate store revision. Compactions and guards name a slightly earlier one. */
   readonly revision: number;
 }
 
@@ -89,7 +89,7 @@ function randomCondition(random: Random): Condition {
   }
 }
 
-/** None that changes a key twice: no leader could propose it. */
+/** Never changes a key twice, because no leader could propose that. */
 function randomTransaction(random: Random): Transaction {
   for (;;) {
     const transaction = nested(random, 2);

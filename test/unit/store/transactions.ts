@@ -1,11 +1,11 @@
-/** Words for transactions, as short as tests want them. */
+/** Short builders of transactions for tests. */
 import type { Compare, KeyRange, RangeQuery, Transaction, TxnOperation } from "../../../src/store/transaction.ts";
 import { allOf } from "../../../src/store/ranges.ts";
 import { leaseId } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { key } from "./driver.ts";
 
-/** One key, or all from it up to another. */
+/** One key, or the range from it to `end`. */
 export const rangeFrom = (name: string, end?: string): KeyRange => ({
   key: key(name),
   end: end === undefined ? null : key(end),
@@ -27,7 +27,7 @@ interface PutStep {
   readonly previous?: boolean;
 }
 
-/** @param value null: the one it has. @param lease "keep": the one it has. */
+/** @param value null keeps the current value. @param lease "keep" keeps the current lease. */
 export const putStep = (
   name: string,
   value: string | null,
@@ -53,7 +53,7 @@ export const rangeStep = (name: string, end?: string, parts: Partial<RangeQuery>
 
 export const nest = (inner: Transaction): TxnOperation => ({ type: "txn", transaction: inner });
 
-/** That the key exists, which an absent one's version of 0 is not. */
+/** Holds if the key exists. An absent key has version 0. */
 export const exists = (name: string): Compare => ({
   range: rangeFrom(name),
   result: "greater",

@@ -1,10 +1,10 @@
-/** A write that came over the wire keeps the text of its command: for tests that compare it with what was sent. */
+/** A decoded write also contains its command as text. Tests remove that text to compare it with the original. */
 import { expect } from "vitest";
 import type { WriteRequest } from "../../../src/replica/messages.ts";
 import { decodeCommand } from "../../../src/store/command-codec.ts";
 import type { Decoded } from "../../../src/wire/envelope.ts";
 
-/** @returns the message without that text, which must be the same command. */
+/** Asserts that the text encodes the same command. @returns the message without the text. */
 export function withoutText(decoded: Decoded<object>): unknown {
   if (!decoded.ok || !("encoded" in decoded.body)) return decoded;
   const { encoded, type, ...body } = decoded.body as WriteRequest & { readonly encoded: string };

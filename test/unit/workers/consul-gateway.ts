@@ -1,4 +1,4 @@
-/** Consul's API in front of one real store: what a client sends and what it is answered. No check is run. */
+/** A test client for Consul's API in front of one real store. It runs no health checks. */
 import { expect } from "vitest";
 import type { RequestContext } from "../../../workers/context.ts";
 import { answerHttp } from "../../sim/http.ts";

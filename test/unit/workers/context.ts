@@ -1,4 +1,4 @@
-/** A request's surroundings without a platform: a transport that the test is, and a clock that moves on when something is waited for. */
+/** A request context without a platform. The test supplies the transport, and timers advance the clock. */
 import { seededRandom } from "../../../src/support/random.ts";
 import type { Transport } from "../../../workers/adapters/port.ts";
 import { Memory } from "../../../workers/replicas/memory.ts";
@@ -6,7 +6,7 @@ import type { RequestContext } from "../../../workers/context.ts";
 
 export const regions = ["wnam", "enam", "weur"] as const;
 
-/** The machine's own timers, also while a test turns others by hand: a request of an earlier test may still go on. */
+/** The real timers, even while a test uses fake ones: a request of an earlier test may still be running. */
 const { setTimeout: later, clearTimeout: forget } = globalThis;
 
 export function contextWith(call: Transport["call"]): RequestContext {
@@ -46,7 +46,7 @@ export function contextWith(call: Transport["call"]): RequestContext {
   };
 }
 
-/** The same by the machine's clock and timers, which a test may turn by hand. */
+/** A context with the global clock and timers, which a test may replace with fake ones. */
 export const visitInTime = (call: Transport["call"]): RequestContext => ({
   ...contextWith(call),
   now: () => Date.now(),

@@ -1,7 +1,7 @@
 /**
- * A gateway in front of one real store: every request that it sends to a replica is carried out there, at one position of
- * the log. A test may step in between two requests, lose an answer, or let nobody be reached. Time passes only when all
- * that can go on has gone on. A watch waits for its change, and leases end if the test wants it.
+ * A gateway in front of one real store. Every request to a replica runs at one position of the log. A test can act
+ * between two requests, lose an answer or make the replicas unreachable. Time advances only when no other work can
+ * proceed. Watches wait for changes, and lease expiry is optional.
  */
 import type { ClientReply, ClientRequest, WatchRequest } from "../../../src/replica/messages.ts";
 import { answer } from "../../../src/replica/query.ts";
@@ -15,17 +15,17 @@ import type { RequestContext } from "../../../workers/context.ts";
 import { Driver, expire, startTime } from "../store/driver.ts";
 import { contextWith, regions } from "./context.ts";
 
-/** What becomes of a request. */
+/** How the store handles a request. */
 export type Fate =
   | "answered"
-  /** It is not carried out. */
+  /** The request is not applied, and the call fails. */
   | "unreachable"
-  /** It is not carried out, and the gateway is told so. */
+  /** The request is not applied, and the reply says so. */
   | "refused"
-  /** It is carried out, and nobody is told. */
+  /** The request is applied, and the reply is lost. */
   | "answer lost";
 
-/** How often a watch that waits looks, in ms. */
+/** The polling interval of a waiting watch, in ms. */
 const lookMs = 100;
 
 interface Timer {
@@ -38,11 +38,11 @@ const refused = { type: "failed", failure: "overloaded", outcome: "not-applied",
 export class OneStore {
   readonly driver = new Driver();
   readonly context: RequestContext;
-  /** All that was asked, in order. */
+  /** All requests, in order. */
   readonly asked: ClientRequest[] = [];
-  /** Ends leases when their time is over, as a leader does. */
+  /** Whether leases expire when they are due, as with a leader. */
   endsLeases = false;
-  /** Called before each request, and each part of a batch: says what becomes of it, and may change the store first. */
+  /** Decides the fate of each request and of each part of a batch. It may change the store first. */
   before: (request: ClientRequest, number: number) => Fate = () => "answered";
   #now = startTime;
   #timers: readonly Timer[] = [];
@@ -62,7 +62,7 @@ export class OneStore {
         this.#after.add(watched);
       },
     };
-    // The gateway has asked every replica before which commands it applies.
+    // The gateway already knows the semantics of every replica.
     for (const region of regions) context.memory.semantics.set(replicaName(this.context, region), SEMANTICS);
   }
 
@@ -70,7 +70,7 @@ export class OneStore {
     return this.#now;
   }
 
-  /** Time passes at once, as for a process that is suspended. */
+  /** Advances time without running timers, as for a suspended process. */
   skip(ms: number): void {
     this.#now += ms;
   }
@@ -82,18 +82,18 @@ export class OneStore {
     });
   }
 
-  /** Carries an operation out as another client's. */
+  /** Applies an operation of another client. */
   do(operation: Operation): Outcome {
     this.driver.now = this.#now;
     return this.driver.one(operation, { deadline: this.#now + limits.commandLifeMs });
   }
 
-  /** Carries a request out as if it had come just now: one that was held up on its way. */
+  /** Applies a request that was delayed in transit. */
   deliver(request: ClientRequest): void {
     this.#answer(request);
   }
 
-  /** Until nothing is left that was to go on behind an answer. */
+  /** Waits until all background work of answered requests has finished. */
   async quiet(): Promise<void> {
     while (this.#after.size > 0) await Promise.all(this.#after);
   }

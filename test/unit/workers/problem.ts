@@ -1,4 +1,4 @@
-/** What a parser throws, for tests. */
+/** Returns the problem code that a parser throws. */
 import { Problem } from "../../../workers/http/problems.ts";
 import type { ProblemCode } from "../../../workers/http/problems.ts";
 

@@ -1,6 +1,6 @@
 /**
- * A gateway whose calls to replicas are answered by the test, and whose clock only the test moves. For what gathers
- * requests or shares questions: who waits for whom is then the test's to say.
+ * A gateway with a manual clock, whose calls to replicas the test answers. Tests of coalesced and shared requests use
+ * it to control the order of events.
  */
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client-codec.ts";
@@ -63,7 +63,7 @@ export class Stage {
     await settled();
   }
 
-  /** Whoever set the last timer that is due in `ms` was cut off: it never rings. */
+  /** Drops the last timer that is due in `ms`, as if its request had been cancelled. */
   cutOff(ms: number): void {
     const timer = [...this.#timers].findLast(({ at }) => at === this.#now + ms);
     if (timer === undefined) throw new Error(`no timer is due in ${ms} ms`);
@@ -71,5 +71,5 @@ export class Stage {
   }
 }
 
-/** All that can go on has gone on. */
+/** Waits until all pending microtasks have run. */
 export const settled = async (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
