@@ -1,6 +1,6 @@
 /**
- * The checker itself: cases from the textbook, long histories, and wrong checkers that some history tells from the right
- * one. That it agrees with a dumb judge on everything small is in `oracle.test.ts`.
+ * Tests the linearizability checker with textbook cases, long histories and deliberately broken checkers.
+ * `oracle.test.ts` compares it with a brute-force search on small histories.
  */
 import { expect, test } from "vitest";
 import { checkLinearizable } from "./check.ts";
@@ -26,7 +26,7 @@ const shown = (value: string | null, modRevision: number, revision = modRevision
 });
 const made = (revision: number): KeyValueOutput => ({ type: "put", revision });
 
-/** A call from one instant to another; without an output nobody knows. */
+/** A call between two instants. Without an output, its outcome is unknown. */
 function call<Input>(from: number, to: number, input: Input): Call<Input, never>;
 function call<Input, Output>(from: number, to: number, input: Input, output: Output): Call<Input, Output>;
 function call<Input, Output>(
@@ -215,7 +215,7 @@ test.each([
   expect(checkStore(withStaleRead(history))).toMatchObject({ type: "violated" });
 });
 
-// Broken twins of the checker, on a plain register that knows nothing of revisions: these find the answer elsewhere.
+// The checker's twins use a plain register without revisions, because revisions would reveal the order anyway.
 
 type CellInput = { readonly type: "write"; readonly value: string } | { readonly type: "read" } | Swap;
 interface Swap {
@@ -223,7 +223,7 @@ interface Swap {
   readonly from: string;
   readonly to: string;
 }
-/** Of a read the value; of a write or a successful swap nothing. */
+/** The value for a read. Empty for a write or a successful swap. */
 type CellOutput = string;
 
 const cell: SequentialModel<string, CellInput, CellOutput> = {
@@ -294,7 +294,7 @@ test("broken twin: an unknown call taken to end when its client gave up", () => 
 test("of two unknown calls that lead to one state, the one that is not needed later is used", () => {
   const swap: CellInput = { type: "swap", from: "", to: "a" };
   const reads: CellCalls = [call(3, 4, read, "a"), call(5, 6, write("c"), ""), call(7, 8, read, "a")];
-  // The write is tried first. Were it forgotten that the other way still has it, that way would seem to be tried.
+  // The write is tried first. If the cache ignored which unknown call was used, the other order would be skipped.
   expect(right([call(1, 2, write("a")), call(2, 3, swap), ...reads])).toBe("linearizable");
   expect(right([call(2, 3, swap), ...reads])).toBe("violated");
 });

@@ -1,6 +1,6 @@
 /**
- * On every small history the checker says what a judge says who tries every order and every revision (`oracle.ts`): in
- * both directions, for one key and for the whole store, and with values that are not unique.
+ * On small histories the checker agrees with a brute-force search over all orders and revisions (`oracle.ts`). The
+ * tests cover both verdicts, single keys, the whole store and repeated values.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -50,7 +50,7 @@ function transactional(keys: readonly string[]): fc.Arbitrary<KeyValueInput> {
   return fc.oneof({ weight: 3, arbitrary: transaction }, { weight: 2, arbitrary: inputs(keys) });
 }
 
-/** What really happened, one after another; times around it; then perhaps a lie. */
+/** Generates a sequential execution, adds start and end times, and sometimes falsifies it. */
 function histories(
   keys: readonly string[],
   inputsOf: (keys: readonly string[]) => fc.Arbitrary<KeyValueInput> = inputs,
@@ -132,7 +132,7 @@ function lie(output: KeyValueOutput, kind: number): KeyValueOutput {
 interface Tally {
   linearizable: number;
   violated: number;
-  /** Judged linearizable, and would not be without its unknown calls. */
+  /** Histories that are linearizable only because of their unknown calls. */
   neededUnknown: number;
 }
 
@@ -233,12 +233,12 @@ test.each(Object.keys(twins))("broken twin: %s", (name) => {
     { numRuns: 20_000 },
   );
   expect(found.failed).toBe(true);
-  // Where they differ, the right one is right.
+  // On the counterexample, the real checker agrees with the brute-force search.
   const [calls] = found.counterexample ?? [[]];
   expect(checkStore(calls).type).toBe(isLinearizable(calls) ? "linearizable" : "violated");
 });
 
-/** Wrong models of transactions, told from the right one by some history. */
+/** Wrong models of transactions. Some history must distinguish each from the correct one. */
 const transactionTwins: Readonly<Record<string, (calls: readonly KeyValueCall[]) => string>> = {
   "comparisons are ignored": (calls) => checkTransactions(calls.map((call) => rewritten(call, { compares: [] }))).type,
   "only the first step is done": (calls) =>
@@ -259,7 +259,7 @@ const transactionTwins: Readonly<Record<string, (calls: readonly KeyValueCall[])
     ).type,
 };
 
-/** Broken twin, too rare to be found by chance: whatever revision is next counts as one that nobody mentions. */
+/** A twin that random histories rarely expose: it treats the next revision as unmentioned, even if it is mentioned. */
 const careless = (calls: readonly KeyValueCall[]) =>
   named(calls).map((call) => ({ ...call, input: { ...call.input, mentioned: new Set<number>() } }));
 
@@ -267,7 +267,7 @@ function rewritten(call: KeyValueCall, parts: Partial<Extract<KeyValueInput, { t
   return call.input.type === "txn" ? { ...call, input: { ...call.input, ...parts } } : call;
 }
 
-/** What an unknown transaction would do, one step after another. */
+/** Splits an unknown transaction into separate calls. */
 function apart(call: KeyValueCall): readonly KeyValueCall[] {
   const { input, output } = call;
   if (input.type !== "txn" || output !== null || input.compares.length > 0) return [call];
@@ -298,7 +298,8 @@ test("a comparison that fails says which revision an unknown write did not make"
     calledAt: at,
     returnedAt: Infinity,
   });
-  // Revision 3 is the put's or the deletion's. The put's: the comparison with 3 would hold. The deletion's: 4 is the put's, of x too.
+  // If the put created revision 3, the comparison with 3 would hold. If the deletion did, the put created 4, also for
+  // x.
   const calls = [
     done(1, txn([["x", 1]], [], [put("x"), put("y")]), false, 2),
     lost(2, txn([], [put("y"), put("x")])),

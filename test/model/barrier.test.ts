@@ -1,8 +1,8 @@
 /**
- * The read barrier, checked in every state that it can reach within the budgets: the real `Barriers` over real acceptors,
- * while writes are proposed, taken over, trimmed and acknowledged. A read must find every slot that was acknowledged
- * before it was asked (R1, R2), and a state must not call itself fresher than it is (R4): the clocks of this model show
- * the highest slot acknowledged so far. States are pinned and twins caught as in `log.test.ts`.
+ * Checks the production `Barriers` and acceptors in every state within the budgets, while writes are proposed, taken
+ * over, trimmed and acknowledged. A read must see every slot acknowledged before it started (R1, R2). The reported age
+ * of a state must not be too low (R4). The model's clocks show the highest acknowledged slot. State counts and twins
+ * are checked as in `log.test.ts`.
  */
 import { barrierTwins } from "./barrier/twins.ts";
 import { checkModels, checkTwins } from "./log/checks.ts";

@@ -1,4 +1,4 @@
-/** The explorer itself, on puzzles small enough to count by hand: a checker that cannot fail checks nothing. */
+/** Tests the explorer on small puzzles with known state counts, including that it can report a violation. */
 import { expect, test } from "vitest";
 import { explore } from "./explorer.ts";
 import type { Model } from "./explorer.ts";

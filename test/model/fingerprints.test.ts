@@ -1,4 +1,4 @@
-/** The set behind the explorer: were two texts taken for one, states would go unvisited and nobody would know. */
+/** Tests the explorer's set of visited states. A collision would silently skip states. */
 import { expect, test } from "vitest";
 import { Fingerprints } from "./fingerprints.ts";
 

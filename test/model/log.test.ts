@@ -1,8 +1,7 @@
 /**
- * The log, checked in every state that it can reach within the budgets: the real `Log` over real acceptors, slots
- * pipelined, taken over, trimmed. Each model pins how many states that is: a change of the number is a change of
- * behaviour, to be understood before it is pinned again. `SYNOD_MODEL=large` adds the models that take minutes. Then the
- * checker itself is checked: every broken twin must be caught, by the invariant that its mistake breaks first.
+ * Checks the production `Log` and acceptors in every state within the budgets, with pipelining, takeover and trimming.
+ * Each model asserts its number of states. A different number means different behaviour: find the cause before you
+ * update it. `SYNOD_MODEL=large` adds the models that take minutes. Every twin must violate its expected invariant.
  */
 import { expect, test } from "vitest";
 import { explore } from "./explorer.ts";
@@ -114,7 +113,7 @@ const largeModels: readonly Pinned[] = [
     reached: [...contest, "a restored acceptor retires"],
   },
   {
-    // Takes a quarter of an hour and more memory than Node gives itself: `NODE_OPTIONS=--max-old-space-size=14000`.
+    // Takes 15 minutes and needs a larger heap: `NODE_OPTIONS=--max-old-space-size=14000`.
     title: "two slots at once, and both proposers come back",
     budgets: { ballots: [2, 2] },
     states: 20_098_184,
@@ -125,7 +124,7 @@ const largeModels: readonly Pinned[] = [
 checkModels("[C2] the log agrees in every state", models, largeModels);
 checkTwins("the model of the log", logTwins);
 
-/** @returns every state of the model as it looks from outside, and how many states that took. */
+/** @returns the externally visible parts of all states, and the number of states explored. */
 function seenFromOutside(budgets: Budgets): { readonly states: number; readonly outside: ReadonlySet<string> } {
   const outside = new Set<string>();
   const model = logModel(budgets);

@@ -1,7 +1,7 @@
 /**
- * Single-decree Paxos, checked in every state that it can reach within the budgets. Each model pins how many states that
- * is: a change of the number is a change of behaviour, to be understood before it is pinned again. `SYNOD_MODEL=large`
- * adds the models that take minutes.
+ * Checks single-decree Paxos in every state within the budgets. Each model asserts its number of states. A different
+ * number means different behaviour: find the cause before you update it. `SYNOD_MODEL=large` adds the models that take
+ * minutes.
  */
 import { expect, test } from "vitest";
 import { explore } from "./explorer.ts";

@@ -1,6 +1,6 @@
 /**
- * The checker, checked: every broken twin must be caught, by the invariant that its mistake breaks first, and every one
- * must be able to end in two chosen values. A twin that nobody catches means that the model or its invariants are blind.
+ * Tests the model checker. Every twin must first violate its expected invariant, and must be able to reach two chosen
+ * values. An undetected twin reveals a gap in the model or its invariants.
  */
 import { readdirSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
@@ -18,7 +18,7 @@ for (const { name, rule, roles, budgets, firstBreaks } of twins) {
     expect(first.violation?.invariant).toBe(firstBreaks);
     expect(first.violation?.trace).not.toEqual([]);
 
-    // Judged by agreement alone: the mistake is one of safety, and the budgets are deep enough to show it.
+    // Checking only agreement shows that the bug breaks safety within these budgets.
     const alone = { "C2 agreement": invariants["C2 agreement"] };
     const last = explore({ ...singleDecree(budgets, roles), invariants: alone });
     expect(last.violation?.invariant).toBe("C2 agreement");

@@ -1,6 +1,6 @@
 /**
- * The acceptor under random messages, against an oracle that remembers everything it ever said; and a decision's attempt
- * under random answers.
+ * Tests the acceptor with random messages against a reference model of all its replies. Also tests a decision attempt
+ * with random answers.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -19,7 +19,7 @@ const ballots = fc
 const subjects = fc.constantFrom<Subject>(LOG, decisionSubject("who"));
 const slots = fc.integer({ min: 1, max: 5 }).map(slot);
 
-/** P4: a ballot has one value for each slot, as every proposer sees to. */
+/** P4: proposers send only one value per ballot and slot. */
 const valueOf = (by: Ballot, at: number): string => `${by.round}.${by.proposer}.${by.incarnation}@${at}`;
 
 const requests: fc.Arbitrary<ProtocolRequest> = fc.oneof(
@@ -42,7 +42,7 @@ const requests: fc.Arbitrary<ProtocolRequest> = fc.oneof(
   fc.tuple(subjects, slots).map(([subject, above]) => ({ type: "inquire", subject, above }) as const),
 );
 
-/** What this acceptor said about one subject. */
+/** The promises and votes in this acceptor's replies for one subject. */
 interface Said {
   promised: Ballot | null;
   readonly votes: Map<number, Vote>;
@@ -68,7 +68,7 @@ test("[A1] [A2] [A3] [A4] whatever arrives, no promise goes down, nothing below 
   );
 });
 
-/** Two dozen lines that do what an acceptor must, without looking at one. */
+/** An independent reference model of an acceptor. */
 function judge(said: Said, request: ProtocolRequest, reply: ProtocolReply): Said {
   const from = request.type === "inquire" ? Math.max(request.above, said.floor) + 1 : 0;
   const reported = (first: number): readonly Vote[] =>
@@ -101,7 +101,7 @@ function judge(said: Said, request: ProtocolRequest, reply: ProtocolReply): Said
 const own = ballot(3, "p1", "x");
 const regions = fc.constantFrom("a", "b", "c");
 
-/** Answers that acceptors can give to the attempt under `own`: every acceptor has one past, whatever is repeated. */
+/** The acceptors' earlier votes for the attempt under `own`. Repeated answers of an acceptor report the same vote. */
 const pasts = fc.record({
   a: fc.option(fc.constantFrom(ballot(1, "p1", "x"), ballot(1, "p2", "x"), ballot(2, "p2", "x"))),
   b: fc.option(fc.constantFrom(ballot(1, "p1", "x"), ballot(1, "p2", "x"), ballot(2, "p2", "x"))),
@@ -129,7 +129,7 @@ test("[P1] [P4] [Q2] [C1] however answers are permuted and repeated, an attempt 
           trimmed: { type: "trimmed", ...extent },
           silence: null,
         };
-        // Nobody accepts what was not sent.
+        // An acceptor can only accept a value that was sent.
         if (kind === "accepted" && sent.size === 0) continue;
         if (kind === "promise") promisers.add(region);
         if (kind === "accepted") voters.add(region);

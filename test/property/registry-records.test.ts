@@ -1,4 +1,4 @@
-/** What the registry stores: records come back as they went in, garbage never does, and no name reaches into another's range. */
+/** Registry records survive a round trip, invalid ones are rejected, and the key ranges of names never overlap. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import * as keys from "../../src/registry/keys.ts";
@@ -57,7 +57,7 @@ describe("[S4] records", () => {
         if (how === "more") parts["further"] = 1;
         else if (how === "missing") delete parts[name];
         else parts[name] = { not: "this" };
-        // Meta and addresses are objects of texts: this would be one.
+        // Meta and addresses are maps of strings, so this value is valid for them.
         const isFine = how === "other" && name === "meta";
         expect(decodeInstance(utf8(JSON.stringify(parts))) === null).toBe(!isFine);
       }),
@@ -96,7 +96,7 @@ const named = <Name>(pattern: RegExp, make: (text: string) => Name | null): fc.A
     if (made === null) throw new Error(`${one} is no name`);
     return made;
   });
-// Short and of few letters, so that one is often the beginning of another.
+// Short names from a small alphabet, so that one is often a prefix of another.
 const service = named(/^[a_]([-a0_]?[a0_]){0,2}$/, keys.serviceName);
 const node = named(/^[aA]([.-]?[aA0]){0,2}$/, keys.nodeName);
 const instance = named(/^[aA0.:@-]{1,3}$/, keys.instanceName);

@@ -1,4 +1,4 @@
-/** Which instances a lookup answers, and in what order: for any instances and any lookup, what its words say. */
+/** A lookup's filters and order select the right instances, for random instances and lookups. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { worstOf } from "../../src/registry/health.ts";
@@ -14,7 +14,7 @@ const region = fc.constantFrom(...regionNames);
 const tag = fc.constantFrom("blue", "Blue", "v2", "V2", "x");
 const zone = fc.constantFrom("a", "b");
 
-/** Instances with names of their own, in the order of their names. */
+/** Instances with distinct names, sorted by name. */
 const instances = fc
   .array(
     fc.record({

@@ -26,7 +26,7 @@ import { inOrder, rangeOf } from "./transaction-model.ts";
 
 const everything: KeyRange = { key: "\0" as ByteString, end: "\u00ff" as ByteString };
 
-/** What is asked of a store in the end, besides everything that can be read of its keys. */
+/** The queries that run at the end, in addition to reading all keys. */
 const probe = fc.record({
   query: rangeQuery,
   transaction: readingTransaction,
@@ -45,12 +45,12 @@ const probe = fc.record({
     { events: 1000, bytes: 140, changes: 1000 },
     { events: 1000, bytes: 1_000_000, changes: 10_000 },
   ),
-  /** Where the watch begins, as a part of all that may be watched. */
+  /** The start of the watch, as a fraction of the available history. */
   from: fc.double({ min: 0, max: 1, noNaN: true }),
 });
 type Probe = typeof probe extends fc.Arbitrary<infer One> ? One : never;
 
-/** Keys, leases and everything else that can be read must read as in the model, at every revision that still can. */
+/** Keys, leases and all other readable state must equal the model's at every retained revision. */
 function compareState({ store }: Driver, model: StoreModel): void {
   expect([store.revision, store.logTime]).toEqual([model.revision, model.now]);
   expect(store.compactedRevision).toBeGreaterThanOrEqual(model.compacted);
@@ -80,7 +80,7 @@ function compareState({ store }: Driver, model: StoreModel): void {
 
 const userKeys: KeyRange = { key: "k" as ByteString, end: "l" as ByteString };
 
-/** V3: a range in pages of one entry is what it is in one piece, at any revision that is kept. */
+/** V3: reading a range in pages of one entry equals reading it at once, at every retained revision. */
 function compareRange(store: Store, model: StoreModel, query: RangeQuery): void {
   for (let at: Revision = store.compactedRevision; at <= model.revision; at = revision(at + 1)) {
     const asked = { ...query, limit: 0, revision: at };
@@ -104,7 +104,7 @@ function compareRange(store: Store, model: StoreModel, query: RangeQuery): void 
   }
 }
 
-/** N1-N4: one watch, answer after answer, from one place to the present. */
+/** N1-N4: collects a watch's events page by page, from a position to the present. */
 function watched(store: Store, watch: Probe["watch"], from: EventPlace, bounds: EventBounds): readonly StoreEvent[] {
   const told: StoreEvent[] = [];
   let place = from;
@@ -116,7 +116,7 @@ function watched(store: Store, watch: Probe["watch"], from: EventPlace, bounds: 
     for (const { entry } of page.events) {
       expect(entry.modRevision).toBeGreaterThanOrEqual(place.revision);
       expect(entry.modRevision).toBeLessThanOrEqual(page.next.revision);
-      // N2: a place between revisions never divides one.
+      // N2: a position with index 0 never splits a revision.
       if (page.next.index === 0) expect(entry.modRevision).toBeLessThan(page.next.revision);
     }
     told.push(...page.events);
@@ -127,7 +127,7 @@ function watched(store: Store, watch: Probe["watch"], from: EventPlace, bounds: 
   }
 }
 
-/** Where watches can begin: where reading can, or after a snapshot perhaps with the next revision. */
+/** The first watchable revision: the first readable one or, after a snapshot, possibly the next. */
 function firstTold(store: Store, watch: Probe["watch"]): Revision {
   const from = { revision: store.compactedRevision, index: 0 };
   const page = store.events({ ...watch, from }, { events: 1, bytes: 1, changes: 1 });
@@ -160,13 +160,13 @@ function compareEvents({ store }: Driver, model: StoreModel, { watch, bounds, fr
   }
 }
 
-/** Right as long as it is kept; of what is not, never earlier than it was. */
+/** The last change is exact within the retained history. Before that, it is never too low. */
 function compareLastChange(store: Store, model: StoreModel, range: KeyRange): void {
   const [found, expected] = [store.lastChange(range), model.lastChange(range)];
   if (expected >= store.compactedRevision) expect(found).toBe(expected);
   else {
     expect(found).toBeGreaterThanOrEqual(expected);
-    // A key may have been deleted at that very revision: nothing is kept of it.
+    // A key may have been deleted at exactly that revision, which leaves no row.
     expect(found).toBeLessThanOrEqual(store.compactedRevision);
   }
 }
@@ -206,16 +206,16 @@ function modelAt(log: DraftLog, last: number): StoreModel {
 
 interface Run {
   readonly log: DraftLog;
-  /** History is cleared soon, or only where it is compacted. */
+  /** History is either cleared early or only by compaction. */
   readonly limits: typeof smallLimits;
-  /** 0 to 2: the store is opened anew after every third batch. */
+  /** 0 to 2: selects after which of every three batches the store is reopened. */
   readonly restarts: number;
   /** A copy takes over from the store after this batch. */
   readonly snapshotAt: number;
   readonly probes: readonly Probe[];
 }
 
-/** What a twin of the store would make of a batch. */
+/** Changes a batch to imitate a bug in the store. */
 type Distortion = (batch: Batch) => Batch;
 
 function agree(
@@ -258,7 +258,7 @@ const run: fc.Arbitrary<Run> = fc.record({
 });
 const [runs, stories] = [{ numRuns: 300 }, { numRuns: 150 }];
 
-/** Outcomes by what they say, refusals by their reason. */
+/** Classifies outcomes by their content, and rejections by their reason. */
 function kindsOf(outcome: Outcome): readonly string[] {
   switch (outcome.type) {
     case "put":
@@ -297,7 +297,7 @@ function kindsOfResponse(response: TxnResponse): readonly string[] {
   }
 }
 
-/** Everything that a log can lead to, but for maxima that take more than a small test. */
+/** All kinds of outcomes, except for limits that a small test cannot reach. */
 const kinds = [
   ...["put", "put: kept", "deleted", "deleted: nothing", "expired", "expired: nothing", "revoked", "revoked: nothing"],
   ...["txn: success", "txn: failure", "txn: put", "txn: put over", "txn: delete", "txn: delete many", "txn: range"],
@@ -330,7 +330,7 @@ describe("the store against its model", () => {
       }),
       { ...stories, seed: 1 },
     );
-    // Not vacuous: some of the runs really lost history on the way, and everything happened.
+    // Coverage: some runs cleared history, and every kind of outcome occurred.
     expect(cleared).toBeGreaterThan(20);
     expect(swept).toBeGreaterThan(20);
     expect(kinds.filter((kind) => (seen.get(kind) ?? 0) < 5)).toEqual([]);

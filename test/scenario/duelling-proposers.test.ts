@@ -1,6 +1,6 @@
 /**
- * Two proposers, told message by message. The transcripts are rewritten only on purpose: whoever changes one says what
- * now happens differently, and why that is right.
+ * Transcripts of two competing proposers, message by message. If you change a transcript, explain what happens
+ * differently and why that is correct.
  */
 import { expect, test } from "vitest";
 import { Transcript } from "./transcript.ts";

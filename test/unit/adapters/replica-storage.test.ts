@@ -1,4 +1,4 @@
-/** A replica's own row: when it is made, and what it keeps. */
+/** When a replica's metadata row is created, and what it stores. */
 import { describe, expect, it } from "vitest";
 import { membersOf } from "../../../src/paxos/membership.ts";
 import { ReplicaStorage } from "../../../workers/adapters/replica-storage.ts";

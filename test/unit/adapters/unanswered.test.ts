@@ -1,4 +1,4 @@
-/** A region that hangs is called no more once it owes too many answers, and again once it gives them. */
+/** Calls to a hanging region stop when too many are unanswered, and resume when it answers. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { limits } from "../../../src/support/limits.ts";
 import { Unanswered } from "../../../workers/adapters/unanswered.ts";
@@ -8,7 +8,7 @@ afterEach(() => void vi.useRealTimers());
 
 const timeoutMs = 100;
 
-/** A region whose answers the test gives. */
+/** A region whose calls the test answers. */
 function hanging() {
   const unanswered = new Unanswered();
   const answers: ((text: string) => void)[] = [];
@@ -26,7 +26,7 @@ it("a region that hangs costs a bounded number of bytes", async () => {
     expect(await asked).toBeNull();
   }
   expect(answers.length * size).toBeLessThanOrEqual(limits.unansweredLateBytes + size);
-  // Others are called as before.
+  // Other regions are not affected.
   const other = call(size, "weur");
   answers.at(-1)?.("here");
   expect(await other).toBe("here");

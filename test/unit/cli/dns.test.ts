@@ -1,4 +1,4 @@
-/** The DNS bridge: what it keeps, what it asks, and what it says over real sockets to whatever comes. */
+/** The DNS bridge: its cache, its upstream queries, and its responses to any input over real sockets. */
 import packet from "dns-packet";
 import fc from "fast-check";
 import { createSocket } from "node:dgram";
@@ -65,7 +65,7 @@ describe("Bridge", () => {
     const second = decoded(await bridge.answer(questionOf({ id: 8, name: "WEB.service.synod" }), "tcp"));
     expect(second).toMatchObject({ id: 8, answers: [{ name: "WEB.service.synod", ttl: 3 }] });
     expect(asked).toBe(1);
-    // Answers may differ for those who speak EDNS.
+    // Queries with EDNS may get different answers.
     await bridge.answer(questionOf({ udp: 1232 }), "udp");
     await bridge.answer(questionOf({ udp: 1232, dnssecOk: true }), "udp");
     expect(asked).toBe(3);
@@ -178,7 +178,7 @@ const framed = (message: Uint8Array): Buffer => {
   return Buffer.concat([length, message]);
 };
 
-/** What comes back over one connection until it is closed, or until so many messages are there. */
+/** Reads messages from one connection until it closes or `count` have arrived. */
 async function overTcp(
   port: number,
   chunks: readonly Uint8Array[],

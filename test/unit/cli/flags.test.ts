@@ -1,4 +1,4 @@
-/** The command line's flags: what is taken, and the one sentence for what is not. */
+/** Command-line flags: accepted values, and the error message for invalid ones. */
 import { describe, expect, it } from "vitest";
 import { readEndpoint, readFlags, readUrl, tokenOf } from "../../../src/cli/flags.ts";
 

@@ -1,4 +1,4 @@
-/** What the bridge says to a datagram: its clock's word, or a kiss, or nothing. */
+/** The NTP bridge's response to a datagram: the time, a kiss-o'-death packet or nothing. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Responder } from "../../../src/cli/ntp/responder.ts";

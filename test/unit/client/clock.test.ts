@@ -1,4 +1,4 @@
-/** The client's clock in virtual time: the promise, commit wait, and what HTTP says. */
+/** The client's clock in virtual time: its error bounds, commit wait and the HTTP time source. */
 import { getEventListeners } from "node:events";
 import { describe, expect, it } from "vitest";
 import { SynodClock } from "../../../src/client/clock.ts";
@@ -66,7 +66,7 @@ const reply = (status: number, body: unknown, headers: Record<string, string> = 
 
 const quality = { tick_ms: 1, leap: 0, stratum: 3, root_delay_ms: 0, root_dispersion_ms: 5 };
 
-/** A gateway 8 ms away, all of whose regions are right. */
+/** A gateway 8 ms away, with correct clocks in all regions. */
 const gateway =
   (world: World, asked: string[] = []): Fetch =>
   async (url) => {
@@ -157,7 +157,7 @@ describe("the client's clock", () => {
     const clock = new SynodClock({ sources, platform });
     clock.start();
     await world.runFor(5000);
-    // The base stood still for ten minutes.
+    // The monotonic clock stopped for ten minutes.
     world.now += 600_000;
     slept = 600_000;
     expect(clock.now()).toMatchObject({ status: "unknown", reason: "disrupted" });

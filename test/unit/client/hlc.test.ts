@@ -1,4 +1,4 @@
-/** The hybrid logical clock: stamps follow cause and effect, whatever the clocks do; wild ones are refused. */
+/** The hybrid logical clock: timestamps respect causality despite wrong clocks. Those too far ahead are rejected. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { compareStamps, HybridClock } from "../../../src/client/hlc.ts";

@@ -1,4 +1,4 @@
-/** The client of pipelines over a socket in the test's hand: frames, windows, lost connections, calls that wait too long. */
+/** The pipeline client over a fake socket: frames, windows, lost connections and timeouts. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Pipeline, PipelineError } from "../../../src/client/pipeline.ts";
 import type { PipelineOptions, PipelineSocket } from "../../../src/client/pipeline.ts";
@@ -9,7 +9,7 @@ type Request = { readonly id: number } & Readonly<Record<string, unknown>>;
 
 class FakeSocket implements PipelineSocket {
   readonly frames: (readonly Request[])[] = [];
-  /** Of the frames, in characters. */
+  /** The lengths of the frames, in characters. */
   readonly lengths: number[] = [];
   isClosed = false;
   onopen: PipelineSocket["onopen"] = null;
@@ -229,7 +229,7 @@ describe("a pipeline", () => {
       ["timed-out", "unknown"],
       ["timed-out", "not-applied"],
     ]);
-    // A late answer is nobody's.
+    // A late answer is ignored.
     at(0).answer([done(1)]);
     expect(vi.getTimerCount()).toBe(0);
     client.close();

@@ -1,4 +1,4 @@
-/** Enrolment: who an acceptor is, and which messages it lets pass. */
+/** Enrolment: an acceptor's identity, and which messages it admits. */
 import { expect, test } from "vitest";
 import { membersOf, setDigest } from "../../../src/paxos/membership.ts";
 import type { AcceptorReply, Address, InitializationRequest, Identity } from "../../../src/paxos/messages.ts";

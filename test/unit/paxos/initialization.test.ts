@@ -1,4 +1,4 @@
-/** Initialization: how acceptors become one set, and how others find out which. Run against acceptors in memory. */
+/** Initialization: how acceptors form one set, and how callers discover it. Uses in-memory acceptors. */
 import { expect, test } from "vitest";
 import { startInitialization, stepInitialization } from "../../../src/paxos/initialization.ts";
 import type { Initialization, InitializationResult, InitializationStep } from "../../../src/paxos/initialization.ts";
@@ -18,7 +18,7 @@ interface Run {
   readonly rounds: readonly string[];
 }
 
-/** Carries messages to all who can be reached until there is a result; `rounds` bounds how many rounds are delivered. */
+/** Delivers messages to all reachable acceptors until there is a result, for at most `rounds` rounds. */
 function run(
   mode: Initialization["mode"],
   acceptors: readonly MemoryAcceptor[],
@@ -49,7 +49,7 @@ interface RunOptions {
   readonly configured?: readonly string[];
 }
 
-/** One answer of each, to somebody who only looks. */
+/** The result of a lookup that receives these answers. */
 function look(answers: Readonly<Record<string, Identity | null>>): InitializationResult | null {
   let { state } = startInitialization("lookup", "test", regions);
   for (const [region, identity] of Object.entries(answers)) {

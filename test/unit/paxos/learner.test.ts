@@ -8,7 +8,7 @@ import { slot } from "../../../src/support/brand.ts";
 import { testMembers } from "../../support/memory-acceptor.ts";
 import { high, low, members, vote } from "./builders.ts";
 
-/** A fresh learner that hears these votes: what each made it learn. */
+/** Gives these votes to a new learner. @returns what it learned from each. */
 function learned(votes: readonly (readonly [acceptor: string, vote: Vote])[]): readonly (Chosen | null)[] {
   let tallies: Tallies = new Map();
   return votes.map(([acceptor, heard]) => {

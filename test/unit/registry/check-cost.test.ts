@@ -1,7 +1,6 @@
 /**
- * What an hour of active checks costs that say the same all the time, counted by stepping the Checker's plan through one.
- * The table in docs/checks.md is this one. That the object does no more than its plan says is counted in
- * test/runtime/checker.test.ts.
+ * Counts the cost of one hour of active checks with constant results, by stepping the Checker's plan. The table in
+ * docs/checks.md shows these numbers. test/runtime/checker.test.ts verifies that the object does no more than its plan.
  */
 import { expect, it } from "vitest";
 import { CheckPlan } from "../../../src/registry/check-plan.ts";
@@ -23,18 +22,18 @@ const placeOf = (instance: number, intervalMs: number): LocatedCheck => ({
 });
 
 interface Hour {
-  /** Requests to what is checked. */
+  /** Requests to the check targets. */
   readonly runs: number;
   /** Alarms: each is one request to the object and one row. */
   readonly alarms: number;
-  /** Questions to a replica. */
+  /** Requests to a replica. */
   readonly questions: number;
   /** Rows besides the alarm's. */
   readonly rows: number;
   readonly writes: number;
 }
 
-/** @param forgets the object was put to sleep between its alarms, and asks for the whole list each time. */
+/** @param forgets the object is evicted between alarms, and reads the whole list each time. */
 function hourOf(count: number, intervalMs: number, forgets: boolean): Hour {
   const places = Array.from({ length: count }, (_, n) => placeOf(n, intervalMs));
   let [now, alarms, runs, questions, rows, writes] = [1_800_000_000_000, 0, 0, 0, 0, 0];
@@ -48,7 +47,7 @@ function hourOf(count: number, intervalMs: number, forgets: boolean): Hour {
     const { run, list: look } = outcome;
     runs += run.length;
     if (look !== null) {
-      // Whether anything has changed, and unless that was known before, the list in pages.
+      // One request asks for changes. Without a cached list, further requests read its pages.
       questions += known ? 1 : 1 + Math.max(1, Math.ceil(count / 1000));
       step(known ? { type: "unchanged" } : { type: "listed", checks: places, revision: 100 });
       known = true;

@@ -1,4 +1,4 @@
-/** The Checker's plan, stepped by hand: no clock but the test's, no network, no storage. */
+/** The Checker's plan, with a manual clock and without network or storage. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { CheckPlan, nameOf } from "../../../src/registry/check-plan.ts";
 import type { CheckRun } from "../../../src/registry/check-plan.ts";
@@ -14,7 +14,7 @@ beforeEach(() => {
 
 const begun = (...places: readonly LocatedCheck[]): readonly CheckRun[] => shell.begin(...places);
 
-/** The same, and on until one of them is run. */
+/** Starts the plan and continues until one of the checks runs. */
 const running = (...places: readonly LocatedCheck[]): readonly CheckRun[] =>
   begun(...places).length > 0 ? shell.runs : shell.untilRun(...places);
 

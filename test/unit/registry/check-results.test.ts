@@ -1,4 +1,4 @@
-/** What a run of a check comes to: its words, its status, and when that counts. */
+/** The result of a check run: its output, its status and the thresholds. */
 import { describe, expect, it } from "vitest";
 import { httpResult, tcpResult, errorResult, applyResult, timeoutResult } from "../../../src/registry/check-results.ts";
 import { limits } from "../../../src/support/limits.ts";

@@ -1,4 +1,4 @@
-/** Whom an active check may ask: every disguise of what is not public is refused. */
+/** The allowed targets of active checks. Non-public addresses are rejected in every notation. */
 import { describe, expect, it } from "vitest";
 import { checkTarget, isReservedHeader, targetFault, unreachable } from "../../../src/registry/check-target.ts";
 import type { CheckDefinition, CheckName } from "../../../src/registry/model.ts";
@@ -43,7 +43,7 @@ const publicHosts = [
 ];
 const publicIpv6 = ["2606:4700::1111", "2a00:1450:4001:81b::200e"];
 
-/** Allowed where private networks are. */
+/** Allowed only if private networks are allowed. */
 const privateHosts = [
   "localhost",
   "LOCALHOST",
@@ -66,7 +66,7 @@ const privateHosts = [
   "192.168.0.1",
   "100.64.0.1",
   "100.127.255.255",
-  // The same in other words.
+  // Other notations of private addresses.
   "127.1",
   "2130706433",
   "0x7f000001",
@@ -80,7 +80,7 @@ const privateHosts = [
 ];
 const privateIpv6 = ["::1", "0:0:0:0:0:0:0:1", "fc00::1", "fd12:3456:789a::1"];
 
-/** Allowed nowhere. */
+/** Never allowed. */
 const forbiddenHosts = [
   "169.254.169.254",
   "0xa9fea9fe",

@@ -14,7 +14,7 @@ beforeEach(() => {
 describe("an instance that is critical for too long", () => {
   const mortal: Http = { ...front, deregisterAfterMs: 60_000 };
 
-  /** Lets time pass with this list. @returns after how long it was to be removed, or null. */
+  /** Advances time with this check listed. @returns the time until the removal, or null. */
   function dies(place: () => LocatedCheck, result: CheckState, atMost: number, sleeps = true): number | null {
     const from = shell.now;
     shell.dead = [];
@@ -80,7 +80,7 @@ describe("an instance that is critical for too long", () => {
     "is removed though its check fails in other words each time (it sleeps between: %s)",
     (sleeps) => {
       let modified = 3;
-      // What is listed is what was written of the last run.
+      // The list contains the stored result of the last run.
       const failure: CheckState = {
         status: "critical",
         get output() {

@@ -23,7 +23,7 @@ const [ttl, http, , alias, plain] = checks;
 const web1 = placeOf("web", "web-1");
 const say = (status: CheckStatus, output = "") => ({ status, output });
 
-/** Sets a check as the doors do, by what is registered. */
+/** Sets a check's state as the routes do, based on the current registration. */
 function set(registry: Registry, of: typeof web1, check: CheckDefinition, status: CheckStatus, output = "") {
   const { instance } = findInstance(registry.driver.store, of.node, of.instance);
   if (instance === null) throw new Error("not registered");
@@ -79,7 +79,7 @@ describe("lookups", () => {
     expect(index()).toBe(before);
     registry.do(...operations.putNodeCheck(afar, check));
     expect(index()).toBe(registry.driver.store.revision);
-    // Whoever comes changes the service itself, and brings the node along.
+    // A new instance changes the service, and makes the result depend on its node.
     registry.register(placeOf("web", "web-2"));
     registry.do(...operations.putNodeCheck(agentNode, { ...check, state: say("critical", "again") }));
     expect(index()).toBe(registry.driver.store.revision);
@@ -233,7 +233,7 @@ test("what is answered from memory is what reading again would answer", () => {
     }
     for (const service of ["web", "db"]) {
       const { store } = driver;
-      // Another object has no memory.
+      // A different reader object has an empty cache.
       const afresh: RegistryReads = {
         revision: store.revision,
         get: (key) => store.get(key),

@@ -18,7 +18,7 @@ const web1 = placeOf("web", "web-1");
 const say = (status: CheckStatus, output = "") => ({ status, output });
 const withoutTtl = { ttlMs: null };
 
-/** Sets a check as the doors do, by what is registered. */
+/** Sets a check's state as the routes do, based on the current registration. */
 function set(registry: Registry, of: typeof web1, check: CheckDefinition, status: CheckStatus, output = "") {
   const { instance } = findInstance(registry.driver.store, of.node, of.instance);
   if (instance === null) throw new Error("not registered");
@@ -61,9 +61,9 @@ describe("registering", () => {
     const outcomes = registry.register(elsewhere, { checks: [ttl, own], port: 1 }, { indexed: true });
     expect(outcomes).toMatchObject([{ type: "refused", why: "lease-elsewhere" }]);
     expect([registry.names("api"), registry.find("web")]).toEqual([[], before]);
-    // The same on another node is another instance.
+    // The same id on another node is a different instance.
     expect(registry.register(placeOf("api", "web-1", nodeOf("other")))).toMatchObject([{ type: "put" }]);
-    // And again where it is.
+    // Registering again under the original service still works.
     expect(registry.register(web1, { checks: [ttl, own] }, { indexed: true })[0]).toMatchObject({ renewedOnly: true });
   });
 
@@ -235,7 +235,7 @@ describe("checks", () => {
     expect(state()).toMatchObject(say("critical"));
     set(registry, web1, ttl, "passing");
     registry.pass(6_000);
-    // That version deletes the state, and knows by it that the check has expired.
+    // That version deletes the state, and treats a missing state as expired.
     expect(registry.driver.store.count(serviceRange(web1.service).key, 10)).toBe(1);
     expect(state()).toMatchObject(say("critical", "TTL expired"));
   });
@@ -281,7 +281,7 @@ describe("checks", () => {
       registry.pass(4_000);
     }
     expect(registry.names("web")).toEqual(["web-1"]);
-    // Saying that it is ill is no sign of life.
+    // A critical report does not renew the instance.
     for (let i = 0; i < 5; i += 1) {
       set(registry, web1, check, "critical");
       registry.pass(4_000);

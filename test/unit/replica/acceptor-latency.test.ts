@@ -1,4 +1,4 @@
-/** Whom a question that a majority can settle is asked first. */
+/** Which acceptors are asked first when a majority is sufficient. */
 import { beforeEach, expect, it } from "vitest";
 import { instant } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -42,7 +42,7 @@ it("does not ask who failed, until it has answered again", () => {
   expect(nearest(1)).toEqual(["enam", "sam", "weur"]);
   acceptorLatency.failed("sam");
   acceptorLatency.failed("enam");
-  // Too few are left to be called the nearest.
+  // Too few acceptors remain for a majority, so all are asked.
   expect(nearest(2)).toEqual(regions);
   acceptorLatency.answered("apac", 200);
   expect(nearest(3)).toEqual(["apac", "weur", "wnam"]);

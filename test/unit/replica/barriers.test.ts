@@ -1,4 +1,4 @@
-/** Read barriers on their own: who may join which, what is waited for, what a missing majority means. */
+/** Read barriers in isolation: which reads share one, which slot they wait for, and failure without a majority. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { instant, slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";

@@ -1,4 +1,4 @@
-/** Several requests in one message, through the whole core: each is answered by itself, all of them together. */
+/** Several requests in one message, through the whole core. Each has its own result, and all return in one reply. */
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ClientReply, ReadRequest, WriteRequest } from "../../../src/replica/messages.ts";
 import { requestId, slot } from "../../../src/support/brand.ts";

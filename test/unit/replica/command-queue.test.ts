@@ -1,4 +1,4 @@
-/** The queue of waiting commands: order, joining, limits, and what a caller may be told when time runs out. */
+/** The queue of waiting commands: order, deduplication, limits and the outcomes after a timeout. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { instant, leaseId, logTime, requestId, revision, slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";

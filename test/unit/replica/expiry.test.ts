@@ -1,4 +1,4 @@
-/** What is proposed about leases that are due, and how many at once. When leases are looked after, the replica's own tests show. */
+/** The commands proposed for due leases, and how many at once. The replica's tests cover when this happens. */
 import { describe, expect, it } from "vitest";
 import { Expiry } from "../../../src/replica/expiry.ts";
 import type { Lease } from "../../../src/store/leases.ts";
@@ -32,7 +32,7 @@ describe("the end of a lease", () => {
 const at = { now: instant(10_000), clock: instant(10_000), logNow: instant(10_000) };
 
 describe("leases that are due together", () => {
-  /** A store in which so many are due, of which each has so many keys. */
+  /** A store with `leases` due leases of `keys` keys each. */
   const storeOf = (leases: number, keys: number) => ({
     dueLeases: (_: unknown, limit: number) =>
       Array.from({ length: Math.min(leases, limit) }, (__, n) => ({ ...lease, id: leaseId(`L${n}`) })),
@@ -72,7 +72,7 @@ describe("an alarm that rang without a lease to be seen", () => {
     expect(expiry.alarmAt(none, false, at)).toBe(10_000 + limits.silenceMaxMs);
     expiry.rang();
     expect(driven(expiry)).toBe("confirm");
-    // Not at once: it is being looked after.
+    // The next alarm is later, because a confirmation is in progress.
     const later = instant(90_000);
     expect(expiry.alarmAt(none, false, { now: later, clock: later, logNow: later })).toBe(90_000 + limits.readMs);
     expiry.confirmed();
@@ -84,13 +84,13 @@ describe("an alarm that rang without a lease to be seen", () => {
 describe("after an outage", () => {
   const names = ["a", "b", "c"];
 
-  /** A replica's store with a lease for each name, renewed at the start, and the Expiry that looks after it. */
+  /** A store with one lease per name, each renewed at the start, and its `Expiry`. */
   function begun() {
     const driver = new Driver();
     const expiry = new Expiry(guard);
     for (const name of names) driver.one(put(name, "1", { lease: name, ttlMs: 3_000, group: "west" }));
     const times = () => ({ now: instant(driver.now), clock: instant(driver.now), logNow: instant(driver.now) });
-    /** The alarm fires after so much time. @returns what is proposed, which is applied. */
+    /** Fires the alarm after `ms` and applies the proposed commands. @returns what was proposed. */
     const after = (ms: number): readonly string[] => {
       driver.now += ms;
       expiry.rang();
@@ -122,12 +122,12 @@ describe("after an outage", () => {
       expiry.rang();
       return expiry.drive(times(), false, driver.store, driver.now, seededRandom(1));
     };
-    // It was due just before a pause ended, so this replica cannot tell that there was one.
+    // The lease was due just before an outage ended, so this replica cannot detect the outage.
     expect(rings()).toEqual([]);
     const seenAt = driver.now;
     expect(rings()).toBe("confirm");
     expect(driver.now - seenAt).toBe(limits.expirySecondLookMs);
-    // Otherwise it would take the silence of a leader for an outage, and keep dead instances for longer.
+    // Otherwise the replica would mistake a silent leader for an outage, and keep dead instances longer.
     expect(driver.now - (driver.store.nextDue() ?? 0)).toBeLessThan(limits.expiryLateMs);
   });
 

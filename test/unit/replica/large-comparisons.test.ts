@@ -1,4 +1,4 @@
-/** Comparisons of many large values: refused before they can hold up every replica. */
+/** Comparisons of many large values are rejected before they can block every replica. */
 import { expect, it } from "vitest";
 import { requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";

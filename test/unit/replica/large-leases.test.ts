@@ -10,7 +10,7 @@ const atMost = limits.expiredKeysPerBatch;
 const tied = (from: number, count: number) =>
   Array.from({ length: count }, (_, n) => put(`k${String(from + n).padStart(6, "0")}`, "1", { tie: "L" }));
 
-/** A lease with one key more than that, as the batches of a log. */
+/** The batches that create a lease with `atMost + 1` keys. */
 function* largeLease(source: Driver): Generator<string> {
   const batch = (commands: readonly Command[]): string => source.batch(commands);
   yield batch([source.command(grant("L"))]);

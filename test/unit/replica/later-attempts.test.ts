@@ -1,4 +1,4 @@
-/** X6 at a replica: a request that comes again after a refusal that held for a moment only, beside late copies of it. */
+/** X6 at a replica: a retry after a temporary rejection, together with late copies of the first attempt. */
 import { describe, expect, it } from "vitest";
 import { logTime, requestId, slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -34,7 +34,7 @@ function know(bench: Bench, knows: number): void {
   }
 }
 
-/** The commands that it passes on, to the leader or to the acceptors. */
+/** The commands that the replica sends to the leader or to the acceptors. */
 function passedOn(bench: Bench): readonly Command[] {
   bench.acceptorsHaveNothing();
   const forwarded = bench.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
@@ -65,7 +65,7 @@ describe("a replica that remembers a refusal of the moment", () => {
     const bench = refused();
     know(bench, 1);
     bench.ask(1, attempt(2));
-    // Answered here, it could still be judged anew by way of another replica, after its client was told `not-applied`.
+    // If this replica answered `not-applied` itself, the attempt could still be applied through another replica.
     expect(bench.answer(1)).toBeNull();
     const [command] = passedOn(bench);
     expect(command).toMatchObject({ id: "key/k" });

@@ -1,4 +1,4 @@
-/** Where leadership should go, from where commands come. */
+/** Chooses the leader's region from the origins of commands. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { instant, requestId } from "../../../src/support/brand.ts";
 import { seededRandom } from "../../../src/support/random.ts";
@@ -28,7 +28,7 @@ beforeEach(() => {
   placement.begin(instant(began));
 });
 
-/** One window full of commands, and the first one of the next, from here, at which the window is judged. */
+/** Fills one window with commands. A local command in the next window then triggers the evaluation. */
 function window(start: number, from: Readonly<Record<string, number>>): string | null {
   for (const [region, commands] of Object.entries(from)) placement.came(region, commands, instant(began + start));
   placement.came("wnam", 1, instant(began + start + rule.windowMs));

@@ -1,4 +1,4 @@
-/** Who proposes, on its own: what happens to commands when leadership comes, goes, or cannot be reached. */
+/** `Leadership` in isolation: what happens to commands when the leader changes or is unreachable. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { instant, logTime, requestId, revision, slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -37,7 +37,7 @@ beforeEach(() => {
   queue.addClient(key, { encoded: "c", semantics: 1 }, instant(now + 60_000), 1);
 });
 
-/** What is sent when waiting commands are moved on, a moment later. */
+/** Advances time by 10 ms and processes the waiting commands. @returns the sent messages. */
 function drive(): readonly Send[] {
   at += 10;
   const step = new Step(instant(at));
@@ -165,7 +165,7 @@ describe("a change of leader", () => {
   });
 });
 
-/** It leads, and is outranked before it ends phase 2. @returns how long it then waits, in ms. */
+/** The replica leads and is outranked during phase 2. @returns its back-off, in ms. */
 function pauseAfterDuel(): number {
   leadership.handle(new Step(instant(at)), { type: "leads" });
   leadership.handle(new Step(instant(at)), { type: "lost", to: ballot(9, "weur", "x") });

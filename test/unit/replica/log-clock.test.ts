@@ -1,4 +1,4 @@
-/** Log time as a replica reads it from the acceptors' clocks, whatever its own shows. */
+/** A replica derives log time from the acceptors' clocks, regardless of its own clock. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { LogClock } from "../../../src/replica/log-clock.ts";
 import { instant } from "../../../src/support/brand.ts";
@@ -11,7 +11,7 @@ beforeEach(() => {
   clock = new LogClock(() => 2);
 });
 
-/** An acceptor whose clock is off by so much answers after 40 ms; `at` is this machine's time. */
+/** An acceptor with the clock error `offMs` answers after 40 ms. `at` is this machine's time. */
 const hear = (region: string, offMs: number, at = now, truth = at): void =>
   clock.heard(region, truth - 20 + offMs, { sentAt: instant(at - 40), now: instant(at), clock: instant(at) });
 

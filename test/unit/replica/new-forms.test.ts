@@ -9,7 +9,7 @@ import { Bench, members, write } from "./bench.ts";
 const several = { ...write, id: requestId("t"), operation: together([put("a", "1"), put("b", "1")]) };
 const refusal = { type: "failed", failure: "unknown-semantics", outcome: "not-applied" };
 
-/** Who is asked what it knows. */
+/** The messages that ask peers for their semantics. */
 const asked = (bench: Bench) => bench.sent.filter(({ message }) => message.type === "digest");
 
 function say(bench: Bench, region: string, knows: number | null): void {
@@ -18,7 +18,7 @@ function say(bench: Bench, region: string, knows: number | null): void {
   bench.step({ type: "replica-answer", call, reply });
 }
 
-/** What it proposes once it leads. */
+/** Makes the replica the leader. @returns the batches that it proposes. */
 function proposed(bench: Bench): readonly string[] {
   bench.acceptorsHaveNothing();
   bench.acceptorsPromise();
@@ -92,7 +92,7 @@ describe("a leader", () => {
     const values: string[] = [];
     for (const { call, message } of bench.sent.splice(0)) {
       if (message.type !== "protocol" || message.body.type !== "prepare") continue;
-      // Somebody voted for slot 2, and nobody for slot 1.
+      // Slot 2 has a vote, and slot 1 has none.
       const { ballot } = message.body;
       const vote = { slot: slot(2), ballot: { ...ballot, round: 0.5 }, value: "[1,5,[]]" };
       const extent = { floor: slot(0), highest: slot(2), next: null };

@@ -1,4 +1,4 @@
-/** The replica's core as a whole, one event at a time, on a real store: what it says to whom, and what it never says. */
+/** The replica's whole core on a real store, one event at a time: the messages that it must and must not send. */
 import { describe, expect, it } from "vitest";
 import { requestId, slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -52,7 +52,7 @@ describe("a replica of an unfounded namespace", () => {
 });
 
 describe("a replica that starts again", () => {
-  /** The ballot of its first phase 1, once a majority has said that it promised nobody. */
+  /** The replica's first ballot, after a majority has reported no promise. */
   function firstBallot(random: Random): Ballot {
     const bench = new Bench(random, members);
     bench.ask(1, write);
@@ -90,7 +90,7 @@ describe("an idle replica", () => {
 });
 
 describe("a replica that loads a snapshot", () => {
-  /** It is told that a peer is ahead, then that the batches in between are gone, and gets a first page. */
+  /** A replica that is behind a peer, cannot get the missing batches, and has received the first snapshot page. */
   function loading(): Bench {
     const bench = new Bench();
     bench.step({ type: "peer", handle: 1, from: "enam", request: { type: "digest", applied: slot(9), knows: 1 } });
@@ -115,7 +115,7 @@ describe("a replica that loads a snapshot", () => {
 });
 
 describe("a replica that was away", () => {
-  /** It is asked for a read, and the acceptors report votes for so many slots. */
+  /** Sends a read. The acceptors report votes for `slots` slots. */
   function asked(bench: Bench, handle: number, slots: number): void {
     bench.ask(handle, read);
     for (const { call, message } of bench.sent.splice(0)) {

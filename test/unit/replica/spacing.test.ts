@@ -1,4 +1,4 @@
-/** Who waits for company, or for a gap, is woken in the end, though nothing else happens. */
+/** Commands and reads that wait to be batched are eventually sent, even if no other event occurs. */
 import { expect, it } from "vitest";
 import { instant, logTime, requestId, revision, slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -24,7 +24,7 @@ function follower() {
   const leadership = new Leadership({ place, random: seededRandom(1) }, calls, log, queue, new AcceptorLatency("wnam"));
   leadership.located("enam");
   return {
-    /** One message brings these. */
+    /** Adds these commands as one message. */
     add(...names: readonly string[]): void {
       const step = new Step(instant(start));
       for (const name of names) {

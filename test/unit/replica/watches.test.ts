@@ -1,4 +1,6 @@
-/** Watches at a replica: what is told when, and to whom. What events are is the store's: `test/unit/store/events.test.ts`. */
+/**
+ * Watches at a replica: which watcher gets which response, and when. `test/unit/store/events.test.ts` tests the events.
+ */
 import { beforeEach, describe, expect, it } from "vitest";
 import { encodeBatch } from "../../../src/store/batch-codec.ts";
 import type { Operation } from "../../../src/store/command.ts";
@@ -15,7 +17,7 @@ import { Bench, members, read } from "./bench.ts";
 
 const place = (at: number, index = 0): EventPlace => ({ revision: revision(at), index });
 
-/** Of one key, from a revision on. */
+/** A watch of one key from a position. */
 const watch = (name: string, from: EventPlace, parts: Partial<WatchRequest> = {}): WatchRequest => ({
   type: "watch",
   query: { range: rangeFrom(name), from, puts: true, deletes: true, previous: false },
@@ -24,7 +26,9 @@ const watch = (name: string, from: EventPlace, parts: Partial<WatchRequest> = {}
   ...parts,
 });
 
-/** `a@2` for a put of `a` at revision 2, `-a@3` for a deletion; what the answer says instead of events; null for none yet. */
+/**
+ * Formats a reply: `a@2` is a put of `a` at revision 2, `-a@3` a deletion. Other replies give their type or failure.
+ */
 function told(reply: ClientReply | null): readonly [string, EventPlace] | string | null {
   if (reply === null) return null;
   if (reply.type === "failed") return reply.failure;
@@ -39,10 +43,10 @@ function told(reply: ClientReply | null): readonly [string, EventPlace] | string
 }
 
 let bench: Bench;
-/** Makes the batches that the bench learns, under the very same store. */
+/** Builds the batches that the replica learns, on a store with the same contents. */
 let source: Driver;
 
-/** So many commands in one batch, chosen and learned. */
+/** Lets the replica learn one batch with these operations. */
 function chosen(...operations: readonly Operation[]): void {
   source.now = bench.now;
   const text = source.batch(operations.map((operation) => source.command(operation)));
@@ -150,7 +154,7 @@ describe("a watch at a replica", () => {
     bench.ask(1, watch("a", place(1)));
     const [, next] = answered(1) ?? [];
     const other = new Bench(seededRandom(2), members);
-    // It is behind: what was told there it has not seen.
+    // This replica is behind and has not applied the events that the first one returned.
     other.ask(1, watch("a", next as EventPlace));
     const first = source.store.batchesFrom(slot(1), 1_000_000, 10);
     if (first === "gone") throw new Error("gone");
@@ -197,7 +201,7 @@ describe("a watch at a replica", () => {
     expect([watches.size, step.replies]).toEqual([limits.waitingWatches, []]);
     watches.ask(step, 0, watch("a", place(2)), 0);
     expect(step.replies).toMatchObject([{ handle: 0, body: { type: "failed", failure: "too-many-watches" } }]);
-    // One that has something to be told needs no room.
+    // A watch that can be answered at once does not count towards the limit.
     source.one(put("a", "1"));
     const other = new Watches(source.store);
     other.ask(step, 7, watch("a", place(1)), 0);

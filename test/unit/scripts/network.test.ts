@@ -9,9 +9,9 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { pipeLimitBytes } from "../../../scripts/links/pipe.ts";
 import { Network } from "../../../scripts/links/network.ts";
 
-/** Long against the noise of a busy machine, short against patience. */
+/** Well above the timing noise of a busy machine, but short enough for a quick test. */
 const delayMs = 150;
-/** Long enough to believe that nothing will come. */
+/** How long a test waits to conclude that nothing arrives. */
 const silenceMs = 250;
 
 let echo: Server;
@@ -167,7 +167,7 @@ describe("cut", () => {
     const blocks = (4 * pipeLimitBytes) / block.length;
     for (let index = 0; index < blocks; index += 1) socket.write(block);
     await sleep(silenceMs);
-    // What has left this side: the pipe's limit, and what the kernel keeps in its own buffers.
+    // The sent bytes are bounded by the pipe's limit plus the kernel's buffers.
     expect(socket.bytesWritten - socket.writableLength).toBeLessThan(blocks * block.length);
     expect(socket.writableLength).toBeGreaterThan(0);
     socket.resume();

@@ -1,4 +1,4 @@
-/** What the launchers make of their flags and of the environment, before anything is started. */
+/** How the launchers parse their flags and the environment before they start anything. */
 import { describe, expect, it } from "vitest";
 import { readChecks } from "../../../scripts/runtime/flags.ts";
 import { settingsBindings } from "../../../scripts/runtime/settings.ts";

@@ -1,4 +1,4 @@
-/** Requests that come again after a refusal that held for a moment only: carried out then, and once at most. */
+/** A retry after a temporary rejection is applied, and at most once. */
 import { describe, expect, test } from "vitest";
 import type { Command, Outcome } from "../../../src/store/command.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -8,7 +8,7 @@ import { Driver, enqueue, loadFrom, put } from "./driver.ts";
 const key = { id: "key/k", fingerprint: "POST /locks/l" };
 const busy = { type: "refused", why: "queue-full" };
 
-/** A queue without room, and one place that is about to be free. */
+/** A store with a full queue. */
 function full(): Driver {
   const driver = new Driver();
   const places = Array.from({ length: limits.queuePlaces }, (_, n) => driver.command(enqueue("l", `lease-${n}`)));

@@ -4,7 +4,7 @@ import { revision } from "../../../src/support/brand.ts";
 import { compact, Driver, key, loadFrom, put, remove, smallLimits } from "./driver.ts";
 import { rangeFrom } from "./transactions.ts";
 
-/** Under which nothing is cleared but on demand, two batches at a time, and all rows are written at once. */
+/** With these limits only compaction clears history, two batches at a time, and all rows are written at once. */
 const limits = { ...smallLimits, historyRevisions: 1_000, clearedBatchesPerApply: 2, unwrittenRows: 0 };
 
 /** `a` written ten times, `b` once and deleted: revisions 2 to 13, a batch each. */
@@ -74,7 +74,7 @@ describe("the rows that a compaction frees", () => {
     const driver = filled();
     expect(rows(driver)).toEqual(sequence(2, 13));
     driver.one(compact(8));
-    // Two batches with the compaction's own: the one key with its deletion.
+    // The compaction itself sweeps two batches: the put of `b` and its deletion.
     expect([rows(driver), changes(driver)]).toEqual([sequence(4, 13), 10]);
     driver.apply();
     expect([rows(driver), changes(driver)]).toEqual([sequence(5, 13), 8]);
@@ -82,7 +82,7 @@ describe("the rows that a compaction frees", () => {
     driver.apply();
     expect([rows(driver), changes(driver)]).toEqual([sequence(7, 13), 6]);
     for (let n = 0; n < 3; n += 1) driver.apply();
-    // What revision 8 superseded goes with the batch that reaches up to it: a watch from there may ask for it.
+    // The row that revision 8 replaced stays until that batch is swept, because a watch from 8 may need it.
     expect([rows(driver), changes(driver)]).toEqual([sequence(7, 13), 6]);
     driver.one(compact(13));
     for (let n = 0; n < 6; n += 1) driver.apply();
@@ -117,8 +117,8 @@ describe("the rows that a compaction frees", () => {
   test("cost what they are, and nothing once they are gone", () => {
     const driver = filled();
     const costs = () => driver.rowsWritten(() => driver.one(put("c", "1"))) - 2;
-    // The line that the command draws, and with each two batches: their rows, what they superseded, how far this has come;
-    // and once that a deletion was among them.
+    // The command writes the compacted revision. Each sweep of two batches writes their rows, the replaced rows and its
+    // progress. One more row records that a deletion was swept.
     expect(driver.rowsWritten(() => driver.one(compact(8)))).toBe(1 + 1 + 2 + 2 + 1 + 1);
     expect(costs()).toBe(2 + 1 + 1);
     for (let n = 0; n < 4; n += 1) driver.apply();
@@ -149,7 +149,7 @@ describe("[L7] a snapshot taken while rows go", () => {
         expect(target.applyText(text)).toEqual(source.applyText(text));
         if (n % 2 === 0) target.reopen();
       }
-      // The copy began to clear anew.
+      // The copy restarted the sweep from the beginning.
       for (let n = 0; n < 12; n += 1) [source, target].forEach((driver) => driver.apply());
       expect(rows(target)).toEqual(rows(source));
     }
@@ -167,11 +167,11 @@ describe("[L7] a snapshot taken while rows go", () => {
     for (let at = 12; at <= 13; at += 1) {
       expect(target.store.getAt(key("a"), revision(at))).toEqual(source.store.getAt(key("a"), revision(at)));
     }
-    // What a command compacted, it has not heard of yet.
+    // The copy has not applied the compaction command yet.
     expect(target.one(compact(5), { id: "its first" })).toMatchObject({ type: "compacted" });
   });
 
-  /** From the first revision on that can be watched here. */
+  /** The events of `a` from revision `at`. */
   const watchedFrom = (driver: Driver, at: number) =>
     driver.store.events(
       { range: rangeFrom("a"), from: { revision: revision(at), index: 0 }, puts: true, deletes: true, previous: true },

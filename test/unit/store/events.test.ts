@@ -1,4 +1,6 @@
-/** Watches, as far as the store goes: what is told from a place on. Against an oracle: `test/property/store.test.ts`. */
+/**
+ * The store's part of watches: the events from a position on. `test/property/store.test.ts` compares them with a model.
+ */
 import { describe, expect, test } from "vitest";
 import type { EventBounds, EventPlace, EventQuery, Events } from "../../../src/store/events.ts";
 import { revision } from "../../../src/support/brand.ts";
@@ -25,7 +27,7 @@ const shown = ({ events }: Events): string =>
     })
     .join(" ");
 
-/** All there is to tell from one place on, page by page. */
+/** All events from a position on, page by page. */
 function told(
   driver: Driver,
   from: EventPlace,

@@ -48,7 +48,7 @@ describe("[X1] a command id is carried out at most once", () => {
     expect(driver.value("a")).toBe("1");
   });
 
-  /** Every way of asking again: at once, after a restart, and at a replica that came by a snapshot. */
+  /** Retries a command in three ways: at once, after a restart, and on a store loaded from a snapshot. */
   const again = (driver: Driver, command: Command): readonly Outcome[] => {
     const [first] = driver.apply(command);
     driver.reopen();
@@ -68,7 +68,7 @@ describe("[X1] a command id is carried out at most once", () => {
     const early = driver.command(put("a", "2"), { id: "two", ...parts, ...order(2) });
     const refused: Outcome = { type: "out-of-order", expected: 1 };
     expect(driver.apply(early)).toEqual([refused]);
-    // The reviewer's case: a takeover proposes the lost command and the refused one once more, together.
+    // A new leader proposes the lost command and the rejected one again, in one batch.
     const lost = driver.command(put("a", "1"), order(1));
     expect(driver.apply(lost, early)).toMatchObject([{ type: "put" }, refused]);
     expect(again(driver, early)).toEqual([refused, refused, refused]);
@@ -78,7 +78,7 @@ describe("[X1] a command id is carried out at most once", () => {
     const late: Outcome = { type: "past-deadline" };
     expect(again(driver, early)).toEqual([late, late, late]);
     expect(driver.value("a")).toBe("1");
-    // Under a new id the session goes on where it stood.
+    // With a new id, the session continues at its next sequence number.
     expect(driver.one(put("a", "2"), { id: "two anew", ...order(2) })).toMatchObject({ type: "put" });
   });
 

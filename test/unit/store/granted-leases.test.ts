@@ -1,4 +1,4 @@
-/** Leases that are granted by a command of their own, and live on without keys. The others: `leases.test.ts`. */
+/** Leases from a `grant` command, which exist even without keys. `leases.test.ts` covers the other leases. */
 import { describe, expect, test } from "vitest";
 import type { Refusal } from "../../../src/store/command.ts";
 import { instant, leaseId } from "../../../src/support/brand.ts";

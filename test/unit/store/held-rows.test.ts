@@ -1,4 +1,4 @@
-/** A store whose writes are held back: as long as possible, and with the same rows in the end. */
+/** A store with buffered writes keeps them as long as possible, and ends with the same rows. */
 import { describe, expect, it } from "vitest";
 import { decodeBatch } from "../../../src/store/batch-codec.ts";
 import { Store } from "../../../src/store/store.ts";
@@ -30,11 +30,11 @@ describe("a store with its full history, whose writes are held back", () => {
       store.writeBehind();
       most = Math.max(most, sql.changes - before);
     }
-    // Old ones are read sixteen at a time.
+    // Old batches are read sixteen at a time.
     expect(held).toBeGreaterThan(250);
     expect(store.firstKeptSlot).toBeGreaterThan(150);
     expect(store.digest()).toBe(driver.store.digest());
-    // Rows leave a few at a time.
+    // Each flush writes a bounded number of rows.
     expect(most).toBeLessThan(400);
   });
 });

@@ -37,7 +37,7 @@ describe("an empty database", () => {
 
 describe("put", () => {
   test("any number of one batch stays within what a statement may bind", () => {
-    // None is written behind: those are bound by fewer values.
+    // Disables write-behind, whose statements bind fewer values.
     const driver = new Driver({ limits: { unwrittenRows: 0 } });
     const names = Array.from({ length: 50 }, (_, n) => `k${n}`);
     driver.apply(...names.map((name) => driver.command(put(name, name))));
@@ -240,7 +240,7 @@ describe("listing", () => {
 });
 
 test("rows written: what each operation costs beside its share of the batch row", () => {
-  // Sooner or later: here at once.
+  // Disables write-behind, so that every row is counted at once.
   const driver = new Driver({ limits: { unwrittenRows: 0 } });
   driver.one(put("first", "makes the tables"));
   const rows = (operation: Parameters<Driver["one"]>[0], parts = {}) =>
@@ -255,7 +255,7 @@ test("rows written: what each operation costs beside its share of the batch row"
   expect(rows(put("l", "2", { lease: "L" }))).toBe(2);
   expect(rows(put("i", "1"), { fingerprint: "f", deadline: driver.now + 1_000_000 })).toBe(2);
   expect(rows(put("s", "1"), { order: { session: "s", sequence: 1 } })).toBe(2);
-  // A transaction costs what its changes would cost alone; one that reads, or is refused, nothing.
+  // A transaction writes as many rows as its changes would separately. A read or a rejection writes none.
   const both = [putStep("x", "1"), putStep("y", "1")];
   expect(rows(txn(transaction([], both)))).toBe(2);
   expect(rows(txn(transaction([], [...both, deleteStep("a", "c"), deleteStep("i")])))).toBe(3);

@@ -1,4 +1,4 @@
-/** Large values stand apart from their keys: what is written, read, cleared and migrated stays the same by it. */
+/** Large values are stored apart from their keys. This does not affect writes, reads, cleanup or migration. */
 import { describe, expect, it } from "vitest";
 import { largeValueBytes } from "../../../src/store/large-values.ts";
 import { storeKind } from "../../../src/store/schema.ts";
@@ -13,7 +13,7 @@ const large = (letter: string, more = 1): string => letter.repeat(largeValueByte
 const apart = (sql: NodeSql): number => numberIn(sql.all("SELECT count(*) AS n FROM large_values")[0] ?? {}, "n");
 const lengthOf = (store: Store, name: string): number | undefined => store.get(key(name))?.value.length;
 
-/** Format 1, as the first version made it, of what a store of today holds. */
+/** Converts a store to format 1. */
 function backToFormat1(sql: NodeSql): void {
   sql.all(
     `CREATE TABLE kv (key BLOB, mod INTEGER, create_revision INTEGER, version INTEGER, lease TEXT, value BLOB,

@@ -1,4 +1,4 @@
-/** When a range changed last: the index of who asks whether anything happened there. */
+/** The revision of a range's last change, which blocking queries use as their index. */
 import { expect, test } from "vitest";
 import { Driver, loadFrom, put, remove, renew, smallLimits } from "./driver.ts";
 import { rangeFrom } from "./transactions.ts";

@@ -144,7 +144,7 @@ describe("[E1] a lease ends only by a command that names its latest renewal", ()
       driver.now += 100;
       end(driver);
       expect(leaseOf(driver, "L")).toBeNull();
-      // What makes the numbers differ is in the rows: a restart or a snapshot changes nothing about it.
+      // The renewal numbers follow from stored rows, so they stay distinct across restarts and snapshots.
       if (life % 2 === 0) driver.reopen();
       else driver = loadFrom(driver);
       const earlier = [...seen];

@@ -1,4 +1,4 @@
-/** H1: most of a herd misses its renewals at once. Its leases are held for a while, and never kept for ever. */
+/** H1: if most leases of a group miss their renewals together, they are held for a limited time. */
 import { describe, expect, test } from "vitest";
 import type { Operation, Outcome } from "../../../src/store/command.ts";
 import { instant, leaseId, revision } from "../../../src/support/brand.ts";
@@ -20,7 +20,7 @@ function all(driver: Driver, operations: readonly Operation[]): readonly Outcome
   return driver.apply(...operations.map((operation) => driver.command(operation)));
 }
 
-/** A lease each, with a key of its own. */
+/** A lease group in which each lease has one key. */
 function herdOf(count: number): Driver {
   const driver = new Driver({ limits: smallLimits });
   all(
@@ -30,13 +30,13 @@ function herdOf(count: number): Driver {
   return driver;
 }
 
-/** As a leader proposes it: who is held already is not guarded once more. */
+/** An expiry as a leader proposes it: without a guard if the lease is already held. */
 function expiryOf(driver: Driver, name: string): Operation {
   const lease = leaseOf(driver, name);
   return expire(name, lease?.renewal ?? 1, lease?.heldUntil === null ? guard : undefined);
 }
 
-/** What a leader does about all that is due by its clock. */
+/** Applies an expiry for every due lease, as a leader would. */
 function endDue(driver: Driver): readonly string[] {
   const due = driver.store.dueLeases(instant(driver.now), 1_000);
   return all(
@@ -132,12 +132,12 @@ describe("when most of a herd is missing", () => {
       expiryOf(driver, "n0"),
       join("n8"),
       expiryOf(driver, "n1"),
-      // Of nine, seven.
+      // Seven of nine are missing.
       expiryOf(driver, "n2"),
     ]);
     expect(outcomes.map(({ type }) => type)).toEqual(["put", "suspected", "put", "expired", "expired"]);
     expect([driver.value("n0"), driver.value("n1"), driver.value("n2")]).toEqual(["here", null, null]);
-    // And it is judged anew by the next one.
+    // The next batch evaluates the group again.
     driver.now += 2 * ttlMs;
     expect(driver.one(expiryOf(driver, "n3"))).toMatchObject({ type: "expired", deletedKeys: 1 });
     all(
@@ -162,7 +162,7 @@ describe("when most of a herd is missing", () => {
     const driver = herdOf(10);
     driver.now += 60;
     change(driver);
-    // Soon enough for those who are there not to be missing, where they count.
+    // Short enough that the live leases do not count as missing.
     driver.now += name === "n1" ? 40 : 2 * ttlMs;
     expect(driver.one(expiryOf(driver, name))).toMatchObject({ type: "expired", deletedKeys: 1 });
   });
@@ -206,7 +206,7 @@ describe("a suspect", () => {
       heldUntil: null,
     });
     expect([changed(driver, 14), driver.store.revision]).toEqual([told, 14]);
-    // No more is written for the next renewal than for any.
+    // The next renewal writes the usual number of rows.
     expect(driver.rowsWritten(() => driver.one(renew("n0")))).toBe(2);
     driver.now += ttlMs;
     expect(driver.one(expiryOf(driver, "n0"))).toMatchObject({ type: "suspected" });
@@ -287,13 +287,13 @@ test("a renewal of a herd's lease writes no more than that of any other", () => 
 /** @returns what was broken, or null. */
 function fleet(random: Random): string | null {
   const driver = new Driver({ limits: smallLimits });
-  /** Log time of the last renewal that was carried out; those who are dead never renew again. */
+  /** The log time of each lease's last applied renewal. Dead instances never renew again. */
   const seen = new Map<string, number>();
   const dead = new Set<string>();
   let [held, gone] = [0, 0];
   for (let round = 0; round < 60; round += 1) {
     driver.now += integerBetween(random, 5, Math.floor(ttlMs / 3));
-    // Now and then nobody can be heard for a while.
+    // Periodically, no renewal arrives for a while.
     const isDeaf = round % 20 > 11;
     const alive = names(20).filter((name) => !dead.has(name));
     if (!isDeaf) {
@@ -315,7 +315,7 @@ function fleet(random: Random): string | null {
       if (driver.now < (seen.get(name) ?? 0) + ttlMs) return `${name} went early`;
     }
     for (const name of left) {
-      // Its time, the hold that may come once after it, the skew of each, and two rounds until somebody looks.
+      // The TTL, one hold, the skew for each, and two rounds until the expiry is proposed.
       if (driver.now > (seen.get(name) ?? 0) + (1 + guard.holdTtls) * ttlMs + 2 * 10 + 2 * ttlMs)
         return `${name} stays`;
     }

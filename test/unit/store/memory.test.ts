@@ -42,12 +42,12 @@ beforeAll(() => {
     const puts = Array.from({ length: 500 }, (_, n) => put(name((from + n) % keys), "x", { lease: "L", ttlMs: 1e9 }));
     driver.apply(...puts.map((one) => driver.command(one, { deadline: driver.now + 1_000 })));
   }
-  // What is remembered of commands is bounded by time, not by keys.
+  // The number of stored outcomes depends on time, not on the number of keys.
   driver.now += 60_000;
   for (let n = 0; n < 5; n += 1) driver.apply();
 });
 
-/** The most rows that a statement gave while `work` was done with a store over the same rows. */
+/** The largest number of rows that one statement returns during `work`, on a reopened store. */
 function mostRows(work: (store: Store) => void): number {
   const sql = new CountingSql(driver.sql);
   work(new Store(sql, driver.options));
@@ -111,7 +111,7 @@ test("loading a snapshot holds no more than a page of rows, and knows which keys
 });
 
 describe("writing", () => {
-  /** The same for one command of a copy of the rows. */
+  /** Like `mostRows`, for commands on a copy of the store. */
   function mostOf(...operations: readonly Parameters<Driver["one"]>[0][]): number {
     const copy = new Driver(driver.options);
     copy.store.beginLoad();

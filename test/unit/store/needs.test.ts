@@ -1,4 +1,4 @@
-/** What a put, or a renewal, may ask of leases: that one is there, is renewed along, and has no keys elsewhere. */
+/** A put or renewal can require that a lease exists, renew it, and require that it has no keys elsewhere. */
 import { describe, expect, test } from "vitest";
 import { leaseId } from "../../../src/support/brand.ts";
 import { Driver, expire, grant, put, remove, renew, startTime } from "./driver.ts";

@@ -20,7 +20,7 @@ import {
 } from "./driver.ts";
 import { putStep, transaction } from "./transactions.ts";
 
-/** The token that a place was given. */
+/** The token of a new queue entry. */
 function tokenIn(outcome: Outcome): number {
   if (outcome.type !== "enqueued") throw new Error(outcome.type);
   return outcome.token;
@@ -60,7 +60,7 @@ describe("[K1] places in a queue", () => {
 
   test("[K1] one lease may hold places in several queues, and other keys", () => {
     const driver = new Driver();
-    // Both before and after the places in the order of keys.
+    // The lease has keys before and after the queue entries in key order.
     driver.one(put("a", "1", { lease: "one" }));
     const tokens = ["q", "r", "a"].map((name) => tokenIn(driver.one(enqueue(name, "one"))));
     expect(tokens).toEqual([3, 4, 5]);

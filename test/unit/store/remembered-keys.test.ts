@@ -1,7 +1,4 @@
-/**
- * What is kept in memory of keys (`src/store/keys.ts`) is never anything but what the table would say: whichever way a key
- * came to be what it is, and however large it was before.
- */
+/** The key cache (`src/store/keys.ts`) always agrees with the table, regardless of a key's history and earlier size. */
 import { describe, expect, test } from "vitest";
 import { Keys } from "../../../src/store/keys.ts";
 import type { KeyRow } from "../../../src/store/keys.ts";
@@ -12,7 +9,7 @@ import { NodeSql } from "../../support/node-sql.ts";
 import { compact, Driver, expire, key, loadFrom, put, remove, revoke, smallLimits, txn } from "./driver.ts";
 import { deleteStep, exists, putStep, transaction } from "./transactions.ts";
 
-/** The value now, and at each revision so far: as this store says, which has been there all along, and as one that has not. */
+/** A key's value now and at each revision, read from the running store and from one with an empty cache. */
 function told(driver: Driver, name: string): readonly unknown[] {
   const all = (): readonly unknown[] => {
     const { store } = driver;
@@ -102,7 +99,7 @@ test("[L7] nothing of the state before a snapshot is left after it, nor of the s
 
 describe("rows that are not written yet", () => {
   test("[V1] are counted on when more keys were written than are remembered", () => {
-    // None is written behind: those are found where they wait.
+    // Disables write-behind, because unwritten rows would be found in its buffer.
     const driver = new Driver({ limits: { unwrittenRows: 0 } });
     const names = Array.from({ length: 4_950 }, (_, n) => `k${n}`);
     for (let from = 0; from < names.length; from += 450) {
@@ -111,7 +108,7 @@ describe("rows that are not written yet", () => {
         .flatMap((name, n, some) => [name, some[Math.max(0, n - 1)] ?? name])
         .map((name) => driver.command(put(name, name)));
       const versions = driver.apply(...commands).map((one) => (one.type === "put" ? one.version : one));
-      // Each name comes for the first time, and then the one before it once more.
+      // The commands alternate between a new key and a second write of the previous key.
       expect(versions).toEqual(versions.map((_, n) => (n === 3 ? 3 : n % 2 === 0 ? 1 : 2)).with(3, 3));
     }
   });

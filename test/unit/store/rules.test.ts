@@ -1,4 +1,4 @@
-/** The store's judgements under random orders of commands. Their twins are in `test/twins/catalogue` (order, expiry). */
+/** The store's rules under random orders of commands. Their twins are in `test/twins/catalogue` (order, expiry). */
 import { expect, test } from "vitest";
 import { isMassExpiry, isMissing } from "../../../src/store/rules.ts";
 import { leaseId, logTime } from "../../../src/support/brand.ts";
@@ -9,7 +9,7 @@ import { Driver, expire, put, smallLimits } from "./driver.ts";
 /** @returns what was broken, or null. */
 type Check = (random: Random) => string | null;
 
-/** A client pipelines writes; a takeover drops some and carries others out late. What it wrote must stay a prefix. */
+/** A client pipelines writes, and a leader change drops or delays some. The applied writes must form a prefix. */
 const orderIsKept: Check = (random) => {
   const driver = new Driver({ limits: smallLimits });
   let carriedOut = 0;
@@ -27,7 +27,7 @@ const orderIsKept: Check = (random) => {
 const renewedLeaseLives: Check = (random) => {
   const driver = new Driver({ limits: smallLimits });
   const ttlMs = 100;
-  /** What commands may have seen, in this life of the lease and in earlier ones. */
+  /** The renewal numbers that commands may name, including those of earlier leases with this id. */
   const seen: number[] = [];
   for (let n = 0; n < 20; n += 1) {
     driver.one(put("a", "held", { lease: "L", ttlMs, keepIfEqual: true }));

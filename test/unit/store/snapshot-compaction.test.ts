@@ -68,7 +68,7 @@ test("[L7] a compaction between two pages brings no deleted key back", () => {
   let compacted = false;
   for (let cursor: string | null = null; ;) {
     const page = snapshot.page(cursor);
-    // Gone is right, too: then whoever loads it begins again.
+    // `gone` is also correct. The loading replica then starts again.
     if (page.type === "gone") return;
     if (page.type !== "page") throw new Error(page.type);
     expect(target.store.loadPage(page.rows)).toBeNull();

@@ -24,7 +24,7 @@ function pagesOf(driver: Driver): readonly SnapshotPage[] {
   }
 }
 
-/** Every page, as the message it travels in. */
+/** Asserts that the message of every page fits the size limit. */
 function expectToFit(driver: Driver): void {
   for (const { rows, next } of pagesOf(driver)) {
     const reply = { type: "snapshot-page", id: "x".repeat(128), slot: driver.store.appliedSlot, rows, next } as const;
@@ -36,7 +36,7 @@ function expectToFit(driver: Driver): void {
   expect(loadFrom(driver).store.digest()).toBe(driver.store.digest());
 }
 
-/** Names that grow most on the way: controls become six characters and then seven, quotes two and then four. */
+/** Characters that grow most when escaped twice: controls to six and then seven, quotes to two and then four. */
 const awkward = ["\u0001", '"', "\\", "\u00e9", "\u20ac", "\ud83d\ude00"];
 
 describe("[L7] a page of a snapshot fits its message", () => {
@@ -58,7 +58,7 @@ describe("[L7] a page of a snapshot fits its message", () => {
     for (const [at, text] of texts.entries()) {
       const bytes = utf8(text).length;
       const value = text.repeat(Math.floor(limits.valueBytes / bytes));
-      // Two at a time: neither may be crowded out, nor crowd the page.
+      // Two large rows at a time. Both must be sent, and no page may exceed its limit.
       for (const key of ["\u0001", '"']) {
         driver.one(put(String(at) + key.repeat(limits.keyBytes - 1), value, { lease: key.repeat(4096) }));
       }
@@ -129,7 +129,7 @@ describe("[L7] a page of a snapshot fits its message", () => {
 /** Counts the rows that one statement brings into memory. */
 class CountingSql implements Sql {
   readonly #sql: NodeSql;
-  /** The most rows that a statement on this table gave. */
+  /** By table: the largest number of rows that one statement returned. */
   readonly most = new Map<string, number>();
 
   constructor(sql: NodeSql) {

@@ -6,7 +6,7 @@ import { Driver, expire, key, loadFrom, put, remove, smallLimits } from "./drive
 /** Bytes of a page inside a message's text, without the quotes around it. */
 const bytesInMessage = (page: string): number => utf8(JSON.stringify(page)).length - 2;
 
-/** A store with something of everything. */
+/** A store with every kind of data. */
 function rich(limits: Partial<typeof smallLimits> = {}): Driver {
   const driver = new Driver({ limits: { ...smallLimits, ...limits } });
   for (let n = 0; n < 20; n += 1) {

@@ -28,12 +28,12 @@ import {
 } from "./arbitrary-transactions.ts";
 import { deleteStep, exists, nest, putStep, rangeStep, transaction } from "./transactions.ts";
 
-/** As it comes out of a message. */
+/** A round trip through JSON, as in a message. */
 const sent = (packed: unknown): unknown => JSON.parse(JSON.stringify(packed));
 
 describe("everything comes back as it went", () => {
   const runs = { numRuns: 300, seed: 1 };
-  /** Read back from what it was packed to, each is itself. */
+  /** Asserts that packing and reading returns the original value. */
   function comesBack<T>(drawn: fc.Arbitrary<T>, pack: (one: T) => unknown, read: (packed: unknown) => T | null): void {
     const check = (one: T): void => {
       expect(read(sent(pack(one)))).toEqual(one);
@@ -213,7 +213,7 @@ describe("maxima of a transaction", () => {
     expect(readBack(deep(limits.transactionDepth))).not.toBeNull();
     expect(readBack(deep(limits.transactionDepth + 1))).toBeNull();
     const deepest = JSON.stringify(packTransaction(deep(limits.transactionDepth)));
-    // Deeper than any stack should be asked to go: text that JSON itself still reads.
+    // Deep enough to endanger a recursive decoder, but still accepted by `JSON.parse`.
     const abyss = `${'[[],[["t",'.repeat(3_000)}[[],[],[]]${"]],[]]".repeat(3_000)}`;
     expect(deepest.length).toBeLessThan(abyss.length);
     expect(readTransaction(JSON.parse(abyss))).toBeNull();
@@ -221,7 +221,7 @@ describe("maxima of a transaction", () => {
 });
 
 describe("[V1] a transaction that may change a key twice is refused", () => {
-  /** Every list of changes that some run of it can make. */
+  /** The list of changes for every possible choice of branches. */
   function runsOf({ success, failure }: Transaction): readonly (readonly TxnOperation[])[] {
     return [success, failure].flatMap((branch) =>
       branch.reduce<readonly (readonly TxnOperation[])[]>(

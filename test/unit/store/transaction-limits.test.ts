@@ -1,4 +1,4 @@
-/** How much a transaction may look at, change and answer, and how much of that is remembered. */
+/** Limits on what a transaction examines, changes and returns, and on its stored outcome. */
 import { describe, expect, test } from "vitest";
 import type { Outcome, Refusal } from "../../../src/store/command.ts";
 import type { Transaction } from "../../../src/store/transaction.ts";
@@ -15,7 +15,7 @@ const refused = (why: Refusal, at: number): Outcome => ({
 });
 
 describe("maxima", () => {
-  /** Keys of values of so many bytes each. */
+  /** A store with `count` values of `bytes` bytes each. */
   function large(count: number, bytes: number): Driver {
     const driver = new Driver();
     for (let n = 0; n < count; n += 1) driver.one(put(`k${String(n).padStart(4, "0")}`, "x".repeat(bytes)));
@@ -56,7 +56,7 @@ describe("maxima", () => {
   test("[V2] what earlier steps make room for under a limit counts too", () => {
     const driver = large(4, most / 3);
     for (const name of ["k0000", "k0001"]) driver.one(put(name, "small"));
-    // By key, the first of which goes; by revision, the oldest of which becomes the newest.
+    // In key order, the first key is deleted. In revision order, the oldest key becomes the newest.
     const first = rangeStep("k", "l", { limit: 2 });
     const oldest = rangeStep("k", "l", { limit: 2, sort: { target: "mod", descending: true } });
     expect(driver.one(txn(transaction([], [first, first])))).toMatchObject({ type: "txn" });
@@ -156,7 +156,7 @@ describe("maxima", () => {
 });
 
 describe("[X1] what is remembered of a transaction", () => {
-  /** Reads a value of so many bytes. */
+  /** A transaction that reads a value of `bytes` bytes. */
   const reading = (bytes: number) => {
     const driver = new Driver();
     driver.one(put("a", "x".repeat(bytes)));

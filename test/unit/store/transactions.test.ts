@@ -1,4 +1,7 @@
-/** What a transaction does to keys and leases, and why it is refused; its maxima: `transaction-limits.test.ts`. All comparisons against an oracle: `test/property`. */
+/**
+ * The effects of transactions on keys and leases, and their rejections. `transaction-limits.test.ts` covers the limits.
+ * `test/property` checks all comparisons against a model.
+ */
 import { describe, expect, test } from "vitest";
 import type { Outcome, Refusal } from "../../../src/store/command.ts";
 import type { Compare, Transaction } from "../../../src/store/transaction.ts";
@@ -173,7 +176,7 @@ describe("[V2] all comparisons against the state before, then all or nothing", (
     expect(driver.one(txn(given))).toEqual(refused(why, 4));
     expect(driver.store.revision).toBe(4);
     expect(driver.value("c")).toBeNull();
-    // A branch that is not chosen refuses nothing.
+    // An invalid step in the other branch causes no rejection.
     const other = transaction([exists("x")], given.success, [putStep("c", "1")]);
     expect(driver.one(txn(other))).toMatchObject({ type: "txn", succeeded: false, revision: 5 });
   });

@@ -1,4 +1,4 @@
-/** Batches that changed no key, such as renewals: their rows go early, and nothing but their values is missed. */
+/** Batches that change no key, such as renewals, are deleted early. Only their log entries are lost. */
 import { expect, test } from "vitest";
 import { startOf } from "../../../src/store/events.ts";
 import type { StoreEvent } from "../../../src/store/events.ts";

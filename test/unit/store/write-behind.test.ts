@@ -1,4 +1,4 @@
-/** Rows of keys that are written behind: nobody can tell, whenever the process dies. */
+/** Write-behind of key rows is invisible to readers, even if the process crashes at any point. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../../src/store/command.ts";
 import { userKey } from "../../../src/store/key-space.ts";
@@ -8,7 +8,7 @@ import { compact, Driver, key, loadFrom, put, remove, smallLimits } from "./driv
 const limits = { ...smallLimits, historyRevisions: 100_000 };
 const names = Array.from({ length: 90 }, (_, n) => `k${String(n).padStart(2, "0")}`);
 
-/** Two stores that are given the same: one writes each row at once, the other one behind. */
+/** Two stores that apply the same commands, with and without write-behind. */
 class Pair {
   readonly atOnce = new Driver({ limits: { ...limits, unwrittenRows: 0 } });
   readonly behind: Driver;
@@ -24,7 +24,7 @@ class Pair {
     expect(this.behind.applyText(text)).toEqual(outcomes);
   }
 
-  /** One key at every revision, and all of them now. */
+  /** Compares one key at every revision, and all keys at the current revision. */
   compare(name: string): void {
     const read = ({ store }: Driver) =>
       Array.from({ length: store.revision }, (_, n) => store.getAt(key(name), revision(n + 1)));
@@ -89,7 +89,7 @@ describe("[L9] keys written behind their batches", () => {
     }
     expect(rowCount(behind)).toBe(0);
     expect(read()).toEqual(all.map(([, value]) => value));
-    // Afterwards nothing is made again from the batches: this is what the table says.
+    // After this flush, a restart replays no batch, so the reads come from the table.
     while (behind.store.mayRest) behind.store.rest();
     expect(rowCount(behind)).toBe(all.length);
     behind.reopen();

@@ -1,4 +1,4 @@
-/** Waits between attempts: twice as long each time, never longer than the longest, never the same for all. */
+/** The back-off doubles with each attempt, has a maximum, and has jitter. */
 import { describe, expect, it } from "vitest";
 import { backOffMs } from "../../../src/support/back-off.ts";
 import { seededRandom } from "../../../src/support/random.ts";

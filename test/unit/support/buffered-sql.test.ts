@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { BufferedSql } from "../../../src/support/buffered-sql.ts";
 import type { Sql } from "../../../src/support/sql.ts";
 
-/** Remembers what reaches the tables; `[` and `]` stand around what does so at once. */
+/** Records the statements that reach the database. `[` and `]` enclose a transaction. */
 function open() {
   const said: string[] = [];
   const real: Sql = {
@@ -65,7 +65,7 @@ describe("held writes", () => {
     });
     expect(sql.hasBuffered).toBe(false);
     expect(said).toEqual(["INSERT INTO a VALUES (1)", "SELECT * FROM a", "INSERT INTO b VALUES (2)"]);
-    // What was held before it does not make its own writes urgent.
+    // Flushing earlier writes does not force the step's own later writes to be flushed.
     sql.buffer(() => sql.all("INSERT INTO a VALUES (3)"));
     sql.buffer(() => {
       sql.all("SELECT * FROM a");

@@ -1,8 +1,11 @@
-/** Spacing: who was just answered is waited for, near by there is one call at a time, and what is busy is not taken for far. */
+/**
+ * Call pacing waits for clients that were just answered. It sends one call at a time to a near replica, and does not
+ * mistake load for distance.
+ */
 import { describe, expect, test } from "vitest";
 import { CallPacing } from "../../../src/support/call-pacing.ts";
 
-/** Calls have taken so long, the last of them until 1,000 ms; each carried one. */
+/** A pacer after calls with these durations and one request each. They end at 1,000 ms. */
 function paced(...tookMs: readonly number[]): CallPacing {
   const pace = new CallPacing(10);
   for (const ms of tookMs) {
@@ -12,7 +15,7 @@ function paced(...tookMs: readonly number[]): CallPacing {
   return pace;
 }
 
-/** A call for so many has just ended, at 2,000 ms, and so many had come in the meantime. */
+/** A pacer after a call with `carried` requests that ended at 2,000 ms, while `waiting` more arrived. */
 function after(carried: number, waiting: number): CallPacing {
   const pace = paced(4);
   pace.callSent(1_996, carried);
@@ -20,7 +23,7 @@ function after(carried: number, waiting: number): CallPacing {
   return pace;
 }
 
-/** Each of these many rounds is for three, who come again so many ms after their answer. @returns when the last ended. */
+/** Runs rounds with three clients that return `returnMs` after their answer. @returns the end time. */
 function rounds(pace: CallPacing, count: number, returnMs: number): number {
   let now = 10_000;
   for (let round = 0; round < count; round += 1) {
@@ -129,7 +132,7 @@ describe("with some under way", () => {
 });
 
 describe("with too much to do", () => {
-  /** Calls of 30 ms: far away, or near by where everything is slow. */
+  /** Calls take 30 ms, because of either distance or load. */
   function slow(lateMs: number): CallPacing {
     const pace = paced(...Array.from({ length: 20 }, () => 30));
     for (let ring = 0; ring < 50; ring += 1) pace.timerRang(lateMs);

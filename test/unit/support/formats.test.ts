@@ -21,7 +21,7 @@ const counted: Migration = {
 const first: StoredKind = { name: "letters", format: 1, migrations: [] };
 const newest: StoredKind = { name: "letters", format: 4, migrations: [renamed, counted] };
 
-/** A store as the first version left it: without a number. */
+/** A store of version 0.1.0, without a format number. */
 function unnumbered(): NodeSql {
   const sql = new NodeSql();
   sql.all("CREATE TABLE notes (text TEXT)");
@@ -36,7 +36,7 @@ const contents = (sql: Sql): readonly SqlRow[] =>
 
 class Killed extends Error {}
 
-/** Ends the process, as it were, before the statement of that number: what was not committed is gone. */
+/** Simulates a crash before the statement with this number. Uncommitted writes are lost. */
 function killedBefore(sql: Sql, statement: number): boolean {
   let left = statement;
   const dying: Sql = {

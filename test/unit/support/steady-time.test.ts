@@ -1,4 +1,4 @@
-/** Time for waiting: a clock that is set back neither lengthens a pause nor makes anything look younger. */
+/** Time for timeouts: setting the clock back neither lengthens a pause nor reduces an age. */
 import { expect, test } from "vitest";
 import { instant } from "../../../src/support/brand.ts";
 import { SteadyTime } from "../../../src/support/steady-time.ts";

@@ -1,4 +1,4 @@
-/** Exchanges of stamps: published numbers, and what may never come out. */
+/** Timestamp exchanges: published test values, and the error bounds. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { dispersionOf, exchange, exchangeOfTimestamps } from "../../../src/time/exchange.ts";
@@ -71,7 +71,7 @@ describe("exchange of 64-bit timestamps", () => {
   });
 
   it("RFC 5905: 100 ppm over 64 s of waiting are 6.4 ms of delay", () => {
-    // A clock 100 ppm slow counts 64 s less 6.4 ms, of which the other held 64 s.
+    // A clock that is 100 ppm slow measures 64 s minus 6.4 ms, while the server held the request for 64 s.
     const { t1, t2, t3, t4 } = stamps(0, 0, 64, 64 - 0.0064);
     expect(t4 - t1 - (t3 - t2)).toBeCloseTo(-0.0064, 9);
     expect(exchange({ t1, t2, t3, t4 }).delay).toBe(0);

@@ -1,4 +1,4 @@
-/** What an exchange proves: always the truth, whatever the ways, ticks and rates; and how it ages. */
+/** The interval from an exchange contains the true offset for any delays, ticks and rates, and widens with age. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { refusalOf } from "../../../src/time/answer.ts";

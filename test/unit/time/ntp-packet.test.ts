@@ -1,4 +1,4 @@
-/** NTP's packet: the bytes of known packets, what real clients send, and whatever else may come. */
+/** NTP packets: known byte sequences, requests of real clients and arbitrary input. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {

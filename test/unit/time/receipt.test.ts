@@ -1,4 +1,4 @@
-/** Receipts: which bytes are signed, what is taken for one, and what a chain proves. */
+/** Receipts: the signed bytes, decoding, and what a chain of receipts proves. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {

@@ -17,7 +17,7 @@ describe("regression", () => {
           return { at, offset: intercept + slope * at + noise * between(-0.6, 0.6), spread: 1 };
         });
         const line = regress(points, 0);
-        // Where the window was cut, fewer points speak.
+        // A shortened window has fewer samples, so the tolerance is larger.
         const few = Math.sqrt(n / (line?.samples ?? 1));
         expect(Math.abs((line?.intercept ?? NaN) - intercept)).toBeLessThan(2 * noise * few + 1e-3);
         expect(Math.abs((line?.slope ?? NaN) - slope)).toBeLessThan(2 * noise * few);

@@ -1,4 +1,4 @@
-/** Who tells the truth: worked numbers, and what no minority of liars can bring about. */
+/** Source selection: worked examples, and safety against a minority of falsetickers. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { cluster, combine } from "../../../src/time/combine.ts";
@@ -49,7 +49,7 @@ describe("selection by interval majority", () => {
   });
 
   it("promises the whole part that a majority holds, not the part on which most agree", () => {
-    // Two liars agree with two of three honest ones on [4, 5]; the truth, 1, is where the three agree.
+    // Two falsetickers overlap two of three correct sources on [4, 5]. The three correct ones contain the true value 1.
     const selected = select([
       { low: 0, high: 2 },
       { low: 1, high: 5 },

@@ -1,4 +1,4 @@
-/** Rounds, plans, and what is promised: with sources that answer at once, stepped by hand. */
+/** The synchroniser's rounds, plans and error bounds, with a manual clock and scripted sources. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../src/support/random.ts";
@@ -149,7 +149,7 @@ describe("what is promised", () => {
         });
         world.runUntil(60_000);
         const good = kinds.filter((kind) => kind === "honest").length;
-        // One that is alone is a majority of one, even if it lies.
+        // A single source is a majority, even if it is wrong.
         const majority = good > kinds.length / 2 || (kinds.length === 1 && kinds[0] === "liar");
         expect(world.concluded.some(({ type }) => type === "steered")).toBe(majority);
         for (const conclusion of world.concluded)
@@ -205,7 +205,7 @@ describe("rounds and plans", () => {
     const id = question?.id ?? 0;
     step = synchroniser.failure(id, { type: "denied" }, 100);
     expect(step.concluded).toEqual({ type: "refused", reason: "no-answers" });
-    // An answer to a question that is answered already.
+    // A second answer to the same request.
     const answer = { t1: 0, t2: 5, t3: 5, t4: 10, tickMs: 1, leap: 0, stratum: 3, rootDelayMs: 0, rootDispersionMs: 0 };
     expect(synchroniser.answer(id, answer, 110).concluded).toBeNull();
     step = synchroniser.wake(step.wakeAt);

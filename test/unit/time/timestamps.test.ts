@@ -1,4 +1,4 @@
-/** NTP's numbers: published instants and differences, and what may never be lost on the way. */
+/** NTP's number formats: published instants and differences, and the precision of conversions. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {

@@ -1,4 +1,4 @@
-/** The virtual clock: never back, slewed within its limits, stepped only forward and only when it may be. */
+/** The virtual clock never goes back. It slews within its limits, and steps only forward and only when allowed. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { defaultSettings } from "../../../src/time/settings.ts";
@@ -6,7 +6,7 @@ import { VirtualClock } from "../../../src/time/virtual-clock.ts";
 
 const target = (offset: number, slope = 0, within = 1000) => ({ offset, slope, below: within, above: within });
 
-/** Past the updates in which it may be stepped. */
+/** A clock after the initial updates, in which steps are allowed. */
 function settled(): VirtualClock {
   const clock = new VirtualClock(defaultSettings);
   for (let now = 0; now < 4; now += 1) clock.follow(now, target(0), false);
@@ -37,7 +37,7 @@ describe("the virtual clock", () => {
     const behind = settled();
     expect(behind.follow(1000, target(-2000, 0, 1), false)).toBe("slewed");
     expect(behind.read(1000)).toBe(1000);
-    // Known to be wrong: at a twelfth.
+    // A clock that is known to be wrong slews at a rate of 1/12.
     expect(behind.read(2000)).toBeCloseTo(2000 - 1000 / 12, 2);
     expect(behind.read(30_000)).toBeCloseTo(28_000, 6);
   });

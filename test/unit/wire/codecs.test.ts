@@ -195,7 +195,7 @@ const answered: Extract<Outcome, { readonly type: "txn" }> = {
     { type: "txn", succeeded: true, responses: [{ type: "range", ...someRange }] },
   ],
 };
-/** A record, so that none can be left out. */
+/** The `Record` type makes the compiler demand every failure. */
 const eachFailure: Readonly<Record<Failure, true>> = {
   "no-quorum": true,
   "deadline-passed": true,
@@ -289,7 +289,7 @@ describe.each(kinds)("[W1] %s", (_, messages, encode, decode) => {
   const text = (message: unknown): string => (encode as (m: unknown) => string)(message);
 
   it.each(each.map((m, i) => [i, m.type, m] as const))("%i %s survives", (_i, _type, message) => {
-    // L10: replicas say what they can apply.
+    // L10: replicas report the semantics that they support.
     const said = encode === client.encodeClientReply && { semantics: 2 };
     expect(withoutText(decode(text(message)))).toEqual({ ok: true, body: message, ...said });
   });

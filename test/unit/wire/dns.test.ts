@@ -1,4 +1,4 @@
-/** DNS messages: written and read as another implementation does, and never thrown off by what comes. */
+/** The DNS codec agrees with another implementation (dns-packet), and handles arbitrary input. */
 import fc from "fast-check";
 import packet from "dns-packet";
 import { describe, expect, it } from "vitest";
@@ -65,7 +65,7 @@ const records = fc.array(fc.record({ name: names, ttl: fc.integer({ min: 0, max:
   maxLength: 8,
 });
 
-/** What the other implementation makes of our record. */
+/** The record data as dns-packet represents it. */
 function oracleData(one: DnsData): unknown {
   switch (one.type) {
     case "A":
@@ -129,7 +129,7 @@ describe("the writer", () => {
         expect(shownByOracle(decoded.authorities)).toEqual(expected(authorities));
         expect(shownByOracle(decoded.additionals)).toEqual(expected(additionals));
         expect(decoded.additionals?.some(({ type }) => type === "OPT")).toBe(withEdns);
-        // Names are pointers where they can be: never longer than what knows no pointers.
+        // With name compression, the message is never longer than the uncompressed encoding.
         expect(bytes.length).toBeLessThanOrEqual(packet.encode(decoded).length);
         expect(parseAnswer(bytes)?.answers).toHaveLength(answers.length);
       }),
@@ -194,7 +194,7 @@ describe("parseQuery", () => {
       cd: fc.boolean(),
       opt: fc.boolean(),
       dnssecOk: fc.boolean(),
-      // dns-packet takes 0 for its own 4096.
+      // dns-packet replaces 0 with its default of 4096.
       udp: fc.integer({ min: 1, max: 65_535 }),
     });
     fc.assert(
@@ -274,7 +274,7 @@ describe("parseQuery", () => {
   ])("does not take %s", (_, bytes, verdict) => {
     const judged = parseQuery(bytes);
     expect(judged.type === "refused" ? judged.refusal.code : judged.type).toBe(verdict);
-    // What it was refused with can be said.
+    // The rejection can be encoded as a valid response.
     if (judged.type === "refused") {
       const said = encodeReply(judged.refusal, emptyReply(judged.refusal.code));
       expect(packet.decode(Buffer.from(said))).toMatchObject({ id: 0x1234, type: "response" });

@@ -1,4 +1,4 @@
-/** What is read by hand in a batch is what the schema reads alone, and nothing else is taken. */
+/** The fast decoder for batches accepts exactly the messages that the schema accepts, with the same results. */
 import { describe, expect, it } from "vitest";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { leaseId, logTime, requestId, revision } from "../../../src/support/brand.ts";
@@ -32,7 +32,7 @@ const replies: readonly ClientReply[] = [
 
 type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 
-/** Each part of `value` left out, under another name, doubled under another name, or replaced by something else. */
+/** Variants of `value` with one part omitted, renamed, duplicated under another name or replaced. */
 function* spoilt(value: Json): Generator<Json> {
   for (const other of [null, true, -1, 0.5, "", "\u0100", [], {}]) yield other;
   if (typeof value !== "object" || value === null) return;
@@ -60,7 +60,7 @@ describe.each(requests)("[W1] a request in a batch: $type", (request) => {
   it.each([...new Set([body, ...spoilt(body)].map((one) => JSON.stringify(one)))])("%s", (text) => {
     const alone = decodeClientRequest(envelope(text));
     const isSingle = alone.ok && (alone.body.type === "write" || alone.body.type === "read");
-    // A batch of one travels as itself.
+    // A batch of one is sent as a single request, so add a second request.
     const first = encodeClientBody(requests[0] as ClientRequest);
     const together = decodeClientRequest(clientMessage([first, text]));
     expect(together.ok).toBe(isSingle);

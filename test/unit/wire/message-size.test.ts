@@ -1,4 +1,4 @@
-/** Answers that are too large for one message: each says so, and nothing that was done is lost. */
+/** A reply that exceeds the message size reports that, and still reports every applied write. */
 import { describe, expect, it } from "vitest";
 import type { ClientReply, PeerReply } from "../../../src/replica/messages.ts";
 import type { Outcome } from "../../../src/store/command.ts";
@@ -9,7 +9,7 @@ import { decodeClientReply, encodeClientReply } from "../../../src/wire/client-c
 import { decodePeerReply, encodePeerReply } from "../../../src/wire/peer-codec.ts";
 
 const at = revision(7);
-/** Each of its characters takes six in a message. */
+/** Each byte of this key takes six characters in a message. */
 const longKey = userKey(new Uint8Array(limits.keyBytes).fill(1));
 const keysOf = (count: number) => Array.from({ length: count }, () => longKey);
 

@@ -1,4 +1,4 @@
-/** What watchers are told and say: places, pages that divide no revision, events as clients see them, their messages. */
+/** The watch protocol: positions, pages of whole revisions, the clients' event format and client messages. */
 import { describe, expect, it } from "vitest";
 import { leaseId, revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";

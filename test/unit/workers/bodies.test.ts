@@ -1,10 +1,10 @@
-/** Request bodies that break off: the client's connection, and not a fault of the gateway's. */
+/** A truncated request body counts as a failure of the client's connection, not of the gateway. */
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { firstValue } from "../../../workers/compat/etcd/json.ts";
 import { bodyOf } from "../../../workers/http/bodies.ts";
 import { problemDocument, problemOf } from "../../../workers/http/problems.ts";
 
-/** Some bytes, and then the connection is gone. */
+/** A body that fails after its first byte. */
 const broken = (): ReadableStream<Uint8Array> =>
   new ReadableStream({
     start: (controller) => controller.enqueue(new TextEncoder().encode("{")),

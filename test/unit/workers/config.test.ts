@@ -1,4 +1,4 @@
-/** What a deployment's variables say, and what they must not. */
+/** Valid and invalid variables of a deployment. */
 import { describe, expect, it } from "vitest";
 import { configOf } from "../../../workers/config.ts";
 

@@ -1,4 +1,4 @@
-/** Places of long-lived connections, and the reasons for which these are closed. */
+/** The limit on long-lived connections, and their close reasons. */
 import { describe, expect, it } from "vitest";
 import { closeReason } from "../../../workers/http/close-reason.ts";
 import { ConnectionLimit } from "../../../workers/http/connection-limit.ts";
@@ -26,7 +26,7 @@ describe("the places of connections", () => {
     taken[1]?.leave();
     expect(places.size).toBe(2);
     take("d");
-    // What it says after its end gives it no place again.
+    // A message after the end of a connection does not count it again.
     taken[1]?.heard();
     expect(places.size).toBe(3);
     expect(gone).toEqual([]);

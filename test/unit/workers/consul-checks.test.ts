@@ -17,7 +17,7 @@ describe("a check on an address that Synod does not call", () => {
     ["a container's name", { TCP: "redis:6379", Interval: "10s" }],
   ])("of %s is registered, critical, and says what to do instead", async (_, check) => {
     const consul = new ConsulGateway();
-    // Clients may claim that it passes. Nobody would ever find out that it does not.
+    // A client may register it as passing, but no run would ever detect a failure.
     const Check = { ...check, Status: "passing", DeregisterCriticalServiceAfter: "1m" };
     await consul.put(register, { Name: "web", Port: 80, Check });
     const { "service:web": shown } = await consul.get<ById>("/v1/agent/checks");

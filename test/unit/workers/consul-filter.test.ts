@@ -1,4 +1,4 @@
-/** Consul's filter expressions: what they mean, what they refuse, and that nothing in them runs away. */
+/** Consul's filter expressions: their meaning, syntax errors and bounded running time. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ConsulError } from "../../../workers/compat/consul/errors.ts";

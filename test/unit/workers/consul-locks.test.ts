@@ -47,7 +47,7 @@ describe("a transaction that deletes a tree", () => {
     expect(told).toMatchObject({ Results: [{ KV: { Session: winner } }] });
     expect(await ask(store, "PUT", `kv/job/leader?acquire=${other}`, "v")).toBe(false);
     expect(await pairAt(store, "job/leader")).toMatchObject({ Session: winner });
-    // Its end still keeps the key from others for the lock-delay.
+    // After the session ends, the lock-delay still blocks other sessions.
     await ask(store, "PUT", `session/destroy/${winner}`);
     expect(await ask(store, "PUT", `kv/job/leader?acquire=${other}`, "v")).toBe(false);
   });
@@ -73,7 +73,7 @@ describe("a session", () => {
       expect(await ask(store, "PUT", `session/renew/${id}`)).toMatchObject([{ ID: id }]);
     }
     expect(await pairAt(store, "l")).toMatchObject({ Session: id });
-    // Silent, it ends.
+    // Without renewals, the session expires.
     await store.pass(60_000);
     expect(await pairAt(store, "l")).not.toHaveProperty("Session");
   });
@@ -98,7 +98,7 @@ it("a released key keeps its index when nobody knows any more when it was releas
   await ask(store, "PUT", `session/destroy/${one}`);
   const { ModifyIndex: index } = await pairAt(store, "l");
   expect(index).toBeGreaterThan(held.ModifyIndex);
-  // History goes, with the row of the release; then other locks come and go.
+  // Compaction deletes the row of the release, while other locks are taken and deleted.
   for (let at = 0; at < 100; at += 1) {
     await ask(store, "PUT", `kv/other${at}?acquire=${two}`, "v");
     await ask(store, "DELETE", `kv/other${at}`);

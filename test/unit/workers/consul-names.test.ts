@@ -1,4 +1,6 @@
-/** Names, tags and ids as Consul's clients send them: kept as sent, found again, and missing only where DNS cannot say them. */
+/**
+ * Names, tags and ids from Consul's clients are stored unchanged and found again. DNS omits those it cannot represent.
+ */
 import { describe, expect, it } from "vitest";
 import { ConsulGateway } from "./consul-gateway.ts";
 import type { ById, Json } from "./consul-gateway.ts";

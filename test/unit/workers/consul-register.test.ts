@@ -1,4 +1,4 @@
-/** What Consul's clients send to register: understood as a whole, or refused in Consul's words. */
+/** A registration from a Consul client is either accepted completely or rejected with an error in Consul's format. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { agentNode } from "../../../src/registry/keys.ts";

@@ -1,4 +1,4 @@
-/** What a write of Consul's does to its keys: Consul's rules for locks, cas, transactions. Steps are decided one after another. */
+/** Consul's rules for locks, cas and transactions, as effects on keys. The steps are evaluated in order. */
 import { describe, expect, it } from "vitest";
 import type { ByteString } from "../../../src/support/brand.ts";
 import { byteString, utf8 } from "../../../src/support/bytes.ts";

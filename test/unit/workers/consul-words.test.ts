@@ -1,4 +1,4 @@
-/** What Consul's door reads and writes: durations, JSON, errors, parameters of reads. */
+/** The formats of the Consul API: durations, JSON, errors and read parameters. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/support/limits.ts";

@@ -14,7 +14,7 @@ import { contextWith } from "./context.ts";
 const put = { type: "put", key: userKey(utf8("k")), value: utf8("v"), condition: { type: "always" } } as const;
 const done: Outcome = { type: "deleted", existed: true, revision: revision(3) };
 
-/** A gateway, and a replica in whose log it is `leadMs` later than by the gateway's clock. */
+/** A gateway, and a replica whose log time is `leadMs` ahead of the gateway's clock. */
 class Pair {
   readonly context: RequestContext;
   readonly deadlines: number[] = [];

@@ -1,4 +1,4 @@
-/** Decisions at the gateway: after a refusal, and when the acceptors say what no acceptor may say. */
+/** Decisions at the gateway: retries after a rejection, and acceptor replies that violate the protocol. */
 import { expect, it } from "vitest";
 import { slot } from "../../../src/support/brand.ts";
 import { ballot } from "../../../src/paxos/ballot.ts";
@@ -13,7 +13,7 @@ import { regions, contextWith } from "./context.ts";
 
 const members = membersOf(regions.map((region) => ({ region, incarnation: `i-${region}` })));
 
-/** Says that it voted for a value of its own under the ballot that all others name, too: that breaks P4. */
+/** Each acceptor reports a different value for the same ballot, which violates P4. */
 function impossible(region: string, message: string): AcceptorReply {
   const decoded = decodeAcceptorRequest(message);
   if (!decoded.ok) throw new Error("not a request");

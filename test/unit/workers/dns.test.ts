@@ -1,4 +1,4 @@
-/** What the DNS door says of what was found, and how it says it in JSON. */
+/** The DNS API's records for lookup results, and their JSON form. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/support/limits.ts";
@@ -44,7 +44,7 @@ const instance = (name: string, change: Partial<InstanceView> = {}): InstanceVie
   ...change,
 });
 
-/** As a zone file has it: what people compare. */
+/** Formats a reply like a zone file, for readable comparisons. */
 function said(question: DnsQuestion, reply: DnsReply) {
   const { Status, Answer, Authority, Additional } = jsonReply({ question, checkingDisabled: false }, reply, null) as {
     readonly Status: number;

@@ -1,4 +1,4 @@
-/** What a gateway remembers of single keys, and when that may answer somebody. */
+/** The gateway's cache of single keys, and which reads it may answer. */
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ClientReply, ClientRequest, Consistency } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/command.ts";
@@ -43,7 +43,7 @@ describe("what a gateway remembers of a key", () => {
   let cache = new EntryCache(limits.quietStoreMs);
   let clock = 1_000;
 
-  /** A question that takes 10 ms. */
+  /** Records a request and its reply after 10 ms. */
   function hear(request: ClientRequest, reply: ClientReply): void {
     const askedAt = cache.now(clock);
     clock += 10;

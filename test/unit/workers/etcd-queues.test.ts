@@ -1,4 +1,4 @@
-/** etcd's locks and elections with a failure between any two of their steps: who holds is told, and nobody else. */
+/** etcd's locks and elections with a failure between any two steps. Only the real holder gets a success response. */
 import { describe, expect, it, vi } from "vitest";
 import type { ClientRequest } from "../../../src/replica/messages.ts";
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
@@ -32,7 +32,7 @@ const wanting = (lease: number | null): Message =>
 
 const kinds = { lock, campaign } as const;
 
-/** What it came to: the key that holds, or what was said. */
+/** @returns "held" or the error message. */
 async function outcomeOf(kind: keyof typeof kinds, call: Call, lease: number | null): Promise<string> {
   try {
     const { answer } = await kinds[kind](call, wanting(lease));
@@ -58,13 +58,13 @@ function storeWithLeases(...leases: readonly string[]): OneStore {
 describe.each(["lock", "campaign"] as const)("%s", (kind) => {
   it("[K2] is not told that it holds when its lease ends before anything else is asked", async () => {
     const store = storeWithLeases("17");
-    // Whatever comes second comes too late.
+    // The lease ends before any second request.
     store.before = (_, number) => {
       if (number === 2) store.do(revoke("17"));
       return "answered";
     };
     const told = await outcomeOf(kind, callIn(store), 17);
-    // Told in one command, it did hold at that command's position; nothing is left to go wrong in between.
+    // One command decides the result, so the client held the lock at that command's position.
     expect([told, store.asked.length]).toEqual(["held", 1]);
   });
 
@@ -96,7 +96,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     };
     expect(await outcomeOf(kind, callIn(store), 17)).toBe("mutex: session is expired");
     await store.quiet();
-    // Whoever took it anew still waits in it.
+    // The new entry stays in the queue.
     expect(placesIn(store)).toEqual(["l/11", "l/13"]);
   });
 
@@ -106,7 +106,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     let lost = 0;
     store.before = (_, number): Fate => {
       if (number === 3) store.do(remove("l/12"));
-      // Nobody is reached for a while: neither what was asked, nor the removal that follows.
+      // The replicas are unreachable for a while, both for the request and for its cleanup.
       if (number < failing || lost >= 12) return "answered";
       lost += 1;
       return "unreachable";
@@ -131,7 +131,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
       expect(await outcomeOf(kind, callIn(store), lease)).toBe("etcdserver: request timed out");
       await store.quiet();
       expect(placesIn(store)).toEqual([]);
-      // A lease that was granted for this request is ended, whatever became of its place.
+      // A lease that was granted for this request is revoked, regardless of its queue entry.
       expect(lost).toBe(lease === null ? 3 : 6);
     },
   );

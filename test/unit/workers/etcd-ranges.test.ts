@@ -1,4 +1,4 @@
-/** etcd's answer to a range, written in parts: the same text as in one piece, with rests in between. */
+/** etcd's range response is written in chunks with pauses. The text equals that of a single chunk. */
 import { expect, it } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";

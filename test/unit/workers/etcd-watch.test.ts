@@ -1,4 +1,4 @@
-/** An etcd watch that is told one large revision by several replicas, not all of which have come that far. */
+/** An etcd watch reads one large revision from several replicas, some of which are behind. */
 import { expect, it } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
@@ -27,7 +27,7 @@ const behind: QueryResult = { ...part, events: [] };
 const last: QueryResult = { type: "events", events: [event], next: { revision: revision(6), index: 0 } };
 const followed = { range: userRange, puts: true, deletes: true, previous: false };
 
-/** Time passes as a watch waits for it. */
+/** A watch with scripted answers. Its pauses advance the clock. */
 function scene(answers: (number: number) => QueryResult) {
   const pauses: number[] = [];
   let asked = 0;
@@ -79,7 +79,7 @@ it("creates all watches that arrive together by few reads of the revision", asyn
   const client = new AbortController();
   const context = contextWith(async (_port, _address, payload) => {
     const request = decodeClientRequest(payload);
-    // Nothing ever happens to those who watch.
+    // Watch requests never return.
     if (!request.ok || request.body.type !== "read") return new Promise<never>(() => undefined);
     reads += 1;
     const range: QueryResult = { type: "range", range: { entries: [], count: 0, more: false }, revision: revision(4) };
@@ -103,6 +103,6 @@ it("creates all watches that arrive together by few reads of the revision", asyn
     if (text.split('"created":true').length > 300) break;
   }
   client.abort();
-  // The first one asks alone, and the others arrive meanwhile.
+  // The first watch reads alone. The others arrive during that read.
   expect(reads).toBeLessThan(10);
 });

@@ -1,4 +1,4 @@
-/** Event streams: framing, signs of life, no reading ahead, and how each kind of end is told. */
+/** Event streams: framing, heartbeats, backpressure, and the last event for each kind of end. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { limits } from "../../../src/support/limits.ts";
 import { eventStream } from "../../../workers/http/event-stream.ts";
@@ -11,7 +11,7 @@ const alive = new AbortController().signal;
 
 type Reader = ReadableStreamDefaultReader<Uint8Array>;
 
-/** A stream after its `retry` line, and what its source was asked. */
+/** Opens a stream and skips its `retry` line. */
 async function opened(source: EventSource, signal = alive): Promise<Reader> {
   const response = await eventStream(context, signal, source);
   const reader = (response.body as ReadableStream<Uint8Array>).getReader();
@@ -161,7 +161,7 @@ describe("an event stream", () => {
     const beat = textOf(reader);
     await vi.advanceTimersByTimeAsync(limits.watchBeatMs);
     await beat;
-    // Another one shows that it is not read, and waits for it in vain.
+    // The next heartbeat finds the stream unread, and then times out.
     await vi.advanceTimersByTimeAsync(limits.watchBeatMs + limits.watchStallMs);
     expect(await textOf(reader)).toBe(": still here\n\n");
     const told = await textOf(reader);

@@ -1,4 +1,4 @@
-/** Conditions, identities and cursors: what clients say about a request besides its body. */
+/** Conditions, request identities and cursors: the parts of a request outside its body. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { revision } from "../../../src/support/brand.ts";

@@ -1,4 +1,4 @@
-/** Names of writes in the log: one for each request, whatever characters clients put into their keys. */
+/** Every write request has a unique id in the log, for any characters in its idempotency key. */
 import { describe, expect, it } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import { byteString, utf8 } from "../../../src/support/bytes.ts";

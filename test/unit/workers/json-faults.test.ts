@@ -1,4 +1,4 @@
-/** What is said about JSON that people typed: the place, and a cause that can be mended without a manual. */
+/** Errors for mistyped JSON name the position and a cause that a user can fix without a manual. */
 import fc from "fast-check";
 import * as v from "valibot";
 import { describe, expect, it } from "vitest";

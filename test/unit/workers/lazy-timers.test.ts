@@ -1,4 +1,4 @@
-/** Timers that share one of the runtime's: each rings in its time, and those that are cancelled set none. */
+/** Timers that share one runtime timer. Each fires on time, and cancelled ones set no new runtime timer. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { lazyTimersOf } from "../../../workers/replicas/lazy-timers.ts";
 import type { RequestContext } from "../../../workers/context.ts";

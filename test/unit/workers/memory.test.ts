@@ -1,4 +1,4 @@
-/** What the gateway keeps, how it reads decisions back, and which regions it asks first. */
+/** The gateway's caches, its decoding of decisions, and the order in which it asks regions. */
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { bytesMember } from "../../../workers/http/bytes-member.ts";

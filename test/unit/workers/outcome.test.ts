@@ -1,4 +1,4 @@
-/** What clients are told when a write fails halfway: by replicas and acceptors that answer as the test has it (U1). */
+/** The outcome that clients receive when a write fails midway, with scripted replicas and acceptors (U1). */
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { logTime, requestId, revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
@@ -29,7 +29,7 @@ const failed = (failure: Failure, outcome: "not-applied" | "unknown" = "not-appl
   detail: failure,
 });
 
-/** What each replica says of each request, in the order in which they are asked. Null: its answer is lost. */
+/** The replies of the replicas, in the order in which they are asked. Null means a lost reply. */
 type Answers = readonly ((request: ClientRequest) => ClientReply | null)[];
 
 function replicas(answers: Answers) {
@@ -44,7 +44,7 @@ function replicas(answers: Answers) {
   return { context, asked };
 }
 
-/** The same of each part of a batch. */
+/** Gives the same reply to each part of a batch. */
 const toAll =
   (reply: ClientReply) =>
   (request: ClientRequest): ClientReply =>
@@ -62,7 +62,7 @@ const told = (error: unknown): unknown => (error instanceof Problem ? [error.cod
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** The first replica refuses for good, and what the next one made of its copy is not known. */
+/** The first replica rejects the write, and the replies of the others are lost. */
 const halfway: Answers = [toAll(failed("no-quorum")), lost, lost];
 
 describe("a write that the first replica refused and the next may have applied", () => {
@@ -92,7 +92,7 @@ describe("a write that the first replica refused and the next may have applied",
   });
 });
 
-/** What a replica may do with a write that it does not apply, as far as anybody hears. */
+/** The ways in which a replica can fail to acknowledge a write. */
 const fates = {
   lost,
   "no-quorum": toAll(failed("no-quorum")),
@@ -103,7 +103,7 @@ type Fate = keyof typeof fates;
 const allFates = Object.keys(fates) as Fate[];
 const orders = allFates.flatMap((a) => allFates.flatMap((b) => allFates.map((c) => [a, b, c] as const)));
 
-/** Overloaded replicas send nobody on. */
+/** After `overloaded`, the gateway asks no further replica. */
 function plainOutcome(order: readonly Fate[]): string {
   const asked = order.includes("overloaded") ? order.slice(0, order.indexOf("overloaded")) : order;
   return asked.some((fate) => fate === "lost" || fate === "passed on in vain") ? "unknown" : "not-applied";

@@ -1,4 +1,4 @@
-/** Paths and queries as they were sent: nothing swallowed, nothing decoded twice. */
+/** Parsing of paths and queries loses no bytes and decodes nothing twice. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { byteString } from "../../../src/support/bytes.ts";

@@ -1,4 +1,4 @@
-/** The one mapping from what went wrong to what clients are told. */
+/** The mapping from errors to problem responses. */
 import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { answerProblem, Problem, problemCodes, problemOf } from "../../../workers/http/problems.ts";

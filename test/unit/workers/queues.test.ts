@@ -1,4 +1,7 @@
-/** Native locks with a failure between any two steps: nobody holds one without knowing, and none is stuck for a TTL. */
+/**
+ * Native locks with a failure between any two steps. No client holds a lock unknowingly, and no lock is stuck for a
+ * TTL.
+ */
 import { describe, expect, it } from "vitest";
 import type { ClientRequest } from "../../../src/replica/messages.ts";
 import { leaseId, revision } from "../../../src/support/brand.ts";
@@ -34,7 +37,7 @@ const placesIn = ({ driver }: OneStore): number => driver.store.count(queue("l")
 const isOf = (request: ClientRequest, type: string): boolean =>
   request.type === "write" && request.operation.type === type;
 
-/** Places are taken and confirmed by the same operation; the second one has a guard. */
+/** `enqueue` both creates and confirms an entry. A confirmation has a guard. */
 const confirms = (request: ClientRequest): boolean =>
   isOf(request, "enqueue") && request.type === "write" && request.guard !== undefined;
 
@@ -109,7 +112,7 @@ describe("taking a lock", () => {
     store.endsLeases = true;
     store.do(enqueue("l", "another", { ttlMs: anHour }));
     const waiting = outcomeOf(store, wanted({ waitMs: 120_000 }));
-    // Longer than a place lives by itself, and than one question of a watcher.
+    // Longer than the entry's TTL and than one watch request.
     await store.pass(100_000);
     store.do({ type: "revoke", lease: leaseId("another") });
     expect(await waiting).toBe("first");
@@ -118,7 +121,7 @@ describe("taking a lock", () => {
   it("[K3] takes another place for a retry under the same key, once the wait was over", async () => {
     const store = new OneStore();
     const headers = { "idempotency-key": "mine" };
-    // Then whoever waits looks again after a pause.
+    // If watches fail, a waiting request polls instead.
     store.before = ({ type }) => (type === "watch" ? "unreachable" : "answered");
     store.do(enqueue("l", "another", { ttlMs: anHour }));
     expect(await outcomeOf(store, wanted({ headers, waitMs: 1_000 }))).toBe("taken");
@@ -126,7 +129,7 @@ describe("taking a lock", () => {
     store.do({ type: "revoke", lease: leaseId("another") });
     const first = await acquire(store.context, wanted({ headers }));
     expect(first.type).toBe("first");
-    // It holds the lock now: whoever asks again is told the same.
+    // The request now holds the lock, and a retry gets the same response.
     expect(await acquire(store.context, wanted({ headers }))).toMatchObject({
       type: "first",
       token: first.type === "first" && first.token,

@@ -1,4 +1,6 @@
-/** Nodes that take several commands to remove, of which any may be refused: what is told of it is what became of them. */
+/**
+ * Removing a node can take several commands, and any of them can be rejected. The response reports the true outcome.
+ */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { register } from "../../../src/registry/register.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -9,7 +11,7 @@ import { OneStore } from "./one-store.ts";
 
 const changed: Record<string, number> = limits;
 const { nodeRemovalParts } = limits;
-// Room for the node itself, and not for an instance with it.
+// One command can remove the node, but not an instance as well.
 beforeEach(() => void (changed["nodeRemovalParts"] = 4));
 afterEach(() => void (changed["nodeRemovalParts"] = nodeRemovalParts));
 

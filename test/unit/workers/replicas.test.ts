@@ -1,4 +1,4 @@
-/** Asking the replicas when some are dead, hang, or cannot help: scripted answers, and a clock that the test turns. */
+/** Requests to replicas that are down, hang or fail, with scripted replies and fake timers. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { logTime, requestId, revision } from "../../../src/support/brand.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
@@ -11,7 +11,7 @@ import { askReplicas } from "../../../workers/replicas/replicas.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { visitInTime } from "./context.ts";
 
-/** What a replica does: answers after a while, or (null) fails after it; `hangs` until the caller gives up. */
+/** A replica replies after `afterMs`, or fails then if `reply` is null. With `hangs`, the call times out. */
 type Script = { readonly afterMs: number; readonly reply: ClientReply | null; readonly leader?: string } | "hangs";
 
 const key = "ka" as ByteString;
@@ -47,7 +47,7 @@ const failed = (failure: Failure, outcome: "not-applied" | "unknown" = "not-appl
 const at = (afterMs: number, reply: ClientReply | null): Script => ({ afterMs, reply });
 const after = async (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Each request travels alone. */
+/** A context that does not batch requests. */
 const visitAlone = (call: Transport["call"]): RequestContext => ({ ...visitInTime(call), gathers: false });
 
 interface Call {
@@ -146,7 +146,7 @@ describe("asking the replicas", () => {
       expect(await written).toMatchObject({ region: "wnam" });
     }
     expect(calls.map(({ region }) => region)).toEqual(["wnam", "enam", "wnam", "enam"]);
-    // It led already when it was as slow again: that is its own fault.
+    // This time the replica was already the leader, so its slowness counts against it.
     await ask(context, writing);
     expect(calls[4]?.region).toBe("enam");
   });
@@ -167,7 +167,7 @@ describe("asking the replicas", () => {
       const soon = askReplicas(context, reading("local"));
       await vi.advanceTimersByTimeAsync(10);
       await soon;
-      // Later than that it is asked again, instead of being answered from memory.
+      // Let the cached entry expire, so that the next read asks a replica.
       await vi.advanceTimersByTimeAsync(limits.cachedEntryMs);
     }
     expect(calls.map(({ region }) => region)).toEqual(["wnam", "enam", "enam"]);
@@ -272,7 +272,7 @@ describe("asking the replicas", () => {
   });
 
   describe("writes of several clients", () => {
-    /** Calls have carried so many of them, each answered after so many ms. */
+    /** A gateway whose recent calls carried `writes` writes each and took `tookMs`. */
     function crowded(writes: number, tookMs: number) {
       const { context, calls } = scripted(at(10, deleted), "hangs", "hangs");
       const { leaders } = context.memory;

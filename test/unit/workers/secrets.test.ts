@@ -1,4 +1,4 @@
-/** A secret is the same only when it is the same to its last character. */
+/** Secrets match only if all their characters are equal. */
 import { expect, it } from "vitest";
 import { sameSecret } from "../../../workers/http/secrets.ts";
 

@@ -1,4 +1,4 @@
-/** Watchers that share a question: each is told what lies after its own place, and nobody depends on whoever asked. */
+/** Watchers that share a request. Each gets the events after its own position, and none depends on the sender. */
 import { describe, expect, it } from "vitest";
 import type { QueryResult, WatchRequest } from "../../../src/replica/messages.ts";
 import type { StoreEvent } from "../../../src/store/events.ts";
@@ -37,7 +37,7 @@ const compacted = (at: number): QueryResult => ({ type: "compacted", compactedRe
 const heard = ({ events: all }: EventPage): readonly number[] => all.map(({ entry }) => entry.modRevision);
 
 class WatchingStage extends Stage {
-  /** Each in a request of its own. */
+  /** Starts a watch with its own request context. */
   async watch(from: ReturnType<typeof place>, name = "k", waitMs: number = limits.watchProgressMs) {
     const asked = readEvents({ ...this.context }, follow(name), from, waitMs);
     asked.catch(() => undefined);
@@ -56,7 +56,7 @@ class WatchingStage extends Stage {
     await this.reply(at, { type: "result", result, revision: revision(present), ageMs: 0 });
   }
 
-  /** Every replica says so. */
+  /** Every replica answers `catching-up`. */
   async refuse(from: number): Promise<void> {
     for (let at = from; at < this.calls.length; at += 1) {
       await this.reply(at, { type: "failed", failure: "catching-up", outcome: "not-applied", detail: "later" });
@@ -96,7 +96,7 @@ describe("watchers that follow the same keys", () => {
     await stage.answer(0, told(12, 14));
     expect(heard(await early.asked)).toEqual([12, 13, 14]);
     expect(heard(await late.asked)).toEqual([13, 14]);
-    // It goes on waiting, from where it stood.
+    // The watcher keeps waiting at its own position.
     expect(stage.sharedRequests[1]).toMatchObject({ query: { from: place(15) } });
     await stage.answer(1, told(15, 15));
     expect(heard(await ahead.asked)).toEqual([15]);
@@ -222,7 +222,7 @@ describe("watchers that follow the same keys", () => {
     expect(stage.sharedRequests[1]).toMatchObject({ query: { from: place(13) } });
     await stage.answer(1, told(13, 15));
     expect(heard(await next.asked)).toEqual([13, 14, 15]);
-    // One alone is told at once.
+    // A single watcher is not delayed.
     await stage.watch(place(16));
     expect(stage.calls.length).toBe(3);
   });

@@ -1,4 +1,4 @@
-/** What `/status` makes of the regions' clocks. */
+/** How `/status` evaluates the regions' clocks. */
 import { describe, expect, it } from "vitest";
 import { leadsOf } from "../../../workers/api/status/clocks.ts";
 

@@ -1,6 +1,6 @@
 /**
- * JSON as clients must send it. What a program wrote is taken without a second look: whatever is sent, that look must come
- * to the same. A blank behind a text changes nothing of what it says, and is what no program writes: it brings about the look.
+ * Strict JSON parsing. Text in the form of `JSON.stringify` takes a fast path without a second scan. Both paths must
+ * give the same result for any input. The tests force the scan by appending a space.
  */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -9,17 +9,17 @@ import { strictJson } from "../../../workers/http/strict-json.ts";
 
 const lookedAt = (text: string): ReturnType<typeof strictJson> => strictJson(`${text} `);
 
-/** Both the same, to the sign of a zero and the order of members. */
+/** Asserts that both paths agree, including the sign of zero and the order of members. */
 function alike(text: string): ReturnType<typeof strictJson> {
   const answer = strictJson(text);
-  // Where a text stops being JSON may lie behind the blank: then only the refusal is the same.
+  // The space can move the position of a syntax error, so compare only that both paths reject.
   const syntax = /^the body is (not JSON|empty)/;
   const said = [answer, lookedAt(text)].map((one) => (one.ok || !syntax.test(one.reason) ? shape(one) : "no JSON"));
   expect(said[0]).toBe(said[1]);
   return answer;
 }
 
-/** Everything that can be told of a value of JSON, which `JSON.stringify` does not: -0, infinities, lone surrogates. */
+/** Serializes a value with the details that `JSON.stringify` loses: -0, infinities and lone surrogates. */
 function shape(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(shape).join()}]`;
   if (typeof value === "number") return Object.is(value, -0) ? "-0" : String(value);
@@ -28,7 +28,7 @@ function shape(value: unknown): string {
   return `${Object.getPrototypeOf(value) === Object.prototype ? "" : "foreign"}{${members.join()}}`;
 }
 
-/** A document whose author knows whether it says something twice, and how deep it goes. */
+/** A generated document whose duplicate members and depth are known. */
 type Document =
   | { readonly type: "plain"; readonly text: string }
   | { readonly type: "list"; readonly of: readonly Document[] }
@@ -39,7 +39,7 @@ const escaped = (text: string): string =>
   unitsOf(text)
     .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
     .join("");
-/** As programs write it, or each of its units as an escape. */
+/** A string in normal spelling, or with every code unit escaped. */
 const spelled = (text: string): fc.Arbitrary<string> =>
   fc.constantFrom(JSON.stringify(text), JSON.stringify(text), `"${escaped(text)}"`);
 const words = [
@@ -133,7 +133,7 @@ describe("strict JSON", () => {
       }),
       { numRuns: 3_000 },
     );
-    // Each of the three was met often: else nothing was compared.
+    // Coverage: each of the three cases occurred often.
     expect(Math.min(...Object.values(seen))).toBeGreaterThan(50);
   });
 
@@ -189,7 +189,7 @@ describe("strict JSON", () => {
     '[{"a":{"b":1,"c":[],"b":1}}]',
     '{"\\ud800":1,"\\uD800":1}',
     '{"1":1,"1":1}',
-    // What JSON.parse leaves is as long again as what it was made of.
+    // Serializing the parsed value gives a text of the original length.
     '{"a":1,"a":1e8}',
   ])("a member twice is refused: %s", (text) => {
     expect(alike(text)).toMatchObject({ ok: false, reason: expect.stringContaining("appears twice") as unknown });

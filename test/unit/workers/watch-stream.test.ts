@@ -1,4 +1,4 @@
-/** What a watch's event stream tells of scripted answers: changes, signs of life with a place, and the end of history. */
+/** A watch's event stream with scripted replies: changes, heartbeats with a position, and compaction. */
 import { describe, expect, it } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
@@ -13,7 +13,7 @@ const place = (at: number, index = 0) => ({ revision: revision(at), index });
 const followed = { range: userRange, puts: true, deletes: true, previous: false };
 const nothing = (next: number): QueryResult => ({ type: "events", events: [], next: place(next) });
 
-/** Answers one after the other. @returns also what was asked. */
+/** A context that returns these results in order, and records the requests. */
 function scripted(...results: readonly QueryResult[]) {
   const asked: ClientRequest[] = [];
   const context = contextWith(async (_port, _address, payload) => {

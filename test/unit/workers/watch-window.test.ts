@@ -1,4 +1,4 @@
-/** A socket's window: what was sent and acknowledged, and when a client is given up. */
+/** A socket's flow control window: sent and acknowledged messages, and when a client is disconnected. */
 import { describe, expect, it } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";

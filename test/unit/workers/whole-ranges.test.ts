@@ -1,4 +1,4 @@
-/** Ranges of several pages, read while somebody writes and compacts: one moment, and no word of the compaction. */
+/** Ranges of several pages during writes and compactions. The result has one revision and no compaction error. */
 import { expect, it } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -21,7 +21,7 @@ function storeOf(...keys: readonly string[]): OneStore {
   return store;
 }
 
-/** Each key holds the number of the write that it was last changed by. */
+/** Writes the round number to every key. */
 function writeAll(store: OneStore, round: number): void {
   for (const name of names) store.do(put(name, `${round} ${value}`));
 }
@@ -42,7 +42,7 @@ it.each(Object.entries(readers))(
     writeAll(store, 1);
     let round = 1;
     store.before = () => {
-      // Two rounds of reading are disturbed.
+      // Writes and compactions interrupt two read attempts.
       if (store.asked.length < 6 && store.asked.length > 1) {
         round += 1;
         writeAll(store, round);

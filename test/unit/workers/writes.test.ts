@@ -1,4 +1,4 @@
-/** A write at the gateway: what its client is told when replicas are slow, in the words of U1. */
+/** The outcome of a write (U1) that the gateway reports when replicas are slow. */
 import { describe, expect, it } from "vitest";
 import { userKey } from "../../../src/store/key-space.ts";
 import type { Outcome } from "../../../src/store/command.ts";
