@@ -55,7 +55,7 @@ test("once a read has shown the new value, a later one must not show the old (ne
   expect(bothSay([call(1, 2, put("a"), made(1)), call(3, 9, put("b"), made(2)), ...reads])).toBe("violated");
 });
 
-test("a stale read: the write it misses was over", () => {
+test("a stale read misses a completed write", () => {
   const writes = [call(1, 2, put("a"), made(1)), call(3, 4, put("b"), made(2))];
   expect(bothSay([...writes, call(5, 6, get(), shown("a", 1))])).toBe("violated");
   expect(bothSay([...writes, call(5, 6, get(), shown("a", 1, 2))])).toBe("violated");
@@ -67,7 +67,7 @@ test("calls that touch at one instant are concurrent", () => {
   expect(bothSay([write, call(2.1, 3, get(), shown(null, 0))])).toBe("violated");
 });
 
-test("a lost update: two writers are both told that nothing changed since what they read", () => {
+test("a lost update: two conditional writes on the same revision both succeed", () => {
   const since: Condition = { type: "unchanged-since", modRevision: 1 };
   const first = [call(1, 2, put("a"), made(1)), call(3, 8, put("b", since), made(2))];
   expect(bothSay([...first, call(4, 9, put("c", since), made(3))])).toBe("violated");
@@ -75,7 +75,7 @@ test("a lost update: two writers are both told that nothing changed since what t
   expect(bothSay([...first, call(4, 9, put("c", since), refused)])).toBe("linearizable");
 });
 
-test("a read of a value that nobody wrote", () => {
+test("a read returns a value that was never written", () => {
   expect(bothSay([call(1, 2, put("a"), made(1)), call(3, 4, get(), shown("z", 2))])).toBe("violated");
 });
 
@@ -119,7 +119,7 @@ test("an unknown write takes no effect before it was called", () => {
   expect(bothSay([call(1, 2, get(), shown("a", 1)), call(3, 4, put("a"))])).toBe("violated");
 });
 
-test("an unknown put that is only known by what it allowed: a delete found it", () => {
+test("an unknown put is observed only by a delete that finds the key", () => {
   const deleted: KeyValueOutput = { type: "deleted", existed: true, revision: 2 };
   expect(bothSay([call(1, 2, put("a")), call(3, 4, remove(), deleted)])).toBe("linearizable");
   expect(bothSay([call(1, 2, put("a")), call(3, 4, remove(), { ...deleted, revision: 1 })])).toBe("violated");
@@ -128,7 +128,7 @@ test("an unknown put that is only known by what it allowed: a delete found it", 
   expect(bothSay([call(1, 2, put("a")), call(1, 2, put("b")), ...twice])).toBe("linearizable");
 });
 
-test("an unknown delete is only known by what it allowed: an `absent` put succeeded", () => {
+test("an unknown delete is observed only by a successful `absent` put", () => {
   const again = call(5, 6, put("b", { type: "absent" }), made(3));
   expect(bothSay([call(1, 2, put("a"), made(1)), call(3, 4, remove()), again])).toBe("linearizable");
   expect(bothSay([call(1, 2, put("a"), made(2)), call(3, 4, remove()), again])).toBe("violated");
@@ -179,7 +179,7 @@ in the state @2 "x"="b"@2. Real time lets these come next:
   );
 });
 
-test("a spent budget is no verdict", () => {
+test("an exhausted budget gives an undecided result", () => {
   const calls = [call(1, 2, put("a"), made(1)), call(3, 4, get(), shown("a", 1))];
   expect(checkRegisters(calls, { maxSteps: 1 })).toMatchObject({ type: "undecided", steps: 1 });
   expect(checkRegisters(calls, { maxSteps: 2 })).toMatchObject({ type: "linearizable", steps: 2 });
@@ -249,7 +249,7 @@ test("broken twin: real time ignored, a stale read passes", () => {
   expect(right(stale)).toBe("violated");
 });
 
-test("broken twin: equal times taken for an order", () => {
+test("broken twin: equal times are treated as ordered", () => {
   const touching: CellCalls = [call(1, 2, write("a"), ""), call(2, 3, read, "")];
   const shrunk = touching.map((call) => ({
     ...call,
@@ -260,14 +260,14 @@ test("broken twin: equal times taken for an order", () => {
   expect(right(touching)).toBe("linearizable");
 });
 
-test("broken twin: an unknown call taken for one that never happened", () => {
+test("broken twin: an unknown call is treated as not applied", () => {
   const seen: CellCalls = [call(1, 2, write("a")), call(3, 4, read, "a")];
   const known = seen.filter((call) => call.output !== null);
   expect(checkLinearizable(cell, known).type).toBe("violated");
   expect(right(seen)).toBe("linearizable");
 });
 
-test("broken twin: an unknown call taken for one that certainly happened", () => {
+test("broken twin: an unknown call is treated as applied", () => {
   const swap: CellInput = { type: "swap", from: "z", to: "a" };
   const unneeded: CellCalls = [call(1, 2, write("b"), ""), call(3, 4, swap), call(5, 6, read, "b")];
   const certain = unneeded.map((call) => ({ ...call, output: call.output ?? "" }));
@@ -275,7 +275,7 @@ test("broken twin: an unknown call taken for one that certainly happened", () =>
   expect(right(unneeded)).toBe("linearizable");
 });
 
-test("broken twin: an unknown call taken to end when its client gave up", () => {
+test("broken twin: an unknown call ends when its client gives up", () => {
   const late: CellCalls = [call(1, 2, write("a")), call(3, 4, write("b"), ""), call(5, 6, read, "a")];
   const ended = late.map((call) => ({
     ...call,
@@ -299,7 +299,7 @@ test("of two unknown calls that lead to one state, the one that is not needed la
   expect(right([call(2, 3, swap), ...reads])).toBe("violated");
 });
 
-test("broken twin: the memory keeps which calls were tried, and forgets the state they led to", () => {
+test("broken twin: the cache of tried orders ignores the resulting state", () => {
   const either: CellCalls = [call(1, 3, write("a"), ""), call(1, 4, write("b"), ""), call(5, 6, read, "a")];
   const forgetful = { ...cell, text: () => "" };
   expect(checkLinearizable(forgetful, either).type).toBe("violated");

@@ -184,7 +184,7 @@ test("without transactions the two models of the whole store agree", () => {
   compare(["x", "y"], checkTransactions, 2000);
 });
 
-test("the whole-store model by itself agrees, without the keys being judged first", () => {
+test("the whole-store model agrees without the per-key check", () => {
   compare(["x", "y"], (calls) => checkLinearizable(storeModel(keysOf(calls)), prepare(calls)), 3000);
 });
 
@@ -276,7 +276,7 @@ function apart(call: KeyValueCall): readonly KeyValueCall[] {
   );
 }
 
-test("a comparison that fails says which revision an unknown write did not make", () => {
+test("a failed comparison excludes a revision for an unknown write", () => {
   const put = (key: string): Step => ({ type: "put", key, value: "a" });
   const txn = (compares: readonly [string, number][], success: readonly Step[], failure: readonly Step[] = []) => ({
     type: "txn" as const,

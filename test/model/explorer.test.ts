@@ -47,7 +47,7 @@ test("the first violation found is one of the nearest, and its trace leads there
   });
 });
 
-test("the initial state is judged too", () => {
+test("the initial state is checked too", () => {
   const { violation, states } = explore(jugs({ "never empty": ({ five }) => five > 0 }));
   expect(violation?.invariant).toBe("never empty");
   expect(states).toBe(1);
@@ -69,6 +69,6 @@ test("a throw in the code under test is a violation with its trace", () => {
   });
 });
 
-test("a model beyond its limit is an error and not a shorter answer", () => {
+test("exceeding the state limit throws instead of returning a partial result", () => {
   expect(() => explore(jugs(), 15)).toThrow(RangeError);
 });

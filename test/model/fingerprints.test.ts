@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { Fingerprints } from "./fingerprints.ts";
 
-test("a text is new once, however many there are", () => {
+test("each of many texts is reported as new exactly once", () => {
   const known = new Fingerprints();
   const texts = Array.from({ length: 50_000 }, (_, i) => `${i % 7},${i}|`);
   expect(texts.filter((text) => known.add(text))).toHaveLength(texts.length);

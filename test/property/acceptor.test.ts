@@ -49,7 +49,7 @@ interface Said {
   floor: number;
 }
 
-test("[A1] [A2] [A3] [A4] whatever arrives, no promise goes down, nothing below it is accepted, no vote is kept back", () => {
+test("[A1] [A2] [A3] [A4] for any messages, the promise never decreases, no lower ballot is accepted and all votes are reported", () => {
   fc.assert(
     fc.property(fc.array(requests, { maxLength: 40 }), fc.array(fc.nat(), { maxLength: 10 }), (sequence, again) => {
       const acceptor = new MemoryAcceptor("a", enrolledStorage(members, "a"));

@@ -36,7 +36,7 @@ const record: fc.Arbitrary<InstanceRecord> = fc
   .map((parts) => recordOf(parts));
 
 describe("[S4] records", () => {
-  test("come back as they went in, and equal ones are equal byte for byte", () => {
+  test("survive a round trip, and equal records have equal bytes", () => {
     fc.assert(
       fc.property(record, (one) => {
         const bytes = encodeInstance(one);
@@ -48,7 +48,7 @@ describe("[S4] records", () => {
     );
   });
 
-  test("with one member missing, one too many, or of another kind are none", () => {
+  test("are rejected if a member is missing, extra or of the wrong type", () => {
     fc.assert(
       fc.property(record, fc.nat(), fc.constantFrom("missing", "more", "other"), (one, at, how) => {
         const parts: Record<string, unknown> = JSON.parse(new TextDecoder().decode(encodeInstance(one))) as never;
@@ -64,7 +64,7 @@ describe("[S4] records", () => {
     );
   });
 
-  test("are never made of garbage, nor do they end the reader", () => {
+  test("are never decoded from garbage, and decoding never throws", () => {
     const garbage = fc.oneof(
       fc.uint8Array({ maxLength: 80 }),
       fc.json().map((json) => utf8(json)),
@@ -78,7 +78,7 @@ describe("[S4] records", () => {
     );
   });
 
-  test("of checks come back, too", () => {
+  test("of checks also survive a round trip", () => {
     const state = fc.record({ status: fc.constantFrom("passing", "warning", "critical"), output: text });
     fc.assert(
       fc.property(fc.constantFrom(...checks), state, (definition, said) => {
@@ -116,7 +116,7 @@ describe("[S5] keys", () => {
     );
   });
 
-  test("of services in order are ranges in order, which nothing else of the registry lies in", () => {
+  test("of sorted services form sorted ranges that contain no other registry keys", () => {
     fc.assert(
       fc.property(service, service, node, check, (a, b, host, of) => {
         const [first, second] = [a, b].map(keys.serviceRange).toSorted((x, y) => (x.key < y.key ? -1 : 1)) as [
@@ -136,7 +136,7 @@ describe("[S5] keys", () => {
     );
   });
 
-  test("name what they are of, with nodes in small letters, and two of them nobody else", () => {
+  test("identify their owner uniquely, with node names in lower case", () => {
     fc.assert(
       fc.property(place, place, check, (one, other, of) => {
         const small = { ...one, node: one.node.toLowerCase() };
@@ -152,7 +152,7 @@ describe("[S5] keys", () => {
     );
   });
 
-  test("that are none are taken for none", () => {
+  test("that are malformed are rejected", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const key = byteString(bytes);

@@ -55,7 +55,7 @@ const lookup = (parts: Partial<Lookup>): Lookup => ({ ...wholeService(service), 
 const names = (found: readonly InstanceView[]): readonly string[] => found.map(keyOf);
 const lower = (texts: readonly string[]): readonly string[] => texts.map((text) => text.toLowerCase());
 
-describe("[S4] what is answered", () => {
+describe("[S4] a lookup's result", () => {
   test("is what passes every filter, and nothing else", () => {
     fc.assert(
       fc.property(instances, filters, (all, asked) => {
@@ -74,7 +74,7 @@ describe("[S4] what is answered", () => {
     );
   });
 
-  test("with a failover is that of the first region that has anything, whole, and of no other", () => {
+  test("with failover contains exactly the matches of the first region that has any", () => {
     fc.assert(
       fc.property(instances, filters, fc.uniqueArray(region, { minLength: 1 }), (all, asked, failover) => {
         const found = select(all, lookup(asked)).instances;
@@ -87,8 +87,8 @@ describe("[S4] what is answered", () => {
   });
 });
 
-describe("[S4] whatever the order", () => {
-  test("everybody is answered once, and a limit only cuts, and says so", () => {
+describe("[S4] for every order", () => {
+  test("each instance appears once, and a limit truncates the result and reports that", () => {
     fc.assert(
       fc.property(instances, order, fc.integer({ min: 1, max: 14 }), (all, asked, limit) => {
         const whole = select(all, lookup({ order: asked }));
@@ -101,7 +101,7 @@ describe("[S4] whatever the order", () => {
     );
   });
 
-  test("nearest first means nearest first, drawn or not", () => {
+  test("the nearest instances come first, with or without shuffling", () => {
     fc.assert(
       fc.property(instances, fc.uniqueArray(region), fc.option(fc.nat(), { nil: undefined }), (all, regions, seed) => {
         const near = { type: "near", regions, ...(seed === undefined ? {} : { seed }) } as const;
@@ -113,7 +113,7 @@ describe("[S4] whatever the order", () => {
     );
   });
 
-  test("turns of a round go through everybody, one further each time", () => {
+  test("round robin advances by one instance and reaches all of them", () => {
     fc.assert(
       fc.property(instances, fc.nat(1_000_000), (all, seed) => {
         const firsts = all.map((_, i) => {
@@ -125,7 +125,7 @@ describe("[S4] whatever the order", () => {
     );
   });
 
-  test("who has no weight is drawn last", () => {
+  test("instances without weight come last", () => {
     fc.assert(
       fc.property(instances, fc.nat(), (all, seed) => {
         const drawn = select(all, lookup({ order: { type: "weighted", seed } })).instances;
@@ -136,7 +136,7 @@ describe("[S4] whatever the order", () => {
     );
   });
 
-  test("pages after each other are the whole", () => {
+  test("the pages together equal the whole result", () => {
     fc.assert(
       fc.property(instances, fc.integer({ min: 1, max: 5 }), (all, limit) => {
         const pages: string[] = [];
@@ -154,7 +154,7 @@ describe("[S4] whatever the order", () => {
   });
 });
 
-test("[S4] the first place is drawn as often as the weights say", () => {
+test("[S4] instances come first in proportion to their weights", () => {
   const weights = [1, 2, 5];
   const all = weights.map((passing, i): InstanceView => ({
     ...view,
@@ -173,7 +173,7 @@ test("[S4] the first place is drawn as often as the weights say", () => {
   }
 });
 
-test("[S4] health is the worst of what is said, whatever the order, and passing where nothing is", () => {
+test("[S4] health is the worst check status in any order, and passing without checks", () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(...statuses)), (said) => {
       const worst = said.includes("critical") ? "critical" : said.includes("warning") ? "warning" : "passing";

@@ -376,7 +376,7 @@ describe("the store against its model", () => {
     expect(check.failed).toBe(true);
   });
 
-  test("[L7] [N3] a snapshot read while its source goes on is the state at its slot, and tells what led to it", () => {
+  test("[L7] [N3] a snapshot of a changing store has the state at its slot and the events before it", () => {
     let [gone, whole] = [0, 0];
     const pace = fc.record({ every: fc.integer({ min: 1, max: 8 }), first: fc.nat({ max: 8 }) });
     fc.assert(
@@ -410,7 +410,7 @@ describe("the store against its model", () => {
 });
 
 describe("the codec", () => {
-  test("a command comes back as it went, and its text never changes", () => {
+  test("a command survives a round trip with a stable encoding", () => {
     fc.assert(
       fc.property(draftLog, (log) => {
         const model = new StoreModel(smallLimits);
@@ -429,7 +429,7 @@ describe("the codec", () => {
     );
   });
 
-  test("no text makes it throw, and no JSON that it takes breaks a store", () => {
+  test("never throws, and accepts no JSON that breaks a store", () => {
     const anything = fc.oneof(
       fc.string(),
       fc.json(),

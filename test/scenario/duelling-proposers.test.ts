@@ -106,7 +106,7 @@ test("[P1] [P2] two proposers refuse each other until one is left alone", () => 
   `);
 });
 
-test("[C2] who asks without a value completes a choice that nobody had learned", () => {
+test("[C2] a proposer without a value completes a choice that no learner has seen", () => {
   const t = new Transcript();
   t.begin("p1", 1, "apple");
   t.exchange("p1", "a", "b");

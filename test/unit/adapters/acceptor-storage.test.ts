@@ -64,13 +64,13 @@ const prepare = (under: typeof low, from = 1): ProtocolRequest => ({
 const counterOf = (reply: AcceptorReply): number => (reply.type === "protocol" ? reply.counter : -1);
 
 describe("an acceptor's storage", () => {
-  it("[F1] is empty until founding: being asked leaves nothing behind", () => {
+  it("[F1] is empty until initialization: a query writes nothing", () => {
     const node = new Node();
     expect(node.ask(prepare(low))).toEqual({ type: "not-member", why: "unfounded" });
     expect(node.sql.tables).toEqual([]);
   });
 
-  it("[D2] every answer that carries authority increments the stored counter, repeated ones too", () => {
+  it("[D2] every protocol reply increments the stored counter, also a repeated one", () => {
     const node = new Node().found();
     const counters = [
       prepare(low),
@@ -158,7 +158,7 @@ describe("an acceptor's storage", () => {
     expect(slots).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   });
 
-  it("[F5] one that is behind what was seen of it retires, durably", () => {
+  it("[F5] an acceptor retires durably if a caller has seen a higher counter", () => {
     const node = new Node().found();
     node.ask(prepare(low));
     expect(node.ask(accept(1), 999)).toEqual({ type: "not-member", why: "retired" });

@@ -9,7 +9,7 @@ const nothing = { round: null, members: null };
 const members = membersOf([{ region: "wnam", incarnation: "i" }]);
 
 describe("a replica's own row", () => {
-  it("[F6] is not made for one that was only looked at", () => {
+  it("[F6] is not created by a read", () => {
     const sql = new NodeSql();
     const storage = new ReplicaStorage(sql);
     expect(storage.keep(row, nothing, false)).toEqual(row);
@@ -17,13 +17,13 @@ describe("a replica's own row", () => {
     expect(sql.tables).toEqual([]);
   });
 
-  it("[E2] is made once the store has rows, though it never proposed: an alarm must find out who it wakes", () => {
+  it("[E2] is created when the store has rows, even without a proposal, so that an alarm can identify the replica", () => {
     const sql = new NodeSql();
     new ReplicaStorage(sql).keep(row, nothing, true);
     expect(new ReplicaStorage(sql).load()).toEqual(row);
   });
 
-  it("is not written again for nothing", () => {
+  it("is not rewritten without a change", () => {
     const sql = new NodeSql();
     const storage = new ReplicaStorage(sql);
     storage.keep(row, nothing, true);
@@ -32,7 +32,7 @@ describe("a replica's own row", () => {
     expect(sql.changes).toBe(before);
   });
 
-  it("[B2] keeps the highest round and the founded set, each when it changes", () => {
+  it("[B2] stores the highest round and the set of acceptors when they change", () => {
     const sql = new NodeSql();
     const storage = new ReplicaStorage(sql);
     const first = storage.keep(row, { round: 3, members: null }, false);
@@ -48,7 +48,7 @@ describe("a replica's own row", () => {
     expect(sql.tables).toEqual([]);
   });
 
-  it("are found again at their own place", () => {
+  it("rows are kept when the same replica opens them", () => {
     const sql = new NodeSql();
     const kept = new ReplicaStorage(sql).keep(row, { round: 3, members }, true);
     expect(new ReplicaStorage(sql).loadFor({ namespace: "n", region: "wnam" })).toEqual(kept);

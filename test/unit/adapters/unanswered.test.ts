@@ -57,7 +57,7 @@ it("a region that is silent gets few messages, which it handles when it returns,
   expect(answers).toHaveLength(20);
 });
 
-it("calls are bounded as well, and one that fails owes nothing", async () => {
+it("the number of calls is also bounded, and failed calls do not count", async () => {
   const { answers, call } = hanging();
   for (let count = 0; count <= limits.unansweredCalls + 10; count += 1) void call(0);
   expect(answers).toHaveLength(limits.unansweredCalls + 1);

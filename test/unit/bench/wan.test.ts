@@ -7,7 +7,7 @@ import { percentile } from "../../../bench/wan/probe.ts";
 import { Samples } from "../../../bench/wan/samples.ts";
 import { checkRoundTrips, roundTrip } from "../../../scripts/links/round-trips.ts";
 
-describe("the floor", () => {
+describe("the minimum latency", () => {
   const regions = ["wnam", "enam", "weur", "apac", "oc"];
   const table = {
     "wnam-enam": 60,
@@ -41,7 +41,7 @@ describe("the floor", () => {
     expect(floor.readThroughLeader("oc", "enam")).toBe(280);
   });
 
-  it("of a read and of a decision asks nobody but the acceptors", () => {
+  it("of a read or a decision involves only the acceptors", () => {
     expect(floor.read("oc")).toBe(140);
     expect(floor.decision("oc")).toBe(280);
   });
@@ -51,7 +51,7 @@ describe("the floor", () => {
     expect(floor.largest).toBe(280);
   });
 
-  it("leaves a tenth, or 5 ms where that is less", () => {
+  it("allows a margin of a tenth, and at least 5 ms", () => {
     expect(allowed(200)).toBe(220);
     expect(allowed(20)).toBe(25);
   });
@@ -80,13 +80,13 @@ describe("a connection between members of etcd", () => {
   const request = (line: string, ...headers: readonly string[]): Buffer =>
     Buffer.from([line, "Host: 127.0.0.1:1", ...headers, "", ""].join("\r\n"));
 
-  it("says who dialled", () => {
+  it("identifies the member that opened it", () => {
     const stream = request("GET /raft/stream/msgapp/1 HTTP/1.1", "X-Server-From: 8E9E05C52164694D", "X-Raft-To: 1");
     expect(senderIn(stream)).toBe("8e9e05c52164694d");
     expect(senderIn(request("POST /raft HTTP/1.1", "X-Server-From: 1"))).toBe("1");
   });
 
-  it("does not say it in a probe, nor in what follows a request", () => {
+  it("identifies no member in a probe or in the data after a request", () => {
     expect(senderIn(request("GET /raft/probing HTTP/1.1"))).toBeNull();
     expect(senderIn(Buffer.from("some value\r\nX-Server-From: 1\r\n"))).toBeNull();
     expect(senderIn(Buffer.alloc(0))).toBeNull();
@@ -100,7 +100,7 @@ describe("samples", () => {
     expect(percentile([7], 0.99)).toBe(7);
   });
 
-  it("are judged against what the floor leaves", () => {
+  it("are compared with the minimum latency plus its margin", () => {
     const samples = new Samples();
     samples.add("a", [100, 111]);
     samples.add("a", [110]);

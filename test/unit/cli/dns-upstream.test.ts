@@ -98,7 +98,7 @@ describe("upstreamOf", () => {
       "cannot be reached",
     ],
     ["nothing", (_, __, response) => response.destroy(), "cannot be reached"],
-  ])("does not take %s: it says so once, asks the next, and asks the first again later", async (_, bad, why) => {
+  ])("rejects %s, logs it once, asks the next deployment and retries the first later", async (_, bad, why) => {
     const lines: string[] = [];
     const counts = { bad: 0, good: 0 };
     const urls = [
@@ -133,7 +133,7 @@ describe("upstreamOf", () => {
     },
   );
 
-  it("waits for a silent one no longer than for an answer, and less if there is another", async () => {
+  it("times out on a silent deployment, sooner if there is another", async () => {
     const silent = await deployment(() => undefined);
     const started = performance.now();
     const lines: string[] = [];

@@ -53,7 +53,7 @@ const questionOf = ({ id = 7, name = "web.service.synod", udp, dnssecOk = false 
 const decoded = (bytes: Uint8Array | null) => (bytes === null ? null : packet.decode(Buffer.from(bytes)));
 
 describe("Bridge", () => {
-  it("asks once for as long as an answer holds, whoever asks, in whatever letters", async () => {
+  it("caches an answer for its TTL, for all clients and any letter case", async () => {
     let asked = 0;
     const { bridge, time } = bridgeOf(async (query) => {
       asked += 1;
@@ -75,7 +75,7 @@ describe("Bridge", () => {
     expect(bridge.counts).toMatchObject({ answered: 5, fromCache: 1 });
   });
 
-  it("knows how old an answer was when it came", async () => {
+  it("accounts for the age of an upstream answer", async () => {
     const { bridge, time } = bridgeOf(async (query) => ({ ...replyTo(query, 1), ageSeconds: 4 }));
     expect(decoded(await bridge.answer(questionOf(), "udp"))).toMatchObject({ answers: [{ ttl: 1 }] });
     time.now += 1_000;
@@ -83,7 +83,7 @@ describe("Bridge", () => {
     expect(bridge.counts.fromCache).toBe(0);
   });
 
-  it("asks once for what many ask at the same time, and not for too much at once", async () => {
+  it("merges equal concurrent queries, and limits the upstream requests", async () => {
     const answers: (() => void)[] = [];
     const { bridge } = bridgeOf(
       async (query) => new Promise((resolve) => answers.push(() => resolve(replyTo(query, 1)))),
@@ -105,7 +105,7 @@ describe("Bridge", () => {
     expect(codeOf(await again)).toBe(0);
   });
 
-  it("says SERVFAIL when nobody answers, and asks again the next time", async () => {
+  it("returns SERVFAIL if no deployment answers, and does not cache that", async () => {
     let asked = 0;
     const { bridge } = bridgeOf(async () => {
       asked += 1;
@@ -122,7 +122,7 @@ describe("Bridge", () => {
     expect(bridge.counts.fromCache).toBe(0);
   });
 
-  it("remembers no more than it may", async () => {
+  it("limits the size of its cache", async () => {
     const { bridge } = bridgeOf(async (query) => replyTo(query, 1));
     for (let i = 0; i <= bridgeLimits.answers; i += 1) await bridge.answer(questionOf({ name: `n${i}.synod` }), "udp");
     await bridge.answer(questionOf({ name: `n${bridgeLimits.answers}.synod` }), "udp");
@@ -131,7 +131,7 @@ describe("Bridge", () => {
     expect(bridge.counts.fromCache).toBe(1);
   });
 
-  it("cuts what does not fit into a datagram, and only there", async () => {
+  it("truncates oversized answers only over UDP", async () => {
     const { bridge } = bridgeOf(async (query) => replyTo(query, 200), ednsUdpBytes);
     const plain = await bridge.answer(questionOf(), "udp");
     expect([plain?.length, decoded(plain)?.flag_tc]).toEqual([35 + 29 * 16, true]);
@@ -145,7 +145,7 @@ describe("Bridge", () => {
     expect([whole?.flag_tc, whole?.answers?.length]).toEqual([false, 200]);
   });
 
-  it("answers whatever comes with a message of the same id, or with silence", async () => {
+  it("answers any input with the same id, or drops it", async () => {
     const { bridge } = bridgeOf(async (query) => replyTo(query, 1));
     const good = questionOf({ udp: 1232 });
     const mutated = fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { maxLength: 4 }).map((changes) => {
@@ -221,7 +221,7 @@ async function overUdp(port: number, message: Uint8Array): Promise<packet.Decode
 }
 
 describe("the bridge's sockets", () => {
-  it("answer over UDP and TCP at one port, garbage or not before", async () => {
+  it("answer over UDP and TCP on one port, also after garbage", async () => {
     const { endpoint } = await bridgeAt(async (query) => replyTo(query, 40));
     const garbage = createSocket("udp4");
     for (const bytes of [new Uint8Array(0), new Uint8Array(5), new Uint8Array(600).fill(255)])
@@ -232,7 +232,7 @@ describe("the bridge's sockets", () => {
     expect([whole?.id, whole?.flag_tc, whole?.answers?.length]).toEqual([4, false, 40]);
   });
 
-  it("take several questions on one connection, in any pieces, and answer as they can", async () => {
+  it("accept fragmented, pipelined queries and answer them in any order", async () => {
     const last = Promise.withResolvers<void>();
     const { endpoint } = await bridgeAt(async (query) => {
       const [name] = query.question.name;
@@ -264,7 +264,7 @@ describe("the bridge's sockets", () => {
     );
   });
 
-  it("hang up on what is no question", async () => {
+  it("close the connection on input that is not a query", async () => {
     const { endpoint } = await bridgeAt(async (query) => replyTo(query, 1));
     for (const bytes of [framed(new Uint8Array(0)), framed(new Uint8Array(11)), framed(new Uint8Array(600).fill(255))])
       expect(await overTcp(endpoint.port, [bytes])).toEqual([]);

@@ -17,7 +17,7 @@ describe("readFlags", () => {
     expect(readFlags(["key", "from"], ["--key", value, "--from", "y"]).values).toEqual({ key: value, from: "y" });
   });
 
-  it.each(["--from", "--from=y", "--help", "-h"])("takes no flag for a value: %s", (flag) => {
+  it.each(["--from", "--from=y", "--help", "-h"])("does not treat a flag as a value: %s", (flag) => {
     expect(() => readFlags(["key", "from"], ["--key", flag])).toThrow("'--key' argument is ambiguous (see --help)");
   });
 

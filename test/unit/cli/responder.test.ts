@@ -38,7 +38,7 @@ const question = (change: Partial<NtpPacket> = {}): Uint8Array<ArrayBuffer> =>
 const decoded = (bytes: Uint8Array | null): NtpPacket | null => (bytes === null ? null : decodePacket(bytes));
 
 describe("Responder", () => {
-  it("stamps arrival and leaving from the clock, one stratum further away", () => {
+  it("sets the receive and transmit timestamps from the clock, and increments the stratum", () => {
     const responder = new Responder(() => reading(start + 1.25));
     const packet = decoded(responder.answer(question(), "a", reading(start + 1), 0));
     expect(packet).toMatchObject({ leap: 0, version: 4, mode: 4, stratum: 4, poll: 6, referenceId: 0x01020304 });
@@ -68,7 +68,7 @@ describe("Responder", () => {
     expect(decoded(known.answer(question(), "a", null, 0))).toMatchObject(nothing);
   });
 
-  it("answers a question that has more behind it, in 48 bytes", () => {
+  it("answers a request with trailing data in 48 bytes", () => {
     const responder = new Responder(() => reading(start));
     const longer = new Uint8Array(68);
     longer.set(question());
@@ -76,7 +76,7 @@ describe("Responder", () => {
     expect(responder.answer(longer.slice(0, 67), "a", reading(start), 0)).toBeNull();
   });
 
-  it("kisses a flood once in a second, each address for itself, and forgives", () => {
+  it("sends a flooding address one kiss-o'-death per second, and serves it again later", () => {
     const responder = new Responder(() => reading(start));
     const ask = (address: string, base: number): string => {
       const packet = decoded(responder.answer(question(), address, reading(start), base));
@@ -91,13 +91,13 @@ describe("Responder", () => {
     expect(Array.from({ length: 9 }, () => ask("a", 1130)).at(-1)).toBe("RATE");
   });
 
-  it("holds out against many addresses", () => {
+  it("withstands requests from many addresses", () => {
     const responder = new Responder(() => reading(start));
     for (let i = 0; i < 10_000; i += 1) responder.answer(question(), `address ${i}`, reading(start), i);
     expect(responder.counts.answered).toBe(10_000);
   });
 
-  it("answers whatever comes with 48 bytes of mode 4 or 2, or with silence", () => {
+  it("answers any input with 48 bytes of mode 4 or 2, or drops it", () => {
     const responder = new Responder(() => reading(start));
     let base = 0;
     const datagrams = fc.oneof(

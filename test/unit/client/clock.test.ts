@@ -86,14 +86,14 @@ function clockIn(world: World, fetch: Fetch): SynodClock {
 }
 
 describe("the client's clock", () => {
-  it("knows nothing before it has asked: neither before nor after", () => {
+  it("reports no instant as past or future before it has synchronized", () => {
     const clock = clockIn(new World(), gateway(new World()));
     expect(clock.now().status).toBe("unknown");
     expect(clock.before(Infinity)).toBe(false);
     expect(clock.after(0)).toBe(false);
   });
 
-  it("tells between which instants it is, and what is certainly before and after", async () => {
+  it("returns an interval, and reports which instants are certainly past or future", async () => {
     const world = new World();
     const asked: string[] = [];
     const clock = clockIn(world, gateway(world, asked));

@@ -16,14 +16,14 @@ describe("the hybrid logical clock", () => {
     expect(clock.now()).toEqual({ wall: 1001, logical: 0 });
   });
 
-  it("comes after what it hears", () => {
+  it("advances beyond a received timestamp", () => {
     const clock = new HybridClock({ physical: () => 1000 });
     expect(clock.update({ wall: 1200, logical: 7 })).toEqual({ wall: 1200, logical: 8 });
     expect(clock.now()).toEqual({ wall: 1200, logical: 9 });
     expect(clock.update({ wall: 10, logical: 0 })).toEqual({ wall: 1200, logical: 10 });
   });
 
-  it("refuses what is too far ahead, and is not moved by it", () => {
+  it("rejects a timestamp that is too far ahead, and stays unchanged", () => {
     const clock = new HybridClock({ physical: () => 1000 });
     expect(clock.update({ wall: 1501, logical: 0 })).toEqual({ refusal: "too-far-ahead", aheadMs: 501 });
     expect(clock.now()).toEqual({ wall: 1000, logical: 0 });

@@ -76,7 +76,7 @@ beforeEach(() => {
 afterEach(() => void vi.useRealTimers());
 
 describe("a pipeline", () => {
-  it("sends what is called in one turn in one frame, once it is open", async () => {
+  it("sends the calls of one tick in one frame, once it is open", async () => {
     const client = pipeline({ namespace: "team", token: "secret" });
     const calls = [client.put("a", "1"), client.get("b", "local"), client.delete("c", { if: "present" })];
     await turn();
@@ -108,7 +108,7 @@ describe("a pipeline", () => {
     client.close();
   });
 
-  it("has no more unanswered than its window, and refuses what cannot wait", async () => {
+  it("limits unanswered requests to its window, and rejects calls when its queue is full", async () => {
     const client = pipeline({ window: 2, mostWaiting: 3 });
     const calls = [1, 2, 3, 4].map(async (n) => codeOf(client.put(`k${n}`, "v")));
     expect(await calls[3]).toEqual(["too-many-waiting", "not-applied"]);
@@ -132,7 +132,7 @@ describe("a pipeline", () => {
     client.close();
   });
 
-  it("fills frames up to what the gateway takes, and refuses what none can carry", async () => {
+  it("fills frames up to the gateway's limit, and rejects a request that fits no frame", async () => {
     const most = limits.operationsBodyBytes;
     const lengthOf = (...calls: readonly [key: string, characters: number][]): number =>
       JSON.stringify({
@@ -172,7 +172,7 @@ describe("a pipeline", () => {
     client.close();
   });
 
-  it("[U1] says of a write that its connection was lost, and asks again for what was read", async () => {
+  it("[U1] reports a lost connection for writes, and retries reads", async () => {
     const client = pipeline();
     const [write, read] = [codeOf(client.put("a", "1")), codeOf(client.get("a"))];
     await turn();
@@ -203,7 +203,7 @@ describe("a pipeline", () => {
     client.close();
   });
 
-  it("waits longer and longer for a gateway that is not there", async () => {
+  it("backs off while the gateway is unreachable", async () => {
     const client = pipeline();
     const call = codeOf(client.get("a"));
     await turn();
@@ -219,7 +219,7 @@ describe("a pipeline", () => {
     expect(await call).toEqual(["closed", "not-applied"]);
   });
 
-  it("gives a call up that has waited too long: what was never sent was never done", async () => {
+  it("times out a call, and reports an unsent one as not applied", async () => {
     const client = pipeline({ timeoutMs: 1_000, window: 1 });
     const calls = [codeOf(client.put("a", "1")), codeOf(client.put("b", "2"))];
     await turn();
@@ -235,7 +235,7 @@ describe("a pipeline", () => {
     client.close();
   });
 
-  it("goes on over another socket when it is asked to, and lets the old one end in peace", async () => {
+  it("moves to a new socket on request, and lets the old one drain", async () => {
     const client = pipeline();
     const calls = [codeOf(client.put("a", "1")), codeOf(client.put("b", "2"))];
     await turn();

@@ -38,7 +38,7 @@ test("[A1] a prepare at or above the promised ballot is promised, repeated ones 
   }
 });
 
-test("[A1] subjects are promised apart from each other", () => {
+test("[A1] each subject has its own promise", () => {
   const acceptor = acceptorIn();
   acceptor.ask(members, prepare(high));
   const elsewhere = { ...prepare(low), subject: decisionSubject("who") };
@@ -129,7 +129,7 @@ test("[A4] a page holds no more than the limits allow", () => {
   expect(asked).toEqual([limits.messagePageRows, limits.messagePageBytes]);
 });
 
-test("[D1] the outcome names every change that its reply speaks of", () => {
+test("[D1] the outcome persists every change that its reply reports", () => {
   const view = viewOf(enrolledStorage(members, "a"));
   expect(stepAcceptor(view, prepare(low), 0).persist).toEqual([{ type: "promised", subject: LOG, ballot: low }]);
   expect(stepAcceptor(view, accept(low, 1, "x"), 0).persist).toEqual([
@@ -138,7 +138,7 @@ test("[D1] the outcome names every change that its reply speaks of", () => {
   ]);
 });
 
-test("[D2] every answer with authority raises the counter, repeated answers and refusals included", () => {
+test("[D2] every protocol reply raises the counter, including repetitions and rejections", () => {
   const acceptor = acceptorIn();
   const requests = [
     prepare(high),
@@ -227,7 +227,7 @@ test("[T2] an acceptor does not vote for a stamp more than the bound ahead of it
   expect(acceptor.ask(members, accept(low, 1, "x", { stamp: bound }))).toMatchObject({ type: "accepted" });
 });
 
-test("[T2] a promise tells the acceptor's clock", () => {
+test("[T2] a promise reports the acceptor's clock", () => {
   const acceptor = acceptorIn();
   acceptor.clock = 77;
   expect(acceptor.ask(members, prepare(low))).toMatchObject({ clock: 77 });

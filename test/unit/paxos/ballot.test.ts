@@ -23,7 +23,7 @@ test("[B1] ballots are equal only if all three parts are", () => {
   expect(sameBallot(b, ballot(1, "a", "y"))).toBe(false);
 });
 
-test("[B1] every ballot outranks none at all, and no ballot equals it", () => {
+test("[B1] every ballot is higher than null and differs from it", () => {
   const b = ballot(1, "a", "x");
   expect(outranks(b, null)).toBe(true);
   expect(sameBallot(b, null)).toBe(false);
@@ -39,7 +39,7 @@ test("[B1] a ballot cannot be changed", () => {
   }).toThrow(TypeError);
 });
 
-test("[B1] a round that is not a whole number from 1 is a bug, and no ballot", () => {
+test("[B1] a round that is not a positive integer throws", () => {
   for (const round of [0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53]) {
     expect(() => ballot(round, "a", "x")).toThrow("B1");
   }

@@ -134,7 +134,7 @@ test("[Q1] an acceptor that accepts twice counts once", () => {
   expect(after([...leading, ["a", accepted], ["a", accepted]]).result).toBeNull();
 });
 
-test("[Q1] a stranger's answers make no majority", () => {
+test("[Q1] answers from a non-member do not count towards a majority", () => {
   expect(
     after([
       ["a", promise(middle)],

@@ -33,14 +33,14 @@ test("[F1] an acceptor that holds nothing answers unfounded to every protocol me
   expect(found(acceptor, { type: "identify" })).toEqual({ type: "empty" });
 });
 
-test("[F1] an acceptor that has only minted answers unfounded", () => {
+test("[F1] an acceptor that only has an incarnation answers unfounded", () => {
   const acceptor = new MemoryAcceptor("a");
   found(acceptor, mint);
   expect(say(acceptor)).toEqual({ type: "not-member", why: "unfounded" });
   expect(acceptor.storage.subjectStates).toEqual({});
 });
 
-test("[F2] an incarnation is minted once", () => {
+test("[F2] an incarnation is generated once", () => {
   const acceptor = new MemoryAcceptor("a");
   const first = found(acceptor, mint);
   expect(first).toEqual({ type: "minted", incarnation: "a-0000000001" });
@@ -48,7 +48,7 @@ test("[F2] an incarnation is minted once", () => {
   expect(found(acceptor, mint)).toEqual(first);
 });
 
-test("[F2] an acceptor mints nothing for a set that leaves it out", () => {
+test("[F2] an acceptor generates no incarnation for a set that excludes it", () => {
   const acceptor = new MemoryAcceptor("elsewhere");
   expect(found(acceptor, mint)).toEqual({ type: "empty" });
 });
@@ -76,20 +76,20 @@ test("[F2] a set that names another incarnation is refused: an emptied acceptor 
   expect(say(acceptor)).toEqual({ type: "not-member", why: "wrong-incarnation" });
 });
 
-test("[F3] a set is open once somebody who knows it to be complete has said so", () => {
+test("[F3] a set opens when a caller confirms that it is complete", () => {
   const acceptor = enrolled(false);
   expect(found(acceptor, { type: "identify" })).toMatchObject({ open: false });
   expect(found(acceptor, { type: "open", members })).toMatchObject({ open: true });
 });
 
-test("[F3] a protocol message says so too, and that is durable before its answer", () => {
+test("[F3] a protocol message also opens the set, durably before the reply", () => {
   const acceptor = enrolled(false);
   say(acceptor);
   expect(acceptor.storage.enrolment?.open).toBe(true);
   expect(found(acceptor, { type: "identify" })).toMatchObject({ open: true });
 });
 
-test("[F3] another set than the stored one is not opened, and nothing stored is opened by nobody", () => {
+test("[F3] only the stored set can be opened", () => {
   const other = membersOf(members.map((m) => (m.region === "b" ? { ...m, incarnation: "another-one" } : m)));
   expect(found(enrolled(false), { type: "open", members: other })).toMatchObject({ open: false });
   expect(found(new MemoryAcceptor("a"), { type: "open", members })).toEqual({ type: "empty" });
@@ -124,7 +124,7 @@ test("[F5] an acceptor whose counter was seen higher retires itself, durably and
   }
 });
 
-test("[F5] an acceptor that is ahead of what was seen, or level with it, takes part", () => {
+test("[F5] an acceptor takes part if its counter is at least the one that the caller has seen", () => {
   const acceptor = enrolled();
   acceptor.ask(members, prepare(low));
   expect(say(acceptor, { seen: 1 })).toMatchObject({ type: "protocol", counter: 2 });

@@ -60,7 +60,7 @@ function look(answers: Readonly<Record<string, Identity | null>>): Initializatio
   return null;
 }
 
-test("[F3] founding asks, mints, enrols, and opens only then", () => {
+test("[F3] initialization identifies, mints and enrols before it opens the set", () => {
   const acceptors = acceptorsIn();
   expect(run("initialize", acceptors)).toEqual({
     result: { type: "founded", members },
@@ -69,7 +69,7 @@ test("[F3] founding asks, mints, enrols, and opens only then", () => {
   for (const { storage } of acceptors) expect(storage.enrolment).toMatchObject({ members, open: true });
 });
 
-test("[F3] nobody is opened and nothing is founded while one acceptor has not stored the set", () => {
+test("[F3] no acceptor is opened until all have stored the set", () => {
   const acceptors = acceptorsIn();
   run("initialize", acceptors, { rounds: 2 });
   const { result } = run("initialize", acceptors, { unreachable: ["c"] });
@@ -95,7 +95,7 @@ test("[F3] one acceptor that knows the set to be complete is enough", () => {
   expect(run("initialize", others).result).toEqual({ type: "founded", members });
 });
 
-test("[F2] a founding that stopped half-way is resumed with the same set", () => {
+test("[F2] an interrupted initialization resumes with the same set", () => {
   for (const rounds of [1, 2, 3]) {
     const acceptors = acceptorsIn();
     run("initialize", acceptors, { rounds });
@@ -108,14 +108,14 @@ test("[F2] a founding that stopped half-way is resumed with the same set", () =>
   }
 });
 
-test("[F2] two founders at once arrive at one set", () => {
+test("[F2] two concurrent initializations agree on one set", () => {
   const acceptors = acceptorsIn();
   run("initialize", acceptors, { rounds: 2 });
   run("initialize", acceptors, { rounds: 3 });
   expect(run("initialize", acceptors).result).toEqual({ type: "founded", members });
 });
 
-test("[F2] an acceptor that was emptied before the founding was complete stops it", () => {
+test("[F2] an acceptor that was emptied during initialization stops it", () => {
   const acceptors = acceptorsIn();
   run("initialize", acceptors, { rounds: 3 });
   const emptied = acceptors.find((a) => a.region === "b");
@@ -123,34 +123,34 @@ test("[F2] an acceptor that was emptied before the founding was complete stops i
   expect(run("initialize", acceptors).result).toEqual({ type: "conflict", region: "b" });
 });
 
-test("[F2] a retired acceptor stops a founding", () => {
+test("[F2] a retired acceptor stops an initialization", () => {
   const { state } = startInitialization("initialize", "test", regions);
   const a = stepInitialization(state, "a", { type: "empty" });
   const b = stepInitialization(a.state, "b", { type: "retired", reason: "restored" });
   expect(stepInitialization(b.state, "c", { type: "empty" }).result).toEqual({ type: "conflict", region: "b" });
 });
 
-test("[F2] data founded with other regions is not founded again", () => {
+test("[F2] data that was initialized with other regions is not initialized again", () => {
   const acceptors = [...enrolledAcceptors(members), new MemoryAcceptor("d")];
   const { result } = run("initialize", acceptors, { configured: ["a", "b", "d"] });
   expect(result).toEqual({ type: "wrong-regions", founded: ["a", "b", "c"] });
   expect(acceptors.at(-1)?.storage).toEqual(emptyStorage);
 });
 
-test("[Q2] a second answer in one round, or a stranger's, changes nothing", () => {
+test("[Q2] a duplicate answer or a non-member's answer changes nothing", () => {
   const { state } = startInitialization("initialize", "test", regions);
   const once = stepInitialization(state, "a", { type: "empty" });
   expect(stepInitialization(once.state, "a", { type: "retired", reason: "x" }).state).toBe(once.state);
   expect(stepInitialization(state, "elsewhere", enrolled).state).toBe(state);
 });
 
-test("[F6] looking writes nothing anywhere", () => {
+test("[F6] a lookup writes nothing", () => {
   const acceptors = acceptorsIn();
   expect(run("lookup", acceptors)).toEqual({ result: { type: "unfounded" }, rounds: ["identify"] });
   for (const { storage } of acceptors) expect(storage).toBe(emptyStorage);
 });
 
-test("[F6] looking says unfounded when all were heard, and a majority answers that it knows no complete set", () => {
+test("[F6] a lookup returns unfounded when all calls have ended and a majority knows no complete set", () => {
   expect(look({ a: { type: "empty" }, b: { type: "empty" } })).toBeNull();
   expect(look({ a: { type: "empty" }, b: { type: "empty" }, c: null })).toEqual({ type: "unfounded" });
   const minted = { type: "minted", incarnation: "a-0000000001" } as const;
@@ -161,17 +161,17 @@ test("[F6] two emptied acceptors that answer first do not hide the third, which 
   expect(look({ a: { type: "empty" }, b: { type: "empty" }, c: enrolled })?.type).not.toBe("unfounded");
 });
 
-test("[F6] looking says unreachable, and not unfounded, without a majority", () => {
+test("[F6] a lookup without a majority returns unreachable, not unfounded", () => {
   expect(look({ a: { type: "empty" }, b: null, c: null })).toEqual({ type: "unreachable", regions: ["b", "c"] });
 });
 
-test("[F6] what a majority of acceptors took part in is never called unfounded: one retired since", () => {
+test("[F6] a set that a majority has used is not reported as unfounded after one acceptor retires", () => {
   // A choice was made by a and b alone, and then b noticed that it was restored from a copy.
   const retired = { type: "retired", reason: "restored" } as const;
   expect(look({ b: retired, c: enrolled, a: null })).not.toEqual({ type: "unfounded" });
 });
 
-test("[F6] what a majority of acceptors took part in is never called unfounded: one was emptied since", () => {
+test("[F6] a set that a majority has used is not reported as unfounded after one acceptor is emptied", () => {
   // The set that c stores names an incarnation of b, so b held one before it was emptied: the set may be complete.
   expect(look({ b: { type: "empty" }, c: enrolled, a: null })).not.toEqual({ type: "unfounded" });
   const again = { type: "minted", incarnation: "b-0000000002" } as const;

@@ -42,7 +42,7 @@ test("[C1] votes for different slots do not add up", () => {
   expect(learned(votes)).toEqual([null, null]);
 });
 
-test("[C1] a vote under a lower ballot is passed over, and takes nothing away", () => {
+test("[C1] a vote under a lower ballot is ignored", () => {
   const votes = [
     ["a", vote(1, high, "y")],
     ["b", vote(1, low, "x")],
@@ -59,7 +59,7 @@ test("[Q1] an acceptor that votes twice counts once", () => {
   expect(learned(votes)).toEqual([null, null]);
 });
 
-test("[Q1] a stranger's vote does not count", () => {
+test("[Q1] a non-member's vote does not count", () => {
   const votes = [
     ["a", vote(1, low, "x")],
     ["elsewhere", vote(1, low, "x")],
@@ -75,7 +75,7 @@ test("[Q1] any two majorities of a set share an acceptor", () => {
   expect(isMajority(five, ["e", "c", "a"])).toBe(true);
 });
 
-test("[Q1] an acceptor stands in the set once, and the set has one order", () => {
+test("[Q1] a set has no duplicates and a canonical order", () => {
   const a = { region: "a", incarnation: "1" };
   const b = { region: "b", incarnation: "2" };
   expect(() => membersOf([a, b, { ...a, incarnation: "3" }])).toThrow("Q1");

@@ -112,18 +112,18 @@ test("[Q2] a repeated promise changes nothing", () => {
   expect(receivePromise(state, members, "a", promise(high), noOp)).toEqual({ type: "ignored" });
 });
 
-test("[Q2] a promise that comes after the majority, or to nobody, changes nothing", () => {
+test("[Q2] a late or unexpected promise changes nothing", () => {
   const state = leading(afterTwo(promise(high), promise(high)));
   expect(receivePromise(state, members, "c", promise(high, [vote(1, middle, "late")]), noOp).type).toBe("ignored");
   expect(receivePromise(idle, members, "c", promise(high), noOp).type).toBe("ignored");
 });
 
-test("[Q1] a stranger's promise makes no majority", () => {
+test("[Q1] a non-member's promise does not count towards a majority", () => {
   const state = waiting(receivePromise(fresh(), members, "a", promise(high), noOp));
   expect(receivePromise(state, members, "elsewhere", promise(high), noOp).type).not.toBe("leading");
 });
 
-test("[Q1] what a stranger voted for is not adopted", () => {
+test("[Q1] a non-member's vote is not adopted", () => {
   const stranger = promise(high, [vote(1, middle, "stranger")]);
   const outcome = receivePromise(fresh(), members, "elsewhere", stranger, noOp);
   const state = outcome.type === "waiting" ? outcome.state : fresh();
@@ -146,7 +146,7 @@ test("[L6] the slot after the highest ever voted is used, trimmed votes included
   expect(afterTwo(trimmed, promise(high), 8)).toMatchObject({ adopted: [], state: { next: 8 } });
 });
 
-test("[T2] [P3] a majority without a value that acceptors would refuse for now is waited for, and will do", () => {
+test("[T2] [P3] the proposer waits for a majority without a value that acceptors would currently reject", () => {
   const wild = promise(high, [vote(1, low, "wild")]);
   const postpone = (value: string): boolean => value === "wild";
   let state: Proposer = fresh();

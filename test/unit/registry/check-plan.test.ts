@@ -18,8 +18,8 @@ const begun = (...places: readonly LocatedCheck[]): readonly CheckRun[] => shell
 const running = (...places: readonly LocatedCheck[]): readonly CheckRun[] =>
   begun(...places).length > 0 ? shell.runs : shell.untilRun(...places);
 
-describe("a Checker that is told that a check comes", () => {
-  it("looks soon, and again until the write can come no more, and then asks all", () => {
+describe("a Checker that is notified of a new check", () => {
+  it("polls until the write's deadline has passed, and then confirms the list", () => {
     expect(shell.step({ type: "arm" })).toMatchObject({ list: null, wakeAt: shell.now + limits.checkLookMs });
     const armedAt = shell.now;
     expect(shell.armedUntil).toBeGreaterThanOrEqual(armedAt + limits.commandLifeMs);
@@ -42,7 +42,7 @@ describe("a Checker that is told that a check comes", () => {
     expect(shell.kept.size).toBe(0);
   });
 
-  it("goes on from where it was after a sleep", () => {
+  it("continues after an eviction", () => {
     shell.step({ type: "arm" });
     for (;;) {
       shell.sleep();
@@ -53,7 +53,7 @@ describe("a Checker that is told that a check comes", () => {
     expect(shell.wakeAt).toBeNull();
   });
 
-  it("is armed anew by each telling, at the cost of a row once in a while", () => {
+  it("is armed again by each notification, and only occasionally writes a row", () => {
     shell.step({ type: "arm" });
     const first = shell.armedUntil;
     shell.now += limits.checkArmMs - 1;
@@ -63,14 +63,14 @@ describe("a Checker that is told that a check comes", () => {
     expect(shell.armedUntil).toBeGreaterThan(first);
   });
 
-  it("is not over when another telling comes while it asks all", () => {
+  it("continues if another notification arrives during the confirmation", () => {
     shell.step({ type: "arm" });
     while (shell.ring().list !== "linearizable") shell.list();
     shell.step({ type: "arm" });
     expect(shell.list().wakeAt).not.toBeNull();
   });
 
-  it("asks again, not too often, when nobody answers", () => {
+  it("retries at a limited rate if no replica answers", () => {
     shell.step({ type: "arm" });
     shell.ring();
     expect(shell.step({ type: "list-failed" }).wakeAt).toBe(shell.now + limits.checkAgainMs);
@@ -79,7 +79,7 @@ describe("a Checker that is told that a check comes", () => {
 });
 
 describe("running", () => {
-  it("runs a new check at once, and then at its own moments", () => {
+  it("runs a new check at once, and then on its schedule", () => {
     expect(begun(placed(front, silent))).toHaveLength(1);
     shell.answer(passing);
     const name = nameOf(placed(front, silent));
@@ -89,7 +89,7 @@ describe("running", () => {
     expect(late).toBeLessThanOrEqual(limits.checkTickMs);
   });
 
-  it("runs as often after every sleep, and keeps nothing of a check that is as it was", () => {
+  it("keeps its rate across evictions, and stores nothing for an unchanged check", () => {
     begun(placed(front, silent));
     for (const { name } of shell.answer(passing)) shell.step({ type: "written", name, state: passing, revision: 50 });
     let runs = 0;
@@ -143,7 +143,7 @@ describe("running", () => {
     expect(shell.untilRun(...both)).toMatchObject([{ definition: { intervalMs: 1000 } }]);
   });
 
-  it("takes another definition of the same name as another check: the old one's answer counts for nothing", () => {
+  it("treats a changed definition as a new check, and ignores the old one's result", () => {
     running(placed(front, passing));
     const old = shell.runs.pop();
     const other = { ...front, url: "https://example.org/other" };
@@ -153,7 +153,7 @@ describe("running", () => {
     expect(shell.step({ type: "ran", run: old, state: critical }).write).toEqual([]);
   });
 
-  it("looks after no more than it can, and says how many are left out", () => {
+  it("limits the number of checks, and reports how many are left out", () => {
     const many = Array.from({ length: limits.checksPerRegion + 2 }, (_, i) =>
       placed(front, silent, { instance: `i${i}` }),
     );
@@ -163,7 +163,7 @@ describe("running", () => {
     expect(plan.size).toEqual({ checks: limits.checksPerRegion, unserved: 2 });
   });
 
-  it("is not put to sleep for ever by a clock that was set back", () => {
+  it("still wakes up after the clock was set back", () => {
     begun(placed(front, passing));
     shell.answer(passing);
     shell.now -= 86_400_000;
@@ -190,7 +190,7 @@ describe("running", () => {
     expect(shell.kept.size).toBe(0);
   });
 
-  it("moments of one interval are few, and the same for everybody", () => {
+  it("checks with the same interval share a few start times", () => {
     const moments = new Set(
       Array.from({ length: 1000 }, (_, i) => dueAfter(`check-${i}`, front, shell.now) % front.intervalMs),
     );
@@ -206,24 +206,24 @@ describe("running", () => {
 });
 
 describe("what is written", () => {
-  it("nothing, as long as a check says the same", () => {
+  it("nothing while a check's result is unchanged", () => {
     running(placed(front, passing));
     expect(shell.answer(passing)).toEqual([]);
   });
 
-  it("another status, and once only while that is under way", () => {
+  it("a new status, only once while the write is in flight", () => {
     running(placed(front, passing));
     expect(shell.answer(critical)).toMatchObject([{ state: critical }]);
     shell.untilRun(placed(front, passing));
     expect(shell.answer(critical)).toEqual([]);
   });
 
-  it("what it says first, though the status stays", () => {
+  it("the first result, even if the status is unchanged", () => {
     begun(placed(front, silent));
     expect(shell.answer(critical)).toMatchObject([{ state: critical }]);
   });
 
-  it("again after a write that came to nothing", () => {
+  it("the result again after a failed write", () => {
     const place = placed({ ...front, failuresBeforeCritical: 3 }, passing);
     running(place);
     for (let run = 1; run < 3; run += 1) {
@@ -236,7 +236,7 @@ describe("what is written", () => {
     expect(shell.answer(critical)).toHaveLength(1);
   });
 
-  it("not what an older list makes of it", () => {
+  it("nothing because of an outdated list", () => {
     running(placed(front, passing));
     const [write] = shell.answer(critical);
     shell.step({ type: "written", name: write?.name ?? "", state: critical, revision: 200 });
@@ -245,7 +245,7 @@ describe("what is written", () => {
     expect(shell.answer(critical)).toEqual([]);
   });
 
-  it("other words for the same status at most once a minute", () => {
+  it("a new output with the same status at most once a minute", () => {
     running(placed(front, passing));
     let said = passing;
     let written = 0;
@@ -265,7 +265,7 @@ describe("what is written", () => {
 });
 
 describe("thresholds", () => {
-  it("are counted over sleeps, in one row that goes when the count does", () => {
+  it("are counted across evictions, in one row that is deleted with the count", () => {
     const place = placed({ ...front, failuresBeforeCritical: 3 }, passing);
     running(place);
     for (let run = 1; run < 3; run += 1) {

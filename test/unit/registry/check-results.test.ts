@@ -39,7 +39,7 @@ describe("thresholds", () => {
   });
 });
 
-describe("what was found", () => {
+describe("the result of a run", () => {
   it.each([
     [200, "passing"],
     [204, "passing"],

@@ -136,7 +136,7 @@ const judged = (host: string, allowed: typeof strictly): readonly (string | null
 const refused = expect.any(String) as unknown;
 const all = (one: unknown): readonly unknown[] => Array.from({ length: 5 }, () => one);
 
-describe("whom a check may ask", () => {
+describe("allowed targets of a check", () => {
   it.each([...publicHosts, ...publicIpv6])("%s", (host) => {
     expect(judged(host, strictly)).toEqual(all(null));
   });
@@ -237,7 +237,7 @@ describe("a check that is well-formed", () => {
   });
 });
 
-describe("how a check may ask", () => {
+describe("allowed requests of a check", () => {
   it.each(["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"])("by %s", (method) => {
     expect(checkTarget(http("http://example.com/", { method }), strictly)).toBeNull();
   });
@@ -256,7 +256,7 @@ describe("how a check may ask", () => {
   it.each([
     ...["Host", "connection", "Transfer-Encoding", "content-length", "Upgrade", "TE", "Proxy-Authorization"],
     ...["X-Forwarded-For", "CF-Connecting-IP", "Sec-WebSocket-Key", "Synod-Secret", "Via", "X-Real-IP", "Forwarded"],
-  ])("without the header %s, which belongs to the connection or speaks for others", (name) => {
+  ])("without the header %s, which belongs to the connection or to proxies", (name) => {
     expect(isReservedHeader(name)).toBe(true);
     expect(checkTarget(http("http://example.com/", { headers: { [name]: "x" } }), strictly)).toBeNull();
   });

@@ -36,7 +36,7 @@ describe("an instance that is critical for too long", () => {
     expect(shell.dead).toMatchObject([{ of: { service: "web", instance: "web-1" } }]);
   });
 
-  it("[S7] stays when nobody checked it for longer than that, and it is well again", () => {
+  it("[S7] stays if it was unchecked for longer than that and has recovered", () => {
     shell.begin(placed(mortal, critical));
     expect(dies(() => placed(mortal, critical), critical, 50_000)).toBeNull();
     shell.sleep();
@@ -47,7 +47,7 @@ describe("an instance that is critical for too long", () => {
   it.each([
     ["http", mortal],
     ["plain", { ...checks[4], deregisterAfterMs: 60_000 }],
-  ] as const)("[S7] is removed after that time without the time in which nobody checked it (%s)", (_, definition) => {
+  ] as const)("[S7] is removed after that time, not counting the time without checks (%s)", (_, definition) => {
     const place = () => placed(definition, critical);
     shell.begin(place());
     expect(dies(place, critical, 30_000)).toBeNull();
@@ -99,7 +99,7 @@ describe("an instance that is critical for too long", () => {
     },
   );
 
-  it("stays when it was better in between", () => {
+  it("stays if it recovered in between", () => {
     shell.begin(placed(mortal, critical));
     expect(dies(() => placed(mortal, critical), critical, 50_000)).toBeNull();
     if (shell.ring().list !== null) shell.list(placed(mortal, passing));
@@ -107,7 +107,7 @@ describe("an instance that is critical for too long", () => {
     expect(dies(() => placed(mortal, critical), critical, 50_000)).toBeNull();
   });
 
-  it("begins anew when it was registered anew while nobody looked", () => {
+  it("gets the whole time again if it registered again between two polls", () => {
     shell.begin(placed(mortal, critical));
     expect(dies(() => placed(mortal, critical), critical, 50_000)).toBeNull();
     const anew = () => placed(mortal, critical, { created: 40, modified: 40 });
@@ -130,7 +130,7 @@ describe("an instance that is critical for too long", () => {
   it.each([
     ["plain", { ...checks[4], deregisterAfterMs: 60_000 }],
     ["alias", { ...checks[3], deregisterAfterMs: 60_000 }],
-  ] as const)("of a check of kind %s too, which it finds by looking", (_, definition) => {
+  ] as const)("is also removed for a check of kind %s, which the Checker polls", (_, definition) => {
     shell.begin(placed(definition, passing));
     expect(dies(() => placed(definition, passing), passing, 300_000)).toBeNull();
     const after = dies(() => placed(definition, critical), critical, 300_000);
@@ -138,7 +138,7 @@ describe("an instance that is critical for too long", () => {
     expect(after).toBeLessThanOrEqual(60_000 + 60_000);
   });
 
-  it("of a plain check begins anew when that was set anew", () => {
+  it("gets the whole time again when its plain check is set again", () => {
     const plain: CheckDefinition = { ...checks[4], deregisterAfterMs: 60_000 };
     let modified = 3;
     shell.begin(placed(plain, critical));
@@ -148,14 +148,14 @@ describe("an instance that is critical for too long", () => {
     }
   });
 
-  it("never goes by a node's check, nor by one with a ttl, which its lease ends", () => {
+  it("is never removed for a node's check, or for a ttl check, which has a lease", () => {
     const ofNode = { ...placed(mortal, critical), service: null, instance: null, region: null };
     const beat: CheckDefinition = { ...checks[0], deregisterAfterMs: 60_000 };
     shell.begin(ofNode, placed(beat, critical));
     expect(dies(() => ofNode, critical, 300_000)).toBeNull();
   });
 
-  it("is of no concern without it", () => {
+  it("stays if the check has no such time limit", () => {
     const plain: CheckDefinition = { ...checks[4], check: checkOf("x") };
     shell.begin(placed(plain, critical));
     while (shell.wakeAt !== null) if (shell.ring().list !== null) shell.list(placed(plain, critical));

@@ -69,7 +69,7 @@ describe("a name", () => {
     "service.weur.synod",
     "_tcp.service.synod",
     "_v1.service.weur.synod",
-  ])("%s is on the way to others: it is there, and has nothing", (name) => {
+  ])("%s is an empty non-terminal", (name) => {
     expect(meant(name)).toEqual({ type: "between" });
   });
 
@@ -89,15 +89,18 @@ describe("a name", () => {
     "a.7f00000b.addr.synod",
     "-a.node.synod",
     `${Array.from({ length: 4 }, () => "n".repeat(63)).join(".")}.node.synod`,
-  ])("%s is nothing", (name) => {
+  ])("%s does not exist", (name) => {
     expect(meant(name)).toEqual({ type: "nothing" });
   });
 
-  it.each(["", "com", "example.com", "synod.com", "11.0.0.127.in-addr.arpa", "xsynod"])("%s is elsewhere", (name) => {
-    expect(meant(name)).toEqual({ type: "elsewhere" });
-  });
+  it.each(["", "com", "example.com", "synod.com", "11.0.0.127.in-addr.arpa", "xsynod"])(
+    "%s is outside the zone",
+    (name) => {
+      expect(meant(name)).toEqual({ type: "elsewhere" });
+    },
+  );
 
-  it("reads tags as UTF-8, and takes a dot within a label for no divider", () => {
+  it("reads tags as UTF-8, and does not split a label at a dot", () => {
     const tag = byteString(utf8("grün"));
     expect(dnsTargetOf([tag, "web", "service", "synod"], known)).toEqual(service({ tag: "grün" }));
     expect(dnsTargetOf(["\u00ff", "web", "service", "synod"], known)).toEqual({ type: "nothing" });

@@ -48,7 +48,7 @@ describe("names", () => {
 describe("keys", () => {
   const place = placeOf("Web", "i-1", nodeOf("Host"));
 
-  test("name their place in any alphabet", () => {
+  test("encode names in any alphabet", () => {
     const abroad = placeOf("größe", "日本/1", nodeOf("host"));
     const check = checkOf("prüfung");
     expect(keys.serviceKeyOf(keys.stateKey(abroad, check))).toEqual({ type: "state", place: abroad, check });
@@ -74,7 +74,7 @@ describe("keys", () => {
       expect(keys.serviceKeyOf(key as ByteString)).toBeNull();
   });
 
-  test("of one service lie together, and no other service's among them", () => {
+  test("of one service are contiguous", () => {
     const range = keys.serviceRange(serviceOf("web"));
     const own = [keys.instanceKey(place), keys.stateKey(place, checkOf("c"))];
     for (const key of own) expect([covers(range, key), covers(keys.allServices, key)]).toEqual([true, true]);

@@ -31,7 +31,7 @@ function set(registry: Registry, of: typeof web1, check: CheckDefinition, status
 }
 
 describe("lookups", () => {
-  test("an index is its own service's: what happens elsewhere leaves it", () => {
+  test("a service's index ignores changes of other services", () => {
     const registry = new Registry();
     registry.register(web1);
     registry.register(placeOf("web-2", "x"));
@@ -45,7 +45,7 @@ describe("lookups", () => {
     expect(registry.find("none").index).toBe(1);
   });
 
-  test("[S4] a service of which only a check is left is no service, nor a reason to ask for more", () => {
+  test("[S4] a service with only a leftover check is not listed and does not cause another page", () => {
     const registry = new Registry();
     registry.register(placeOf("a", "x"), { ttlMs: null });
     registry.register(placeOf("b", "y"), { ttlMs: 2_000, checks: [ttl] }, { initial: { beat: say("passing") } });
@@ -57,7 +57,7 @@ describe("lookups", () => {
     expect(findServices(registry.driver.store, 1, null)).toMatchObject({ services: [{ name: "a" }], more: false });
   });
 
-  test("[S5] who stands for somebody who is not there rests on all services: he may come under any", () => {
+  test("[S5] an alias with a missing target depends on all services, because the target may appear in any", () => {
     const registry = new Registry();
     registry.register(web1, { checks: [alias] });
     const before = registry.find("web");
@@ -69,7 +69,7 @@ describe("lookups", () => {
     expect(after.ranges).not.toContainEqual(allServices);
   });
 
-  test("an index is that of the nodes too that its instances stand on, and of no others", () => {
+  test("an index covers the nodes of the service's instances, and no others", () => {
     const registry = new Registry();
     const [afar, check] = [nodeOf("afar"), { definition: plain, state: say("passing") }];
     registry.register(placeOf("web", "web-1", afar));
@@ -149,7 +149,7 @@ describe("lookups", () => {
     expect(pages).toEqual(all.checks.map((one) => `${one.instance ?? "-"}/${one.view.definition.check}`));
   });
 
-  test("step over what is not the registry's own", () => {
+  test("skip keys that do not belong to the registry", () => {
     const registry = new Registry();
     registry.register(web1);
     const value = utf8("not a record");
@@ -182,14 +182,14 @@ describe("lookups", () => {
     ]);
   });
 
-  test("what rests on very many nodes rests on all of them", () => {
+  test("a result that depends on very many nodes depends on all nodes", () => {
     const registry = new Registry();
     for (let i = 0; i < 40; i += 1) registry.register(placeOf("web", `i${i}`, nodeOf(`n${i}`)));
     expect(registry.find("web").ranges.length).toBe(4);
   });
 });
 
-test("what is answered from memory is what reading again would answer", () => {
+test("cached results equal fresh reads", () => {
   const registry = new Registry();
   const { driver } = registry;
   const random = seededRandom(7);

@@ -22,7 +22,7 @@ const tooMany = (n: number, of: (i: number) => unknown) => Array.from({ length: 
 const reason = { type: "rejected", reason: expect.any(String) as string };
 
 describe("instances", () => {
-  test("come back as they were stored", () => {
+  test("survive a round trip", () => {
     const record = recordOf({ checks });
     expect(decodeInstance(encodeInstance(record))).toEqual(record);
     expect(decodeInstance(encodeInstance(recordOf({ ttlMs: null, address: "" })))).toMatchObject({ ttlMs: null });
@@ -89,7 +89,7 @@ describe("instances", () => {
     expect(decodeInstance(utf8(text))).toBeNull();
   });
 
-  test("are not read with a part too many", () => {
+  test("are not read with an extra member", () => {
     expect(decodeInstance(utf8(JSON.stringify({ ...recordOf(), extra: 1 })))).toBeNull();
     expect(decodeInstance(new Uint8Array([255]))).toBeNull();
   });
@@ -132,7 +132,7 @@ describe("checks", () => {
     expect(checkDefinition(check)).toMatchObject(reason);
   });
 
-  test("say one of three things, and a word on it", () => {
+  test("have one of three statuses and an output", () => {
     const state = { status: "critical", output: "é" } as const;
     expect(decodeState(encodeState(state))).toEqual(state);
     for (const bad of [{ status: "bad", output: "" }, { status: "passing" }, { ...state, more: 1 }, [], null]) {
@@ -145,7 +145,7 @@ describe("checks", () => {
 describe("nodes", () => {
   const { createRevision: _, modRevision: __, ...record } = node;
 
-  test("come back as they were stored", () => {
+  test("survive a round trip", () => {
     expect(decodeNode(encodeNode(record))).toEqual(record);
     expect(decodeNode(utf8("{}"))).toBeNull();
   });

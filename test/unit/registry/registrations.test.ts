@@ -49,7 +49,7 @@ describe("results of checks", () => {
     expect(registry.statuses("web")).toEqual({ "web-1": "passing" });
   });
 
-  test("[S8] go with a registration that does not list their checks", () => {
+  test("[S8] are deleted by a registration that does not list their checks", () => {
     const registry = new Registry();
     const { store } = registry.driver;
     const checkAt = (at: number) => ({ ...plain, check: checkOf(`check-${at}`) });

@@ -42,7 +42,7 @@ describe("registering", () => {
     });
   });
 
-  test("something else is a new revision of the same instance", () => {
+  test("a changed record creates a new revision of the same instance", () => {
     const registry = new Registry();
     registry.register(web1);
     registry.register(web1, { port: 81 });
@@ -90,7 +90,7 @@ describe("registering", () => {
     expect([registry.statuses("web"), driver.store.revision]).toEqual([{ "web-1": "critical" }, before]);
   });
 
-  test("what a check says now, and what is gone of it, comes with the registration", () => {
+  test("sets new check states and deletes obsolete ones", () => {
     const registry = new Registry();
     const [kept, gone] = [
       { ...plain, check: checkOf("kept") },
@@ -114,7 +114,7 @@ describe("registering", () => {
     expect(registry.driver.store.count(serviceRange(web1.service).key, 100)).toBe(3);
   });
 
-  test("renewing is for what is registered there", () => {
+  test("a renewal requires an instance under that service", () => {
     const registry = new Registry();
     expect(registry.do(operations.renew(web1))).toMatchObject([{ type: "refused", why: "lease-not-found" }]);
     registry.register(web1);
@@ -123,7 +123,7 @@ describe("registering", () => {
     expect(registry.do(operations.renew(web1))).toMatchObject([{ type: "renewed", ttlMs: 10_000 }]);
   });
 
-  test("[E1] an instance that stops renewing goes by an expire command, and not before", () => {
+  test("[E1] an instance that stops renewing is removed by an expire command, and not before", () => {
     const registry = new Registry();
     registry.register(web1);
     registry.register(placeOf("web", "web-2"), { ttlMs: 60_000 });
@@ -142,7 +142,7 @@ describe("registering", () => {
     expect(registry.driver.store.lease(instanceLease(web1))?.group).toBeNull();
   });
 
-  test("removing takes the instance, its checks, where they are found, and its lease", () => {
+  test("removal deletes the instance, its checks, their index entries and its lease", () => {
     const registry = new Registry();
     const own = { ...plain, check: checkOf("mine") };
     registry.register(web1, { checks: [ttl, own] }, { indexed: true, initial: { beat: say("passing") } });
@@ -240,7 +240,7 @@ describe("checks", () => {
     expect(state()).toMatchObject(say("critical", "TTL expired"));
   });
 
-  test("registering again keeps what checks said", () => {
+  test("registering again keeps the check states", () => {
     const registry = new Registry();
     const initial = { beat: say("passing", "at first") };
     registry.register(web1, { checks: [ttl] }, { initial });
@@ -253,7 +253,7 @@ describe("checks", () => {
     });
   });
 
-  test("one that cannot be set is not: its instance is gone", () => {
+  test("a check cannot be set after its instance is gone", () => {
     const registry = new Registry();
     const record = recordOf({ checks: [ttl, plain] });
     expect(registry.do(operations.setState(web1, record, ttl, say("passing")))).toMatchObject([
@@ -272,7 +272,7 @@ describe("checks", () => {
     expect(registry.find("web").index).toBe(index);
   });
 
-  test("a dead one goes some time after its check fell silent, a living one never", () => {
+  test("an instance is removed some time after its check stops reporting, and never before", () => {
     const registry = new Registry();
     const check = { ...ttl, deregisterAfterMs: 20_000 };
     registry.register(web1, { ...withoutTtl, checks: [check] });
@@ -292,7 +292,7 @@ describe("checks", () => {
     expect(registry.driver.store.count("s" as ByteString, 10)).toBe(0);
   });
 
-  test("an alias is as well as whom it stands for, never as another alias", () => {
+  test("an alias has the status of its target, ignoring other aliases", () => {
     const registry = new Registry();
     const db = placeOf("db", "db-1");
     const back = { ...alias, instance: instanceOf("web-1") };
@@ -311,7 +311,7 @@ describe("checks", () => {
     expect(registry.find("web").ranges).toContainEqual(serviceRange(serviceOf("db")));
   });
 
-  test("maintenance takes an instance out until it is over, whatever registers again", () => {
+  test("maintenance excludes an instance until it ends, even after a new registration", () => {
     const registry = new Registry();
     expect(registry.do(operations.setMaintenance(web1, "disk"))).toMatchObject([{ succeeded: false }]);
     registry.register(web1);
@@ -346,7 +346,7 @@ describe("nodes", () => {
   const on = placeOf("web", "web-1", node.name);
   const beat: NodeCheck = { definition: ttl, state: say("passing") };
 
-  test("the one that natives stand on is there without having been registered", () => {
+  test("the node of native instances exists without a registration", () => {
     const registry = new Registry();
     expect(findNodes(registry.driver.store, 10, null)).toMatchObject({ nodes: [{ name: "synod" }], more: false });
     registry.do(operations.putNode(record));
@@ -354,7 +354,7 @@ describe("nodes", () => {
     expect(findNodes(registry.driver.store, 1, record.name)).toMatchObject({ nodes: [{ name: "synod" }], more: false });
   });
 
-  test("their checks are their instances' too", () => {
+  test("a node's checks also apply to its instances", () => {
     const registry = new Registry();
     registry.do(operations.putNode(record), ...operations.putNodeCheck(record.name, beat));
     registry.register({ ...on, node: nodeOf(record.name.toUpperCase()) }, { address: "" });
@@ -394,7 +394,7 @@ describe("nodes", () => {
     expect(findNode(registry.driver.store, record.name)).toMatchObject({ node: null, checks: [] });
   });
 
-  test("an alias for a whole node is as well as that is", () => {
+  test("an alias for a node has the node's status", () => {
     const registry = new Registry();
     registry.register(web1, { checks: [{ ...alias, node: record.name, instance: null }] });
     expect(registry.statuses("web")).toEqual({ "web-1": "critical" });

@@ -27,7 +27,7 @@ describe("filters", () => {
     expect(names(statuses, { health: "any" })).toEqual(["p", "w", "c"]);
   });
 
-  test("by tags, all of them and none of those, in either case", () => {
+  test("by required and excluded tags, ignoring case", () => {
     const all = [made("a", { tags: ["Blue", "x"] }), made("b", { tags: ["blue"] }), made("c", { tags: [] })];
     expect(names(all, { tags: ["BLUE"] })).toEqual(["a", "b"]);
     expect(names(all, { tags: ["blue", "X"] })).toEqual(["a"]);
@@ -35,7 +35,7 @@ describe("filters", () => {
     expect(names(all, { tags: ["blue"], notTags: ["x"] })).toEqual(["b"]);
   });
 
-  test("by meta, never by what every object has", () => {
+  test("by meta, ignoring inherited object properties", () => {
     const all = [made("a", { meta: { zone: "a" } }), made("b", { meta: {} })];
     expect(names(all, { meta: { zone: "a" } })).toEqual(["a"]);
     expect(names(all, { meta: { toString: "" } })).toEqual([]);
@@ -60,13 +60,13 @@ describe("failover", () => {
 });
 
 describe("orders", () => {
-  test("nearest first, by name within a region, and what is nowhere last", () => {
+  test("nearest first, by name within a region, and unlisted regions last", () => {
     const all = [in_("a", "mars"), in_("b", "oc"), in_("c", "weur"), in_("d", "oc")];
     const order = { type: "near", regions: regions("weur", "oc") } as const;
     expect(names(all, { order })).toEqual(["c", "b", "d", "a"]);
   });
 
-  test("drawn by weight: as often first as the weight says, everybody once, the same for the same seed", () => {
+  test("weighted: first in proportion to weight, each instance once, and repeatable by seed", () => {
     const weigh = (passing: number) => ({ weights: { passing, warning: 0 } });
     const all = [made("light", weigh(1)), made("heavy", weigh(3)), made("none", weigh(0))];
     const draws = Array.from({ length: 4000 }, (_, seed) => names(all, { order: { type: "weighted", seed } }));
@@ -85,13 +85,13 @@ describe("orders", () => {
     expect(new Set(firsts.map(([first]) => first))).toEqual(new Set(["c", "d"]));
   });
 
-  test("a warning one weighs what it says for that, a critical one nothing", () => {
+  test("an instance with a warning uses its warning weight, and a critical one has weight 0", () => {
     const weights = { passing: 0, warning: 5 };
     const all = [made("c", { status: "critical" }), made("p", { weights }), made("w", { status: "warning", weights })];
     for (let seed = 0; seed < 20; seed += 1) expect(names(all, { order: { type: "weighted", seed } })[0]).toBe("w");
   });
 
-  test("round robin: everybody's turn comes", () => {
+  test("round robin: every instance comes first in turn", () => {
     const all = [made("a"), made("b"), made("c")];
     const turns = [0, 1, 2, 3].map((seed) => names(all, { order: { type: "round-robin", seed } }).join(""));
     expect(turns).toEqual(["abc", "bca", "cab", "abc"]);

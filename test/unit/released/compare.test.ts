@@ -108,11 +108,11 @@ describe("differences", () => {
     ["a longer list", { keys: [1] }, { keys: [1, 2] }, "keys"],
     ["other words", { error: `${startMark}etcdserver: ` }, { error: "no" }, "error"],
     ["a method that is gone", { headers: { allow: "GET, PUT" } }, { headers: { allow: "GET" } }, "headers.allow"],
-  ])("are told: %s", (_, before, now, at) => {
+  ])("are reported: %s", (_, before, now, at) => {
     expect(differences(before, now)).toMatchObject([{ at }]);
   });
 
-  it("are none where methods were added", () => {
+  it("do not include added methods", () => {
     expect(differences({ headers: { allow: "GET, PUT" } }, { headers: { allow: "PUT,POST, GET" } })).toEqual([]);
   });
 });

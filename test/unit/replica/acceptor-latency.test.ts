@@ -35,7 +35,7 @@ it("asks all again after a while", () => {
   expect(nearest(limits.nearestMs + 1)).toHaveLength(3);
 });
 
-it("does not ask who failed, until it has answered again", () => {
+it("skips a failed acceptor until it answers again", () => {
   for (const region of regions) acceptorLatency.answered(region, 1);
   nearest(0);
   acceptorLatency.failed("apac");
@@ -48,7 +48,7 @@ it("does not ask who failed, until it has answered again", () => {
   expect(nearest(3)).toEqual(["apac", "weur", "wnam"]);
 });
 
-it("waits twice as long as the slowest of them usually takes, and a little", () => {
+it("waits twice the usual latency of the slowest acceptor, plus a margin", () => {
   acceptorLatency.answered("wnam", 100);
   acceptorLatency.answered("wnam", 200);
   acceptorLatency.answered("enam", 3);

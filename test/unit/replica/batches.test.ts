@@ -41,7 +41,7 @@ beforeEach(() => {
 });
 
 describe("requests in one message", () => {
-  it("are answered in their places, at once where all can be", () => {
+  it("are answered in order, and at once if all are ready", () => {
     holds("a", 3);
     bench.ask(1, { type: "batch", requests: [get("a"), get("b"), get("a")] });
     expect(replies(1)).toMatchObject([
@@ -52,7 +52,7 @@ describe("requests in one message", () => {
     expect(bench.answered.filter((handle) => handle !== 0)).toEqual([1]);
   });
 
-  it("wait for each other, and keep their places however late one is", () => {
+  it("wait for the slowest and keep their order", () => {
     holds("a", 3);
     bench.ask(1, { type: "batch", requests: [get("a", { type: "linearizable" }), get("a")] });
     bench.ask(2, get("a"));
@@ -91,7 +91,7 @@ describe("requests in one message", () => {
     ]);
   });
 
-  it("[X1] the same write twice is one, and both are told", () => {
+  it("[X1] a duplicate write is applied once, and both copies get the outcome", () => {
     bench.ask(1, { type: "batch", requests: [write("once"), write("once")] });
     source.now = bench.now;
     bench.learn(source.batch([source.command(write("once").operation, { id: "once" })]));
@@ -131,10 +131,10 @@ describe("requests in one message", () => {
   });
 });
 
-describe("what one message may be answered", () => {
+describe("the reply to one message", () => {
   const tooLarge = { type: "failed", failure: "too-large", outcome: "not-applied" };
 
-  it("is bounded: what is read beyond is refused, each by itself", () => {
+  it("is bounded: each read beyond the limit is rejected separately", () => {
     holds("large", 500_000);
     holds("small", 10);
     const many = Math.floor(limits.batchResultBytes / 500_000);

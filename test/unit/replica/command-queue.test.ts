@@ -24,7 +24,7 @@ const add = (n: number, handle: number | null = n, encoded = `c${n}`) =>
 const resolve = (n: number) => queue.resolve(step, key(n), outcome(n), stand(n));
 
 describe("the command queue", () => {
-  it("gives commands away in the order they came", () => {
+  it("returns commands in arrival order", () => {
     for (const n of [3, 1, 2]) add(n);
     expect(queue.take().map((c) => c.encoded)).toEqual(["c3", "c1", "c2"]);
     expect(queue.take()).toEqual([]);
@@ -55,7 +55,7 @@ describe("the command queue", () => {
     expect(step.replies).toMatchObject([{ handle: 11, body: { outcome: { type: "id-reused" } } }]);
   });
 
-  it("[U1] a command past its deadline is refused if it left once, and is unknown if it left twice (seed 4)", () => {
+  it("[U1] a command past its deadline is rejected if it was sent once, and unknown if it was sent twice (seed 4)", () => {
     const late: Outcome = { type: "past-deadline" };
     add(1);
     queue.take();
@@ -71,7 +71,7 @@ describe("the command queue", () => {
     ]);
   });
 
-  it("[X4] the refusal of a copy says nothing of one that came later, with another deadline", () => {
+  it("[X4] the rejection of one copy does not apply to a later copy with another deadline", () => {
     const late: Outcome = { type: "past-deadline" };
     const copy = (deadline: number) =>
       encodeCommand({
@@ -87,7 +87,7 @@ describe("the command queue", () => {
     expect(step.replies).toMatchObject([{ handle: 10, body: { outcome: late } }]);
   });
 
-  it("[U1] a command that never left is told not-applied, and is gone for good", () => {
+  it("[U1] a command that was never sent is reported as not-applied and dropped", () => {
     add(1);
     const later = new Step(until);
     queue.expire(later, "no-quorum", "why");
@@ -97,7 +97,7 @@ describe("the command queue", () => {
     expect(queue.take()).toEqual([]);
   });
 
-  it("[U1] a command that left once is told unknown, even if it waits again", () => {
+  it("[U1] a command that was sent once is reported as unknown, even if it is queued again", () => {
     add(1);
     queue.take();
     queue.requeue();
@@ -106,7 +106,7 @@ describe("the command queue", () => {
     expect(later.replies[0]?.body).toMatchObject({ outcome: "unknown" });
   });
 
-  it("puts what was lost with a leader back in its old place", () => {
+  it("requeues the commands of a lost leader in their old positions", () => {
     for (const n of [1, 2, 3]) add(n);
     queue.take();
     add(4);
@@ -134,13 +134,13 @@ describe("the command queue", () => {
     ]);
   });
 
-  it("answers at once what the store remembers", () => {
+  it("returns stored outcomes at once", () => {
     queue.addGroup(step, 7, [{ key: key(1), encoded: "c1", semantics: 1, known: outcome(5) }], until, false, stand(9));
     expect(step.replies[0]?.body).toMatchObject({ type: "results", outcomes: [outcome(5)] });
     expect(queue.size).toBe(0);
   });
 
-  it("sends forwarded groups away when it does not lead, but keeps its own clients' commands", () => {
+  it("rejects forwarded groups when it does not lead, but keeps its own clients' commands", () => {
     add(1);
     queue.addGroup(
       step,

@@ -21,7 +21,7 @@ describe("the end of a lease", () => {
     ["of a herd, where nothing is guarded", lease, null, {}],
     ["of no herd", { ...lease, group: null }, guard, {}],
     ["that was held before", { ...lease, heldUntil: 120 }, guard, {}],
-  ])("[H1] %s is proposed with what it is to be judged by", (_, one, given, expected) => {
+  ])("[H1] %s is proposed with the conditions for its expiry", (_, one, given, expected) => {
     const store = { logTime: logTime(500), get: () => null, leaseKeys: () => [] };
     const [command] = new Expiry(given).commandsFor(one, instant(400), store, seededRandom(1));
     expect(command?.operation).toEqual({ type: "expire", lease: "L", renewal: 7, ...expected });
@@ -63,7 +63,7 @@ describe("an alarm that rang without a lease to be seen", () => {
   const none = { nextDue: () => null, dueLeases: () => [], leaseKeys: () => [], logTime: 0 } as unknown as Store;
   const driven = (expiry: Expiry): unknown => expiry.drive(at, false, none, 10_000, seededRandom(1));
 
-  it("rings again as long as no majority can say that there is none, and then no more", () => {
+  it("fires again until a majority confirms that no lease exists", () => {
     const expiry = new Expiry(null);
     expect(expiry.alarmAt(none, false, at)).toBeNull();
     expiry.rang();
@@ -106,7 +106,7 @@ describe("after an outage", () => {
   it.each([
     ["while it was suspended", true, 5_500],
     ["while it was down", false, 9_000],
-  ])("[E4] leases that could not be renewed %s live for their time once more", (_, isSuspended, ms) => {
+  ])("[E4] leases that could not be renewed %s get one more TTL", (_, isSuspended, ms) => {
     const { driver, expiry, times, after } = begun();
     if (isSuspended) expiry.alarmAt(driver.store, true, times());
     expect(after(ms)).toEqual(["renew", "renew", "renew"]);

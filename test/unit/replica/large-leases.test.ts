@@ -20,7 +20,7 @@ function* largeLease(source: Driver): Generator<string> {
 }
 
 describe("a lease with very many keys", () => {
-  it("[E5] is revoked in parts, if all replicas know how", () => {
+  it("[E5] is revoked in parts if all replicas support that", () => {
     const revoked = (knows: number): string => {
       const bench = new Bench(undefined, members);
       bench.learn(...largeLease(new Driver()));
@@ -51,7 +51,7 @@ describe("[E5] a lease that ends in parts", () => {
   }
   const names = (driver: Driver) => driver.page("").entries.map(({ key: one }) => one.slice(1));
 
-  it("has ended with the first: nothing renews it, is tied to it or gets its id", () => {
+  it("ends with the first part: it cannot be renewed, used or granted again", () => {
     const driver = begun();
     expect(names(driver)).toEqual(["c", "d", "e"]);
     expect([driver.store.lease(leaseId("L")), driver.store.leases("", 10)]).toEqual([null, []]);

@@ -45,8 +45,8 @@ function passedOn(bench: Bench): readonly Command[] {
   });
 }
 
-describe("a replica that remembers a refusal of the moment", () => {
-  it("[X6] lets the log judge a later attempt anew", () => {
+describe("a replica with a stored temporary rejection", () => {
+  it("[X6] proposes a later attempt to the log again", () => {
     const bench = refused();
     know(bench, 2);
     bench.ask(1, attempt(2));
@@ -61,7 +61,7 @@ describe("a replica that remembers a refusal of the moment", () => {
     expect(bench.answer(1)).toMatchObject({ type: "outcome", outcome: { type: "refused", why: "queue-full" } });
   });
 
-  it("[L10] proposes a later attempt as every version reads it, while another replica is older", () => {
+  it("[L10] proposes a later attempt in the old form while another replica is older", () => {
     const bench = refused();
     know(bench, 1);
     bench.ask(1, attempt(2));

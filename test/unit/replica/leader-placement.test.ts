@@ -9,7 +9,7 @@ import { Bench, members, write } from "./bench.ts";
 const rule: PlacementRule = { windowMs: 1_000, commands: 20, share: 0.75, restMs: 3_000 };
 const began = 1_800_000_000_000;
 
-it("a leader counts writes by the region of the gateway that sent them straight, and names the heir to that one", () => {
+it("a leader counts direct writes by their gateway's region, and tells that region to take over", () => {
   const bench = new Bench(seededRandom(1), members, { windowMs: 100, commands: 10, share: 0.9, restMs: 0 });
   bench.ask(1, write);
   bench.acceptorsHaveNothing();
@@ -36,32 +36,32 @@ function window(start: number, from: Readonly<Record<string, number>>): string |
 }
 
 describe("a leader", () => {
-  it("names the region that sends most of what arrives", () => {
+  it("chooses the region that sends most commands", () => {
     expect(window(4_000, { weur: 19, wnam: 2, enam: 1 })).toBe("weur");
   });
 
-  it("names nobody while leadership has only just moved", () => {
+  it("chooses no successor shortly after a leader change", () => {
     expect(window(0, { weur: 100 })).toBeNull();
     expect(window(1_900, { weur: 100 })).toBeNull();
     expect(window(3_000, { weur: 100 })).toBe("weur");
   });
 
-  it("names nobody for too few commands, or for too small a share of them", () => {
+  it("chooses no successor for too few commands or too small a share", () => {
     expect(window(4_000, { weur: 18 })).toBeNull();
     expect(window(6_000, { weur: 74, enam: 26 })).toBeNull();
     expect(window(8_000, { weur: 76, enam: 24 })).toBe("weur");
   });
 
-  it("keeps what comes from its own clients", () => {
+  it("stays if its own clients send the commands", () => {
     expect(window(4_000, { wnam: 100, weur: 1 })).toBeNull();
   });
 
-  it("thinks again in each window", () => {
+  it("evaluates each window separately", () => {
     expect(window(4_000, { weur: 100 })).toBe("weur");
     expect(window(6_000, { weur: 10, wnam: 10 })).toBeNull();
   });
 
-  it("names nobody where leadership is to stay", () => {
+  it("chooses no successor if placement is disabled", () => {
     placement = new LeaderPlacement(null, "wnam");
     expect(window(4_000, { weur: 100 })).toBeNull();
   });

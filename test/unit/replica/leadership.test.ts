@@ -52,19 +52,19 @@ const forwardFailed = (region: string, batch: number): readonly Send[] => {
 };
 
 describe("a replica with a command and no leader", () => {
-  it("first asks the acceptors whom they promised", () => {
+  it("first asks the acceptors for their promised ballots", () => {
     const step = new Step(instant(now));
     expect(leadership.drive(step, reached, false)).toBe("locate");
     expect(leadership.drive(step, reached, false)).toBe("done");
     expect(step.sends).toEqual([]);
   });
 
-  it("takes over when they promised nobody", () => {
+  it("takes over if the acceptors have no promise", () => {
     leadership.located(null);
     expect(kinds(drive())).toEqual(regions.toSorted().map((region) => `protocol acceptor ${region}`));
   });
 
-  it("waits with taking over while peers hand over what it missed", () => {
+  it("does not take over while it catches up from peers", () => {
     leadership.located(null);
     const step = new Step(instant(now));
     leadership.drive(step, { ...reached, caughtUp: false }, false);
@@ -79,7 +79,7 @@ describe("a replica that follows a leader", () => {
     [null, limits.silenceMaxMs / 2],
     [1, limits.silenceMinMs],
     [100, 800],
-  ])("to which it never passed anything on waits for it as far as its region is known to be: %s ms", (ms, waits) => {
+  ])("bases its first timeout on the known latency of the leader's region: %s ms", (ms, waits) => {
     if (ms !== null) acceptorLatency.answered("enam", ms);
     expect(drive().map(({ timeoutMs }) => timeoutMs)).toEqual([waits]);
   });
@@ -93,7 +93,7 @@ describe("a replica that follows a leader", () => {
     expect(results).toMatchObject({ commands: [{ key }], position });
   });
 
-  it("asks a silent leader whether it lives, then another replica, and only then takes over", () => {
+  it("probes a silent leader, then asks another replica, and only then takes over", () => {
     drive();
     expect(kinds(forwardFailed("enam", 1))).toEqual(["ping replica enam"]);
     expect(drive()).toEqual([]);
@@ -139,7 +139,7 @@ describe("a replica that follows a leader", () => {
 });
 
 describe("a change of leader", () => {
-  it("puts commands that were with somebody else back in the queue of the one that leads now", () => {
+  it("requeues commands that were forwarded to the previous leader", () => {
     leadership.located("enam");
     drive();
     expect(queue.waiting).toBe(0);

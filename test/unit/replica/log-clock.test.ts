@@ -44,8 +44,8 @@ describe("stamps", () => {
   });
 });
 
-describe("what is past", () => {
-  it("[E2] was shown by a majority of the acceptors' clocks, and does not come with this one's", () => {
+describe("a time counts as past", () => {
+  it("[E2] when a majority of the acceptors' clocks has reached it, regardless of the local clock", () => {
     hear("a", day);
     expect(clock.passed).toBeNull();
     hear("b", 0);
@@ -55,8 +55,8 @@ describe("what is past", () => {
   });
 });
 
-describe("an acceptor that does not say what its clock shows", () => {
-  it("[W1] is taken to go by this machine's, or as it did before", () => {
+describe("an acceptor that does not report its clock", () => {
+  it("[W1] is assumed to have the local time, or its previous offset", () => {
     const silent = (region: string, at: number): void =>
       clock.heard(region, null, { sentAt: instant(at), now: instant(at), clock: instant(at - 7) });
     silent("a", now);
@@ -69,7 +69,7 @@ describe("an acceptor that does not say what its clock shows", () => {
 });
 
 describe("a replica that asks no acceptor", () => {
-  it("goes by what a leader told it last", () => {
+  it("uses the last time that a leader reported", () => {
     expect(clock.read(instant(now))).toBeNull();
     clock.told(now + 5_000, instant(now));
     expect(clock.read(instant(now + 10))).toBe(now + 5_010);

@@ -66,7 +66,7 @@ describe("taking over", () => {
     expect(step.sends.map((s) => s.message)).toMatchObject(regions.map(() => ({ body: { ballot: { round: 10 } } })));
   });
 
-  it("ends when every acceptor has answered and no majority came of it", () => {
+  it("ends when all acceptors have answered without forming a majority", () => {
     log.prepare(new Step(instant(now)), none);
     answer(now, "wnam", promise());
     expect(answer(now, "enam", null).event).toEqual({ type: "nothing" });
@@ -112,7 +112,7 @@ describe("stamps", () => {
     expect(log.nextStamp(instant(now), logTime(now + 900))).toBe(now + 900);
   });
 
-  it("[T2] a wild value that one acceptor took is left out, once a majority without it has promised", () => {
+  it("[T2] one acceptor's vote with a far-future timestamp is skipped once a majority without it has promised", () => {
     const wild = { slot: slot(1), ballot: ballot(1, "a", "a"), value: encodeBatch(logTime(now + 3_600_000), [], 1) };
     log.prepare(new Step(instant(now)), none);
     answer(now, "wnam", promise([wild]));
@@ -175,7 +175,7 @@ describe("an open slot above the leader's own", () => {
 });
 
 describe("an acceptor that does not answer", () => {
-  it("is asked ever more rarely, and nobody else", () => {
+  it("is retried with back-off, without new calls to the others", () => {
     takeOver();
     log.propose(new Step(instant(now)), [], logTime(0), 1);
     const asked: number[] = [];

@@ -48,7 +48,7 @@ describe("a replica that is given a command of a new form", () => {
     expect([bench.answer(2), proposed(bench)]).toMatchObject([refusal, []]);
   });
 
-  it("[L10] takes who is silent for an older one, and does not wait for it again", () => {
+  it("[L10] treats a silent replica as older, and does not wait for it again", () => {
     const bench = new Bench(undefined, members);
     bench.ask(1, several);
     say(bench, "enam", 2);
@@ -59,7 +59,7 @@ describe("a replica that is given a command of a new form", () => {
     expect(bench.answer(2)).toMatchObject(refusal);
   });
 
-  it("[L10] need not ask when such a one was applied before, or comes from a peer", () => {
+  it("[L10] does not ask if that form was applied before or comes from a peer", () => {
     const source = new Driver();
     const bench = new Bench(undefined, members);
     bench.learn(source.batch([source.command(several.operation)]));
@@ -76,7 +76,7 @@ describe("a replica that is given a command of a new form", () => {
 });
 
 describe("a leader", () => {
-  it("[L10] writes what needs no new form as every version reads it", () => {
+  it("[L10] uses the old form for commands that need no new one", () => {
     const bench = new Bench(undefined, members);
     for (const region of ["enam", "weur"]) {
       bench.step({ type: "peer", handle: 0, from: region, request: { type: "digest", applied: slot(0), knows: 2 } });

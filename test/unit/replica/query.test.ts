@@ -48,7 +48,7 @@ describe("leases", () => {
   const ask = (id: string, at: number, keys = 9) =>
     answer(driver.store, { type: "lease", lease: leaseId(id), keys }, instant(driver.now + at));
 
-  it("have so much time left, by the clock of who answers and never more than by the log's", () => {
+  it("report their remaining time by the replica's clock, and never more than by log time", () => {
     const lease = { id: "a", ttlMs: 500, granted: true };
     expect(ask("a", 100)).toEqual({ type: "lease", lease: { ...lease, remainingMs: 400 }, keys: [key("k")] });
     expect(ask("a", 900, 0)).toEqual({ type: "lease", lease: { ...lease, remainingMs: 0 }, keys: [] });

@@ -22,7 +22,7 @@ describe("a replica of an unfounded namespace", () => {
     expect(bench.sql.tables).toEqual([]);
   });
 
-  it("[R2] [F6] a read that comes after the question left is not served by its answer", () => {
+  it("[R2] [F6] a read that arrives after the lookup was sent does not use its answer", () => {
     const bench = new Bench();
     bench.ask(1, read);
     bench.identify("wnam", { type: "empty" });
@@ -33,14 +33,14 @@ describe("a replica of an unfounded namespace", () => {
     expect(bench.sent.filter((s) => s.to.region === "weur")).toHaveLength(2);
   });
 
-  it("[F6] nobody to ask: the read fails, and is not told that nothing is there", () => {
+  it("[F6] fails a read if no acceptor is reachable, instead of returning an empty result", () => {
     const bench = new Bench();
     bench.ask(1, read);
     for (const region of regions) bench.identify(region, null);
     expect(bench.replies).toMatchObject([{ handle: 1, body: { type: "failed", failure: "no-quorum" } }]);
   });
 
-  it("[U1] a write without all acceptors founds nothing, and is told not-applied", () => {
+  it("[U1] a write without all acceptors initializes nothing and returns not-applied", () => {
     const bench = new Bench();
     bench.ask(1, write);
     for (const region of regions) bench.identify(region, region === "weur" ? null : { type: "empty" });
@@ -62,7 +62,7 @@ describe("a replica that starts again", () => {
     throw new Error("it does not take over");
   }
 
-  it("[B2] takes a fresh incarnation, so that it shares no ballot with what may still run of it", () => {
+  it("[B2] takes a new incarnation, so that it shares no ballot with its old instance", () => {
     const random = seededRandom(1);
     const [first, second] = [firstBallot(random), firstBallot(random)];
     expect([second.round, second.proposer]).toEqual([first.round, first.proposer]);
@@ -76,7 +76,7 @@ describe("an idle replica", () => {
     expect(bench.step({ type: "wake" })).toMatchObject({ send: [], wakeAt: null, alarmAt: null });
   });
 
-  it("lets go of a request that nobody answers", () => {
+  it("times out an unanswered request", () => {
     const bench = new Bench();
     bench.ask(1, read);
     for (let i = 0; i < 100 && bench.answered.length === 0; i += 1) {
@@ -106,7 +106,7 @@ describe("a replica that loads a snapshot", () => {
     expect(bench.replies.at(-1)).toMatchObject({ handle: 2, body: { type: "failed", failure: "catching-up" } });
   });
 
-  it("[L5] [L7] is what it was before, once the peer gives no more of it", () => {
+  it("[L5] [L7] returns to its previous state if the peer stops sending pages", () => {
     const bench = loading();
     expect(bench.store.loading).toBe(true);
     bench.peerAnswers(null);
@@ -152,13 +152,13 @@ describe("a replica that was away", () => {
     expect(bench.sent.map(({ message }) => message.type === "protocol" && message.body.type)).toContain("prepare");
   });
 
-  it("lets them wait for little", () => {
+  it("lets readers wait if it is only slightly behind", () => {
     expect(lacking(limits.readBehindSlots).answer(1)).toBeNull();
   });
 });
 
 describe("a replica whose clock is set back by an hour", () => {
-  it("lets go of a write after the time it always takes", () => {
+  it("times out a write after the usual time", () => {
     const bench = new Bench();
     bench.ask(1, write);
     bench.now -= 3_600_000;
@@ -192,7 +192,7 @@ describe("a leader that has applied a batch", () => {
     return bench;
   };
 
-  it("[D1] says what came of writes before its own rows are written", () => {
+  it("[D1] reports the outcomes of writes before its own rows are written", () => {
     const bench = start();
     expect(bench.acceptorsVote()).toMatchObject({ reply: [{ handle: 1 }], restsOnRows: false });
   });

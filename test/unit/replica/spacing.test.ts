@@ -79,7 +79,7 @@ it("whoever was answered is there again with one message, even if it brings less
   expect(replica.driveAt(start + 1).sends).toHaveLength(1);
 });
 
-it("near by, commands wait for those under way, unless they are a great many", () => {
+it("with a near leader, commands wait for the call in flight unless there are very many", () => {
   const replica = follower();
   for (const name of ["a", "b"]) replica.add(name);
   replica.driveAt(start);

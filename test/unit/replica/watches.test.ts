@@ -65,7 +65,7 @@ beforeEach(() => {
 });
 
 describe("a watch at a replica", () => {
-  it("[N1] is told at once what happened since its place", () => {
+  it("[N1] gets the events since its position at once", () => {
     chosen(put("a", "1"));
     chosen(put("b", "1"), put("a", "2"), remove("a"));
     bench.ask(1, watch("a", place(1)));
@@ -74,7 +74,7 @@ describe("a watch at a replica", () => {
     expect(answered(2)).toEqual(["-a@5", place(6)]);
   });
 
-  it("[N1] [N4] waits for the first batch that touches its range, and is told all of it that does", () => {
+  it("[N1] [N4] waits for the first batch that changes its range, and gets all its matching events", () => {
     bench.ask(1, watch("a", place(2)));
     bench.ask(2, watch("a", place(2), { query: { ...watch("a", place(2)).query, range: rangeFrom("b", "d") } }));
     chosen(put("x", "1"));
@@ -86,7 +86,7 @@ describe("a watch at a replica", () => {
     expect(answered(2)).toEqual(["c@6", place(7)]);
   });
 
-  it("[N1] of several ranges is woken by each of them, and told a key once however many it lies in", () => {
+  it("[N1] of several ranges is woken by each, and gets a key in overlapping ranges once", () => {
     const also = [rangeFrom("c", "d"), rangeFrom("a"), rangeFrom("c1")];
     const query = { range: rangeFrom("a"), also, from: place(2), puts: true, deletes: true, previous: false };
     bench.ask(1, watch("a", place(2), { query }));
@@ -96,7 +96,7 @@ describe("a watch at a replica", () => {
     expect(answered(1)).toEqual(["c1@5 a@6", place(7)]);
   });
 
-  it("[N4] is answered with nothing when its time is over, and up to where that is", () => {
+  it("[N4] returns no events and its new position after a timeout", () => {
     const { wakeAt } = bench.ask(1, watch("a", place(2), { waitMs: 500 }));
     expect(wakeAt).toBeLessThanOrEqual(bench.now + 500);
     chosen(put("b", "1"));
@@ -114,7 +114,7 @@ describe("a watch at a replica", () => {
     expect(answered(2)).toEqual(["", place(9)]);
   });
 
-  it("[N2] asks for a kind it is not told of, and is not woken by the other", () => {
+  it("[N2] is not woken by a kind of event that it excludes", () => {
     const onlyDeletes = watch("a", place(2));
     bench.ask(1, { ...onlyDeletes, query: { ...onlyDeletes.query, puts: false } });
     chosen(put("a", "1"));
@@ -123,7 +123,7 @@ describe("a watch at a replica", () => {
     expect(answered(1)).toEqual(["-a@3", place(4)]);
   });
 
-  it("[N2] is told a large revision in parts, each of which says where the next begins", () => {
+  it("[N2] gets a large revision in parts, each with the position of the next", () => {
     const names = Array.from({ length: 7 }, (_, n) => `k${n}`);
     const request = watch("k", place(2));
     const wide = { ...request, query: { ...request.query, range: rangeFrom("k", "l") }, maxBytes: 200 };
@@ -149,7 +149,7 @@ describe("a watch at a replica", () => {
     expect(parts.join(" ")).toBe(names.map((name) => `${name}@2`).join(" "));
   });
 
-  it("[N3] goes on at another replica from where this one ended, and hears nothing twice", () => {
+  it("[N3] resumes at another replica without duplicates", () => {
     chosen(put("a", "1"));
     bench.ask(1, watch("a", place(1)));
     const [, next] = answered(1) ?? [];
@@ -166,7 +166,7 @@ describe("a watch at a replica", () => {
     expect(told(other.answer(1))).toEqual(["a@3", place(4)]);
   });
 
-  it("[N3] from a place that is compacted is told so, with the first that is not", () => {
+  it("[N3] from a compacted position gets the first retained revision", () => {
     for (let n = 0; n < 5; n += 1) chosen(put("a", String(n)));
     chosen(compact(4));
     bench.ask(1, watch("a", place(3)));
@@ -175,7 +175,7 @@ describe("a watch at a replica", () => {
     expect(answered(2)).toEqual(["a@4 a@5 a@6", place(7)]);
   });
 
-  it("[N3] that waits has missed nothing, though what lay between be compacted", () => {
+  it("[N3] that waits misses nothing when history is compacted meanwhile", () => {
     chosen(put("a", "1"));
     bench.ask(1, watch("a", place(3)));
     for (let n = 0; n < 5; n += 1) chosen(put("b", String(n)));
@@ -185,7 +185,7 @@ describe("a watch at a replica", () => {
     expect(answered(1)).toEqual(["a@8", place(9)]);
   });
 
-  it("looks at so much in one go, and then lets others have their turn", () => {
+  it("scans a bounded amount and then yields", () => {
     for (let n = 0; n < 11; n += 1) chosen(...Array.from({ length: 1000 }, (_, i) => put(`b${i}`, String(n))));
     bench.ask(1, watch("a", place(1)));
     expect(answered(1)).toEqual(["", place(10_002)]);
@@ -193,7 +193,7 @@ describe("a watch at a replica", () => {
     expect(answered(2)).toEqual(["", place(11_002)]);
   });
 
-  it("is refused where as many wait as a replica takes", () => {
+  it("is rejected if the replica has the maximum of waiting watches", () => {
     const watches = new Watches(bench.store);
     const step = new Step(instant(1));
     for (let handle = 1; handle <= limits.waitingWatches; handle += 1)
@@ -213,7 +213,7 @@ describe("whether a replica with watches is behind", () => {
   const inquiries = (): number =>
     bench.sent.splice(0).filter(({ message }) => message.type === "protocol" && message.body.type === "inquire").length;
 
-  it("is asked of the acceptors once nobody has told it for some time", () => {
+  it("is checked with the acceptors after some time without news", () => {
     bench.ask(1, watch("a", place(2)));
     expect(inquiries()).toBe(3);
     bench.ask(2, read);
@@ -224,7 +224,7 @@ describe("whether a replica with watches is behind", () => {
     expect(inquiries()).toBe(3);
   });
 
-  it("is not asked while it was confirmed lately, nor for what is answered at once", () => {
+  it("is not checked after a recent confirmation, or for watches that return at once", () => {
     bench.ask(1, read);
     bench.acceptorsHaveNothing();
     expect(bench.answered).toEqual([1]);
@@ -236,7 +236,7 @@ describe("whether a replica with watches is behind", () => {
     expect(inquiries()).toBe(0);
   });
 
-  it("[N3] what an acceptor's votes tell is told to who waits, though no peer ever sends it", () => {
+  it("[N3] waiting watches get changes learned from the acceptors' votes, even if no peer sends them", () => {
     bench.ask(1, watch("a", place(2)));
     const text = source.batch([source.command(put("a", "1"))]);
     const ballot = { round: 1, proposer: "enam", incarnation: "x" };
@@ -249,7 +249,7 @@ describe("whether a replica with watches is behind", () => {
     expect(answered(1)).toEqual(["a@2", place(3)]);
   });
 
-  it("without a majority who waits goes on waiting, to be told what peers send", () => {
+  it("without a majority, watches keep waiting and get the changes that peers send", () => {
     bench.ask(1, watch("a", place(2)));
     for (const { call } of bench.sent.splice(0)) bench.step({ type: "acceptor-answer", call, reply: null });
     expect(answered(1)).toBeNull();
@@ -270,7 +270,7 @@ describe("a watch at a replica that cannot answer", () => {
     expect(answered(2)).toBe("catching-up");
   });
 
-  it("[N3] after a snapshot is told what its rows tell, and what they do not is compacted", () => {
+  it("[N3] after a snapshot gets the events that it contains, and older ones count as compacted", () => {
     const long = new Driver({ limits: smallLimits });
     for (let n = 0; n < 30; n += 1) {
       long.now += 50;
@@ -285,7 +285,7 @@ describe("a watch at a replica that cannot answer", () => {
     expect(replies).toEqual([`compacted ${store.compactedRevision}`, ["a@31", place(32)]]);
   });
 
-  it("[L4] is told so when the replica stops before a batch that it does not understand", () => {
+  it("[L4] fails when the replica stops before a batch that it does not understand", () => {
     bench.ask(1, watch("a", place(2)));
     bench.learn(encodeBatch(source.store.logTime, [], 99));
     expect(answered(1)).toBe("unknown-semantics");

@@ -5,7 +5,7 @@ import { checkRoundTrips, parseRoundTrips, roundTrip } from "../../../scripts/li
 const regions = ["wnam", "apac-ne", "weur"];
 
 describe("round trips", () => {
-  it("hold both ways, and are none where nothing is said", () => {
+  it("apply in both directions, and are zero by default", () => {
     const table = checkRoundTrips({ "apac-ne-wnam": 120, "wnam-weur": 0.5 }, regions);
     expect(roundTrip(table, "wnam", "apac-ne")).toBe(120);
     expect(roundTrip(table, "apac-ne", "wnam")).toBe(120);

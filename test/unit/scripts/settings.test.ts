@@ -4,7 +4,7 @@ import { readChecks } from "../../../scripts/runtime/flags.ts";
 import { settingsBindings } from "../../../scripts/runtime/settings.ts";
 
 describe("the settings of a local Synod", () => {
-  it("has a readable name and nothing else unless it is told", () => {
+  it("contain only a readable name by default", () => {
     expect(settingsBindings({ checkPrivate: false, environment: { PATH: "/bin", SYNOD_TOKEN: "no" } })).toEqual({
       SYNOD_DATACENTER: "local",
       SYNOD_CHECK_ADDRESSES: "true",
@@ -30,7 +30,7 @@ describe("the settings of a local Synod", () => {
     ["SYNOD_MASS_EXPIRY_PERCENT", "0"],
     ["SYNOD_MASS_EXPIRY_LEAST", "ten"],
     ["SYNOD_MASS_EXPIRY_HOLD_TTLS", "101"],
-  ])("are refused by name where a number makes no sense: %s=%s", (name, value) => {
+  ])("name the variable with an invalid number: %s=%s", (name, value) => {
     expect(() => settingsBindings({ environment: { [name]: value } })).toThrow(`${name} must be a whole number`);
   });
 

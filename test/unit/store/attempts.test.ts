@@ -23,7 +23,7 @@ const again = (command: Command): Command => ({
   again: true,
 });
 
-describe("[X6] a refusal that held for a moment", () => {
+describe("[X6] a temporary rejection", () => {
   const refused = () => {
     const driver = full();
     const first = driver.command(enqueue("l", "mine"), key);
@@ -32,7 +32,7 @@ describe("[X6] a refusal that held for a moment", () => {
     return { driver, first };
   };
 
-  test("[X6] is not that of a later attempt, which is carried out once", () => {
+  test("[X6] does not apply to a later attempt, which takes effect once", () => {
     const { driver, first } = refused();
     const [taken, twice] = driver.apply(again(first), again(first));
     expect(taken).toMatchObject({ type: "enqueued", created: true });
@@ -41,14 +41,14 @@ describe("[X6] a refusal that held for a moment", () => {
     expect(driver.apply(again(again(first)), first)).toEqual([taken, taken]);
   });
 
-  test("[U1] stays that of its own attempt: no late copy is carried out", () => {
+  test("[U1] stays the outcome of its own attempt: no late copy is applied", () => {
     const { driver, first } = refused();
     const copies = (one: Driver): readonly Outcome[] => one.apply(first, { ...first, again: true });
     expect(copies(driver)).toMatchObject([busy, busy]);
     expect(copies(loadFrom(driver))).toMatchObject([busy, busy]);
   });
 
-  test("[X1] keeps the id from another request", () => {
+  test("[X1] still reserves the id against other requests", () => {
     const { driver, first } = refused();
     expect(driver.apply({ ...again(first), fingerprint: "POST /locks/m" })).toEqual([{ type: "id-reused" }]);
   });
@@ -63,7 +63,7 @@ test("[X1] any other refusal is the outcome of all attempts", () => {
   expect(driver.apply(again(first))).toEqual([outcome]);
 });
 
-test("[X3] a later attempt keeps the turn that the refused one took in its session, unless another has followed", () => {
+test("[X3] a later attempt reuses the rejected one's sequence number, unless another command has followed", () => {
   const driver = full();
   const mine = driver.command(enqueue("l", "mine"), { ...key, order: { session: "s", sequence: 1 } });
   const next = driver.command(put("a", "1"), { order: { session: "s", sequence: 2 } });

@@ -64,7 +64,7 @@ describe("commands and batches", () => {
     expect("type" in decoded ? decoded : lookedAt(decoded)).toEqual(command);
   });
 
-  test("a batch is its commands' texts joined, and comes back as it went", () => {
+  test("a batch joins its commands' texts and survives a round trip", () => {
     const texts = commands.map(encodeCommand);
     const encoded = encodeBatch(logTime(7), texts, SEMANTICS);
     const decoded = decodeBatch(encoded);
@@ -92,7 +92,7 @@ describe("commands and batches", () => {
     expect(decodeCommand(text)).toMatchObject({ operation: { value } });
   });
 
-  test("[L4] newer semantics are told apart from nonsense, whatever follows them", () => {
+  test("[L4] newer semantics are distinguished from malformed text, whatever follows them", () => {
     expect(decodeBatch(encodeBatch(logTime(7), ["?"], SEMANTICS + 1).replace("?", '{"new":1}'))).toEqual({
       type: "unknown-semantics",
       semantics: SEMANTICS + 1,

@@ -70,7 +70,7 @@ describe("[V3] compaction on demand", () => {
 });
 
 describe("the rows that a compaction frees", () => {
-  test("go with later batches, a few at a time, and only those that no kept revision needs", () => {
+  test("are deleted gradually by later batches, unless a retained revision needs them", () => {
     const driver = filled();
     expect(rows(driver)).toEqual(sequence(2, 13));
     driver.one(compact(8));
@@ -91,7 +91,7 @@ describe("the rows that a compaction frees", () => {
     expect(driver.store.firstKeptSlot).toBe(1);
   });
 
-  test("go with their batches too, once those are cleared", () => {
+  test("are also deleted when their batches are cleared", () => {
     const driver = new Driver({ limits: { ...smallLimits, clearedBatchesPerApply: 1 } });
     for (let n = 0; n < 20; n += 1) driver.one(put("a", String(n)));
     driver.one(compact(15));
@@ -114,7 +114,7 @@ describe("the rows that a compaction frees", () => {
     expect(driver.store.getAt(key("a"), revision(3))).toMatchObject({ modRevision: 3 });
   });
 
-  test("cost what they are, and nothing once they are gone", () => {
+  test("cost a known number of writes, and none after they are deleted", () => {
     const driver = filled();
     const costs = () => driver.rowsWritten(() => driver.one(put("c", "1"))) - 2;
     // The command writes the compacted revision. Each sweep of two batches writes their rows, the replaced rows and its
@@ -135,7 +135,7 @@ describe("the rows that a compaction frees", () => {
   });
 });
 
-describe("[L7] a snapshot taken while rows go", () => {
+describe("[L7] a snapshot taken during a sweep", () => {
   test("[L2] [L7] has the same digest, and both go on alike", () => {
     for (let taken = 0; taken < 8; taken += 1) {
       const source = filled();
@@ -155,7 +155,7 @@ describe("[L7] a snapshot taken while rows go", () => {
     }
   });
 
-  test("[L7] [N3] read across a compaction, it says no more of the past than it has", () => {
+  test("[L7] [N3] read during a compaction reports only the history that it has", () => {
     const source = filled();
     const digest = source.store.digest();
     const target = loadFrom(source, (page) => {
@@ -200,7 +200,7 @@ describe("[L7] a snapshot taken while rows go", () => {
     expect(watchedFrom(target, 14)).toEqual({ type: "compacted", compactedRevision: 15 });
   });
 
-  test("[L7] [N3] that does not have how its present came to be tells nobody that nothing happened", () => {
+  test("[L7] [N3] without the history of its last revision does not report that nothing changed", () => {
     const source = filled();
     for (let n = 0; n < 20; n += 1) source.apply();
     const snapshot = source.store.openSnapshot();
@@ -222,7 +222,7 @@ describe("[L7] a snapshot taken while rows go", () => {
     expect(watchedFrom(target, 13)).toEqual({ type: "compacted", compactedRevision: 14 });
   });
 
-  test("[L2] the line a command drew is part of the state: replicas that differ in it differ", () => {
+  test("[L2] the compacted revision is part of the digest", () => {
     const [one, other] = [filled(), filled()];
     one.one(compact(5), { id: "x" });
     other.one(compact(6), { id: "x" });

@@ -73,7 +73,7 @@ describe("[N1] ordered and unique", () => {
     expect(shown(ask(driver, place(1), query))).toBe("b=1@3 c=1@4 b=1@5 d=1@6");
   });
 
-  test("[N1] each with what was there before, if asked", () => {
+  test("[N1] each with the previous entry, on request", () => {
     const driver = filled();
     const { events } = ask(driver, place(1), { range: rangeFrom("a"), previous: true });
     expect(events.map(({ type, entry, previous }) => [type, entry.version, previous?.modRevision ?? null])).toEqual([
@@ -109,7 +109,7 @@ describe("[N2] reliable and atomic", () => {
     }
   });
 
-  test("[N2] a range that a busy store seldom touches goes on without events, not without end", () => {
+  test("[N2] a scan of a rarely changed range in a busy store returns bounded, empty pages", () => {
     const driver = new Driver();
     driver.one(put("a", "1"));
     for (let n = 0; n < 20; n += 1) driver.one(put("b", String(n)));
@@ -121,7 +121,7 @@ describe("[N2] reliable and atomic", () => {
 });
 
 describe("[N3] resumable", () => {
-  test("[N3] from any place, at any replica, nothing is missed and nothing heard twice", () => {
+  test("[N3] from any position and at any replica, no event is lost or duplicated", () => {
     const source = filled();
     const fresh = new Driver();
     for (const { value } of batches(source)) fresh.applyText(value);
@@ -140,7 +140,7 @@ describe("[N3] resumable", () => {
     }
   });
 
-  test("[N3] a place within a revision that this replica has not come to stays as it is", () => {
+  test("[N3] a position within a revision that this replica has not reached stays unchanged", () => {
     const driver = filled();
     const behind = new Driver();
     for (const { value } of batches(driver).slice(0, 2)) behind.applyText(value);
@@ -151,7 +151,7 @@ describe("[N3] resumable", () => {
     expect(shown(ask(behind, divided))).toBe("d=1@5 -b@5 -a@6");
   });
 
-  test("[N3] where history was cleared it is told the first revision that is still there, and nothing else", () => {
+  test("[N3] a watch of cleared history gets only the first retained revision", () => {
     const driver = new Driver({ limits: smallLimits });
     for (let n = 0; n < 30; n += 1) {
       driver.now += 50;
@@ -190,7 +190,7 @@ describe("[N3] resumable", () => {
     expect(shown(ask(driver, place(3)))).toBe("a=2@3");
   });
 
-  test("[N3] from exactly the compacted revision its own events are still told, before and after the rows went", () => {
+  test("[N3] the events of the compacted revision itself are returned, before and after the sweep", () => {
     const driver = filled();
     driver.one(compact(5));
     for (let n = 0; n < 3; n += 1) {
@@ -210,7 +210,7 @@ describe("[N3] resumable", () => {
 });
 
 describe("[N4] bookmarks", () => {
-  test("[N4] without events it says up to where there were none", () => {
+  test("[N4] a page without events reports how far it has scanned", () => {
     const driver = filled();
     expect(ask(driver, place(2), { range: rangeFrom("x") })).toEqual({ type: "events", events: [], next: place(7) });
     expect(ask(driver, place(7))).toEqual({ type: "events", events: [], next: place(7) });

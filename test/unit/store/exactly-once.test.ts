@@ -3,8 +3,8 @@ import type { Command, Outcome } from "../../../src/store/command.ts";
 import { logTime, requestId } from "../../../src/support/brand.ts";
 import { Driver, loadFrom, put, remove, smallLimits, startTime } from "./driver.ts";
 
-describe("[X1] a command id is carried out at most once", () => {
-  test("[X1] a retry is told the first outcome and changes nothing", () => {
+describe("[X1] a command id is applied at most once", () => {
+  test("[X1] a retry gets the first outcome and changes nothing", () => {
     const driver = new Driver();
     const first = driver.one(put("a", "1"), { id: "one" });
     driver.one(put("a", "2"));
@@ -13,7 +13,7 @@ describe("[X1] a command id is carried out at most once", () => {
     expect(driver.store.revision).toBe(3);
   });
 
-  test("[X1] also within one batch, and after a restart, and at a replica that came by a snapshot", () => {
+  test("[X1] also within one batch, after a restart and after loading a snapshot", () => {
     const driver = new Driver({ limits: smallLimits });
     const command = driver.command(put("a", "1"), { id: "one", deadline: startTime + 100 });
     const [first, second] = driver.apply(command, command);
@@ -102,7 +102,7 @@ describe("[X1] a command id is carried out at most once", () => {
     expect(driver.value("a")).toBeNull();
   });
 
-  test("[X1] [U1] a deadline too far is remembered until it has passed, though nobody asks in between", () => {
+  test("[X1] [U1] a rejection for a distant deadline is stored until that deadline, even without retries", () => {
     for (const left of [2 * smallLimits.deadlineAheadMs, smallLimits.deadlineAheadMs, 100, 0]) {
       const driver = new Driver({ limits: smallLimits });
       const far = driver.command(put("a", "1"), { deadline: startTime + 4 * smallLimits.deadlineAheadMs });
@@ -229,7 +229,7 @@ describe("[X1] a command id is carried out at most once", () => {
 });
 
 describe("[X2] a command past its deadline is refused", () => {
-  test("[X2] the deadline itself is in time, one later is late, and nothing is remembered of that", () => {
+  test("[X2] a command is in time at its deadline and late after it, and the rejection is not stored", () => {
     const driver = new Driver();
     expect(driver.one(put("a", "1"), { deadline: driver.now })).toMatchObject({ type: "put" });
     expect(driver.one(put("a", "2"), { id: "late", deadline: driver.now - 1 })).toEqual({
@@ -239,7 +239,7 @@ describe("[X2] a command past its deadline is refused", () => {
     expect(driver.store.revision).toBe(2);
   });
 
-  test("[X2] a deadline no honest clock would set is refused, and may be corrected under a new id", () => {
+  test("[X2] an implausible deadline is rejected, and may be corrected under a new id", () => {
     const driver = new Driver({ limits: smallLimits });
     const refused: Outcome = { type: "deadline-too-far" };
     const corrected = { deadline: driver.now + 10_000 };
@@ -270,7 +270,7 @@ describe("[X3] a session's commands are carried out in their order", () => {
     expect(driver.one(put("b", "1"), order(1, "another"))).toMatchObject({ type: "put" });
   });
 
-  test("[X3] a refused command takes no place in the order: in its turn it is carried out under a new id", () => {
+  test("[X3] a rejected command uses no sequence number, and can be applied later under a new id", () => {
     const driver = new Driver();
     const early = driver.one(put("a", "2"), { id: "two", ...order(2) });
     expect(early).toEqual({ type: "out-of-order", expected: 1 });
@@ -283,7 +283,7 @@ describe("[X3] a session's commands are carried out in their order", () => {
     expect(driver.value("a")).toBe("2");
   });
 
-  test("[X3] a retry of a command already carried out is told its outcome, and does not count again", () => {
+  test("[X3] a retry of an applied command gets its outcome and does not count again", () => {
     const driver = new Driver();
     const first = driver.one(put("a", "1"), { id: "one", ...order(1) });
     driver.one(put("a", "2"), order(2));
@@ -291,7 +291,7 @@ describe("[X3] a session's commands are carried out in their order", () => {
     expect(driver.one(put("a", "3"), order(3))).toMatchObject({ type: "put" });
   });
 
-  test("[X3] a failed condition takes its place in the order, a missed deadline does not", () => {
+  test("[X3] a failed condition uses its sequence number, and a missed deadline does not", () => {
     const driver = new Driver();
     expect(driver.one(put("a", "1", { condition: { type: "present" } }), order(1))).toMatchObject({
       type: "condition-failed",
@@ -302,7 +302,7 @@ describe("[X3] a session's commands are carried out in their order", () => {
     expect(driver.one(put("a", "2"), order(2))).toMatchObject({ type: "put" });
   });
 
-  test("[X3] a session is forgotten after its life, and its row goes with later batches", () => {
+  test("[X3] a session expires, and later batches delete its row", () => {
     const driver = new Driver({ limits: smallLimits });
     driver.one(put("a", "1"), order(1));
     driver.now = startTime + 1_000;

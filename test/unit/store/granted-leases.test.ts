@@ -23,7 +23,7 @@ const leaseOf = (driver: Driver, id: string) => driver.store.lease(leaseId(id));
 const refused = (why: Refusal, revision: number) => ({ type: "refused", why, revision, compactedRevision: 0 });
 
 describe("a granted lease", () => {
-  test("is there without keys, and stays when its last key goes", () => {
+  test("exists without keys, and stays when its last key is deleted", () => {
     const driver = new Driver();
     expect(driver.one(grant("L", 500))).toEqual({ type: "granted", ttlMs: 500, revision: 1 });
     expect(leaseOf(driver, "L")).toEqual({
@@ -44,7 +44,7 @@ describe("a granted lease", () => {
     expect(loadFrom(driver).store.lease(leaseId("L"))).toEqual(leaseOf(driver, "L"));
   });
 
-  test("is refused where there is one of its name, however that came", () => {
+  test("is rejected if any lease has its id", () => {
     const driver = new Driver();
     driver.one(grant("L"));
     driver.one(put("a", "1", { lease: "M" }));
@@ -53,7 +53,7 @@ describe("a granted lease", () => {
     expect(driver.one(grant("M"))).toMatchObject({ type: "granted" });
   });
 
-  test("is renewed for as long as it was granted; one that is not there is not", () => {
+  test("is renewed for its granted TTL, and a missing lease is not renewed", () => {
     const driver = new Driver();
     driver.one(grant("L", 500));
     driver.now += 100;
@@ -144,7 +144,7 @@ describe("a key tied to a lease that must be there", () => {
     expect(driver.one(put("a", "1", { keepIfEqual: true }))).toMatchObject({ renewedOnly: false, revision: 3 });
   });
 
-  test("[X1] a refusal stays, though the lease be granted afterwards", () => {
+  test("[X1] a rejection stays even if the lease is granted afterwards", () => {
     const driver = new Driver();
     const parts = { id: "one" };
     const first = driver.one(put("a", "1", { tie: "L" }), parts);

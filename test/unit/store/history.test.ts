@@ -3,7 +3,7 @@ import { revision } from "../../../src/support/brand.ts";
 import { Driver, expire, key, loadFrom, put, remove, smallLimits } from "./driver.ts";
 
 describe("reading the past", () => {
-  test("a revision shows what was there, below history it is compacted, above it is the future", () => {
+  test("a retained revision is readable, an older one is compacted, and a newer one is in the future", () => {
     const driver = new Driver({ limits: smallLimits });
     driver.one(put("a", "1"));
     driver.one(put("a", "2"));
@@ -49,7 +49,7 @@ describe("clearing history", () => {
     return driver;
   };
 
-  test("keeps what is recent by revisions, by time, by slots, and for the brief memory", () => {
+  test("keeps recent history by revisions, time and slots, and for stored outcomes", () => {
     const lax = { historyRevisions: 0, historyMs: 0, keptSlots: 0, commandLifeMs: 0, stampAheadMs: 0 };
     expect(grown(50, 1, lax).store.compactedRevision).toBe(51);
     expect(grown(50, 1, { ...lax, historyRevisions: 20 }).store.compactedRevision).toBe(32);

@@ -36,7 +36,7 @@ describe("an empty database", () => {
 });
 
 describe("put", () => {
-  test("any number of one batch stays within what a statement may bind", () => {
+  test("any number of puts in one batch stays within the limit of bound values", () => {
     // Disables write-behind, whose statements bind fewer values.
     const driver = new Driver({ limits: { unwrittenRows: 0 } });
     const names = Array.from({ length: 50 }, (_, n) => `k${n}`);

@@ -54,7 +54,7 @@ describe("large values", () => {
     expect(apart(driver.sql)).toBe(0);
   });
 
-  it("are compared by the database, which hands none of them out", () => {
+  it("are compared inside the database without being read", () => {
     const driver = new Driver();
     const names = ["a", "b", "c", "d"];
     for (const name of names) driver.one(put(name, large("x")));

@@ -26,7 +26,7 @@ test("is the newest change of any key of a range, deletions included, and of no 
   expect(last(loadFrom(driver), "a", "d")).toBe(6);
 });
 
-test("[S5] of what was deleted is never told to be earlier, however long ago its rows were cleared", () => {
+test("[S5] is never too early for deleted keys, even after their rows were cleared", () => {
   const driver = new Driver({ limits: smallLimits });
   driver.one(put("a", "1"));
   driver.one(put("b", "1"));
@@ -44,7 +44,7 @@ test("[S5] of what was deleted is never told to be earlier, however long ago its
   expect(last(heir, "b")).toBeLessThan(driver.store.compactedRevision);
 });
 
-test("[S5] of what begins with one name is kept apart from what begins with another", () => {
+test("[S5] is tracked separately for different name prefixes", () => {
   const driver = new Driver({ limits: smallLimits });
   for (const key of ["sweb\0i1", "sweb\0i2", "sdb\0i1", "sdb\0i2"]) driver.one(put(key, "1"));
   driver.one(remove("sweb\0i1"));

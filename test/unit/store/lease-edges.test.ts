@@ -15,7 +15,7 @@ const leased = {
 const enqueue = (name: string) =>
   ({ type: "enqueue", queue: lockQueue(utf8(name)), value: utf8(""), lease: { id, ttlMs: 1_000 } }) as const;
 
-test("[K1] who has a place keeps it, whatever else is tied to the same lease", () => {
+test("[K1] a queue entry is kept regardless of other keys of its lease", () => {
   const driver = new Driver();
   driver.one(leased);
   const first = driver.one(enqueue("a"));

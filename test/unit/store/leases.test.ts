@@ -130,7 +130,7 @@ describe("[E1] a lease ends only by a command that names its latest renewal", ()
     ["its key was deleted", (driver: Driver) => driver.one(remove("a"))],
     ["its key was written without it", (driver: Driver) => driver.one(put("a", "x"))],
     ["it expired", (driver: Driver) => driver.one(expire("L", leaseOf(driver, "L")?.renewal ?? 0))],
-  ])("[E1] an expire that saw one life of a lease does not end the next: %s", (_, end) => {
+  ])("[E1] an expire command for an earlier lease does not end a new one with the same id: %s", (_, end) => {
     let driver = new Driver({ limits: smallLimits });
     const seen = new Set<number>();
     const live = () => {
@@ -155,7 +155,7 @@ describe("[E1] a lease ends only by a command that names its latest renewal", ()
     }
   });
 
-  test("[E1] two lives within one batch are one to an expire command, because nobody saw the first", () => {
+  test("[E1] a lease that is recreated within one batch counts as one lease for an expire command", () => {
     const driver = new Driver();
     driver.apply(
       driver.command(put("a", "1", { lease: "L" })),

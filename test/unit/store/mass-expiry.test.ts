@@ -61,8 +61,8 @@ const changed = (driver: Driver, at: number): readonly string[] => {
   return page.events.map(({ type, entry }) => `${type} ${entry.key.slice(1)}@${entry.modRevision}`);
 };
 
-describe("when most of a herd is missing", () => {
-  test("[E2] [H1] a command from before the hold, come late, does not end it", () => {
+describe("when most of a lease group is missing", () => {
+  test("[E2] [H1] a delayed expire command from before the hold does not end the lease", () => {
     const driver = herdOf(10);
     driver.now += ttlMs + 10;
     const [first, late] = [expiryOf(driver, "n0"), expiryOf(driver, "n0")];
@@ -91,7 +91,7 @@ describe("when most of a herd is missing", () => {
     expect(driver.value("n0")).toBeNull();
   });
 
-  test("[H1] all of a region cut off while it renews every third of its time is missing when the first is due", () => {
+  test("[H1] in a cut-off region that renews every third of the TTL, all leases are missing when the first is due", () => {
     const driver = new Driver({ limits: smallLimits });
     for (const name of names(12)) {
       driver.one(join(name));
@@ -104,7 +104,7 @@ describe("when most of a herd is missing", () => {
     expect(suspects(driver).length).toBe(12);
   });
 
-  test("[H1] those who follow its keys are told, all of one lease in one revision, and nothing else changed", () => {
+  test("[H1] watchers get all keys of a held lease in one revision, otherwise unchanged", () => {
     const driver = herdOf(10);
     driver.one(put("n0/more", "also", { tie: "n0" }));
     driver.now += 2 * ttlMs;
@@ -124,7 +124,7 @@ describe("when most of a herd is missing", () => {
     expect(driver.one(expiryOf(driver, "empty"))).toMatchObject({ type: "suspected", revision: before });
   });
 
-  test("[H1] the judgement follows the batch as it goes on", () => {
+  test("[H1] the decision accounts for earlier commands of the same batch", () => {
     const driver = herdOf(10);
     driver.now += 2 * ttlMs;
     const outcomes = all(driver, [
@@ -158,7 +158,7 @@ describe("when most of a herd is missing", () => {
     ],
     ["the lease is of none", (driver: Driver) => driver.one(put("x", "", { lease: "x", ttlMs })), "x"],
     ["the lease was taken out of it", (driver: Driver) => driver.one(put("n0", "here", { lease: "n0", ttlMs })), "n0"],
-  ])("[H1] a lease ends as ever where %s", (_, change, name) => {
+  ])("[H1] a lease expires normally if %s", (_, change, name) => {
     const driver = herdOf(10);
     driver.now += 60;
     change(driver);
@@ -167,14 +167,14 @@ describe("when most of a herd is missing", () => {
     expect(driver.one(expiryOf(driver, name))).toMatchObject({ type: "expired", deletedKeys: 1 });
   });
 
-  test("[H1] without a guard in the command there is none", () => {
+  test("[H1] a command without a guard holds no lease", () => {
     const driver = herdOf(10);
     driver.now += 2 * ttlMs;
     expect(driver.one(expire("n0", 1))).toMatchObject({ type: "expired", deletedKeys: 1 });
   });
 });
 
-describe("a suspect", () => {
+describe("a suspect lease", () => {
   test.each<[string, Operation, readonly string[]]>([
     ["renew", renew("n0"), ["put n0@14", "put n0/more@14"]],
     ["the same put again", join("n0"), ["put n0@14", "put n0/more@14"]],
@@ -190,7 +190,7 @@ describe("a suspect", () => {
       [...["put other@14", "put n0@14", "put n0/more@14"]],
     ],
     ["a place in a queue", enqueue("q", "n0", { ttlMs }), ["put n0@14", "put n0/more@14"]],
-  ])("[H1] is none any more once it is renewed by %s", (_, operation, told) => {
+  ])("[H1] is cleared when it is renewed by %s", (_, operation, told) => {
     const driver = herdOf(10);
     driver.one(put("n0/more", "also", { tie: "n0" }));
     driver.now += 2 * ttlMs;
@@ -212,7 +212,7 @@ describe("a suspect", () => {
     expect(driver.one(expiryOf(driver, "n0"))).toMatchObject({ type: "suspected" });
   });
 
-  test("[H1] needed, but not renewed, stays one", () => {
+  test("[H1] stays suspect if a put needs it without renewing it", () => {
     const driver = herdOf(10);
     driver.now += 2 * ttlMs;
     driver.one(expiryOf(driver, "n0"));
@@ -220,7 +220,7 @@ describe("a suspect", () => {
     expect(suspects(driver)).toEqual(["n0"]);
   });
 
-  test("[H1] [E2] is due again when its hold is over, and nobody looks after it before", () => {
+  test("[H1] [E2] is due again when its hold ends, and not before", () => {
     const driver = herdOf(10);
     driver.now += ttlMs + 10;
     expect(endDue(driver)).toEqual(Array(10).fill("suspected"));
@@ -232,7 +232,7 @@ describe("a suspect", () => {
     expect(driver.store.dueLeases(instant(held + 10), 100).length).toBe(10);
   });
 
-  test("[H1] [L7] stays one through restarts and snapshots", () => {
+  test("[H1] [L7] stays suspect across restarts and snapshots", () => {
     let driver = herdOf(10);
     driver.now += 2 * ttlMs;
     driver.one(expiryOf(driver, "n0"));
@@ -247,7 +247,7 @@ describe("a suspect", () => {
     expect(suspects(driver)).toEqual([]);
   });
 
-  test("[L2] that ended is forgotten by its herd", () => {
+  test("[L2] is removed from its group when it ends", () => {
     const driver = herdOf(12);
     driver.now += ttlMs + 10;
     endDue(driver);
@@ -263,7 +263,7 @@ describe("a suspect", () => {
   });
 });
 
-test("a renewal of a herd's lease writes no more than that of any other", () => {
+test("renewing a lease in a group writes no extra rows", () => {
   const driver = herdOf(100);
   driver.now += 10;
   expect(
@@ -323,7 +323,7 @@ function fleet(random: Random): string | null {
   return held === 0 || gone === 0 ? `held ${held}, gone ${gone}` : null;
 }
 
-test("[H1] [E1] whatever comes: nobody who renewed in time goes early, and all who are dead go", () => {
+test("[H1] [E1] in random runs, no lease that is renewed in time ends early, and all dead ones end", () => {
   const seeds = Array.from({ length: 30 }, (_, n) => n + 1);
   expect(seeds.map((seed) => fleet(seededRandom(seed))).filter((broken) => broken !== null)).toEqual([]);
 });

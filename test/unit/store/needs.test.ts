@@ -16,7 +16,7 @@ describe("a put that needs a lease", () => {
     expect([driver.value("a"), leaseOf(driver, "own"), leaseOf(driver, "L")]).toEqual(["1", null, null]);
   });
 
-  test("is judged by its condition first", () => {
+  test("checks its condition first", () => {
     const driver = new Driver();
     driver.one(put("a", "1"));
     const parts = { condition: { type: "absent" }, needs: both } as const;
@@ -39,7 +39,7 @@ describe("a put that needs a lease", () => {
     expect([driver.value("c"), driver.value("i")]).toEqual([null, "1"]);
   });
 
-  test("is refused where that has keys elsewhere", () => {
+  test("is rejected if that lease has keys elsewhere", () => {
     const driver = new Driver();
     driver.one(put("web/1", "", { lease: "L" }));
     const needs = { lease: "L", renew: false };
@@ -62,7 +62,7 @@ describe("a put that needs a lease", () => {
     expect([driver.value("c"), driver.value("d")]).toEqual([null, "1"]);
   });
 
-  test("and brings the very same one takes what it brings", () => {
+  test("uses its own settings if it also supplies that lease", () => {
     const driver = new Driver();
     driver.one(put("i", "1", { lease: "L", ttlMs: 300 }));
     driver.one(put("i", "1", { lease: "L", ttlMs: 500, group: "east", needs: both, keepIfEqual: true }));
@@ -70,7 +70,7 @@ describe("a put that needs a lease", () => {
   });
 });
 
-describe("a lease within bounds", () => {
+describe("a lease that is restricted to prefixes", () => {
   test("has keys there only, or the put is refused and changes nothing", () => {
     const driver = new Driver();
     const within = ["web/", "index/"];

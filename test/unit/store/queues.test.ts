@@ -27,7 +27,7 @@ function tokenIn(outcome: Outcome): number {
 }
 const guard = (name: string, token: number) => ({ guard: { queue: queue(name), token: revision(token) } });
 
-describe("[K1] places in a queue", () => {
+describe("[K1] queue entries", () => {
   test("[K1] come in the order of their tokens, which are the revisions that created them", () => {
     const driver = new Driver();
     driver.one(put("a", "1"));
@@ -44,7 +44,7 @@ describe("[K1] places in a queue", () => {
     });
   });
 
-  test("[K1] are kept by who has one, whose lease is renewed and whose value stays", () => {
+  test("[K1] keep their value when they are enqueued again, and their lease is renewed", () => {
     const driver = new Driver();
     const first = driver.one(enqueue("q", "one", { value: "x" }));
     driver.one(enqueue("q", "two"));
@@ -71,7 +71,7 @@ describe("[K1] places in a queue", () => {
     expect(driver.store.count("l" as ByteString, 9)).toBe(0);
   });
 
-  test("[K1] go with their lease, and the next one is first", () => {
+  test("[K1] are deleted with their lease, and the next entry becomes first", () => {
     const driver = new Driver({ limits: smallLimits });
     const [one, two] = ["one", "two"].map((lease) => tokenIn(driver.one(enqueue("q", lease, { ttlMs: 100 }))));
     expect(driver.one(put("a", "1"), guard("q", one ?? 0))).toMatchObject({ type: "put" });
@@ -96,7 +96,7 @@ describe("[K1] places in a queue", () => {
     }
   });
 
-  test("[K1] are as many as a queue may have", () => {
+  test("[K1] are limited in number", () => {
     const driver = new Driver();
     for (let from = 0; from < limits.queuePlaces; from += 100) {
       driver.apply(...Array.from({ length: 100 }, (_, n) => driver.command(enqueue("q", `lease ${from + n}`))));
@@ -141,7 +141,7 @@ describe("[K1] a guarded write", () => {
     },
   );
 
-  test("[K1] is judged at its own slot: after what came before it in the batch", () => {
+  test("[K1] is evaluated at its position, after the earlier commands of its batch", () => {
     const driver = new Driver();
     const token = tokenIn(driver.one(enqueue("q", "one")));
     const write = (value: string) => driver.command(put("a", value), guard("q", token));
@@ -150,7 +150,7 @@ describe("[K1] a guarded write", () => {
     expect(driver.value("a")).toBe("before");
   });
 
-  test("[K1] [X1] that was refused stays refused, though the lock be taken again with that token's successor", () => {
+  test("[K1] [X1] that was rejected stays rejected after the lock is acquired again", () => {
     const driver = new Driver();
     const token = tokenIn(driver.one(enqueue("q", "one"))) + 1;
     const refused = driver.one(put("a", "1"), { id: "write", ...guard("q", token) });
@@ -161,14 +161,14 @@ describe("[K1] a guarded write", () => {
     expect(driver.one(put("a", "1"), { id: "write", ...guard("q", token) })).toEqual(refused);
   });
 
-  test("[K1] [X3] that was refused has taken its place in the order, like one whose condition failed", () => {
+  test("[K1] [X3] that was rejected uses its sequence number, like a failed condition", () => {
     const driver = new Driver();
     const order = (sequence: number) => ({ order: { session: "s", sequence } });
     expect(driver.one(put("a", "1"), { ...guard("q", 9), ...order(1) })).toMatchObject({ why: "lock-lost" });
     expect(driver.one(put("a", "2"), order(2))).toMatchObject({ type: "put" });
   });
 
-  test("[K1] does not take a key under the queue's name for a place of another queue", () => {
+  test("[K1] does not confuse queues whose names share a prefix", () => {
     const driver = new Driver();
     // "q" and "q/x" are two locks, though one name begins with the other.
     driver.one(enqueue("q/x", "other"));
@@ -177,7 +177,7 @@ describe("[K1] a guarded write", () => {
   });
 });
 
-test("a place's key names its token, and nothing else does", () => {
+test("only the key of a queue entry contains a token", () => {
   const at = placeKey(queue("q"), revision(255));
   expect(at).toBe(`${queue("q")}00000000000000ff`);
   expect(tokenOf(queue("q"), at)).toBe(255);

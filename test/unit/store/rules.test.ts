@@ -44,7 +44,7 @@ const renewedLeaseLives: Check = (random) => {
   return null;
 };
 
-test("[H1] is a matter of more than so many in a hundred, of a herd that is large enough", () => {
+test("[H1] a mass expiry needs more than the given percentage of a sufficiently large group", () => {
   const guard = { percent: 85, atLeast: 10, holdTtls: 3 };
   const judged = (leases: number, missing: number) => isMassExpiry({ leases, missing }, guard);
   expect([judged(20, 17), judged(20, 18), judged(9, 9), judged(10, 8), judged(10, 9)]).toEqual([
@@ -57,7 +57,7 @@ test("[H1] is a matter of more than so many in a hundred, of a herd that is larg
   expect(isMassExpiry({ leases: 100, missing: 100 }, { ...guard, percent: 100 })).toBe(false);
 });
 
-test("[H1] who has not renewed for half its time to live is missing, and so is a suspect", () => {
+test("[H1] a lease is missing if it is suspect or was not renewed for half its TTL", () => {
   const lease = { id: leaseId("L"), ttlMs: 5, renewal: 1, renewedAt: 100, granted: false, group: "H", heldUntil: null };
   expect([isMissing(lease, logTime(102)), isMissing(lease, logTime(103))]).toEqual([false, true]);
   expect(isMissing({ ...lease, heldUntil: 200 }, logTime(100))).toBe(true);

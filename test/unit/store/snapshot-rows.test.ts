@@ -60,7 +60,7 @@ const row: fc.Arbitrary<SnapshotRow> = fc.oneof(
   })),
 );
 
-test("every row of a snapshot comes back as it went", () => {
+test("every row of a snapshot survives a round trip", () => {
   const kinds = new Set<string>();
   const check = (rows: readonly SnapshotRow[]): void => {
     for (const { type } of rows) kinds.add(type);

@@ -40,7 +40,7 @@ function expectToFit(driver: Driver): void {
 const awkward = ["\u0001", '"', "\\", "\u00e9", "\u20ac", "\ud83d\ude00"];
 
 describe("[L7] a page of a snapshot fits its message", () => {
-  test("[L7] keys of control bytes, values of quotes: the reviewer's case", () => {
+  test("[L7] keys of control bytes and values of quotes", () => {
     const driver = new Driver();
     const value = 'a"a'.repeat(400).slice(0, 1060);
     for (let b = 0; b < 11; b += 1) {
@@ -105,7 +105,7 @@ describe("[L7] a page of a snapshot fits its message", () => {
     expect(JSON.stringify(encodeRow({ type: "outcome", row })).length).toBeLessThan(limits.snapshotPageBytes / 256);
   });
 
-  test("[L7] what transactions answered, as much of it as is remembered, and places in queues", () => {
+  test("[L7] stored transaction results and queue entries", () => {
     const driver = new Driver();
     for (const [at, character] of awkward.entries()) {
       const text = character.repeat(Math.floor(2_000 / utf8(character).length));
@@ -158,7 +158,7 @@ describe("[L7] a snapshot is read and loaded a little at a time", () => {
     return driver;
   }
 
-  test("[L7] [X1] opening reads no batch rows, and only outcomes that still count travel", () => {
+  test("[L7] [X1] opening reads no batch rows, and only unexpired outcomes are sent", () => {
     const driver = long();
     const sql = new CountingSql(driver.sql);
     const store = new Store(sql);

@@ -265,7 +265,7 @@ describe("[L7] a snapshot is the state after one slot", () => {
   });
 });
 
-describe("a snapshot from elsewhere is foreign input", () => {
+describe("a snapshot from a peer is untrusted input", () => {
   test.each([
     "",
     "{}",
@@ -383,7 +383,7 @@ describe("catching up by batches", () => {
     }
   });
 
-  test("a store that came by a snapshot has only batches after it", () => {
+  test("a store that loaded a snapshot has only the batches after it", () => {
     const target = loadFrom(rich());
     expect(target.store.firstKeptSlot).toBe(21);
     expect(target.store.batchesFrom(slot(20), 1_000, 10)).toBe("gone");

@@ -31,7 +31,7 @@ import { deleteStep, exists, nest, putStep, rangeStep, transaction } from "./tra
 /** A round trip through JSON, as in a message. */
 const sent = (packed: unknown): unknown => JSON.parse(JSON.stringify(packed));
 
-describe("everything comes back as it went", () => {
+describe("a round trip preserves", () => {
   const runs = { numRuns: 300, seed: 1 };
   /** Asserts that packing and reading returns the original value. */
   function comesBack<T>(drawn: fc.Arbitrary<T>, pack: (one: T) => unknown, read: (packed: unknown) => T | null): void {
@@ -46,7 +46,7 @@ describe("everything comes back as it went", () => {
     comesBack(rangeQuery, packRangeQuery, readRangeQuery);
   });
 
-  test("transactions, but for those that may change a key twice", () => {
+  test("transactions, except those that may change a key twice", () => {
     let taken = 0;
     fc.assert(
       fc.property(transactions, (one) => {
@@ -193,10 +193,10 @@ describe("nothing malformed gets through", () => {
   });
 });
 
-describe("maxima of a transaction", () => {
+describe("limits of a transaction", () => {
   const readBack = (one: Transaction) => readTransaction(sent(packTransaction(one)));
 
-  test("so many parts, nested ones included, and not one more", () => {
+  test("the number of parts, including nested ones", () => {
     const compares = (count: number) => Array.from({ length: count }, () => exists("a"));
     const most = limits.transactionParts;
     expect(readBack(transaction(compares(most)))).not.toBeNull();
@@ -207,7 +207,7 @@ describe("maxima of a transaction", () => {
     expect(readBack(transaction([], [], [nest(inner), rangeStep("a")]))).toBeNull();
   });
 
-  test("so deep, and not one level more", () => {
+  test("the nesting depth", () => {
     const deep = (levels: number): Transaction =>
       levels === 1 ? transaction([exists("a")]) : transaction([], [nest(deep(levels - 1))]);
     expect(readBack(deep(limits.transactionDepth))).not.toBeNull();
@@ -296,7 +296,7 @@ describe("[V1] a transaction that may change a key twice is refused", () => {
   });
 });
 
-test("a change makes history of the row before it, and of its own if it is a deletion", () => {
+test("a change supersedes the previous row, and a deletion also its own", () => {
   const removed: string[] = [];
   const list = [
     { key: "ka", mod: 2, previous: null, deleted: false },

@@ -14,7 +14,7 @@ const refused = (why: Refusal, at: number): Outcome => ({
   compactedRevision: revision(0),
 });
 
-describe("maxima", () => {
+describe("limits", () => {
   /** A store with `count` values of `bytes` bytes each. */
   function large(count: number, bytes: number): Driver {
     const driver = new Driver();
@@ -23,7 +23,7 @@ describe("maxima", () => {
   }
   const most = limits.transactionResultBytes;
 
-  test("[V2] what it answers is bounded, before anything is done", () => {
+  test("[V2] the response size is checked before anything changes", () => {
     const driver = large(3, most / 3);
     const changing = (...steps: Transaction["success"]) =>
       driver.one(txn(transaction([], [putStep("z", "1"), ...steps])));
@@ -45,7 +45,7 @@ describe("maxima", () => {
     expect(changing(deleteStep("k", "l"))).toMatchObject({ responses: [{}, { deleted: 3 }] });
   });
 
-  test("[V2] what its own steps put counts where later ones read it", () => {
+  test("[V2] values that the transaction puts count if later steps read them", () => {
     const driver = new Driver();
     const half = "x".repeat(most / 4);
     const steps = (reads: number) => [putStep("a", half), ...Array.from({ length: reads }, () => rangeStep("a"))];
@@ -53,7 +53,7 @@ describe("maxima", () => {
     expect(driver.one(txn(transaction([], steps(3))))).toMatchObject({ type: "txn" });
   });
 
-  test("[V2] what earlier steps make room for under a limit counts too", () => {
+  test("[V2] entries count if earlier steps move them within a range's limit", () => {
     const driver = large(4, most / 3);
     for (const name of ["k0000", "k0001"]) driver.one(put(name, "small"));
     // In key order, the first key is deleted. In revision order, the oldest key becomes the newest.
@@ -101,7 +101,7 @@ describe("maxima", () => {
     expect(driver.page("").entries).toHaveLength(1);
   });
 
-  test("[V2] it looks at no more keys than bound the time of an apply", () => {
+  test("[V2] the number of examined keys is limited, which bounds the time to apply", () => {
     const driver = new Driver();
     const names = Array.from({ length: 2000 }, (_, n) => String(n).padStart(6, "0"));
     for (let from = 0; from < names.length; from += 100) {
@@ -121,7 +121,7 @@ describe("maxima", () => {
     expect(driver.one(looks(enough + 1))).toMatchObject({ why: "too-many-keys" });
   });
 
-  test("a batch has room for so much: what finds none is busy, and may be asked again", () => {
+  test("a transaction that exceeds the batch's budget is busy and may be retried", () => {
     const driver = large(1, 500_000);
     const reads = () => driver.command(txn(transaction([], [rangeStep("k", "l"), rangeStep("k", "l")])));
     const outcomes = driver.apply(...Array.from({ length: 6 }, reads));
@@ -155,7 +155,7 @@ describe("maxima", () => {
   });
 });
 
-describe("[X1] what is remembered of a transaction", () => {
+describe("[X1] the stored outcome of a transaction", () => {
   /** A transaction that reads a value of `bytes` bytes. */
   const reading = (bytes: number) => {
     const driver = new Driver();
@@ -170,7 +170,7 @@ describe("[X1] what is remembered of a transaction", () => {
   test.each([
     ["small, in the batch's row", 100, 0],
     ["larger, in a row of its own", limits.briefOutcomeBytes, 1],
-  ])("[X1] a retry is told all of what was answered: %s", (_, bytes, rows) => {
+  ])("[X1] a retry gets the complete response: %s", (_, bytes, rows) => {
     const { driver, command } = reading(bytes);
     const [first] = driver.apply(command);
     expect(driver.sql.all("SELECT count(*) AS n FROM outcomes")).toEqual([{ n: rows }]);
@@ -180,7 +180,7 @@ describe("[X1] what is remembered of a transaction", () => {
     expect(loadFrom(driver).apply(command)).toEqual([first]);
   });
 
-  test("[X1] of a large answer only that it was carried out", () => {
+  test("[X1] for a large response records only that it was applied", () => {
     const { driver, command } = reading(limits.rememberedOutcomeBytes);
     const [first] = driver.apply(command);
     expect(first).toMatchObject({ responses: [{ type: "range" }, { type: "put" }] });

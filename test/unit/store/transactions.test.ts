@@ -209,15 +209,15 @@ describe("[V2] all comparisons against the state before, then all or nothing", (
   });
 });
 
-describe("[V4] what a transaction is answered follows from the log alone", () => {
-  test("[V4] it reads no revision of the past, not even one that everybody has", () => {
+describe("[V4] a transaction's result depends only on the log", () => {
+  test("[V4] it reads no past revision, even one that all replicas have", () => {
     const driver = filled();
     const past = (at: number) => transaction([], [putStep("c", "1"), rangeStep("a", "z", { revision: revision(at) })]);
     for (const at of [3, 4, 99]) expect(driver.one(txn(past(at)))).toEqual(refused("compacted", 4));
     expect(driver.store.revision).toBe(4);
   });
 
-  test("[V3] one that only reads, asked of a store, reads the past that is kept", () => {
+  test("[V3] a read-only transaction outside the log can read retained history", () => {
     const driver = filled();
     const past = (at: number) => transaction([], [rangeStep("a", "z", { revision: revision(at) })]);
     expect(driver.store.readTransaction(past(3))).toMatchObject({

@@ -51,7 +51,7 @@ describe("[L9] keys written behind their batches", () => {
     }
   });
 
-  test("[L9] wait, leave in the order of their keys with later batches, and are not looked for any more", () => {
+  test("[L9] are flushed in key order with later batches, and leave the buffer", () => {
     const { behind } = new Pair(200);
     for (let round = 0; round < 2; round += 1) behind.apply(...names.map((name) => behind.command(put(name, "1"))));
     expect(rowCount(behind)).toBe(0);
@@ -122,7 +122,7 @@ describe("[L9] keys written behind their batches", () => {
     expect(behind.rowsWritten(() => behind.page(""))).toBe(0);
   });
 
-  test("[L9] wait on where they are too few to matter", () => {
+  test("[L9] stay buffered if there are only a few", () => {
     const { behind } = new Pair(1_000);
     for (const name of ["a", "b", "c"]) behind.one(put(name, "1"));
     expect(behind.store.mayRest).toBe(false);
@@ -231,7 +231,7 @@ describe("[L9] keys written behind their batches", () => {
     expect(driver.store.firstKeptSlot).toBeGreaterThan(5);
   });
 
-  test("[L7] [L9] are in a snapshot, and nothing is made again after one", () => {
+  test("[L7] [L9] are included in a snapshot, and are not replayed after loading it", () => {
     const pair = new Pair(10_000);
     for (const name of names) pair.apply(put(name, name));
     const target = loadFrom(pair.behind);

@@ -15,7 +15,7 @@ describe("a back-off", () => {
     expect([0, 1, 9].map((failures) => backOffMs(failures, 50, 350, drawing(0)))).toEqual([25, 50, 175]);
   });
 
-  it("differs for those who failed together", () => {
+  it("differs between callers that failed together", () => {
     const random = seededRandom(1);
     const waits = Array.from({ length: 100 }, () => backOffMs(3, 50, 5_000, random));
     expect(new Set(waits).size).toBe(100);

@@ -19,15 +19,15 @@ function open() {
   return { sql, said };
 }
 
-describe("held writes", () => {
-  test("outside a turn nothing is held", () => {
+describe("buffered writes", () => {
+  test("nothing is buffered outside a step", () => {
     const { sql, said } = open();
     sql.all("INSERT INTO a VALUES (?)", 1);
     expect(said).toEqual(["INSERT INTO a VALUES (?) 1"]);
     expect(sql.hasBuffered).toBe(false);
   });
 
-  test("those of several turns are written together, in their order", () => {
+  test("of several steps are written together and in order", () => {
     const { sql, said } = open();
     sql.buffer(() => sql.all("INSERT OR REPLACE INTO a VALUES (?)", 1));
     sql.buffer(() => {
@@ -47,7 +47,7 @@ describe("held writes", () => {
     ]);
   });
 
-  test("are there for whoever reads their table, and wait while another one is read", () => {
+  test("are flushed by a read of their table, but not of another table", () => {
     const { sql, said } = open();
     sql.buffer(() => sql.all("INSERT INTO a VALUES (1)"));
     sql.buffer(() => sql.all("SELECT * FROM b"));
@@ -56,7 +56,7 @@ describe("held writes", () => {
     expect(said.slice(1)).toEqual(["[", "INSERT INTO a VALUES (1)", "]", "SELECT * FROM b JOIN a"]);
   });
 
-  test("of one turn are held all together or not at all", () => {
+  test("of one step are buffered all together or not at all", () => {
     const { sql, said } = open();
     sql.buffer(() => {
       sql.all("INSERT INTO a VALUES (1)");
@@ -75,7 +75,7 @@ describe("held writes", () => {
     expect(sql.hasBuffered).toBe(true);
   });
 
-  test("go with a statement that does more than write rows", () => {
+  test("are flushed by a statement that does more than write rows", () => {
     const { sql, said } = open();
     sql.buffer(() => {
       sql.all("CREATE TABLE a (x)");
@@ -95,7 +95,7 @@ describe("held writes", () => {
     expect(said).toHaveLength(1);
   });
 
-  test("a turn that fails leaves the next one as it should be", () => {
+  test("a failed step does not affect the next", () => {
     const { sql, said } = open();
     expect(() =>
       sql.buffer(() => {

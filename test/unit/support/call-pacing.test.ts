@@ -37,25 +37,25 @@ function rounds(pace: CallPacing, count: number, returnMs: number): number {
   return now + 4;
 }
 
-test("what a single client sends is never held up", () => {
+test("a single client's requests are never delayed", () => {
   expect(new CallPacing(10).nextAt(0, 1)).toBe(-Infinity);
   expect(paced(80).nextAt(0, 1)).toBe(-Infinity);
 });
 
-describe("with nothing under way", () => {
-  test("the next call leaves as soon as all are there who were, or wait already", () => {
+describe("with no call in flight", () => {
+  test("the next call leaves when all previous and waiting clients have a request", () => {
     const pace = after(2, 1);
     expect(pace.nextAt(0, 2)).toBeGreaterThan(2_000);
     expect(pace.nextAt(0, 3)).toBe(-Infinity);
   });
 
-  test("and without them after its gap", () => {
+  test("the next call leaves after the gap if clients do not return", () => {
     const at = after(2, 0).nextAt(0, 1);
     expect(at).toBeGreaterThanOrEqual(2_006);
     expect(at).toBeLessThanOrEqual(2_010);
   });
 
-  test("they are waited for as long as they have been taking, and no longer than a gap", () => {
+  test("the wait matches the clients' usual return time, up to the gap", () => {
     const quick = paced(4);
     const quickEnd = rounds(quick, 30, 7);
     expect(quick.nextAt(0, 1)).toBeGreaterThan(quickEnd + 7);
@@ -65,7 +65,7 @@ describe("with nothing under way", () => {
     expect(slow.nextAt(0, 1)).toBe(slowEnd + 10);
   });
 
-  test("and not at all, once they have been staying away", () => {
+  test("there is no wait for clients that have stopped returning", () => {
     const pace = paced(4);
     const ended = rounds(pace, 30, 500);
     expect(pace.nextAt(0, 1)).toBe(ended - 4 + 10);
@@ -91,7 +91,7 @@ describe("when a crowd has left", () => {
     expect(pace.nextAt(0, 1)).toBe(-Infinity);
   });
 
-  test("those who are left are waited for, and nobody else", () => {
+  test("only the remaining clients are waited for", () => {
     const pace = after(5, 0);
     for (let now = 2_010; now < 2_100; now += 20) {
       pace.requestsArrived(now, 2);
@@ -103,8 +103,8 @@ describe("when a crowd has left", () => {
   });
 });
 
-describe("with some under way", () => {
-  test("far away, one after the other leaves a gap apart, as many as the distance takes", () => {
+describe("with calls in flight", () => {
+  test("calls to a distant replica overlap, one gap apart", () => {
     const pace = paced(25);
     pace.callSent(1_000, 1);
     expect(pace.nextAt(1, 1)).toBe(1_010);
@@ -112,11 +112,11 @@ describe("with some under way", () => {
     expect(pace.nextAt(3, 1)).toBe(Infinity);
   });
 
-  test("near by there is one at a time, however slow it has become since", () => {
+  test("a near replica gets one call at a time, even if it has become slow", () => {
     expect(paced(4, 60, 90).nextAt(1, 5)).toBe(Infinity);
   });
 
-  test("what was quick is forgotten in the end: the way may have become longer", () => {
+  test("an old minimum latency expires, because the route may have changed", () => {
     const pace = paced(4);
     pace.callAnswered(40_000, 80, 0);
     expect(pace.nextAt(1, 1)).toBe(Infinity);
@@ -124,14 +124,14 @@ describe("with some under way", () => {
     expect(pace.nextAt(1, 1)).toBeLessThan(Infinity);
   });
 
-  test("as long as nothing is known, several may be", () => {
+  test("calls may overlap until a latency is known", () => {
     const pace = new CallPacing(10);
     pace.callSent(5, 1);
     expect(pace.nextAt(7, 1)).toBe(15);
   });
 });
 
-describe("with too much to do", () => {
+describe("under CPU load", () => {
   /** Calls take 30 ms, because of either distance or load. */
   function slow(lateMs: number): CallPacing {
     const pace = paced(...Array.from({ length: 20 }, () => 30));
@@ -139,7 +139,7 @@ describe("with too much to do", () => {
     return pace;
   }
 
-  test("who wakes late sends one call at a time, and waits longer for more", () => {
+  test("late timers cause one call at a time and longer waits", () => {
     const far = slow(0);
     far.callSent(1_000, 1);
     expect(far.nextAt(1, 1)).toBe(1_010);
@@ -149,7 +149,7 @@ describe("with too much to do", () => {
     expect(busy.nextAt(0, 0)).toBeGreaterThan(1_035);
   });
 
-  test("what a single client sends leaves at once all the same", () => {
+  test("a single client's requests still leave at once", () => {
     expect(slow(50).nextAt(0, 1)).toBe(-Infinity);
   });
 
@@ -159,14 +159,14 @@ describe("with too much to do", () => {
     expect(pace.nextAt(0, 0)).toBeLessThanOrEqual(1_080);
   });
 
-  test("it passes", () => {
+  test("pacing returns to normal when the load ends", () => {
     const pace = slow(50);
     for (let ring = 0; ring < 50; ring += 1) pace.timerRang(0);
     pace.callSent(1_000, 1);
     expect(pace.nextAt(1, 1)).toBe(1_010);
   });
 
-  test("and is forgotten where nobody waits any more", () => {
+  test("the load estimate fades when no request waits", () => {
     const pace = slow(50);
     for (let now = 100_000; now < 200_000; now += 10_000) {
       pace.callSent(now - 30, 1);

@@ -13,7 +13,7 @@ const worked = [
 ];
 
 describe("the clock filter", () => {
-  it("lets the least delay speak, and weighs the others' dispersion", () => {
+  it("selects the sample with the least delay, and weights the others' dispersion", () => {
     const filter = new ClockFilter(1e-9);
     for (const sample of worked) filter.add(sample);
     const filtered = filter.read(192);
@@ -46,7 +46,7 @@ describe("the clock filter", () => {
     expect(filter.add({ offset: 3, delay: 0.5, dispersion: 0, at: 3 })?.offset).toBe(3);
   });
 
-  it("forgets after eight polls that nobody answered", () => {
+  it("drops its samples after eight unanswered polls", () => {
     const filter = new ClockFilter(1e-9);
     filter.add({ offset: 1, delay: 1, dispersion: 0, at: 1 });
     for (let i = 0; i < 7; i += 1) filter.miss();
@@ -55,7 +55,7 @@ describe("the clock filter", () => {
     expect(filter.read(2)).toBeNull();
   });
 
-  it("takes a known drift for no jitter", () => {
+  it("does not count known drift as jitter", () => {
     const filter = new ClockFilter(1e-9);
     for (let at = 0; at < 8; at += 1) filter.add({ offset: at * 1e-4, delay: 1, dispersion: 0, at });
     expect(filter.read(8, 1e-4)?.jitter).toBeLessThan(1e-8);

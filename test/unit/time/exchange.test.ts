@@ -29,7 +29,7 @@ describe("exchange", () => {
     expect(exchange(stamps(0, 10, 10, 20), 1)).toEqual({ offset: 0, delay: 20, errorBound: 11 });
   });
 
-  it("bounds the error however unlike the two ways are", () => {
+  it("bounds the error for any path asymmetry", () => {
     const ms = fc.integer({ min: 0, max: 100_000 });
     fc.assert(
       fc.property(ms, ms, ms, fc.integer({ min: -1_000_000, max: 1_000_000 }), (there, inside, back, difference) => {

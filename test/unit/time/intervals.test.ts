@@ -15,14 +15,14 @@ const assumptions = { driftPpm: 200, wanderPpm: 50, steadyMs: 7_200_000 };
 const drift = assumedRate(assumptions);
 
 describe("causality intervals", () => {
-  it("hold the truth and are unbiased in the middle: a tick of 1 ms, frozen stamps", () => {
+  it("contain the true offset and have an unbiased midpoint with 1 ms ticks and frozen timestamps", () => {
     const answered = { t1: 0, t2: 10, t3: 10, t4: 10 };
     const interval = causalityInterval(answered, { own: 0, theirs: 1 });
     expect(interval).toEqual({ low: 0, high: 11 });
     expect(middle(interval)).toBe(5.5);
   });
 
-  it("hold the truth whatever the ways, the ticks and the clocks' difference", () => {
+  it("contain the true offset for any delays, ticks and offsets", () => {
     const ms = fc.double({ min: 0, max: 1000, noNaN: true });
     const tick = fc.constantFrom(0, 0.1, 1, 3, 16);
     const difference = fc.double({ min: -1e6, max: 1e6, noNaN: true });
@@ -43,7 +43,7 @@ describe("causality intervals", () => {
     );
   });
 
-  it("of one source, put together and aged, hold the truth while its rate keeps to assumption A", () => {
+  it("of one source, combined and aged, contain the true offset under assumption A", () => {
     const exchangeAt = fc.record({
       pause: fc.double({ min: 1, max: 100_000, noNaN: true }),
       out: fc.double({ min: 0, max: 300, noNaN: true }),
@@ -73,11 +73,11 @@ describe("causality intervals", () => {
 });
 
 describe("rates", () => {
-  it("grow an interval by all that may have happened", () => {
+  it("widen an interval by the maximum drift", () => {
     expect(grown({ low: -1, high: 1, at: 1000 }, { low: -1e-4, high: 2e-4 }, 11_000)).toEqual({ low: -2, high: 3 });
   });
 
-  it("are what is assumed until something is measured, and then the mean and its wander", () => {
+  it("use the assumed bounds until measured, then the mean and its wander", () => {
     expect(rateInterval([], assumptions)).toEqual(drift);
     const measured = rateInterval(
       [
@@ -90,7 +90,7 @@ describe("rates", () => {
     expect(measured?.high).toBeCloseTo((102 + 50) * 1e-6, 12);
   });
 
-  it("say so when no rate explains what was measured", () => {
+  it("report measurements that no rate explains", () => {
     const jumped = [
       { low: -1, high: 1, at: 0 },
       { low: 999, high: 1001, at: 100_000 },

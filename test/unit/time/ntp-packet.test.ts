@@ -68,7 +68,7 @@ describe("decodePacket", () => {
     expect(encodePacket(packet)).toEqual(bytes);
   });
 
-  it("never throws, and takes 48 bytes and whole words behind them only", () => {
+  it("never throws, and accepts only 48 bytes followed by whole words", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(decodePacket(bytes) === null).toBe(bytes.length < packetBytes || bytes.length % 4 !== 0);

@@ -106,12 +106,12 @@ describe("contradictionsIn", () => {
     ["when the second is repeated", Date.UTC(2027, 0, 1), 0],
     ["hours earlier, where a clock may spread it", Date.UTC(2026, 11, 31, 13), 0],
     ["at another time", Date.UTC(2026, 11, 30), 1],
-  ])("takes a second around a leap second for no proof: %s", (_, midnight, count) => {
+  ])("does not count a leap second as a contradiction: %s", (_, midnight, count) => {
     expect(contradictionsIn([at(midnight + 990), at(midnight + 500)])).toHaveLength(count);
     expect(contradictionsIn([at(midnight + 2000), at(midnight + 900)])).toHaveLength(1);
   });
 
-  it("never accuses clocks that kept their word", () => {
+  it("never reports clocks that are within their bounds", () => {
     const step = fc.record({
       passed: fc.nat(1000),
       radius: fc.nat(50),

@@ -33,7 +33,7 @@ describe("regression", () => {
     expect(line?.slopeDeviation).toBeCloseTo(0, 9);
   });
 
-  it("forgets what lies before a bend", () => {
+  it("drops the samples before a change of slope", () => {
     const random = seededRandom(2);
     const points = Array.from({ length: 64 }, (_, at) => ({
       at,
@@ -51,13 +51,13 @@ describe("regression", () => {
     expect(regress(points, 63)?.samples).toBeGreaterThan(40);
   });
 
-  it("listens less to those that may be further off", () => {
+  it("gives less weight to samples with larger errors", () => {
     const sure = Array.from({ length: 8 }, (_, at) => ({ at, offset: at % 2 === 0 ? 0.1 : -0.1, spread: 1 }));
     const line = regress([...sure, { at: 8, offset: 100, spread: 1000 }], 8);
     expect(Math.abs(line?.intercept ?? NaN)).toBeLessThan(0.5);
   });
 
-  it("says nothing of two points, or of points of one instant", () => {
+  it("returns no line for two points, or for points at one instant", () => {
     const point = { at: 1, offset: 1, spread: 1 };
     expect(regress([point, { ...point, at: 2 }], 2)).toBeNull();
     expect(regress([point, point, point, point], 2)).toBeNull();

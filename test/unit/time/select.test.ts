@@ -43,12 +43,12 @@ describe("selection by interval majority", () => {
     expect(select(five, 5, 4)).toEqual({ refusal: "no-majority" });
   });
 
-  it("silence does not make a majority of the rest", () => {
+  it("silent sources do not lower the required majority", () => {
     expect(select([around(0, 1), around(0, 1)], 5)).toEqual({ refusal: "too-few-answers" });
     expect(select([], 5)).toEqual({ refusal: "no-answers" });
   });
 
-  it("promises the whole part that a majority holds, not the part on which most agree", () => {
+  it("returns the whole interval that a majority covers, not only the largest overlap", () => {
     // Two falsetickers overlap two of three correct sources on [4, 5]. The three correct ones contain the true value 1.
     const selected = select([
       { low: 0, high: 2 },
@@ -60,7 +60,7 @@ describe("selection by interval majority", () => {
     expect(selected).toMatchObject({ agreed: { low: 1, high: 5 } });
   });
 
-  it("always holds the truth while more than half are honest, whatever the others say", () => {
+  it("always contains the true offset if more than half of the sources are correct", () => {
     const number = fc.integer({ min: -1000, max: 1000 });
     const honest = fc.tuple(fc.nat(100), fc.nat(100));
     const liar = fc.tuple(number, fc.nat(500));

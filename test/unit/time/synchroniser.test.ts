@@ -59,8 +59,8 @@ class World {
 const three = ["weur", "enam", "apac"];
 const honest = (_: string, unixMs: number): number => Math.floor(unixMs);
 
-describe("what is promised", () => {
-  it("nothing before the first agreement", () => {
+describe("the guaranteed time", () => {
+  it("is unknown before the first agreement", () => {
     const world = new World(three, honest);
     expect(world.synchroniser.read(0)).toMatchObject({
       earliest: -Infinity,
@@ -71,7 +71,7 @@ describe("what is promised", () => {
     });
   });
 
-  it("an interval with the truth in it, that grows until somebody agrees again", () => {
+  it("is an interval that contains the true time and widens until the next agreement", () => {
     const world = new World(three, honest);
     world.runUntil(10_000);
     const { earliest, latest, estimate, status, voidAfter } = world.synchroniser.read(world.now);
@@ -102,7 +102,7 @@ describe("what is promised", () => {
     });
   });
 
-  it("a jump of wall clock against base is a doubt until a majority has spoken", () => {
+  it("is in doubt after a wall clock jump, until a majority answers", () => {
     const world = new World(three, honest);
     world.runUntil(10_000);
     expect(world.synchroniser.observe(10_000, unixStart)).toBe(false);
@@ -162,7 +162,7 @@ describe("what is promised", () => {
 });
 
 describe("rounds and plans", () => {
-  it("begins with eight exchanges each, and goes on with four, ever more seldom", () => {
+  it("begins with eight exchanges per source, then uses four at growing intervals", () => {
     const world = new World(three, honest);
     world.runUntil(5000);
     expect(world.asked).toBe(24);
@@ -197,7 +197,7 @@ describe("rounds and plans", () => {
     expect(world.concluded).toHaveLength(3);
   });
 
-  it("asks nobody who forbade it, and takes each answer once", () => {
+  it("does not ask a source that denied access, and uses each answer once", () => {
     const synchroniser = new Synchroniser(["one"], defaultSettings, seededRandom(1));
     let step = synchroniser.wake(0);
     while (step.ask.length === 0) step = synchroniser.wake(step.wakeAt);

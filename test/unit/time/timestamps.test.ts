@@ -58,7 +58,7 @@ describe("64-bit timestamps", () => {
     expect(differenceSeconds(before, after)).toBeCloseTo(-1.5, 8);
   });
 
-  it("never says 'unknown' of an instant", () => {
+  it("never encode an instant as 'unknown'", () => {
     expect(fromUnixMs(Date.UTC(2036, 1, 7, 6, 28, 16))).not.toBe(unknownTimestamp);
   });
 

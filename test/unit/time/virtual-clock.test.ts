@@ -42,7 +42,7 @@ describe("the virtual clock", () => {
     expect(behind.read(30_000)).toBeCloseTo(28_000, 6);
   });
 
-  it("believes nobody beyond the panic limit, unless its base may have slept", () => {
+  it("ignores offsets beyond the panic limit, unless the machine may have slept", () => {
     const clock = settled();
     expect(clock.follow(1000, target(1_000_001), false)).toBe("panic");
     expect(clock.read(1000)).toBe(1000);

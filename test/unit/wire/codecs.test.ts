@@ -265,7 +265,7 @@ const clientReplies: readonly ClientReply[] = [
   },
 ];
 
-it("a region beside the body is a hint: what could be none is as if it were not there", () => {
+it("the region in the envelope is a hint, and an invalid one is ignored", () => {
   const [request] = clientRequests;
   const text = client.encodeClientReply(clientReplies[0] as ClientReply, "us-west");
   expect(client.decodeClientReply(text)).toMatchObject({ ok: true, region: "us-west" });
@@ -317,7 +317,7 @@ describe.each(kinds)("[W1] %s", (_, messages, encode, decode) => {
     }
   });
 
-  it("nor of what a field holds", () => {
+  it("the same holds for nested fields", () => {
     for (const message of each) {
       const { body } = JSON.parse(text(message)) as { body: Record<string, unknown> };
       for (const [name, held] of Object.entries(body)) {

@@ -136,7 +136,7 @@ describe("the writer", () => {
     );
   });
 
-  it("leaves out what does not fit, whole records, and says so", () => {
+  it("omits whole records that do not fit, and reports the truncation", () => {
     fc.assert(
       fc.property(records, records, fc.integer({ min: 60, max: 600 }), (answers, additionals, atMost) => {
         const bytes = encodeReply(query(web, dnsTypes.ANY, { edns }), reply(answers, { additionals }), atMost);
@@ -163,7 +163,7 @@ describe("the writer", () => {
     }
   });
 
-  it("points no further than a pointer reaches", () => {
+  it("uses compression pointers only within their range", () => {
     const many = Array.from({ length: 700 }, (_, i): DnsRecord => ({
       name: [`label-${i}`, "elsewhere"],
       ttl: 1,
@@ -299,7 +299,7 @@ describe("parseQuery", () => {
     expect(parseQuery(bytes)).toMatchObject({ type: "refused", refusal: { code: dnsCodes.FORMERR } });
   });
 
-  it("has a verdict on any bytes", () => {
+  it("accepts or rejects any bytes without throwing", () => {
     const mutated = fc
       .tuple(fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255))), fc.nat(good.length))
       .map(([changes, length]) => {
@@ -321,7 +321,7 @@ describe("parseQuery", () => {
 });
 
 describe("names", () => {
-  it("end, however their pointers lead", () => {
+  it("are read in finite time despite pointer loops", () => {
     // 0: a.<4>; 4: b.<0>
     expect(readName(Uint8Array.of(1, 0x61, 0xc0, 4, 1, 0x62, 0xc0, 0), 4)).toBeNull();
     expect(readName(Uint8Array.of(1, 0x61, 0, 0, 1, 0x62, 0xc0, 0), 4)).toEqual({ name: ["b", "a"], end: 8 });
@@ -348,7 +348,7 @@ describe("names", () => {
   });
 });
 
-describe("passing on", () => {
+describe("forwarding", () => {
   const answers = Array.from({ length: 40 }, (_, i): DnsRecord => ({
     name: web,
     ttl: 30 + i,
@@ -359,13 +359,13 @@ describe("passing on", () => {
   const places = parseAnswer(bytes);
   if (places === null) throw new Error("unreachable");
 
-  it("knows how long an answer holds", () => {
+  it("computes the TTL of an answer", () => {
     expect(lifetimeOf(bytes, places)).toBe(30);
     const none = encodeReply(query(web, 1, { edns }), emptyReply(dnsCodes.REFUSED));
     expect(lifetimeOf(none, parseAnswer(none) ?? places)).toBe(0);
   });
 
-  it("gives an answer another id, other letters and another age", () => {
+  it("rewrites an answer's id, letter case and age", () => {
     const other = { ...header, id: 7, recursionDesired: false };
     const decoded = packet.decode(Buffer.from(adaptAnswer(bytes, places, other, ["wEB", "SERVICE", "synod"], 31)));
     expect(decoded).toMatchObject({ id: 7, flag_rd: false, flag_aa: true });
@@ -381,7 +381,7 @@ describe("passing on", () => {
     ]);
   });
 
-  it("cuts to what fits: the additional section first, in silence", () => {
+  it("truncates the additional section first, without setting TC", () => {
     expect(truncateAnswer(bytes, places, bytes.length)).toBe(bytes);
     const less = packet.decode(Buffer.from(truncateAnswer(bytes, places, bytes.length - 1)));
     expect(less.flag_tc).toBe(false);

@@ -38,12 +38,12 @@ function received(reply: ClientReply): ClientReply {
 }
 
 describe("an answer that is too large for one message", () => {
-  it("[U1] says so, instead of being no answer", () => {
+  it("[U1] is replaced by a failure that reports this", () => {
     expect(received(lease(1_000))).toMatchObject({ type: "result" });
     expect(received(lease(2_000))).toMatchObject({ type: "failed", failure: "too-large", outcome: "not-applied" });
   });
 
-  it("[U1] tells what each part of a batch came to, as far as there is room", () => {
+  it("[U1] reports the result of each part of a batch that fits", () => {
     const reply = received({ type: "batch", replies: [put, lease(1_000), lease(1_000), put, lease(1)] });
     expect(reply).toMatchObject({
       replies: [put, { type: "result" }, { type: "failed", failure: "too-large" }, put, { type: "result" }],

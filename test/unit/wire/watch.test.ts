@@ -29,7 +29,7 @@ const put = (key: Uint8Array, at: number, value: Uint8Array = utf8("v")): StoreE
 });
 const at = (...revisions: readonly number[]) => revisions.map((one) => put(utf8("a"), one));
 
-describe("a place", () => {
+describe("a position", () => {
   it.each([place(1), place(13), place(13, 2), place(Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)])(
     "%j is read as it was written",
     (one) => {
@@ -82,7 +82,7 @@ describe("[N2] a page", () => {
     }
   });
 
-  it("is told revision by revision, each with the place after it", () => {
+  it("is split by revision, each with the position after it", () => {
     expect(byRevision({ events: at(3, 3, 5), next: place(9) })).toEqual([
       { revision: 3, events: at(3, 3), more: false, next: place(4) },
       { revision: 5, events: at(5), more: false, next: place(6) },
@@ -137,7 +137,7 @@ describe("a client's message", () => {
     '{"type":"ack","next":"0"}',
     '{"type":"progress","more":1}',
     '{"type":"constructor"}',
-  ])("is not %j, and is told why", (text) => {
+  ])("%j is rejected with a reason", (text) => {
     expect(decodeWatchMessage(text)).toMatchObject({
       type: "malformed",
       reason: expect.stringMatching(/\S/) as unknown,

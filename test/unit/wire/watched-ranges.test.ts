@@ -26,11 +26,11 @@ const watch = (also: readonly KeyRange[]): WatchRequest => ({
   waitMs: limits.watchWaitMs,
 });
 
-it("[W1] comes back as it went", () => {
+it("[W1] survives a round trip", () => {
   expect(decodeClientRequest(encodeClientRequest(watch(ranges)))).toEqual({ ok: true, body: watch(ranges) });
 });
 
-it("[W1] of none besides, of too many, or of something else is refused", () => {
+it("[W1] an empty, oversized or malformed list of further ranges is rejected", () => {
   const isTaken = (also: readonly KeyRange[]) => decodeClientRequest(encodeClientRequest(watch(also))).ok;
   const many = (count: number): readonly KeyRange[] => Array(count).fill(ranges[1]) as KeyRange[];
   expect([0, 1, limits.watchRanges, limits.watchRanges + 1].map((count) => isTaken(many(count)))).toEqual([

@@ -5,7 +5,7 @@ import { configOf } from "../../../workers/config.ts";
 const variables = { SYNOD_REGIONS: "wnam,enam,weur", SYNOD_CLUSTER: "c" };
 
 describe("the datacenter", () => {
-  it("is called like the cluster unless it has a name of its own, in small letters", () => {
+  it("defaults to the cluster's name, and is in lower case", () => {
     expect(configOf({ ...variables, SYNOD_CLUSTER: "Mine" }).datacenter).toBe("mine");
     expect(configOf({ ...variables, SYNOD_DATACENTER: "DC1" }).datacenter).toBe("dc1");
     expect(configOf({ ...variables, SYNOD_DATACENTER: "" }).datacenter).toBe("c");
@@ -42,7 +42,7 @@ describe("the guard against mass expiry", () => {
     ["SYNOD_MASS_EXPIRY_HOLD_TTLS", "0"],
     ["SYNOD_MASS_EXPIRY_HOLD_TTLS", "101"],
     ["SYNOD_MASS_EXPIRY_HOLD_TTLS", "0x3"],
-  ])("is refused by name where a number makes no sense: %s=%s", (name, value) => {
+  ])("names the variable with an invalid number: %s=%s", (name, value) => {
     expect(() => configOf({ ...variables, [name]: value })).toThrow(name);
   });
 });

@@ -50,7 +50,7 @@ describe("two machines with an agent each", () => {
     expect(await passing(consul)).toEqual(["host-1"]);
   });
 
-  it("are told when the name of a machine is none", async () => {
+  it("get an error for an invalid machine name", async () => {
     expect(await new ConsulGateway().refused("GET", "/agent/a%20b/v1/agent/services")).toEqual([
       400,
       "Invalid node name in /agent/{node}/v1",

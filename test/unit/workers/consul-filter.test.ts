@@ -117,14 +117,14 @@ describe("a filter", () => {
     expect(holds(text)).toBe(expected);
   });
 
-  it("finds nothing in a list without elements, and takes null for nothing", () => {
+  it("finds nothing in an empty list, and treats null as empty", () => {
     expect(holds("Checks.Status != passing", { ...web, Checks: [] })).toBe(false);
     expect(holds("Tags is empty", { ...web, Tags: null })).toBe(true);
     expect(holds("Meta.zone == a", { ...web, Meta: null })).toBe(false);
   });
 });
 
-describe("what is no filter", () => {
+describe("an invalid filter", () => {
   it.each([
     ["Colour == red", 'Selector "Colour" is not valid'],
     ["Node.Colour == red", 'Selector "Node.Colour" is not valid'],

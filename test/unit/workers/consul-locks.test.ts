@@ -90,7 +90,7 @@ describe("a session", () => {
   });
 });
 
-it("a released key keeps its index when nobody knows any more when it was released", async () => {
+it("a released key keeps its index after the release was compacted", async () => {
   const store = new OneStore();
   const [one, two] = [await newSession(store, { LockDelay: "0s" }), await newSession(store, { LockDelay: "0s" })];
   await ask(store, "PUT", `kv/l?acquire=${one}`, "v");

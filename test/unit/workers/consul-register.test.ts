@@ -57,7 +57,7 @@ describe("a service", () => {
     });
   });
 
-  it("takes what clients send for nothing", () => {
+  it("accepts the empty values that clients send", () => {
     const nothing = { ID: "", Tags: null, Address: "", Meta: null, Weights: null, Check: null, Checks: [], Kind: "" };
     const mesh = {
       Proxy: { Mode: "", MeshGateway: {}, Expose: {} },
@@ -68,7 +68,7 @@ describe("a service", () => {
     expect(service({ Name: "Web", ...nothing, ...mesh })).toEqual(service({ Name: "Web" }));
   });
 
-  it("stands in the region that it names", () => {
+  it("is in the region that it names", () => {
     expect(service({ Name: "web", Locality: { Region: "enam", Zone: "x" } }).record.region).toBe("enam");
   });
 });
@@ -120,7 +120,7 @@ describe("a check", () => {
     expect(asRegistered(check(sent).definition)).toMatchObject(expected);
   });
 
-  it("says what it is told to say, or that it is critical", () => {
+  it("starts with the given status, or as critical", () => {
     expect(check({ TTL: "1s" })).toMatchObject({ state: { status: "critical", output: "" }, isExplicit: false });
     expect(check({ TTL: "1s", Status: "warning", Output: "x" })).toMatchObject({
       state: { status: "warning", output: "x" },
@@ -227,7 +227,7 @@ it("cuts an output to what is kept, and never through a character", () => {
   expect(long.isWellFormed()).toBe(true);
 });
 
-it("knows a caller by the platform's word alone", () => {
+it("takes a caller's address only from the platform", () => {
   expect(callerOf(new Headers({ "cf-connecting-ip": "2001:db8::1" }))).toBe("2001:db8::1");
   expect(callerOf(new Headers({ "x-forwarded-for": "203.0.113.1" }))).toBe("127.0.0.1");
 });

@@ -100,7 +100,7 @@ describe("a lock", () => {
     expect(decide([lock(one)], world(held, sessionNamed(one))).changes.size).toBe(0);
   });
 
-  it("is kept from all for the lock-delay", () => {
+  it("cannot be acquired during the lock-delay", () => {
     const delayed = { a: { pair: pair("a"), delayed: true } };
     const decision = decide([lock(two)], world(delayed, sessionNamed(two)));
     expect(decision.failures).toEqual([{ step: 0, what: 'failed to lock key "a" due to lock delay', no: true }]);
@@ -142,7 +142,7 @@ describe("a transaction", () => {
     expect(after(decision, "a")).toMatchObject({ createIndex: pendingIndex });
   });
 
-  it("takes a tree away but for what it sets afterwards", () => {
+  it("deletes a tree, except for the keys that it sets afterwards", () => {
     const found = world({ "t/a": { pair: pair("t/a") }, "t/b": { pair: pair("t/b") } });
     const steps: readonly Step[] = [
       { verb: "get-tree", key: key("t/") },
@@ -174,13 +174,13 @@ describe("a key put together from its rows", () => {
   });
   const meta = (mod: number, held = true) => row(encodeMeta({ flags: "9", lockIndex: 2, held }), 3, mod);
 
-  it("has nothing of what was written for an earlier one", () => {
+  it("inherits nothing from an earlier key with its name", () => {
     const rows = { pair: row(utf8("v"), 10, 10), meta: meta(8), holder: row(utf8(one), 8, 8) };
     expect(pairOf(key("a"), rows)).toMatchObject({ flags: "0", lockIndex: 0, session: null, modifyIndex: 10 });
     expect(wasReleased(rows)).toBe(false);
   });
 
-  it("changed last when its holder went", () => {
+  it("counts the end of its holder as its last change", () => {
     const rows = { pair: row(utf8("v"), 5, 8), meta: meta(8), holder: null };
     expect(wasReleased(rows)).toBe(true);
     expect(pairOf(key("a"), rows)).toMatchObject({ flags: "9", lockIndex: 2, session: null, modifyIndex: 9 });

@@ -159,7 +159,7 @@ describe("a read", () => {
 });
 
 describe("an error", () => {
-  it("is told as Consul tells it", () => {
+  it("has Consul's format", () => {
     const said = (error: unknown, method = "GET") => {
       const { status, message } = consulErrorOf(error, method);
       return [status, message];

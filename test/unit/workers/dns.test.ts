@@ -84,7 +84,7 @@ describe("a service", () => {
     expect(found("AAAA", three).answers).toEqual(["web.service.synod. 28 2001:db8::1"]);
   });
 
-  it("has SRV with a target for each address, the nearer the lower, as heavy as it is healthy", () => {
+  it("has an SRV record per address, with priority by distance and weight by health", () => {
     const some = [
       instance("a"),
       instance("b", { region: regionName("enam"), status: "warning", address: "::1" }),
@@ -105,14 +105,14 @@ describe("a service", () => {
     });
   });
 
-  it("has TXT with what an instance says of itself, one record each", () => {
+  it("has one TXT record per instance", () => {
     const meta = { zone: "a", 'quo"te': "x", long: "x".repeat(250) };
     expect(found("TXT", [instance("a", { tags: ["v1", "grün"], meta })]).answers).toEqual([
       'web.service.synod. 16 "instance=a" "region=weur" "tag=v1" "tag=grün" "meta.zone=a" "meta.quo\\"te=x"',
     ]);
   });
 
-  it("has all of it where all is asked for", () => {
+  it("has all records for ANY", () => {
     const { answers, additionals } = found("ANY", [instance("a")]);
     expect(answers.map((line) => line.split(" ")[1])).toEqual(["1", "33", "16"]);
     expect(additionals).toEqual(["0a000001.addr.synod. 1 10.0.0.1"]);
@@ -127,7 +127,7 @@ describe("a service", () => {
     expect(found("A", [...hosts, instance("c")]).answers).toEqual(["web.service.synod. 1 10.0.0.1"]);
   });
 
-  it("is where its node is, if it has no address of its own; or nowhere", () => {
+  it("uses its node's address if it has none, or has no address", () => {
     const there = instance("a", { address: "", nodeAddress: "10.9.9.9" });
     expect(found("A", [there]).answers).toEqual(["web.service.synod. 1 10.9.9.9"]);
     expect(found("SRV", [there]).additionals).toEqual(["0a090909.addr.synod. 1 10.9.9.9"]);
@@ -135,13 +135,13 @@ describe("a service", () => {
     expect(nowhere).toMatchObject({ status: 0, answers: [], authorities: [soa] });
   });
 
-  it("is there without a type it does not have, and not there without instances", () => {
+  it("gives NODATA for a missing type, and NXDOMAIN without instances", () => {
     expect(found("MX", [instance("a")])).toEqual({ status: 0, answers: [], authorities: [soa], additionals: [] });
     expect(found("AAAA", [instance("a")])).toMatchObject({ status: 0, authorities: [soa] });
     expect(found("A", [])).toEqual({ status: 3, answers: [], authorities: [soa], additionals: [] });
   });
 
-  it("is answered in the question's letters and zone", () => {
+  it("is answered in the question's letter case and zone", () => {
     const question = ask("SRV", "wEb.Service.CONSUL");
     const { answers, additionals } = said(question, serviceReply(question, serial, [instance("a")], regions));
     expect(answers).toEqual(["wEb.Service.CONSUL. 33 1 5 8080 0a000001.addr.CONSUL."]);

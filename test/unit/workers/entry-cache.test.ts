@@ -39,7 +39,7 @@ const written = (at: number): ClientReply => ({
   revision: revision(at),
 });
 
-describe("what a gateway remembers of a key", () => {
+describe("a key in the gateway's cache", () => {
   let cache = new EntryCache(limits.quietStoreMs);
   let clock = 1_000;
 
@@ -67,7 +67,7 @@ describe("what a gateway remembers of a key", () => {
     expect(recall(get("a"))).toBeNull();
   });
 
-  it("holds on as long as the replica stands at its revision, and no longer", () => {
+  it("is valid only while the replica stays at its revision", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     clock += limits.cachedEntryMs;
     hear(get("b"), answer(3, null));
@@ -77,20 +77,20 @@ describe("what a gateway remembers of a key", () => {
     expect(recall(get("a"))).toBeNull();
   });
 
-  it("is read anew in the end, though nothing was written", () => {
+  it("is eventually read again, even without writes", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     clock += limits.cachedEntryLifeMs;
     hear(get("b"), answer(3, null));
     expect(recall(get("a"))).toBeNull();
   });
 
-  it("[R3] is told to no session that has seen more", () => {
+  it("[R3] is not served to a session that has seen a later revision", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     expect(recall(get("a", { type: "session", atLeast: revision(3) }))).not.toBeNull();
     expect(recall(get("a", { type: "session", atLeast: revision(4) }))).toBeNull();
   });
 
-  it("[R4] is no older than allowed, and never of an unknown age then", () => {
+  it("[R4] is served under an age limit only if its age is known and within it", () => {
     hear(get("a"), answer(3, entryOf("a", 3), 5));
     expect(recall(get("a", { type: "local", maxAgeMs: 15 }))).not.toBeNull();
     expect(recall(get("a", { type: "local", maxAgeMs: 14 }))).toBeNull();
@@ -132,7 +132,7 @@ describe("what a gateway remembers of a key", () => {
     expect(recall(get("a"))).toMatchObject({ revision: 8 });
   });
 
-  it("[R5] is foreseen while the store is quiet, and inferred at the very revision that another was told", () => {
+  it("[R5] is predicted while the store is idle, and confirmed by another read at the same revision", () => {
     hear(get("a", linearizable), answer(3, entryOf("a", 3)));
     const foreseen = (key: string): boolean => cache.foresees(replica, get(key, linearizable), cache.now(clock));
     expect(foreseen("a")).toBe(false);

@@ -32,7 +32,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 describe("an event stream", () => {
-  it("frames what it is told, several events to a step and none", async () => {
+  it("frames steps with several events or none", async () => {
     async function* source(): EventSource {
       yield [
         { event: "a", data: { text: "one\ntwo" }, id: "1" },
@@ -55,7 +55,7 @@ describe("an event stream", () => {
     expect(text).toBe('event: a\ndata: "1\\u20282\\u20293\\u00854"\n\n');
   });
 
-  it("is not kept by anybody on the way", async () => {
+  it("forbids caching by intermediaries", async () => {
     const { headers } = await eventStream(context, alive, never());
     expect(Object.fromEntries(headers)).toMatchObject({
       "content-type": "text/event-stream",
@@ -64,7 +64,7 @@ describe("an event stream", () => {
     });
   });
 
-  it("asks for no step that the client has no room for", async () => {
+  it("respects the client's backpressure", async () => {
     let steps = 0;
     async function* source(): EventSource {
       for (;;) yield [{ event: "n", data: (steps += 1) }];
@@ -77,7 +77,7 @@ describe("an event stream", () => {
     expect(steps).toBe(3);
   });
 
-  it("gives a sign of life when there is nothing to tell, and loses no step by it", async () => {
+  it("sends heartbeats while idle without losing a step", async () => {
     const { promise, resolve } = Promise.withResolvers<readonly ServerEvent[]>();
     async function* source(): EventSource {
       yield [{ event: "first", data: 1 }];
@@ -95,7 +95,7 @@ describe("an event stream", () => {
     expect(await told).toBe("event: late\ndata: 2\n\n");
   });
 
-  it("is no stream when its first step fails", async () => {
+  it("does not start if its first step fails", async () => {
     const source = (async function* (): EventSource {
       await Promise.reject(new Problem("revision-compacted", "gone"));
       yield [];
@@ -103,7 +103,7 @@ describe("an event stream", () => {
     await expect(eventStream(context, alive, source)).rejects.toThrow("gone");
   });
 
-  it("tells a later problem, and from where to go on, and ends", async () => {
+  it("ends with a later problem and the position at which to resume", async () => {
     async function* source(): EventSource {
       yield [{ event: "first", data: 1, id: "7.2" }];
       throw new Problem("no-quorum", "nobody answers");
@@ -121,7 +121,7 @@ describe("an event stream", () => {
     expect(await textOf(reader)).toBeNull();
   });
 
-  it("lets nothing out that was not meant to be seen", async () => {
+  it("does not leak internal errors", async () => {
     const log = vi.spyOn(console, "error").mockImplementation(() => undefined);
     async function* source(): EventSource {
       yield [];

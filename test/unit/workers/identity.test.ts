@@ -35,7 +35,7 @@ describe("the id of a write", () => {
 });
 
 describe("the fingerprint of a write", () => {
-  it("[X1] tells the lock and its token from others", async () => {
+  it("[X1] distinguishes locks and tokens", async () => {
     const guards = ["qa", "qb"].flatMap((queue) =>
       [7, 8].map((token) => ({ queue: byteString(utf8(queue)), token: revision(token) })),
     );

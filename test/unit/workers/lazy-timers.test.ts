@@ -22,8 +22,8 @@ beforeEach(() => {
 });
 afterEach(() => void vi.useRealTimers());
 
-describe("timers that share one", () => {
-  it("ring each in its time, whatever order they were set in", () => {
+describe("timers that share a runtime timer", () => {
+  it("fire on time in any order of creation", () => {
     const timers = lazyTimersOf(newContext());
     const rung: number[] = [];
     for (const ms of [300, 100, 200, 100]) timers.after(ms, () => rung.push(ms));

@@ -7,8 +7,8 @@ import { Lru } from "../../../src/support/lru.ts";
 import { nearestFirst } from "../../../workers/replicas/regions.ts";
 import { lagOf, leaderOf, warningsOf } from "../../../workers/api/status/summary.ts";
 
-describe("a bounded memory", () => {
-  it("forgets what was used least recently", () => {
+describe("a bounded cache", () => {
+  it("evicts the least recently used entry", () => {
     const lru = new Lru<number>(2);
     lru.set("a", 1);
     lru.set("b", 2);
@@ -41,7 +41,7 @@ describe("a bounded memory", () => {
 describe("a decision as stored", () => {
   const proposal = { id: "key/k", value: Uint8Array.of(0xff, 0) };
 
-  it("comes back as it was, and equal ones are equal text", () => {
+  it("survives a round trip, and equal decisions have equal texts", () => {
     expect(decodeProposal(encodeProposal(proposal))).toEqual(proposal);
     expect(encodeProposal({ ...proposal })).toBe(encodeProposal(proposal));
     const decided = { proposal, ballot: { round: 3, proposer: "p" }, acceptors: ["enam", "wnam"] };
@@ -92,10 +92,10 @@ describe("the nearest region", () => {
   });
 });
 
-describe("the standing of the parts", () => {
+describe("the status summary", () => {
   const promised = (round: number, proposer: string) => ({ round, proposer });
 
-  it("takes for leader who says so and holds the highest promise", () => {
+  it("reports as leader the replica that claims it and has the highest promise", () => {
     const acceptors = [
       { region: "a", reachable: true, promised: promised(2, "new") },
       { region: "b", reachable: true, promised: promised(1, "old") },

@@ -109,7 +109,7 @@ function plainOutcome(order: readonly Fate[]): string {
   return asked.some((fate) => fate === "lost" || fate === "passed on in vain") ? "unknown" : "not-applied";
 }
 
-describe("a write that nobody says to have applied, whatever each replica does with it", () => {
+describe("a write that no replica acknowledges, for any combination of failures", () => {
   const askers = {
     alone: async (context: RequestContext) =>
       writeAs(context, { identity: { id: requestId("a") }, guard: null, operation: writing("a").operation }, "deleted"),
@@ -154,18 +154,18 @@ it("[U1] parts of a batch keep their answers when the question about the others 
   ]);
 });
 
-describe("a write of which nobody knows what became", () => {
+describe("a write with an unknown outcome", () => {
   const unknown = new Problem("overloaded", "too much is waiting", { outcome: "unknown" });
   const refused = new Problem("overloaded", "too much is waiting", { outcome: "not-applied" });
 
-  it("[U1] is told etcd's clients as a timeout, and only then", () => {
+  it("[U1] is the only write that etcd's clients see as a timeout", () => {
     expect([unknown, refused].map((problem) => etcdErrorOf(problem).message)).toEqual([
       "etcdserver: request timed out",
       "etcdserver: too many requests",
     ]);
   });
 
-  it("[U1] is told Consul's clients as an error of the server, and only then", () => {
+  it("[U1] is the only write that Consul's clients see as a server error", () => {
     const [inDoubt, certain] = [unknown, refused].map((problem) => consulErrorOf(problem, "PUT"));
     expect([inDoubt?.status, certain?.status]).toEqual([500, 429]);
     expect(inDoubt?.message).toContain("may have been carried out");
@@ -198,7 +198,7 @@ describe("a write that was applied", () => {
   const asked = { method: "PUT", path: "/kv/a", condition: "always", body: utf8("1") };
   const operation = { type: "put", key, value: utf8("1"), condition: { type: "always" } } as const;
 
-  it("[U1] is a success, whatever happens to what the gateway remembers of it", async () => {
+  it("[U1] succeeds even if updating the gateway's cache fails", async () => {
     vi.spyOn(console, "error").mockImplementation(() => undefined);
     const { context } = replicas([toAll(done), lost, lost]);
     vi.spyOn(context.memory.leaders, "carried").mockImplementation(() => {

@@ -25,7 +25,7 @@ describe("problems", () => {
     expect(response.status).toBeGreaterThanOrEqual(400);
   });
 
-  it("tell writes, and only them, what became of the request", async () => {
+  it("include an outcome only for writes", async () => {
     expect(await documentOf(new Problem("no-quorum", "", { outcome: "unknown" }))).not.toHaveProperty("outcome");
     expect(await documentOf(new Problem("no-quorum", "", { outcome: "unknown" }), "PUT")).toMatchObject({
       outcome: "unknown",

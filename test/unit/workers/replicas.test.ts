@@ -99,14 +99,14 @@ describe("asking the replicas", () => {
     expect(calls.map(({ region }) => region)).toEqual(["wnam"]);
   });
 
-  it("goes on at once when one is dead, with the very same request", async () => {
+  it("sends the same request to the next replica at once if one is down", async () => {
     const { context, calls } = scripted(at(1, null), at(10, deleted), "hangs");
     expect(await ask(context, writing)).toEqual({ end: ["enam", deleted], tookMs: 11 });
     const asked = decodeClientRequest(encodeClientRequest(writing));
     expect(calls.map(({ payload }) => decodeClientRequest(payload))).toEqual([asked, { ...asked, region: "wnam" }]);
   });
 
-  it("lets whoever is asked next wait for something to happen, too", async () => {
+  it("lets a watch also wait at the next replica", async () => {
     const watching: ClientRequest = {
       type: "watch",
       query: {
@@ -125,7 +125,7 @@ describe("asking the replicas", () => {
     expect(context.memory.unreachable.size).toBe(0);
   });
 
-  it("joins one that hangs with the next, well before time is up", async () => {
+  it("also asks the next replica if one hangs, well before the deadline", async () => {
     const { context, calls } = scripted("hangs", at(10, deleted), "hangs");
     expect(await ask(context, writing)).toEqual({ end: ["enam", deleted], tookMs: 2_510 });
     expect(calls.map(({ atMs }) => atMs)).toEqual([0, 2_500]);
@@ -156,7 +156,7 @@ describe("asking the replicas", () => {
     expect(await ask(context, reading("linearizable"))).toEqual({ end: ["weur", nothing], tookMs: 3_310 });
   });
 
-  it("is impatient with local reads: they wait for nobody else", async () => {
+  it("uses a short timeout for local reads, which need no other region", async () => {
     const { context } = scripted("hangs", at(1, nothing), "hangs");
     expect(await ask(context, reading("local"))).toEqual({ end: ["enam", nothing], tookMs: 501 });
   });
@@ -215,7 +215,7 @@ describe("asking the replicas", () => {
     const many: ClientRequest = { type: "batch", requests: Array.from({ length: straightWrites }, () => writing) };
     const done: ClientReply = { type: "batch", replies: Array.from({ length: straightWrites }, () => deleted) };
 
-    it("go straight to the leader that was heard of, which is told from where", async () => {
+    it("go directly to the known leader, with the gateway's region", async () => {
       const { context, calls } = scripted(at(1, done), at(10, done), "hangs");
       await ask(context, many);
       context.memory.leaders.told(context.namespace, "enam", Date.now());
@@ -227,7 +227,7 @@ describe("asking the replicas", () => {
       ]);
     });
 
-    it("join the nearest replica when the leader hangs, and go there for a while", async () => {
+    it("also go to the nearest replica if the leader hangs, and stay there for a while", async () => {
       const { context, calls } = scripted(at(10, done), "hangs", "hangs");
       context.memory.leaders.told(context.namespace, "enam", Date.now());
       expect(await ask(context, many)).toEqual({ end: ["wnam", done], tookMs: limits.hedgeAgainMs + 10 });
@@ -237,7 +237,7 @@ describe("asking the replicas", () => {
       expect(calls.map(({ region }) => region)).toEqual(["enam", "wnam", "wnam"]);
     });
 
-    it("leave it the time to take over, before a third is asked", async () => {
+    it("give the nearest replica time to take over before a third is asked", async () => {
       for (const leader of ["hangs", at(1, null)] as const) {
         const { context, calls } = scripted(at(limits.hedgeMs - 1, done), leader, at(1, done));
         context.memory.leaders.told(context.namespace, "enam", Date.now());
@@ -246,7 +246,7 @@ describe("asking the replicas", () => {
       }
     });
 
-    it("[R5] end what was remembered of the nearest replica: their state is not there yet", async () => {
+    it("[R5] invalidate the cache of the nearest replica, which has not applied them yet", async () => {
       const { context, calls } = scripted(at(1, nothing), at(1, done), "hangs");
       context.memory.leaders.told(context.namespace, "enam", Date.now());
       const asked = [reading("local"), reading("local"), many, reading("local")].reduce(
@@ -258,7 +258,7 @@ describe("asking the replicas", () => {
       expect(calls.map(({ region }) => region)).toEqual(["wnam", "enam", "wnam"]);
     });
 
-    it("go to the nearest when it leads, when nobody was heard of lately, and when they are few", async () => {
+    it("go to the nearest replica if it leads, if no leader is known, or if they are few", async () => {
       const { context, calls } = scripted(at(1, done), "hangs", "hangs");
       context.memory.leaders.told(context.namespace, "wnam", Date.now());
       await ask(context, many);
@@ -335,7 +335,7 @@ describe("asking the replicas", () => {
     expect(calls).toEqual(asked);
   });
 
-  it("learns who leads from whoever answers", async () => {
+  it("learns the leader from any reply", async () => {
     const context = visitAlone(async () => Promise.resolve(encodeClientReply(deleted, "weur")));
     await ask(context, writing);
     const many = { type: "batch", requests: Array.from({ length: limits.straightWrites }, () => writing) } as const;
@@ -344,7 +344,7 @@ describe("asking the replicas", () => {
     );
   });
 
-  it("takes what it cannot read for no answer", async () => {
+  it("treats an undecodable reply as no reply", async () => {
     const context = visitAlone(async (_port, { region }) =>
       Promise.resolve(region === "wnam" ? '{"v":99,"body":{}}' : encodeClientReply(deleted)),
     );

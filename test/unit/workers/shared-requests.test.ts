@@ -65,7 +65,7 @@ class WatchingStage extends Stage {
 }
 
 describe("watchers that follow the same keys", () => {
-  it("share one question, and are all handed the very same answer", async () => {
+  it("share one request and get the same result object", async () => {
     const stage = new WatchingStage();
     const all = [];
     for (let i = 0; i < 5; i += 1) all.push((await stage.watch(place(10))).asked);
@@ -76,7 +76,7 @@ describe("watchers that follow the same keys", () => {
     for (const other of others) expect(other).toBe(first);
   });
 
-  it("share it with nobody who follows something else, or in another namespace", async () => {
+  it("do not share it with other filters or namespaces", async () => {
     const stage = new WatchingStage();
     await stage.watch(place(10));
     await stage.watch(place(10), "other");
@@ -87,7 +87,7 @@ describe("watchers that follow the same keys", () => {
     expect(stage.calls.length).toBe(5);
   });
 
-  it("[N1] are told nothing that lies before their own place", async () => {
+  it("[N1] get no events before their own position", async () => {
     const stage = new WatchingStage();
     const early = await stage.watch(place(10));
     const late = await stage.watch(place(13));
@@ -102,7 +102,7 @@ describe("watchers that follow the same keys", () => {
     expect(heard(await ahead.asked)).toEqual([15]);
   });
 
-  it("[N2] ask alone for what lies before the question, and then join", async () => {
+  it("[N2] read earlier events alone, and then join the shared request", async () => {
     const stage = new WatchingStage();
     await stage.watch(place(10));
     const behind = await stage.watch(place(5));
@@ -128,7 +128,7 @@ describe("watchers that follow the same keys", () => {
     expect(stage.calls.length).toBe(3);
   });
 
-  it("[N2] are handed a part of a revision only if they asked from that very place", async () => {
+  it("[N2] get part of a revision only if they started at that position", async () => {
     const stage = new WatchingStage();
     const first = await stage.watch(place(10));
     const second = await stage.watch(place(12));
@@ -143,7 +143,7 @@ describe("watchers that follow the same keys", () => {
     expect(heard(await within.asked)).toEqual([12]);
   });
 
-  it("are handed what others were told from the same place a little earlier", async () => {
+  it("reuse a recent result for the same position", async () => {
     const stage = new WatchingStage();
     await stage.watch(place(10));
     await stage.answer(0, told(12, 12));
@@ -151,7 +151,7 @@ describe("watchers that follow the same keys", () => {
     expect(stage.calls.length).toBe(1);
   });
 
-  it("[N4] are all told up to where nothing happened", async () => {
+  it("[N4] all get the new position if nothing changed", async () => {
     const stage = new WatchingStage();
     const all = [await stage.watch(place(10)), await stage.watch(place(12))];
     await stage.answer(0, nothing(20));
@@ -168,7 +168,7 @@ describe("watchers that follow the same keys", () => {
     expect(await asked).toMatchObject({ events: [], next: place(21), revision: 20 });
   });
 
-  it("ask anew when the question failed, each at most once for itself", async () => {
+  it("retry a failed request, each at most once on its own", async () => {
     const stage = new WatchingStage();
     const all = [await stage.watch(place(10)), await stage.watch(place(10)), await stage.watch(place(10))];
     await stage.refuse(0);
@@ -177,7 +177,7 @@ describe("watchers that follow the same keys", () => {
     for (const { asked } of all) await expect(asked).rejects.toMatchObject({ code: "catching-up" });
   });
 
-  it("[N3] are told that history is gone only where it is gone", async () => {
+  it("[N3] get a compaction error only if their own position is compacted", async () => {
     const stage = new WatchingStage();
     const gone = [await stage.watch(place(10)), await stage.watch(place(11))];
     const kept = await stage.watch(place(20));
@@ -251,14 +251,14 @@ describe("watchers that follow the same keys", () => {
     ]);
   });
 
-  it("who wait briefly ask alone: their question is too short for others", async () => {
+  it("do not share a request with a short wait", async () => {
     const stage = new WatchingStage();
     await stage.watch(place(10), "k", 300);
     await stage.watch(place(10), "k", 300);
     expect(stage.sharedRequests.map(({ waitMs }) => waitMs)).toEqual([300, 300]);
   });
 
-  it("each ask alone where the runtime settles nothing across requests", async () => {
+  it("do not share requests if the runtime cannot settle promises across requests", async () => {
     const stage = new WatchingStage();
     const context = { ...stage.context, gathers: false };
     void readEvents(context, follow("k"), place(10));

@@ -16,12 +16,12 @@ describe("the clocks of regions and gateway", () => {
     ]);
   });
 
-  it("are not warned of for what the way there may have made of them", () => {
+  it("cause no warning for a difference that network delay can explain", () => {
     expect(leadsOf([clock("wnam", 0), clock("enam", 0), clock("weur", 900, 1_000)]).warnings).toEqual([]);
     expect(leadsOf([clock("wnam", 0), clock("enam", 0), clock("weur", 900)]).warnings).toHaveLength(1);
   });
 
-  it("are not judged by fewer than a majority", () => {
+  it("are not evaluated without a majority", () => {
     const clocks = [clock("wnam", 5_000), silent, silent];
     expect(leadsOf(clocks)).toEqual({ gateway: null, clocks, warnings: [] });
   });

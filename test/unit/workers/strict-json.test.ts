@@ -121,7 +121,7 @@ const isWrittenByAProgram = (text: string): boolean => {
 };
 
 describe("strict JSON", () => {
-  it("refuses exactly what says something twice, or nests too deep, and gives what JSON.parse does of all else", () => {
+  it("rejects exactly duplicate members and excessive nesting, and otherwise equals JSON.parse", () => {
     const seen = { quick: 0, slow: 0, refused: 0 };
     fc.assert(
       fc.property(document, fc.constantFrom("", "", " ", "\n\t"), (document, blank) => {
@@ -137,7 +137,7 @@ describe("strict JSON", () => {
     expect(Math.min(...Object.values(seen))).toBeGreaterThan(50);
   });
 
-  it("takes whatever a program writes", () => {
+  it("accepts any output of JSON.stringify", () => {
     fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 10 }), (value) => {
         const text = JSON.stringify(value);
@@ -147,7 +147,7 @@ describe("strict JSON", () => {
     );
   });
 
-  it("comes to the same of texts that were spoilt", () => {
+  it("both paths agree on corrupted texts", () => {
     const piece = fc.constantFrom(
       ...unitsOf('{}[]",:\\ \t\n-+.eE019ntf\ufeff\u0000\u2028\ud800é'),
       '"a":1,',
@@ -168,7 +168,7 @@ describe("strict JSON", () => {
     expect(stillJson).toBeGreaterThan(50);
   });
 
-  it("comes to the same of any text at all", () => {
+  it("both paths agree on arbitrary text", () => {
     fc.assert(
       fc.property(fc.string({ unit: "binary" }), (text) => void alike(text)),
       { numRuns: 1_000 },

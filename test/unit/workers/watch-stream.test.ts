@@ -29,7 +29,7 @@ function scripted(...results: readonly QueryResult[]) {
 }
 
 describe("a watch's event stream", () => {
-  it("[N4] moves the client's place on where nothing happened, often enough", async () => {
+  it("[N4] regularly advances the client's position while nothing changes", async () => {
     const { context, asked } = scripted(nothing(8), nothing(10), nothing(12));
     const steps = told(context, followed, place(5));
     expect((await steps.next()).value).toEqual([{ event: "ready", id: "5", data: { revision: 9, next: "5" } }]);
@@ -73,7 +73,7 @@ describe("a watch's event stream", () => {
     expect((await steps.next()).done).toBe(true);
   });
 
-  it("fails before it begins where the place is gone already, and later where nobody answers", async () => {
+  it("fails at the start for a compacted position, and later if no replica answers", async () => {
     const gone = scripted({ type: "compacted", compactedRevision: revision(20) });
     await expect(told(gone.context, followed, place(5)).next()).rejects.toMatchObject({ code: "revision-compacted" });
     const silent = scripted(nothing(8));

@@ -20,7 +20,7 @@ const query = { range: userRange, from: place(5), puts: true, deletes: true, pre
 const open = openWindow({ namespace: "n", region: "wnam" }, query, 0);
 
 describe("a window", () => {
-  it("has room until so many messages are unacknowledged", () => {
+  it("has room up to the limit of unacknowledged messages", () => {
     let window = open;
     for (let i = 0; i < limits.watchUnackedMessages; i += 1) {
       expect(hasRoom(window)).toBe(true);
@@ -31,7 +31,7 @@ describe("a window", () => {
     expect([freed?.unacked.length, freed?.acked]).toEqual([limits.watchUnackedMessages - 2, place(7)]);
   });
 
-  it("has room until so many bytes are, and always for one message", () => {
+  it("has room up to the limit of unacknowledged bytes, and always for one message", () => {
     const full = sent(open, place(6), 10 * limits.watchUnackedBytes);
     expect([hasRoom(open), hasRoom(full)]).toEqual([true, false]);
     expect(hasRoom(acknowledged(full, place(6)) ?? full)).toBe(true);
@@ -46,13 +46,13 @@ describe("a window", () => {
     expect(acknowledged(open, place(6))).toBeNull();
   });
 
-  it("moves on over what was not asked for, and never back", () => {
+  it("advances over filtered events, and never moves back", () => {
     expect(movedTo(open, place(8))).toMatchObject({ next: place(8), acked: place(8) });
     expect(movedTo(open, place(4))).toBe(open);
     expect(movedTo(sent(open, place(6), 1), place(8))).toMatchObject({ next: place(8), acked: place(5) });
   });
 
-  it("is given up once it was held up for long, without any acknowledgement", () => {
+  it("is closed after a long stall without acknowledgements", () => {
     const held = blocked(blocked(sent(open, place(6), 1), 1_000), 2_000);
     expect(isBlockedTooLong(held, 1_000 + limits.watchBehindMs)).toBe(false);
     expect(isBlockedTooLong(held, 1_001 + limits.watchBehindMs)).toBe(true);

@@ -56,7 +56,7 @@ it.each(Object.entries(readers))(
   },
 );
 
-it("[R6] is given up, as something to try again, where history never lasts for one reading", async () => {
+it("[R6] fails with a retryable error if every attempt is compacted", async () => {
   const store = storeOf(...names);
   store.before = () => {
     store.do(put("other", "x"));
@@ -67,7 +67,7 @@ it("[R6] is given up, as something to try again, where history never lasts for o
   expect(store.asked).toHaveLength(2 * limits.readsAgain);
 });
 
-it("[V3] a revision that is named and compacted is told as such", async () => {
+it("[V3] a requested revision that is compacted is reported as compacted", async () => {
   const store = storeOf(...names);
   store.do(put("other", "x"));
   store.do(compact(store.driver.store.revision));
@@ -76,7 +76,7 @@ it("[V3] a revision that is named and compacted is told as such", async () => {
   expect(store.asked).toHaveLength(1);
 });
 
-it("lets others have their turn between two pages", async () => {
+it("yields between two pages", async () => {
   const store = storeOf(...names);
   const pauses: number[] = [];
   const context = {
