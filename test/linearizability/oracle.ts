@@ -4,15 +4,15 @@
  */
 import type { Condition, Got, KeyValueCall, KeyValueInput, KeyValueOutput } from "./key-value-calls.ts";
 
-export interface DumbStore {
+export interface NaiveStore {
   readonly revision: number;
   readonly entries: ReadonlyMap<string, { readonly value: string; readonly modRevision: number }>;
 }
 
-export const emptyStore: DumbStore = { revision: 0, entries: new Map() };
+export const emptyStore: NaiveStore = { revision: 0, entries: new Map() };
 
 /** Applies a call that reads at `revision` or creates it. @returns null if that revision is impossible. */
-export function apply(store: DumbStore, input: KeyValueInput, revision: number): [DumbStore, KeyValueOutput] | null {
+export function apply(store: NaiveStore, input: KeyValueInput, revision: number): [NaiveStore, KeyValueOutput] | null {
   const read = revision >= store.revision ? { ...store, revision } : null;
   if (input.type === "list") {
     const entries = [...store.entries].map(([key, entry]) => ({ key, ...entry }));
@@ -47,10 +47,10 @@ export function apply(store: DumbStore, input: KeyValueInput, revision: number):
 }
 
 function transact(
-  store: DumbStore,
+  store: NaiveStore,
   { compares, success, failure }: Extract<KeyValueInput, { type: "txn" }>,
   revision: number,
-): [DumbStore, KeyValueOutput] | null {
+): [NaiveStore, KeyValueOutput] | null {
   const succeeded = compares.every(
     ({ key, modRevision }) => (store.entries.get(key)?.modRevision ?? 0) === modRevision,
   );
@@ -100,7 +100,7 @@ function revisionsOf(output: KeyValueOutput | null): readonly number[] {
   return "modRevision" in output ? [own, output.modRevision ?? 0] : [own];
 }
 
-function isOrdered(calls: readonly KeyValueCall[], maxRevision: number, store: DumbStore): boolean {
+function isOrdered(calls: readonly KeyValueCall[], maxRevision: number, store: NaiveStore): boolean {
   if (calls.every((call) => call.output === null)) return true;
   return calls.some((call) => {
     if (calls.some((other) => other.output !== null && other.returnedAt < call.calledAt)) return false;

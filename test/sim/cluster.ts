@@ -51,7 +51,7 @@ export class Cluster {
         new GatewayNode(world, region, regions, {
           call: (from, port, to, message, answer) => {
             if (port === "acceptor") this.#toAcceptor(from, to, message, answer);
-            else this.#toClientDoor(from, to, message, answer);
+            else this.#toClientPort(from, to, message, answer);
           },
         }),
     );
@@ -74,7 +74,7 @@ export class Cluster {
     this.network.carry(from, to, deliver, once);
   }
 
-  #toClientDoor(from: string, to: string, message: string, answer: (reply: string | null) => void): void {
+  #toClientPort(from: string, to: string, message: string, answer: (reply: string | null) => void): void {
     const deliver = (): void =>
       this.replica(to).fromClient(message, (reply) => this.network.carry(to, from, () => answer(reply)));
     this.network.carry(from, to, deliver, true);
@@ -103,7 +103,7 @@ export class Cluster {
   }
 
   /** The minority of regions whose replicas may lose their rows. Trimming relies on the other replicas (L5). */
-  get mortalRegions(): readonly string[] {
+  get dataLossRegions(): readonly string[] {
     return this.regions.slice(0, Math.floor((this.regions.length - 1) / 2));
   }
 }

@@ -42,7 +42,8 @@ export interface DecisionAsked {
 }
 
 /** Whether a command was rejected only for its deadline. This concerns one attempt and need not be in the log (X4). */
-export const isMisdated = ({ type }: Outcome): boolean => type === "past-deadline" || type === "deadline-too-far";
+export const isDeadlineRejection = ({ type }: Outcome): boolean =>
+  type === "past-deadline" || type === "deadline-too-far";
 
 /** Identifies a command in the history and in the log by its id and fingerprint. */
 export const nameOfCommand = (id: string, fingerprint: string | undefined | null): string =>

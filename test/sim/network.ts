@@ -2,19 +2,19 @@
  * The simulated network between regions. Each direction of a link has its own delay. Messages can be lost, duplicated
  * and reordered. Links can be cut or slowed.
  */
-import type { Weather } from "./swarm.ts";
+import type { NetworkConditions } from "./swarm.ts";
 import type { World } from "./world.ts";
 
 export class Network {
   readonly #world: World;
-  readonly #weather: Weather;
+  readonly #weather: NetworkConditions;
   /** One-way delay in ms, by `from>to`. */
   readonly #delays = new Map<string, number>();
   readonly #cuts = new Set<string>();
   readonly #slow = new Map<string, number>();
   #calm = false;
 
-  constructor(world: World, regions: readonly string[], weather: Weather) {
+  constructor(world: World, regions: readonly string[], weather: NetworkConditions) {
     this.#world = world;
     this.#weather = weather;
     for (const from of regions) {

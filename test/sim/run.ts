@@ -40,7 +40,7 @@ import { setClocks } from "./faults/clocks.ts";
 import { digestAtOnce, drawUuids } from "./http.ts";
 import { simulateJobs } from "./jobs/run.ts";
 import type { Tuning } from "./nodes/replica-instance.ts";
-import { turnSmallPages, turnSmallerPages } from "./small-pages.ts";
+import { useSmallPages, useSmallerPages } from "./small-pages.ts";
 import { drawSwarm } from "./swarm.ts";
 import type { ClockMode, Swarm } from "./swarm.ts";
 import { World } from "./world.ts";
@@ -110,8 +110,8 @@ export interface RunResult {
 
 /** @throws {Error} naming the broken rule. */
 export async function run(options: RunOptions): Promise<RunResult> {
-  const putBack = [digestAtOnce(), drawUuids(options.seed), turnSmallPages()];
-  if (options.api === true) putBack.unshift(turnSmallerPages());
+  const putBack = [digestAtOnce(), drawUuids(options.seed), useSmallPages()];
+  if (options.api === true) putBack.unshift(useSmallerPages());
   try {
     return await (options.jobs === true ? simulateJobs(options, soon) : simulate(options));
   } finally {

@@ -25,9 +25,9 @@ const fewer = {
 };
 
 /** @returns a function that restores the limits. */
-export const turnSmallPages = (): (() => void) => lower(few);
+export const useSmallPages = (): (() => void) => lower(few);
 /** For runs with clients of the public API. */
-export const turnSmallerPages = (): (() => void) => lower(fewer);
+export const useSmallerPages = (): (() => void) => lower(fewer);
 
 /** Makes the replicas' command queues too short for a batch. @returns a function that restores the limit. */
 export const narrowQueues = (): (() => void) => lower({ waitingCommands: 6 });

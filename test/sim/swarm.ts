@@ -5,7 +5,7 @@
  */
 import type { World } from "./world.ts";
 
-export interface Weather {
+export interface NetworkConditions {
   /** Chance that a message, or an answer, is lost. */
   readonly loss: number;
   /** Chance that a message arrives twice. */
@@ -28,7 +28,7 @@ export type ClockMode = (typeof clockModes)[number];
 
 export interface Swarm {
   readonly regions: readonly string[];
-  readonly weather: Weather;
+  readonly weather: NetworkConditions;
   readonly clocks: ClockMode;
   /** Names of the enabled faults. */
   readonly faults: ReadonlySet<string>;

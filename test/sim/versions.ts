@@ -32,11 +32,11 @@ export class Dialect {
 /** @returns null for a message of an unknown version. @throws {Error} for a malformed message. */
 export function understood<T>(decoded: Decoded<T>): T | null {
   if (decoded.ok) return decoded.body;
-  refuseForeign(decoded.why);
+  assertUnknownVersion(decoded.why);
   return null;
 }
 
 /** @throws {Error} unless decoding failed because of an unknown version. */
-export function refuseForeign(why: Undecodable): void {
+export function assertUnknownVersion(why: Undecodable): void {
   if (why.type !== "unknown-version") throw new Error(`[W1] the codec refused its own message: ${JSON.stringify(why)}`);
 }

@@ -15,7 +15,7 @@ import type {
 } from "../../../src/replica/messages.ts";
 import type { Guard, Operation, Outcome } from "../../../src/store/command.ts";
 import type { Cluster } from "../cluster.ts";
-import { isMisdated, nameOfCommand } from "../history.ts";
+import { isDeadlineRejection, nameOfCommand } from "../history.ts";
 import type { Heard } from "../nodes/gateway-node.ts";
 import type { World } from "../world.ts";
 
@@ -192,7 +192,7 @@ export class Desk {
       asked.problem = answer.failure;
       return;
     }
-    if (answer.type === "outcome" && isMisdated(answer.outcome)) {
+    if (answer.type === "outcome" && isDeadlineRejection(answer.outcome)) {
       asked.problem = "deadline-passed";
       return;
     }

@@ -7,7 +7,7 @@ import { utf8 } from "../../../src/support/bytes.ts";
 import { userKey } from "../../../src/store/key-space.ts";
 import type { ClientReply } from "../../../src/replica/messages.ts";
 import type { Cluster } from "../cluster.ts";
-import { isMisdated, nameOfCommand } from "../history.ts";
+import { isDeadlineRejection, nameOfCommand } from "../history.ts";
 
 const window = 4;
 
@@ -72,7 +72,7 @@ export class Pipelines {
         if (reply?.type === "failed" && reply.outcome === "not-applied") this.refused.push(id);
         if (reply?.type !== "outcome") return finish(null, null);
         this.told.push({ id: nameOfCommand(id, null), reply });
-        if (isMisdated(reply.outcome)) this.refused.push(id);
+        if (isDeadlineRejection(reply.outcome)) this.refused.push(id);
         if (reply.outcome.type === "put") finish(sequence + 1, reply.outcome.revision);
         else finish(reply.outcome.type === "out-of-order" ? reply.outcome.expected : null, null);
       });

@@ -52,7 +52,7 @@ interface Own {
   readonly says: Map<CheckName, { readonly status: CheckStatus; readonly until: number }>;
   maintained: boolean;
   /** A request had an unknown outcome and may still take effect. */
-  muddled: boolean;
+  inDoubt: boolean;
   /** The deadline until which a registration with an unknown outcome may still take effect (X2). */
   mayComeUntil: number;
 }
@@ -165,7 +165,7 @@ export class Registrants {
       registered: false,
       says: new Map(),
       maintained: false,
-      muddled: false,
+      inDoubt: false,
       mayComeUntil: 0,
     };
   }
@@ -218,13 +218,13 @@ export class Registrants {
       if (own === undefined) continue;
       const known = own.registered && this.#at.now <= own.dueAt;
       if (came.type === "unknown") own.mayComeUntil = startedAt + patienceMs + limits.commandLifeMs + limits.maxSkewMs;
-      if (came.type !== "done") own.muddled = true;
+      if (came.type !== "done") own.inDoubt = true;
       else if (!own.registered) {
         own.registered = true;
         for (const one of own.record.checks) this.#said(own, one, own.initial[one.check]?.status, startedAt);
       }
       // The instance may have expired in between and lost its check states. Only later updates are certain.
-      else if (!known) own.muddled = true;
+      else if (!known) own.inDoubt = true;
       if (came.type === "done") own.dueAt = startedAt + lifeOf(own.record);
     }
   }
@@ -268,7 +268,7 @@ export class Registrants {
       found: undefined,
       expected: null,
     });
-    own.muddled = true;
+    own.inDoubt = true;
   }
 
   async #doSomething(client: string, own: Own): Promise<void> {
@@ -291,7 +291,7 @@ export class Registrants {
     const came = await this.#at.change(client, this.#at.anyRegion(), async (context, author) =>
       setCheck(context, address, stateOf(status), author),
     );
-    if (came.type === "unknown") own.muddled = true;
+    if (came.type === "unknown") own.inDoubt = true;
     if (came.type !== "done") return;
     this.#said(own, check, status, startedAt);
     // An update of this check also renews the instance.
@@ -306,7 +306,7 @@ export class Registrants {
       setMaintenance(context, own.place, wanted ? "for a while" : null, author),
     );
     if (came.type === "done") own.maintained = wanted;
-    else own.muddled = true;
+    else own.inDoubt = true;
   }
 
   /** Registers the same instance name for another service. This must be rejected while the first instance exists. */
@@ -319,7 +319,7 @@ export class Registrants {
     if (came?.type === "done") {
       this.#at.doubled.push({ instance: place.instance, returnedAt: this.#at.now, dueAt });
       own.registered = false;
-    } else if (came?.type === "unknown") own.muddled = true;
+    } else if (came?.type === "unknown") own.inDoubt = true;
   }
 
   async #leave(client: string, leaving: readonly Own[], lasting: readonly Own[]): Promise<void> {
@@ -352,7 +352,7 @@ export class Registrants {
       returnedAt: look.returnedAt,
       dueAt,
       found: instances.find(({ instance }) => instance === place.instance),
-      expected: own.muddled ? null : { status: expectedStatus(own, look.returnedAt), tags: own.record.tags },
+      expected: own.inDoubt ? null : { status: expectedStatus(own, look.returnedAt), tags: own.record.tags },
     });
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { CheckerOf, Scene } from "./checker.ts";
 import { violated } from "./checker.ts";
-import { replayOf, sameStory } from "./replay.ts";
+import { replayOf, agreedPrefix } from "./replay.ts";
 import type { Replay } from "./replay.ts";
 
 /** A request for a revision, which was either answered or rejected. */
@@ -26,8 +26,8 @@ export const compaction: CheckerOf = (scene) => ({
         ? [{ to: operation.revision, after: replay.stands[slot]?.revision ?? Infinity }]
         : [],
     );
-    const story = sameStory(scene);
-    const until = story.slot === Infinity ? Infinity : scene.chosen.votedAt(story.slot);
+    const agreed = agreedPrefix(scene);
+    const until = agreed.slot === Infinity ? Infinity : scene.chosen.votedAt(agreed.slot);
     for (const { who, revision, returnedAt, at, kept } of askedIn(scene)) {
       if (returnedAt >= until) continue;
       scene.cluster.world.count(kept === null ? "past-checked" : "compaction-checked");

@@ -11,7 +11,7 @@ import { locks } from "../actors/lock-holders.ts";
 import { firstPlace } from "../replay/plain-keys.ts";
 import type { CheckerOf, Scene } from "./checker.ts";
 import { violated } from "./checker.ts";
-import { replayOf, sameStory } from "./replay.ts";
+import { replayOf, agreedPrefix } from "./replay.ts";
 
 const text = new TextDecoder();
 /** The sum of a holder's TTL, the clock skew, the delay of the expiry scan and a leader change. */
@@ -86,11 +86,11 @@ function judgeTokens({ desk }: Scene): void {
 function judgeGuards(scene: Scene): void {
   const { cluster, desk, chosen } = scene;
   const { model, carried } = replayOf(chosen);
-  const story = sameStory(scene);
+  const agreed = agreedPrefix(scene);
   for (const { id, request, reply } of desk.asked) {
     if (request.type !== "write" || request.guard === undefined || reply?.type !== "outcome" || id === null) continue;
     const place = carried.get(id);
-    if (place === undefined || place.slot > story.slot) continue;
+    if (place === undefined || place.slot > agreed.slot) continue;
     const { queue, token } = request.guard;
     const keys = model.past[place.before];
     const holder = keys === undefined ? null : (firstPlace(keys, queue)?.createRevision ?? null);

@@ -11,10 +11,10 @@ import { canonical } from "../replay/canonical.ts";
 import { entriesIn } from "../replay/plain-keys.ts";
 import type { PlainLease } from "../replay/plain-records.ts";
 import type { PlainStore } from "../replay/plain-store.ts";
-import { isMisdated } from "../history.ts";
+import { isDeadlineRejection } from "../history.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
-import { everythingTold, firstAmiss, replayOf } from "./replay.ts";
+import { allReplies, firstMismatch, replayOf } from "./replay.ts";
 import type { Carried } from "./replay.ts";
 
 const everything = { key: "" as ByteString, end: "\u00ff" as ByteString };
@@ -23,12 +23,15 @@ export const oracle: CheckerOf = (scene) => ({
   end() {
     const { cluster, chosen } = scene;
     const { model, outcomes, carried } = replayOf(chosen);
-    const amiss = firstAmiss(scene);
-    if (amiss !== null) {
-      const says = canonical(amiss.outcome);
-      violated(ruleOf(amiss, amiss.told, says), `${amiss.name} was told ${amiss.told}; the log says ${says}`);
+    const mismatch = firstMismatch(scene);
+    if (mismatch !== null) {
+      const says = canonical(mismatch.outcome);
+      violated(
+        ruleOf(mismatch, mismatch.told, says),
+        `${mismatch.name} was told ${mismatch.told}; the log says ${says}`,
+      );
     }
-    for (const { id, reply } of everythingTold(scene)) {
+    for (const { id, reply } of allReplies(scene)) {
       if (id === null || reply?.type !== "outcome") continue;
       cluster.world.count("outcome-checked");
       if (carried.has(id)) continue;
@@ -39,7 +42,7 @@ export const oracle: CheckerOf = (scene) => ({
         continue;
       }
       // X4: a replica rejects such a command before it enters the log.
-      if (isMisdated(reply.outcome) && !outcomes.has(id)) continue;
+      if (isDeadlineRejection(reply.outcome) && !outcomes.has(id)) continue;
       const had = outcomes.get(id);
       const told = canonical(reply.outcome);
       if (had?.has(told) !== true) violated("X1", `${id} was told ${told}; the log says ${[...(had ?? [])].join()}`);

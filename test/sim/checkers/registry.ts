@@ -14,13 +14,13 @@ import type { CheckerOf, Scene } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { mayBeginAt } from "./compaction.ts";
 import { judgeInstances, judgeServices, shownInstance } from "./registry-answers.ts";
-import { replayOf, sameStory } from "./replay.ts";
+import { replayOf, agreedPrefix } from "./replay.ts";
 import type { Replay } from "./replay.ts";
 
 /** The maximum delay between choosing a change and answering a long poll, after recovery. */
 const promptMs = 2_000;
 /** The maximum delay of a lease's expiry, after recovery. */
-const tardyMs = 6_000;
+const expiryDelayMs = 6_000;
 
 export const registry: CheckerOf = (scene) => ({
   end() {
@@ -63,11 +63,11 @@ function judgeSights({ cluster, registry: { sights, doubled } }: Scene): void {
 function judgeLooks(scene: Scene): void {
   const replay = replayOf(scene.chosen);
   const { model } = replay;
-  const story = sameStory(scene);
+  const agreed = agreedPrefix(scene);
   const plain = new Map<number, PlainRegistry>();
   for (const look of scene.registry.looks) {
     const { who, query, consistency, result, revision } = look;
-    if (revision > story.revision) continue;
+    if (revision > agreed.revision) continue;
     if (consistency.type === "session" && revision < consistency.atLeast)
       violated("R3", `${who} asked for ${consistency.atLeast} and was served at ${revision}`);
     const [keys, suspects] = [model.past[revision], model.suspects[revision]];
@@ -137,9 +137,9 @@ function judgeWaits(scene: Scene): void {
   const { cluster, chosen, healthyFrom } = scene;
   const replay = replayOf(chosen);
   const { model, stands } = replay;
-  const story = sameStory(scene);
+  const agreed = agreedPrefix(scene);
   for (const { who, ranges, since, calledAt, returnedAt, told } of scene.registry.waits) {
-    if (since > story.revision || (told ?? 0) > story.revision) continue;
+    if (since > agreed.revision || (told ?? 0) > agreed.revision) continue;
     let first = since + 1;
     while (first <= model.revision && !concerns(model, ranges, first)) first += 1;
     const where = `${who} waited from ${since} on, at ${calledAt}, until ${returnedAt}`;
@@ -180,9 +180,9 @@ function judgeOrder({ cluster, registry: { looks } }: Scene): void {
 /** S2, S3: checks the registry's keys at every revision of the log. No instance is left at the end. */
 function judgeKeys(scene: Scene): void {
   const { model } = replayOf(scene.chosen);
-  const story = sameStory(scene);
+  const agreed = agreedPrefix(scene);
   for (const [at, changes] of model.changes.entries()) {
-    if (at > story.revision || !changes.some(({ key }) => key.startsWith("s"))) continue;
+    if (at > agreed.revision || !changes.some(({ key }) => key.startsWith("s"))) continue;
     const keys = model.past[at] ?? new Map();
     const { stands } = new PlainRegistry(keys, new Set());
     const names = stands.map(({ node, instance }) => `${node} ${instance}`);
@@ -197,7 +197,7 @@ function judgeKeys(scene: Scene): void {
       if (!own) violated("S2", `at revision ${at} a check of ${instance} spoke, which was not there`);
     }
   }
-  if (story.revision < Infinity || !isTimely(scene.cluster)) return;
+  if (agreed.revision < Infinity || !isTimely(scene.cluster)) return;
   // Maintenance outlives its instance (S8).
   const left = [...model.keys.keys()].filter(
     (key) => key.startsWith("s") && !/^s![nc]/.test(key) && !key.includes("\0_service_maintenance:"),
@@ -215,7 +215,7 @@ function judgeEnds({ cluster, chosen, healthyFrom, expiryGuard: { percent, atLea
     if (!held && group !== null && group.leases >= atLeast && 100 * group.missing > percent * group.leases)
       violated("H1", `${lease} was not held, though ${group.missing} of ${group.leases} were missing with it`);
     const late = chosen.chosenAt(slot) - Math.max(dueAt + limits.maxSkewMs, healthyFrom());
-    if (isTimely(cluster) && late > tardyMs)
+    if (isTimely(cluster) && late > expiryDelayMs)
       violated("S2", `${lease} was due at ${dueAt}, and ended ${late} ms after it could have`);
   }
   for (const { lease } of model.holds) if (lease.includes("/owner")) cluster.world.count("instance-held", lease);

@@ -49,7 +49,7 @@ export interface Told {
   readonly reply: ClientReply | null;
 }
 
-export const everythingTold = ({ keys, desk, pipelines, registry }: Scene): readonly Told[] => [
+export const allReplies = ({ keys, desk, pipelines, registry }: Scene): readonly Told[] => [
   ...keys.history,
   ...desk.asked,
   ...pipelines.told,
@@ -57,10 +57,10 @@ export const everythingTold = ({ keys, desk, pipelines, registry }: Scene): read
 ];
 
 /** The first command whose reported outcome differs from the model's, or null if all agree. */
-export function firstAmiss(scene: Scene): (Carried & { readonly name: string; readonly told: string }) | null {
+export function firstMismatch(scene: Scene): (Carried & { readonly name: string; readonly told: string }) | null {
   const { carried, first: copies, outcomes } = replayOf(scene.chosen);
   let first: (Carried & { readonly name: string; readonly told: string }) | null = null;
-  for (const { id, reply } of everythingTold(scene)) {
+  for (const { id, reply } of allReplies(scene)) {
     if (id === null || reply?.type !== "outcome") continue;
     const place = carried.get(id) ?? copies.get(id);
     const told = canonical(reply.outcome);
@@ -77,11 +77,12 @@ const parted = new WeakMap<ChosenLog, { readonly slot: number; readonly revision
  * The position up to which the model and the responses agree. Checkers that use the model stop there, because later
  * differences are consequences of the first one.
  */
-export function sameStory(scene: Scene): { readonly slot: number; readonly revision: number } {
+export function agreedPrefix(scene: Scene): { readonly slot: number; readonly revision: number } {
   const known = parted.get(scene.chosen);
   if (known !== undefined) return known;
-  const amiss = firstAmiss(scene);
-  const upTo = amiss === null ? { slot: Infinity, revision: Infinity } : { slot: amiss.slot, revision: amiss.before };
+  const mismatch = firstMismatch(scene);
+  const upTo =
+    mismatch === null ? { slot: Infinity, revision: Infinity } : { slot: mismatch.slot, revision: mismatch.before };
   parted.set(scene.chosen, upTo);
   return upTo;
 }

@@ -12,7 +12,7 @@ import type { PlainStore } from "../replay/plain-store.ts";
 import { rangeOf, readOnly } from "../replay/plain-transactions.ts";
 import type { CheckerOf, Scene } from "./checker.ts";
 import { violated } from "./checker.ts";
-import { replayOf, sameStory } from "./replay.ts";
+import { replayOf, agreedPrefix } from "./replay.ts";
 import type { Replay } from "./replay.ts";
 
 export const transactions: CheckerOf = (scene) => ({
@@ -25,13 +25,13 @@ export const transactions: CheckerOf = (scene) => ({
   },
   end() {
     const replay = replayOf(scene.chosen);
-    const story = sameStory(scene);
+    const agreed = agreedPrefix(scene);
     for (const { client, request, reply } of scene.desk.asked) {
-      if (request.type !== "read" || reply?.type !== "result" || reply.revision > story.revision) continue;
+      if (request.type !== "read" || reply?.type !== "result" || reply.revision > agreed.revision) continue;
       judgeRead(replay.model, client, request.query, reply);
       scene.cluster.world.count("read-checked");
     }
-    judgeOrder(scene, replay, story.revision);
+    judgeOrder(scene, replay, agreed.revision);
   },
 });
 

@@ -12,7 +12,7 @@ import type { PlainStore } from "../replay/plain-store.ts";
 import type { CheckerOf, Scene } from "./checker.ts";
 import { violated } from "./checker.ts";
 import type { ChosenLog } from "./chosen-log.ts";
-import { replayOf, sameStory } from "./replay.ts";
+import { replayOf, agreedPrefix } from "./replay.ts";
 
 /** The maximum delay between choosing a change and answering a waiting watch, after recovery. */
 const promptMs = 2_000;
@@ -24,16 +24,16 @@ export const watches: CheckerOf = (scene) => ({
   end() {
     const { cluster, chosen, watchers } = scene;
     const { model } = replayOf(chosen);
-    const story = sameStory(scene);
+    const agreed = agreedPrefix(scene);
     for (const question of watchers.questions) {
-      if (question.told !== null && typeof question.told !== "number" && question.told.revision > story.revision)
+      if (question.told !== null && typeof question.told !== "number" && question.told.revision > agreed.revision)
         continue;
       judgeAnswer(model, question);
       const { told } = question;
       if (told === null || typeof told === "number") continue;
       cluster.world.count(told.events.length === 0 ? "bookmark-checked" : "watch-checked");
     }
-    if (story.revision < Infinity) return;
+    if (agreed.revision < Infinity) return;
     judgeDelay(scene);
     judgeBeginnings(scene);
     for (const name of new Set(watchers.questions.map(({ watcher }) => watcher))) {

@@ -1,6 +1,6 @@
 /** All kinds of faults. A new kind is one more line here. */
 import type { Cluster } from "../cluster.ts";
-import { rightClocks, wildClock, wrongClock } from "./clocks.ts";
+import { repairClocks, wildClock, wrongClock } from "./clocks.ts";
 import { failingDisk } from "./disks.ts";
 import type { Fault } from "./fault.ts";
 import { cutLink, healLinks, isolate, slowRegion } from "./links.ts";
@@ -62,7 +62,7 @@ export function strike(cluster: Cluster): void {
 /** Ends all faults. Acceptors that lost their rows cannot be repaired. */
 export function heal(cluster: Cluster): void {
   cluster.network.calm();
-  rightClocks(cluster);
+  repairClocks(cluster);
   for (const region of cluster.regions) {
     cluster.setUp(region, true);
     cluster.gateway(region).dialect.next = false;

@@ -80,7 +80,7 @@ export function setClocks(cluster: Cluster): void {
 }
 
 /** Repairs the clocks after the fault phase. In mode `wrong` they keep their errors, which must be harmless. */
-export function rightClocks(cluster: Cluster): void {
+export function repairClocks(cluster: Cluster): void {
   const { world, swarm } = cluster;
   const clocks = clocksOf(cluster);
   // Correcting these clocks moves them forward, which only makes states appear older.

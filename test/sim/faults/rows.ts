@@ -8,8 +8,8 @@ import type { AcceptorNode } from "../nodes/acceptor-node.ts";
 import type { ReplicaNode } from "../nodes/replica-node.ts";
 import type { Fault } from "./fault.ts";
 
-function mortalReplica(cluster: Cluster): ReplicaNode | null {
-  const replica = cluster.replica(cluster.world.pick(cluster.mortalRegions));
+function dataLossReplica(cluster: Cluster): ReplicaNode | null {
+  const replica = cluster.replica(cluster.world.pick(cluster.dataLossRegions));
   return replica.up ? replica : null;
 }
 
@@ -17,7 +17,7 @@ export const replicaAmnesia: Fault = {
   name: "replica-amnesia",
   weight: 1,
   strike(cluster) {
-    const replica = mortalReplica(cluster);
+    const replica = dataLossReplica(cluster);
     if (replica === null) return;
     const { world } = cluster;
     switch (world.pick(["empty", "restore", "copy"] as const)) {

@@ -18,7 +18,7 @@ import type { RequestContext } from "../../../workers/context.ts";
 import { refusal } from "../../../workers/replicas/writes.ts";
 import type { LocationHint } from "../../../workers/config.ts";
 import { Clock } from "../clocks.ts";
-import { isMisdated } from "../history.ts";
+import { isDeadlineRejection } from "../history.ts";
 import { answerHttp, followHttp } from "../http.ts";
 import type { HttpAnswer } from "../http.ts";
 import { Steps } from "../interruptions.ts";
@@ -100,7 +100,7 @@ export class GatewayNode {
       if (leader !== null) this.#world.count("asked-leader", leader);
       const { reply, inDoubt } = await askInLogTime(context, request);
       // Deadline rejections concern only this attempt and become problems. Other rejections stay outcomes to compare.
-      if (reply.type === "outcome" && isMisdated(reply.outcome)) throw refusal(reply.outcome, inDoubt);
+      if (reply.type === "outcome" && isDeadlineRejection(reply.outcome)) throw refusal(reply.outcome, inDoubt);
       return reply;
     }, heard);
   }

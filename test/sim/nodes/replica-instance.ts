@@ -11,7 +11,7 @@ import { decodePeerReply } from "../../../src/wire/peer-codec.ts";
 import { ReplicaExecutor } from "../../../workers/objects/replica-executor.ts";
 import type { ReplicaPlatform } from "../../../workers/objects/replica-executor.ts";
 import type { Clock } from "../clocks.ts";
-import { refuseForeign } from "../versions.ts";
+import { assertUnknownVersion } from "../versions.ts";
 import type { Dialect } from "../versions.ts";
 import type { World } from "../world.ts";
 import { OutputGate } from "./output-gate.ts";
@@ -128,7 +128,7 @@ export class ReplicaInstance {
           if (this.#zombie === null) this.#around.setAlarm(at);
         }),
       onUndecodable: (why) => {
-        refuseForeign(why);
+        assertUnknownVersion(why);
         world.count("version-refused");
       },
       // The error also reaches `#turn`, which handles it.
@@ -265,13 +265,13 @@ export class ReplicaInstance {
     const leaving = this.#leaving;
     if (this.#zombie !== null) return this.#leaveAsZombie(before, leaving);
     // A crash happens before the commit, or after the commit and some of the effects.
-    const lastBreath = this.#around.dies() ? Math.floor(world.between(-1, leaving.length + 1)) : Infinity;
-    if (lastBreath < 0) return this.#around.died();
+    const effectsBeforeCrash = this.#around.dies() ? Math.floor(world.between(-1, leaving.length + 1)) : Infinity;
+    if (effectsBeforeCrash < 0) return this.#around.died();
     this.#gate.end(() => {
       if (!this.#alive) return;
       this.#around.committed(this);
-      for (const leave of leaving.slice(0, lastBreath)) leave();
-      if (lastBreath <= leaving.length && this.#alive) this.#around.died();
+      for (const leave of leaving.slice(0, effectsBeforeCrash)) leave();
+      if (effectsBeforeCrash <= leaving.length && this.#alive) this.#around.died();
     });
   }
 

@@ -21,7 +21,7 @@ function all(driver: Driver, operations: readonly Operation[]): readonly Outcome
 }
 
 /** A lease group in which each lease has one key. */
-function herdOf(count: number): Driver {
+function leaseGroupOf(count: number): Driver {
   const driver = new Driver({ limits: smallLimits });
   all(
     driver,
@@ -63,7 +63,7 @@ const changed = (driver: Driver, at: number): readonly string[] => {
 
 describe("when most of a lease group is missing", () => {
   test("[E2] [H1] a delayed expire command from before the hold does not end the lease", () => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.now += ttlMs + 10;
     const [first, late] = [expiryOf(driver, "n0"), expiryOf(driver, "n0")];
     expect(driver.one(first)).toMatchObject({ type: "suspected" });
@@ -74,7 +74,7 @@ describe("when most of a lease group is missing", () => {
   });
 
   test("[H1] its leases are held instead of ended, and end when the hold is over", () => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.now += ttlMs + 10;
     const held = driver.now + 3 * ttlMs;
     expect(driver.one(expiryOf(driver, "n0"))).toEqual({ type: "suspected", heldUntil: held, revision: 12 });
@@ -105,7 +105,7 @@ describe("when most of a lease group is missing", () => {
   });
 
   test("[H1] watchers get all keys of a held lease in one revision, otherwise unchanged", () => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.one(put("n0/more", "also", { tie: "n0" }));
     driver.now += 2 * ttlMs;
     driver.one(expiryOf(driver, "n0"));
@@ -115,7 +115,7 @@ describe("when most of a lease group is missing", () => {
   });
 
   test("[H1] one without keys is held without a revision", () => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.one({ type: "grant", lease: leaseId("empty"), ttlMs });
     driver.one(put("e", "", { lease: "empty", ttlMs, group: "west" }));
     driver.one(put("e", ""));
@@ -125,7 +125,7 @@ describe("when most of a lease group is missing", () => {
   });
 
   test("[H1] the decision accounts for earlier commands of the same batch", () => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.now += 2 * ttlMs;
     const outcomes = all(driver, [
       join("n9"),
@@ -159,7 +159,7 @@ describe("when most of a lease group is missing", () => {
     ["the lease is of none", (driver: Driver) => driver.one(put("x", "", { lease: "x", ttlMs })), "x"],
     ["the lease was taken out of it", (driver: Driver) => driver.one(put("n0", "here", { lease: "n0", ttlMs })), "n0"],
   ])("[H1] a lease expires normally if %s", (_, change, name) => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.now += 60;
     change(driver);
     // Short enough that the live leases do not count as missing.
@@ -168,7 +168,7 @@ describe("when most of a lease group is missing", () => {
   });
 
   test("[H1] a command without a guard holds no lease", () => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.now += 2 * ttlMs;
     expect(driver.one(expire("n0", 1))).toMatchObject({ type: "expired", deletedKeys: 1 });
   });
@@ -191,7 +191,7 @@ describe("a suspect lease", () => {
     ],
     ["a place in a queue", enqueue("q", "n0", { ttlMs }), ["put n0@14", "put n0/more@14"]],
   ])("[H1] is cleared when it is renewed by %s", (_, operation, told) => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.one(put("n0/more", "also", { tie: "n0" }));
     driver.now += 2 * ttlMs;
     driver.one(expiryOf(driver, "n0"));
@@ -213,7 +213,7 @@ describe("a suspect lease", () => {
   });
 
   test("[H1] stays suspect if a put needs it without renewing it", () => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.now += 2 * ttlMs;
     driver.one(expiryOf(driver, "n0"));
     driver.one(put("other", "", { needs: { lease: "n0", renew: false } }));
@@ -221,7 +221,7 @@ describe("a suspect lease", () => {
   });
 
   test("[H1] [E2] is due again when its hold ends, and not before", () => {
-    const driver = herdOf(10);
+    const driver = leaseGroupOf(10);
     driver.now += ttlMs + 10;
     expect(endDue(driver)).toEqual(Array(10).fill("suspected"));
     const held = driver.now + 3 * ttlMs;
@@ -233,7 +233,7 @@ describe("a suspect lease", () => {
   });
 
   test("[H1] [L7] stays suspect across restarts and snapshots", () => {
-    let driver = herdOf(10);
+    let driver = leaseGroupOf(10);
     driver.now += 2 * ttlMs;
     driver.one(expiryOf(driver, "n0"));
     const known = leaseOf(driver, "n0");
@@ -248,7 +248,7 @@ describe("a suspect lease", () => {
   });
 
   test("[L2] is removed from its group when it ends", () => {
-    const driver = herdOf(12);
+    const driver = leaseGroupOf(12);
     driver.now += ttlMs + 10;
     endDue(driver);
     driver.now += 4 * ttlMs;
@@ -264,7 +264,7 @@ describe("a suspect lease", () => {
 });
 
 test("renewing a lease in a group writes no extra rows", () => {
-  const driver = herdOf(100);
+  const driver = leaseGroupOf(100);
   driver.now += 10;
   expect(
     driver.rowsWritten(() =>

@@ -47,7 +47,7 @@ export function contextWith(call: Transport["call"]): RequestContext {
 }
 
 /** A context with the global clock and timers, which a test may replace with fake ones. */
-export const visitInTime = (call: Transport["call"]): RequestContext => ({
+export const contextWithTimers = (call: Transport["call"]): RequestContext => ({
   ...contextWith(call),
   now: () => Date.now(),
   clock: () => Date.now(),

@@ -4,9 +4,9 @@ import { limits } from "../../../src/support/limits.ts";
 import { eventStream } from "../../../workers/http/event-stream.ts";
 import type { EventSource, ServerEvent } from "../../../workers/http/event-stream.ts";
 import { Problem } from "../../../workers/http/problems.ts";
-import { visitInTime } from "./context.ts";
+import { contextWithTimers } from "./context.ts";
 
-const context = visitInTime(async () => Promise.resolve(null));
+const context = contextWithTimers(async () => Promise.resolve(null));
 const alive = new AbortController().signal;
 
 type Reader = ReadableStreamDefaultReader<Uint8Array>;

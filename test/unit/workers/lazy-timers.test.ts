@@ -2,11 +2,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { lazyTimersOf } from "../../../workers/replicas/lazy-timers.ts";
 import type { RequestContext } from "../../../workers/context.ts";
-import { visitInTime } from "./context.ts";
+import { contextWithTimers } from "./context.ts";
 
 let set = 0;
 function newContext(): RequestContext {
-  const context = visitInTime(async () => Promise.resolve(null));
+  const context = contextWithTimers(async () => Promise.resolve(null));
   return {
     ...context,
     after(ms, then) {

@@ -9,7 +9,7 @@ import type { Transport } from "../../../workers/adapters/port.ts";
 import { Problem } from "../../../workers/http/problems.ts";
 import { askReplicas } from "../../../workers/replicas/replicas.ts";
 import type { RequestContext } from "../../../workers/context.ts";
-import { visitInTime } from "./context.ts";
+import { contextWithTimers } from "./context.ts";
 
 /** A replica replies after `afterMs`, or fails then if `reply` is null. With `hangs`, the call times out. */
 type Script = { readonly afterMs: number; readonly reply: ClientReply | null; readonly leader?: string } | "hangs";
@@ -48,7 +48,7 @@ const at = (afterMs: number, reply: ClientReply | null): Script => ({ afterMs, r
 const after = async (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** A context that does not batch requests. */
-const visitAlone = (call: Transport["call"]): RequestContext => ({ ...visitInTime(call), gathers: false });
+const unbatchedContext = (call: Transport["call"]): RequestContext => ({ ...contextWithTimers(call), gathers: false });
 
 interface Call {
   readonly region: string;
@@ -60,7 +60,7 @@ interface Call {
 function scripted(...scripts: readonly Script[]): { readonly context: RequestContext; readonly calls: Call[] } {
   const calls: Call[] = [];
   const start = Date.now();
-  const context = visitAlone(async (_port, { region }, payload, timeoutMs) => {
+  const context = unbatchedContext(async (_port, { region }, payload, timeoutMs) => {
     calls.push({ region, atMs: Date.now() - start, payload });
     const script = scripts[["wnam", "enam", "weur"].indexOf(region)] ?? "hangs";
     const inTime = script !== "hangs" && script.afterMs < timeoutMs;
@@ -318,7 +318,7 @@ describe("asking the replicas", () => {
   ])("a leader that answers after %i ms all the same is asked next, or is not", async (heldUpMs, asked) => {
     const calls: string[] = [];
     const context = {
-      ...visitInTime(async (_port, { region }) => {
+      ...contextWithTimers(async (_port, { region }) => {
         calls.push(region);
         await after(calls.length === 1 ? heldUpMs : 10);
         return encodeClientReply(deleted, "enam");
@@ -336,7 +336,7 @@ describe("asking the replicas", () => {
   });
 
   it("learns the leader from any reply", async () => {
-    const context = visitAlone(async () => Promise.resolve(encodeClientReply(deleted, "weur")));
+    const context = unbatchedContext(async () => Promise.resolve(encodeClientReply(deleted, "weur")));
     await ask(context, writing);
     const many = { type: "batch", requests: Array.from({ length: limits.straightWrites }, () => writing) } as const;
     expect(context.memory.leaders.best(context.namespace, many as ClientRequest, false, Date.now() - 10_000)).toBe(
@@ -345,7 +345,7 @@ describe("asking the replicas", () => {
   });
 
   it("treats an undecodable reply as no reply", async () => {
-    const context = visitAlone(async (_port, { region }) =>
+    const context = unbatchedContext(async (_port, { region }) =>
       Promise.resolve(region === "wnam" ? '{"v":99,"body":{}}' : encodeClientReply(deleted)),
     );
     expect((await ask(context, writing)).end).toEqual(["enam", deleted]);

@@ -15,7 +15,7 @@ const asked = { method: "PUT", path: "/kv/a", condition: "always", body: utf8("1
 const late: Outcome = { type: "past-deadline" };
 
 /** @param answers by region; a region that is missing never answers. */
-const visitTo = (answers: Readonly<Partial<Record<string, Outcome>>>): RequestContext =>
+const contextAnswering = (answers: Readonly<Partial<Record<string, Outcome>>>): RequestContext =>
   contextWith(async (_, { region }) => {
     const outcome = answers[region];
     if (outcome === undefined) return new Promise(() => undefined);
@@ -24,7 +24,7 @@ const visitTo = (answers: Readonly<Partial<Record<string, Outcome>>>): RequestCo
 
 async function toldBy(answers: Readonly<Partial<Record<string, Outcome>>>): Promise<unknown> {
   try {
-    return await write(visitTo(answers), new Headers(), asked, operation, "put");
+    return await write(contextAnswering(answers), new Headers(), asked, operation, "put");
   } catch (error) {
     return error instanceof Problem ? [error.code, error.particulars.outcome] : error;
   }
