@@ -1,8 +1,7 @@
 /**
- * `npm run bench:commits`: acknowledged writes and reads per second, through HTTP, of `npm start` (all regions in one
- * process) and of a cluster (one process for each), turn about on the same machine.
- *
- *   node bench/commits.ts [ROUNDS]
+ * `npm run bench:commits`: acknowledged writes and reads per second over HTTP. Alternates between `npm start` (one
+ * process) and a cluster (one process for each region).
+ * Usage: node bench/commits.ts [ROUNDS]
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,8 +1,6 @@
 /**
- * `npm run cost`: requests to objects, rows written and read, and bytes stored, of every kind of operation, counted from
- * the objects themselves while the deployed code runs in the platform's runtime; and what that costs by the price list.
- *
- *   node bench/cost.ts
+ * `npm run cost`: counts object requests, written and read rows, and stored bytes for each kind of operation, and
+ * prices them. The production code runs in workerd, and the objects do the counting.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,7 +32,7 @@ const shown = (n: number): string => (n === 0 ? "0" : n.toFixed(n < 10 ? 3 : 1).
 const parts = (found: readonly (readonly [string, number])[], times: number): string =>
   found.map(([what, n]) => `${what} ${shown(n / times)}`).join(", ");
 
-/** Only Linux tells it. */
+/** Available only on Linux. */
 const processorMsOf = ({ single }: Counted): number =>
   process.platform === "linux" ? treesOf([single.pid]).reduce((sum, { cpuMs }) => sum + cpuMs, 0) : NaN;
 
@@ -179,7 +177,7 @@ try {
       written.find(([{ title }]) => title === `put, existing key, \`/batch\` of ${size}`) ?? [];
     if (operation === undefined || counts === undefined) throw new Error("not counted before");
     const before = rowsWrittenIn(counts) / operation.times;
-    // Each vote goes once, at each acceptor.
+    // Each acceptor deletes each vote once.
     const votes = (slotsIn(counts, replicas) * replicas) / operation.times;
     const later = history + batches + votes;
     const dollars = dollarsPerMillion(counts, operation.times) + later * prices.perMillion.rowsWritten;

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:first-answer`: from nothing to the first answered write, as somebody new to Synod would go: clone what is
- * committed here, `npm ci` with an empty cache, `npm start`, one PUT.
+ * `npm run bench:first-answer`: the time that a new user needs for the first write. Clones the repository, runs `npm
+ * ci` with an empty cache and `npm start`, and sends one PUT.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -28,14 +28,14 @@ async function run(command: string, args: readonly string[], cwd: string): Promi
   if (code !== 0) throw new Error(`${command} ${args.join(" ")} ended with ${code}`);
 }
 
-/** From `npm start` to the line that says where it is up, and from there to the first answered write. */
+/** Times `npm start` until it prints its URL, and from then until the first write is answered. */
 async function start(): Promise<readonly [up: number, answered: number]> {
   const begin = performance.now();
   const child = spawn("npm", ["start", "--", "--port", "0"], {
     cwd: clone,
     env: environment(),
     stdio: ["ignore", "pipe", "inherit"],
-    // A group of its own, so that one signal reaches npm and what it started, as Ctrl-C does.
+    // A separate process group, so that one signal reaches npm and its children, as Ctrl-C does.
     detached: true,
   });
   const exit = once(child, "exit");

@@ -1,9 +1,8 @@
 /**
- * `npm run bench:fleet`: a fleet of service instances in virtual time. What it costs to register and to renew; how long the
- * dead are still answered, and whether any of the living ever is not; the guard against mass expiry; who is woken by a
- * change. Ends with exit code 1 when an instance was missing that had to be there.
- *
- *   node bench/fleet.ts [INSTANCES] [MINUTES]
+ * `npm run bench:fleet`: simulates many service instances in virtual time. Measures the cost of registrations and
+ * renewals, how long dead instances stay listed, the mass expiry guard, and which clients a change wakes. Exits with 1
+ * if a lookup misses an instance that it must contain.
+ * Usage: node bench/fleet.ts [INSTANCES] [MINUTES]
  */
 import { endsIn } from "./fleet/ends.ts";
 import { Fleet, renewEveryMs, ttlMs } from "./fleet/fleet.ts";

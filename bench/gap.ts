@@ -10,8 +10,9 @@ import { Writers } from "../test/processes/support/writers.ts";
 export type End = "SIGKILL" | "SIGSTOP";
 
 /**
- * Ends the leader's region once, and brings it back. @param count makes the keys of this time new ones.
- * @returns for each client in a surviving region its longest time, in ms, from the end on.
+ * Stops the leader's region once, and brings it back.
+ * @param count makes the keys of this run unique.
+ * @returns the longest wait after the fault for each client in a surviving region, in ms.
  */
 export async function takeOver(
   cluster: Cluster,
@@ -32,7 +33,7 @@ export async function takeOver(
   else await cluster.kill(leader, "SIGCONT");
   await writers.progress(regions, 5 * perRegion);
   await writers.stop();
-  // A takeover that loses something is none: figures only count with that checked.
+  // The figures count only if the takeover lost no write.
   await converged(cluster, survivors[0] ?? leader);
   await nothingLost(cluster, regions, writers);
   return gaps;

@@ -1,6 +1,6 @@
 /**
- * Requests per second that a server answers over some connections, 64 unless told otherwise. Uses wrk where it is installed, because it leaves more
- * of the machine to the server; else a loop in this process.
+ * Measures a server's requests per second, by default over 64 connections. Uses wrk if it is installed, because wrk
+ * needs less processor time. Otherwise this process sends the requests.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -21,7 +21,7 @@ const distinctKeys = 1_000;
 
 export const tool: "wrk" | "node" = spawnSync("wrk", ["-v"]).error === undefined ? "wrk" : "node";
 
-/** Fails if any answer is not a success: a fast refusal is no throughput. */
+/** Fails unless all requests succeed, because fast errors would inflate the throughput. */
 export async function requestsPerSecond(
   url: string,
   load: Load,

@@ -1,7 +1,7 @@
 /**
- * `npm run bench`: Synod's cluster of three processes beside three members of the real etcd, both on disk and both durable
- * before they answer, under the same load from the same generator; and beside both what the runtime and the disk could do at
- * best. `npm run bench:quick` is the same in two minutes.
+ * `npm run bench`: compares three Synod processes with three etcd members under the same load. Both make writes durable
+ * on disk before they answer. Also measures the upper bounds of the runtime and the disk. `npm run bench:quick` takes
+ * two minutes.
  */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -30,7 +30,7 @@ const progress = (what: string): void => void process.stderr.write(`${what} ...\
 
 interface Compared {
   readonly synod: System;
-  /** Absent where nothing is measured with as many connections as it takes part with. */
+  /** Present only if the run includes the default number of connections. */
   readonly single: System | undefined;
   readonly etcd: System;
   readonly ceilings: Awaited<ReturnType<typeof startCeilings>>;
@@ -45,7 +45,7 @@ async function start(resources: Resources, { connections }: Options): Promise<Co
   return { synod, single, etcd, ceilings };
 }
 
-/** Each ceiling has its turns beside the load that it limits. */
+/** Each ceiling is measured in the same rounds as the load that it bounds. */
 const besides: Readonly<Partial<Record<Load, readonly (keyof Compared["ceilings"])[]>>> = {
   puts: ["row", "replicated"],
   linearizable: ["object"],

@@ -25,16 +25,16 @@ const inUse = (): number => {
   return heapUsed + arrayBuffers;
 };
 
-/** Sees how much memory is in use at each statement: rows are there, and what is made of them before is, too. */
+/** Samples memory at each statement, when both its rows and the earlier results are in memory. */
 class WatchedSql implements Sql {
   readonly #sql: NodeSql;
   peak = 0;
-  /** Filling makes millions of statements: it looks once for each batch instead. */
+  /** Off while filling, which runs millions of statements and samples once per batch. */
   isWatching = true;
 
   constructor(path: string) {
     this.#sql = new NodeSql(path);
-    // As on the platform: one commit for each event. What a disk takes is not measured.
+    // One commit for each event, as on the platform. Disk time is not measured.
     this.#sql.all("PRAGMA journal_mode = WAL");
     this.#sql.all("PRAGMA synchronous = OFF");
   }
@@ -86,7 +86,7 @@ let [written, deadline] = [0, logTime(0)];
 function putNext(): Command {
   const n = written;
   written += 1;
-  // One in ten to one of a hundred leases, one in ten to a single one.
+  // A tenth of the keys is spread over 100 leases. Another tenth shares one lease.
   const name = n % 10 === 0 ? `lease-${n % 1000}` : n % 10 === 5 ? large : null;
   const lease = name === null ? {} : { lease: { id: leaseId(name), ttlMs: 86_400_000 } };
   const value = utf8(`value ${String(n).padStart(10, "0")}`);
@@ -113,7 +113,7 @@ measure("filling", (watched) => {
     store.takeTouched();
     watched.look();
   }
-  // Time goes on: outcomes are forgotten with it, however many keys there are.
+  // Advancing the time expires the outcomes, so they do not grow with the keys.
   now += 2 * limits.commandLifeMs;
   for (let n = 0; n < 3; n += 1) apply(store, []);
   watched.isWatching = true;
@@ -168,7 +168,7 @@ measure("a snapshot, page by page", () => {
     const read = snapshot.page(cursor);
     if (read.type !== "page") throw new Error(read.type);
     sql.look();
-    // What a peer would be sent, one at a time.
+    // Keeps one page at a time, as when sending to a peer.
     pages[0] = read;
     if (read.next === null) break;
     cursor = read.next;

@@ -14,7 +14,7 @@ import { print, printHead, printTable } from "./report.ts";
 const asked = process.argv.slice(2).map(Number);
 const sizes = asked.length > 0 ? asked : [10_000, 100_000, 1_000_000];
 
-/** The heap is held below the platform's 128 MB for everything: what grows with the keys ends the child. */
+/** The heap limit is below the platform's 128 MB, so the child crashes if its memory grows with the keys. */
 const heapMb = 96;
 
 function measure(keys: number): readonly Measured[] {

@@ -1,4 +1,4 @@
-/** What every measurement says of itself, so that its figures can be compared later: the machine, the date, the method. */
+/** Prints benchmark results with machine, date and method, so that they can be compared later. */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { cpus } from "node:os";

@@ -1,8 +1,7 @@
 /**
- * Serves an already bundled Worker one way or the other until standard input ends, and prints its URL. Started by
- * `start.ts`, once for each measurement, so that both ways begin from nothing: a new Node process.
- *
- *   node bench/serve.ts workerd|miniflare MODULE DIRECTORY
+ * Serves a bundled Worker with workerd or Miniflare until standard input ends, and prints its URL. `start.ts` runs it
+ * in a new Node process for each measurement.
+ * Usage: node bench/serve.ts workerd|miniflare MODULE DIRECTORY
  */
 import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -25,7 +24,7 @@ const bindings = {
   SYNOD_HOME: defaultRegions[0] ?? "",
 };
 
-/** Imported only here, so that the other way does not pay for loading it. */
+/** Imports its modules here, so that Miniflare's time does not include them. */
 async function serveWorkerd(file: string, path: string): Promise<Served> {
   const [{ writeConfig }, { Keeper }, { RuntimeProcess }] = await Promise.all([
     import("../scripts/runtime/config.ts"),
@@ -71,7 +70,7 @@ async function serveMiniflare(file: string, path: string): Promise<Served> {
       modules: [{ type: "ESModule", path: file, contents: readFileSync(file, "utf8") }],
       modulesRoot: join(file, ".."),
       compatibilityDate: compatibilityDate(),
-      // As wrangler.toml has it.
+      // As in wrangler.toml.
       compatibilityFlags: ["enable_request_signal", "no_web_socket_compression", "no_nodejs_global_timers"],
       bindings,
       durableObjects: {

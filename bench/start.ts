@@ -1,6 +1,6 @@
 /**
- * `npm run bench:start`: the open runtime started directly, as Synod's launchers do, against Miniflare, which wraps the
- * same runtime. The same bundled Worker, turn about on the same machine: time to the first answer, and throughput.
+ * `npm run bench:start`: compares workerd, as Synod's launchers start it, with Miniflare. Both run the same bundle in
+ * alternation. Measures the time to the first answer, and throughput.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";

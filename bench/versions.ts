@@ -1,8 +1,7 @@
 /**
- * `npm run bench:versions -- DIR [LOAD]`: the cluster of another checkout, with its packages installed, beside that of
- * this one, turn about under the same load: what a change has brought. Ratios of the same round are what counts. One
- * load alone has more of them. While other programs run, go by the ratio of processor time, which varies less than that
- * of rates.
+ * `npm run bench:versions -- DIR [LOAD]`: compares this checkout's cluster with that of DIR, which needs its packages
+ * installed. They alternate under the same load, and the result is the ratio within each round. A single LOAD gets more
+ * rounds. On a busy machine, use the ratio of processor time, which varies less than that of throughput.
  */
 import { resolve } from "node:path";
 import { loads } from "./compare/loads.ts";
@@ -15,7 +14,7 @@ import { startSynodCluster } from "./compare/synod.ts";
 import { median, printHead, printTable } from "./report.ts";
 
 const preparedSeconds = 10;
-/** A runtime that has answered fewer still compiles much of what it runs. */
+/** The runtime needs about this many requests to compile its hot code. */
 const preparedRequests = 30_000;
 const [other, only] = process.argv.slice(2);
 const turns = { rounds: only === undefined ? 5 : 12, seconds: 2, warmUpSeconds: 1 };

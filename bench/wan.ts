@@ -1,9 +1,7 @@
 /**
- * `npm run bench:wan`: what distance costs. Synod's cluster with a process in each of five regions, and the real etcd with
- * five members, both behind delays that make the round trips of `bench/wan/matrix.json`; beside every figure the floor that
- * no protocol can beat. Then a load that moves region, and a leader's region that dies under load.
- *
- *   node bench/wan.ts [ROUNDS] [COUNT] [only=latency|drift|takeover]
+ * `npm run bench:wan`: latencies of Synod and etcd in five regions, with the round trips of `bench/wan/matrix.json`.
+ * Prints each figure with its theoretical minimum. Also measures a load that moves, and a leader that dies under load.
+ * Usage: node bench/wan.ts [ROUNDS] [COUNT] [only=latency|drift|takeover]
  */
 import { startCluster, type Cluster } from "../scripts/runtime/cluster.ts";
 import { untilStopSignal } from "../scripts/runtime/signals.ts";
@@ -28,7 +26,7 @@ const placements = [best, worst];
 const movingSeconds = rounds < 5 ? 40 : 60;
 const takeoverClients = 2;
 
-/** What runs, to be ended also when the user ends this. */
+/** The running clusters. They are also stopped if the user interrupts the benchmark. */
 const running = new Set<{ readonly stop: () => Promise<void> }>();
 void untilStopSignal().then(async () => {
   for (const one of running) await one.stop();

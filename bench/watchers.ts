@@ -1,8 +1,7 @@
 /**
- * `npm run bench:watchers`: very many idle WebSockets on one replica. Whether it sleeps while they stay open and ping, and
- * how long after a write the last of them is told, by a replica that was awake and by one that had to wake.
- *
- *   node bench/watchers.ts [COUNT]
+ * `npm run bench:watchers`: many idle WebSockets on one replica. Checks that the replica hibernates while they ping.
+ * Measures the time until the last socket receives a write, from an awake and from a hibernating replica.
+ * Usage: node bench/watchers.ts [COUNT]
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +19,7 @@ const pingMs = 4_000;
 
 const directory = mkdtempSync(join(tmpdir(), "synod-watchers-"));
 
-/** The Worker that is deployed, but a replica says when an instance of it begins, and with how many sockets. */
+/** The production Worker, except that a replica logs each start with its number of sockets. */
 function telling(): string {
   const entry = join(directory, "worker.js");
   const text = `import worker, { Replica as Deployed } from ${JSON.stringify(gatewayEntry)};
@@ -38,7 +37,7 @@ export class Replica extends Deployed {
   return entry;
 }
 
-/** One client: counts what it is told, acknowledges it, and pings. */
+/** A client that counts and acknowledges events, and pings. */
 class Watcher {
   readonly #socket: WebSocket;
   readonly ready: Promise<void>;
@@ -82,7 +81,7 @@ const residentMiB = ({ pid }: Single): string => {
   return (Number(kib) / 1024).toFixed(0);
 };
 
-/** @returns ms from sending the write until the last watcher was told. */
+/** @returns the ms from sending the write until the last watcher has received it. */
 async function tellAll(synod: Single, watchers: readonly Watcher[]): Promise<number> {
   const before = watchers.map(({ events }) => events);
   const sent = performance.now();

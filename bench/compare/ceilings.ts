@@ -1,7 +1,7 @@
 /**
- * What the runtime itself can do, as a limit for Synod: a Worker that only answers, one that asks an empty object first,
- * one whose object writes one row before it answers, and one whose row three processes hold, two before it answers. In
- * three processes, as the cluster has, so that both cores are used alike.
+ * Starts the ceilings: minimal Workers whose throughput is an upper bound for Synod. They answer at once, after calling
+ * an empty object, after writing one row, or after two of three processes have stored the row. They run in three
+ * processes like the cluster, so they use the cores in the same way.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import type { System } from "./system.ts";
 
 const processCount = 3;
 
-/** Each has a socket of its own in each process. */
+/** Each ceiling has its own socket in each process. */
 const steps = [
   { name: "hello", title: "a Worker that answers", entrypoint: "Hello" },
   { name: "object", title: "an empty object call", entrypoint: "Ask" },
@@ -27,7 +27,7 @@ export type Step = (typeof steps)[number]["name"];
 
 const objects = ["Empty", "Leader", "Holder"] as const;
 
-/** @param door where the others reach this process. @param peers where it reaches the others, the leader first. */
+/** @param address where the other processes reach this one. @param peers their addresses, the leader first. */
 const config = (
   leads: boolean,
   door: string,
@@ -59,7 +59,7 @@ const socket = (name: string, address: string, entrypoint: string, speaks = "htt
 export async function startCeilings(resources: Resources): Promise<Readonly<Record<Step, System>>> {
   const module = join(resources.subdirectory("ceiling"), "worker.js");
   await bundleWorker(fileURLToPath(new URL("ceilings/worker.ts", import.meta.url)), module);
-  // As the cluster's.
+  // Unix sockets, as in the cluster.
   const doors = Array.from({ length: processCount }, (_, index) => join(resources.directory, `door-${index}`));
   const runtimes: RuntimeProcess[] = [];
   for (const [index, door] of doors.entries()) {

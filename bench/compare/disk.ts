@@ -1,4 +1,4 @@
-/** What the disk itself can do: how often a second 512 bytes, appended to a file, are on it for good. */
+/** Measures how many durable appends of 512 bytes the disk completes per second. */
 import { closeSync, fdatasyncSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Resources } from "./resources.ts";

@@ -1,6 +1,6 @@
 /**
- * Three members of the real etcd, from the Debian package, as it is by default: on disk, each entry synced before it is
- * acknowledged, its JSON gateway in each member. Started by `bench/main.ts`; ended with its resources.
+ * Starts three members of Debian's etcd with default settings: on disk, synced before each acknowledgement, with the
+ * JSON gateway. Called by `bench/main.ts`, whose `Resources` stop them.
  */
 import { findPort } from "../../scripts/runtime/ports.ts";
 import { eventually } from "../../test/processes/support/gateway.ts";

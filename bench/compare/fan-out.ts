@@ -1,6 +1,6 @@
 /**
- * The watch fan-out: one writer, very many streams over HTTP in this process, spread over all gateways. The same client
- * for both; it looks for whole lines that tell of a change, and counts.
+ * Measures watch fan-out: one writer, and many HTTP streams spread over all gateways. Synod and etcd get the same
+ * client, which counts the complete lines that report a change.
  */
 import { once } from "node:events";
 import { Agent, request, type ClientRequest, type IncomingMessage } from "node:http";
@@ -58,7 +58,7 @@ export class Watchers {
     return this.#streams.length;
   }
 
-  /** Through one gateway; settles when it is acknowledged. */
+  /** Writes through one gateway, and waits for the acknowledgement. */
   async write(turn: number): Promise<void> {
     const { gateways, language } = this.#system;
     const gateway = gateways[turn % gateways.length] ?? "";
@@ -74,7 +74,7 @@ export class Watchers {
     if ((response.statusCode ?? 500) >= 300) throw new Error(`the write was answered ${response.statusCode}`);
   }
 
-  /** @returns ms from sending a write until the last watcher was told of it. */
+  /** @returns the ms from sending a write until the last watcher has received it. */
   async tellAll(turn: number): Promise<number> {
     const sent = performance.now();
     const told = this.#allTold(1);
@@ -83,7 +83,7 @@ export class Watchers {
     return this.#lastAt - sent;
   }
 
-  /** Writes one after the other, each when the last was acknowledged. @returns events told a second. */
+  /** Sends writes one after the other. @returns the delivered events per second. */
   async flood(writes: number, turn: number): Promise<number> {
     const begun = performance.now();
     const told = this.#allTold(writes);

@@ -1,17 +1,17 @@
 /**
- * The loads, as requests ready to be sent: the same keys, values and order for everybody, only the language differs. Pure.
- * What is not said in a request cannot make a difference: no header that the server does not need.
+ * Builds the HTTP requests of each load. All systems get the same keys, values and order, each in its own API. Requests
+ * have only the headers that the server needs. Pure.
  */
 import type { Language } from "./system.ts";
 
 export const keyCount = 1_000;
 export const valueBytes = 100;
 export const putsPerRequest = 100;
-/** Of `npm start`, of whom one client is compared with, and of the load before the first turn. */
+/** Used for `npm start`, for etcd in the single-client comparison, and for the warm-up. */
 export const usualConnections = 63;
-/** One request in so many of the mixed load is a put. */
+/** Every nth request of the mixed load is a put. */
 const mixedEvery = 10;
-/** Consecutive keys are far from each other, and all are used in turn: the two have no common divisor. */
+/** The distance between consecutive keys. It is coprime to the number of keys, so all keys are used. */
 const stride = 7;
 
 export const loads = {

@@ -1,8 +1,7 @@
 /**
- * Turns: everybody who is compared under one load has one in each round, one after the other and in alternating order, so
- * that what the machine does meanwhile falls on all alike. A turn begins with a second that does not count: the runtime ends objects that were
- * idle for ten, which they are while others have their turns, and what a start costs has benchmarks of its own. Used by
- * `bench/main.ts` and `bench/versions.ts`.
+ * Measures several systems under one load. Each gets one turn per round, in alternating order, so that background work
+ * affects all alike. A turn begins with an unmeasured warm-up, because the runtime evicts objects that are idle during
+ * the other turns. Used by `bench/main.ts` and `bench/versions.ts`.
  */
 import { loads, operationsPerRequest, requestsOf } from "./loads.ts";
 import type { Load } from "./loads.ts";
@@ -13,7 +12,7 @@ import { since, used } from "./system.ts";
 import type { System } from "./system.ts";
 import { shoot } from "./wrk.ts";
 
-/** One turn. Processor time in microseconds for each operation; absent where it is not told. */
+/** The result of one turn. Processor time is in microseconds per operation, where available. */
 export interface Turn {
   readonly perSecond: number;
   readonly p50Ms: number;
@@ -33,7 +32,7 @@ export interface Series {
 export interface Contest {
   readonly load: Load;
   readonly connections: number;
-  /** Who takes part, in the order of their turns in the first round; with a load or connections of its own where one says so. */
+  /** The systems in the order of the first round. Each may override the load and the connections. */
   readonly systems: readonly { readonly system: System; readonly load?: Load; readonly connections?: number }[];
 }
 

@@ -1,4 +1,4 @@
-/** The command line of `npm run bench`, checked. Called by `bench/main.ts` alone. */
+/** Parses the command line of `npm run bench`. Called only by `bench/main.ts`. */
 import { parseArgs } from "node:util";
 
 export const help = `Synod beside etcd and beside the runtime's own limits, on this machine.
@@ -21,9 +21,9 @@ export type Part = (typeof parts)[number];
 export interface Options {
   readonly rounds: number;
   readonly seconds: number;
-  /** Load that everybody has before the first turn. */
+  /** The warm-up of each system before the first turn. */
   readonly preparedSeconds: number;
-  /** What each turn begins with, and does not count. */
+  /** The unmeasured start of each turn. */
   readonly warmUpSeconds: number;
   readonly connections: readonly number[];
   readonly watchers: number;
@@ -68,7 +68,7 @@ function count(name: string, text: string): number {
   return Number(text);
 }
 
-/** So that each gateway has as many. */
+/** The connections must divide evenly among the gateways. */
 function connectionCount(text: string): number {
   const connections = count("connections", text);
   if (connections !== 1 && connections % 3 !== 0) throw new TypeError("--connections are 1 or multiples of 3");

@@ -1,6 +1,6 @@
 /**
- * One client with a pipeline (`src/client/pipeline.ts`): so many puts unanswered at once over one WebSocket, each sent
- * again as soon as its answer is there. Only Synod speaks it.
+ * Measures one pipeline client (`src/client/pipeline.ts`), which keeps a fixed number of puts in flight on one
+ * WebSocket. Only Synod has this API.
  */
 import { Pipeline } from "../../src/client/pipeline.ts";
 import { keyCount, keyOf, valueOf } from "./loads.ts";

@@ -1,8 +1,7 @@
 /**
- * Before the loads: every key is written, through one gateway, and found through another, so that a system that answers
- * without doing what it was asked is not measured. Then everybody has some load that does not count: a runtime compiles
- * what it runs again and again, and who serves for months has done so long ago. Used by `bench/main.ts` and
- * `bench/versions.ts`.
+ * Prepares a system for measurement. Writes every key through one gateway and reads through another, to verify that the
+ * system does the work. Then runs an unmeasured load, so that the runtime compiles its hot code as on a long-running
+ * server. Used by `bench/main.ts` and `bench/versions.ts`.
  */
 import { base64, keyCount, keyOf, putsPerRequest, requestsOf, usualConnections, valueOf } from "./loads.ts";
 import type { Resources } from "./resources.ts";
@@ -20,7 +19,7 @@ export async function prepare(system: System): Promise<void> {
   }
 }
 
-/** @param leastRequests more load follows until so many were answered. On a busy machine, seconds say little. */
+/** @param leastRequests the load continues until this many are answered. On a busy machine, time is not enough. */
 export async function warmUp(
   resources: Resources,
   { gateways, language }: System,
@@ -43,7 +42,7 @@ async function read(gateway: string, { language }: System, key: string): Promise
   return found === undefined ? undefined : Buffer.from(found.value, "base64").toString();
 }
 
-/** One of the generator's own requests, so that they are what is checked. */
+/** Sends a request of the load generator, so that the check covers the measured requests. */
 async function send(gateway: string, request: string): Promise<void> {
   const [method, path] = request.split(" ");
   const body = request.slice(request.indexOf("\r\n\r\n") + 4);

@@ -1,6 +1,6 @@
 /**
- * What a comparison holds while it runs: processes, directories, sockets. Everything is given back when it ends, is
- * interrupted or fails; what a killed comparison leaves, the launchers' keeper ends. Used by `bench/main.ts`.
+ * Tracks the processes, directories and sockets of a benchmark, and releases them when it ends, fails or is
+ * interrupted. If the benchmark is killed, the launchers' keeper process cleans up. Used by `bench/main.ts`.
  */
 import { spawn, type ChildProcess, type StdioOptions } from "node:child_process";
 import { once } from "node:events";
@@ -44,10 +44,10 @@ export class Resources {
     return path;
   }
 
-  /** A process in a group of its own, so that Ctrl-C is answered here; ended with `signal`. */
+  /** Starts a process in its own group, so that only the benchmark receives Ctrl-C. `signal` stops it. */
   spawn(command: string, args: readonly string[], stdio: StdioOptions, signal: NodeJS.Signals): ChildProcess {
     const child = spawn(command, args, { stdio, detached: true });
-    // What cannot be started shows in what follows: it has no process id.
+    // A failed start is detected below, by the missing process id.
     child.on("error", () => undefined);
     const { pid } = child;
     if (pid === undefined) throw new Error(`${command} cannot be started`);

@@ -1,6 +1,6 @@
 /**
- * Synod as its users start it: `npm run cluster`, three regions in processes of their own, and
- * `npm start`, everything in one. Started by `bench/main.ts`; ended with its resources.
+ * Starts Synod as users do: `npm run cluster` with three processes, or `npm start` with one. Called by `bench/main.ts`,
+ * whose `Resources` stop it.
  */
 import { once } from "node:events";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ import { treesOf } from "./usage.ts";
 
 const script = (name: string): string => fileURLToPath(new URL(`../../scripts/${name}.ts`, import.meta.url));
 
-/** @param root of the checkout whose code it is; absent, this one. */
+/** @param root the checkout to run. The default is this one. */
 export async function startSynodCluster(resources: Resources, root?: string): Promise<System> {
   const started = root === undefined ? script("cluster") : join(root, "scripts", "cluster.ts");
   // Without `--data` it keeps its data in a directory of its own, which it removes.

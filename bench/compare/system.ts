@@ -1,16 +1,13 @@
-/**
- * Somebody who is measured: where it answers, in whose language, and which processes are all of it. Made by `synod.ts`,
- * `etcd.ts` and `ceilings.ts`.
- */
+/** A measured system: its addresses, API and processes. Created by `synod.ts`, `etcd.ts` and `ceilings.ts`. */
 import { treesOf } from "./usage.ts";
 
-/** What clients must speak. The ceilings take Synod's requests. */
+/** The API that clients must use. The ceilings accept Synod's. */
 export type Language = "synod" | "etcd";
 
 export interface Used {
-  /** Of all processes together. */
+  /** The total of all processes. */
   readonly cpuMs: number;
-  /** Of each process by its role. */
+  /** The processor time by role. */
   readonly byRole: Readonly<Record<string, number>>;
   readonly residentMiB: number;
 }
@@ -20,7 +17,7 @@ export interface System {
   readonly language: Language;
   /** Clients are spread over these. */
   readonly gateways: readonly string[];
-  /** The processes by what they are. What they start belongs to them. */
+  /** The processes with their roles. Each includes its descendants. */
   readonly roots: readonly { readonly role: string; readonly pid: number }[];
 }
 
@@ -40,7 +37,7 @@ export function used({ roots }: System): Used {
   };
 }
 
-/** What was used between two looks. Memory is that of the later one. */
+/** The usage between two samples. Memory is that of the later one. */
 export const since = (before: Used, after: Used): Used => ({
   cpuMs: after.cpuMs - before.cpuMs,
   byRole: Object.fromEntries(Object.entries(after.byRole).map(([role, ms]) => [role, ms - (before.byRole[role] ?? 0)])),

@@ -1,4 +1,4 @@
-/** What `npm run bench` prints: medians with the lowest and the highest, and ratios of turns that lay side by side. Pure. */
+/** Formats the output of `npm run bench`: medians, ranges, and ratios of turns in the same round. Pure. */
 import { median } from "../report.ts";
 import type { Series, Turn } from "./measure.ts";
 
@@ -7,7 +7,7 @@ export interface Row {
   readonly connections: string;
   readonly subject: Series;
   readonly rival?: Series | undefined;
-  /** What the runtime could do at best: a Worker, an empty object call, an object's row, one that three hold. */
+  /** The runtime's upper bounds: a Worker, an empty object call, a written row, a replicated row. */
   readonly ceilings?: readonly (Series | undefined)[];
 }
 
@@ -39,7 +39,7 @@ export function cells({ title, connections, subject, rival, ceilings = [] }: Row
   ];
 }
 
-/** Of each round, then the median: what slowed one down slowed the other. */
+/** One ratio for each round, because background work affects both turns of a round alike. */
 function ratios(subject: Series, rival: Series): readonly number[] {
   return subject.turns.map(({ perSecond }, round) => perSecond / (rival.turns[round]?.perSecond ?? Number.NaN));
 }

@@ -1,4 +1,4 @@
-/** Processor time and memory of process trees, as Linux tells them in `/proc`. Knows nothing of what the processes do. */
+/** Reads the processor time and memory of process trees from Linux's `/proc`. */
 import { readdirSync, readFileSync } from "node:fs";
 
 /** Linux counts processor time for user space in hundredths of a second, on every architecture. */
@@ -11,7 +11,7 @@ interface Process {
   readonly residentKiB: number;
 }
 
-/** Of all that descends from `roots`, the roots included. */
+/** The processes `roots` and all their descendants. */
 export function treesOf(roots: readonly number[]): readonly Process[] {
   const everybody = readdirSync("/proc").flatMap((name) => (/^\d+$/.test(name) ? (read(Number(name)) ?? []) : []));
   const found = new Set(roots);
@@ -26,7 +26,7 @@ export function treesOf(roots: readonly number[]): readonly Process[] {
 function read(pid: number): Process | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    // The name before it may hold anything, parentheses too.
+    // The preceding process name may contain any character, including parentheses.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     const [, resident = "0"] = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8")) ?? [];
     return {

@@ -1,6 +1,6 @@
 /**
- * The generator: one wrk process whose connections are spread over all gateways, and whose requests are made before the
- * first is sent, so that its own cost is the same whoever answers. Closed loop: a connection asks again once it is answered.
+ * The load generator: one wrk process with connections to all gateways. Requests are built in advance, so the generator
+ * costs the same for every system. Closed loop: a connection sends its next request after the answer.
  */
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -21,11 +21,11 @@ export interface Shot {
   readonly requests: readonly string[];
   readonly connections: number;
   readonly seconds: number;
-  /** One connection goes to one gateway: to this one, counted from 0, and round. */
+  /** Selects the gateway if there is only one connection, modulo the number of gateways. */
   readonly turn: number;
 }
 
-/** Fails if any request was not answered, or not with success: a fast refusal is no throughput. */
+/** Fails unless all requests succeed, because fast errors would inflate the throughput. */
 export async function shoot(resources: Resources, shot: Shot): Promise<Answered> {
   const { gateways, connections, seconds, turn } = shot;
   const threads = connections % gateways.length === 0 ? gateways.length : 1;

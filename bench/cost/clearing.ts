@@ -1,7 +1,7 @@
 /**
- * What a write costs again later: votes are trimmed, history and the batch's own row are cleared, a few with each batch that
- * comes after. Counted by letting an hour pass at once: what is to be cleared is written first, filler comes behind it, and
- * with each further filler the oldest batches go, in order.
+ * Counts the deferred cost of a write. Later batches trim its votes and delete its history and its batch row. The
+ * benchmark writes the measured batches, adds filler batches, and advances the clock by an hour. Each further filler
+ * then clears the oldest batches in order.
  */
 import { limits } from "../../src/support/limits.ts";
 import { inTurn, keysFrom } from "./client.ts";
@@ -12,7 +12,7 @@ import type { Counts } from "./counts.ts";
 
 export interface Cleared {
   readonly size: number;
-  /** Rows of history and of batches taken back for one write, at all replicas together. */
+  /** The deleted history rows and batch rows for one write, summed over all replicas. */
   readonly history: number;
   readonly batches: number;
 }
@@ -28,7 +28,7 @@ export async function countClearing(
   sizes: readonly number[],
 ): Promise<readonly Cleared[]> {
   const keys = keysFrom(0, Math.max(...sizes));
-  // So many, and the first window of each size begins in the middle of what is cleared together.
+  // These batches shift the measurements, so that each one clears batches of only one size.
   await inTurn(limits.clearedBatchesPerApply, async () => client.batch(keys));
   for (const size of sizes) await inTurn(perSize, async () => client.batch(keys.slice(0, size)));
   const fillers = limits.keptSlots + limits.trimStep;
@@ -36,7 +36,7 @@ export async function countClearing(
   await inTurn(fillers, async () => client.batch(filler));
   await synod.forward(limits.historyMs + limits.commandLifeMs);
   const cleared: Cleared[] = [];
-  // What comes before the first size.
+  // Clears the batches before the first size.
   await inTurn(2, async () => client.batch(filler));
   for (const size of sizes) {
     const before = await synod.quiet();
@@ -46,7 +46,7 @@ export async function countClearing(
     if (gone === 0) throw new Error("nothing was cleared");
     const writes = (gone / replicas) * size;
     cleared.push({ size, history: deleted(counts, "entries") / writes, batches: gone / writes });
-    // To the middle of the next ones.
+    // Advances into the batches of the next size.
     await inTurn(2, async () => client.batch(filler));
   }
   return cleared;

@@ -1,4 +1,4 @@
-/** One namespace of a local Synod as its measured client sees it: short calls, any refusal is an error. */
+/** The measured client of one namespace of a local Synod. Throws if a request is refused. */
 
 export class Client {
   readonly namespace: string;
@@ -9,7 +9,7 @@ export class Client {
     this.#base = `${url}/ns/${namespace}`;
   }
 
-  /** @throws {Error} for any answer but a success and those allowed: a fast refusal is no measurement. */
+  /** @throws {Error} unless the answer is a success or explicitly allowed. An error would distort the counts. */
   async ask(method: string, path: string, body?: unknown, headers: Readonly<Record<string, string>> = {}) {
     const isText = body === undefined || typeof body === "string";
     const response = await fetch(this.#base + path, {
@@ -41,7 +41,7 @@ export class Client {
   }
 }
 
-/** `count` names, from one number on. */
+/** `count` key names, numbered from `first`. */
 export const keysFrom = (first: number, count: number): readonly string[] =>
   Array.from({ length: count }, (_, n) => `key-${first + n}`);
 

@@ -1,6 +1,6 @@
 /**
- * A local Synod whose objects are counted: started for `npm run cost`, `npm run bench:growth` and their tests. All regions
- * in one process of the runtime, the deployed code in all of them (`worker/entry.ts`).
+ * Starts a local Synod with counters (`worker/entry.ts`), all regions in one process. Used by `npm run cost`, `npm run
+ * bench:growth` and their tests.
  */
 import { join } from "node:path";
 import { startSingle } from "../../scripts/runtime/single.ts";
@@ -9,7 +9,7 @@ import { pause } from "../../test/processes/support/gateway.ts";
 import { difference, requestsIn, rowsWrittenIn, wrote } from "./counts.ts";
 import type { Counts, Reading, Weighed } from "./counts.ts";
 
-/** Longer than any pause of those who still have something to tell each other (`limits.gossipMs`, and its first repeats). */
+/** Longer than the pauses between gossip messages (`limits.gossipMs` and its first retries). */
 const usualQuietMs = 1_200;
 const patienceMs = 60_000;
 
@@ -46,8 +46,8 @@ export class Counted {
   }
 
   /**
-   * What the work and all that follows from it has cost.
-   * @param namespace whose keys it writes: what is written behind their batches, sooner or later, is counted now.
+   * Counts the cost of `work`, including the background work that it causes.
+   * @param namespace its write-behind rows are flushed and counted, too.
    */
   async count(work: () => Promise<unknown>, namespace: string | null = null): Promise<Counts> {
     if (namespace !== null) await this.#writeAll(namespace);
@@ -62,7 +62,7 @@ export class Counted {
     return { ...counts, [behind]: (counts[behind] ?? 0) + waited };
   }
 
-  /** Whoever reads the whole table has all rows written first: so does a digest. */
+  /** Flushes the write-behind rows by requesting a digest, which reads the whole table. */
   async #writeAll(namespace: string): Promise<void> {
     await this.#json(`/ns/${namespace}/status?digest=true`);
   }
@@ -71,7 +71,7 @@ export class Counted {
     return this.#json(`/counted/weigh?namespace=${namespace}`);
   }
 
-  /** Puts the clock of everything behind the gateway forward. */
+  /** Advances the clock of all objects. */
   async forward(ms: number): Promise<void> {
     await this.#json(`/counted/forward?ms=${ms}`);
   }

@@ -1,6 +1,6 @@
 /**
- * What is counted, as the counting Worker tells it and the benchmarks read it: flat names with numbers, so that two
- * readings can be subtracted. Pure; shared by both sides.
+ * The counters that the counting Worker reports and the benchmarks read. They are a flat map from names to numbers, so
+ * that two readings can be subtracted. Pure.
  */
 
 /** Names are made by `called`, `wrote`, `read`, `alarmSet`. */
@@ -13,11 +13,11 @@ export const read = (kind: string): string => `read ${kind}`;
 /** One answer of the counting Worker. */
 export interface Reading {
   readonly counts: Counts;
-  /** Timers that the Worker and its objects have set and that have neither rung nor been cleared. */
+  /** The pending timers of the Worker and its objects. */
   readonly timers: number;
 }
 
-/** One object, asked after the fact: asking wakes it. */
+/** The state of one object. It is requested after the measurement, because the request wakes the object. */
 export interface Weighed {
   readonly kind: "acceptor" | "replica";
   readonly region: string;
@@ -33,7 +33,7 @@ export function difference(after: Counts, before: Counts): Counts {
 const sum = (counts: Counts, matches: (words: readonly string[]) => boolean): number =>
   Object.entries(counts).reduce((total, [name, n]) => (matches(name.split(" ")) ? total + n : total), 0);
 
-/** Requests to objects: each call, each alarm that rings, and a message of a WebSocket as a twentieth. */
+/** Billed object requests: calls, alarms, and a twentieth for each WebSocket message. */
 export const requestsIn = (counts: Counts): number =>
   sum(counts, ([what]) => what === "call") + sum(counts, ([what]) => what === "message") / 20;
 /** Rows written, each alarm that is set or deleted included. */
@@ -55,7 +55,7 @@ export function rowsByTable(counts: Counts): readonly (readonly [table: string, 
   return found.toSorted(([, a], [, b]) => b - a);
 }
 
-/** Requests by who was called for what, greatest first. */
+/** Requests by object kind and purpose, greatest first. */
 export const requestsByKind = (counts: Counts): readonly (readonly [what: string, requests: number])[] =>
   Object.entries(counts)
     .flatMap(([name, n]) => (name.startsWith("call ") ? [[name.slice("call ".length), n] as const] : []))

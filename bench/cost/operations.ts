@@ -1,13 +1,13 @@
 /**
- * What `npm run cost` counts: each operation, how it is prepared, and how often it is carried out. A namespace of its own
- * for each, founded and led before anything is counted.
+ * The operations that `npm run cost` counts, with their setup and repetitions. Each gets its own namespace, which is
+ * initialized and has a leader before counting begins.
  */
 import { inTurn, keysFrom, together } from "./client.ts";
 import type { Client } from "./client.ts";
 
 export interface Operation {
   readonly title: string;
-  /** What the figures are divided by: so many are carried out by one `run`. */
+  /** The number of operations in one `run`. The counts are divided by it. */
   readonly times: number;
   readonly prepare?: (client: Client) => Promise<unknown>;
   readonly run: (client: Client) => Promise<unknown>;

@@ -1,8 +1,8 @@
 /**
- * What the platform charges, and what a count of something costs by it. The one place where prices stand.
- *
- * As listed in November 2026 at https://developers.cloudflare.com/durable-objects/platform/pricing/ (objects) and
- * https://developers.cloudflare.com/workers/platform/pricing/ (requests to the Worker), the paid plan, in US dollars.
+ * The platform's prices, and the cost of given counts. No other module contains prices.
+ * Paid plan, US dollars, November 2026:
+ * https://developers.cloudflare.com/durable-objects/platform/pricing/ (objects)
+ * https://developers.cloudflare.com/workers/platform/pricing/ (requests to the Worker)
  */
 import { requestsIn, rowsReadIn, rowsWrittenIn, workerRequestsIn } from "./counts.ts";
 import type { Counts } from "./counts.ts";
@@ -10,25 +10,25 @@ import type { Counts } from "./counts.ts";
 export const prices = {
   listed: "2026-11",
   perMillion: {
-    /** Calls of an object, alarms that ring; twenty messages of a WebSocket are one. */
+    /** Calls and alarms of objects. Twenty WebSocket messages count as one request. */
     objectRequests: 0.15,
     workerRequests: 0.3,
     rowsWritten: 1,
     rowsRead: 0.001,
-    /** Of the Worker. Objects pay for the time that they are awake instead. */
+    /** Applies to the Worker. Objects are billed for the time that they are awake. */
     processorMs: 0.02,
     /** With `invocation_logs`, each call of the Worker or of an object is one event. */
     logEvents: 0.6,
   },
   /** A GB kept for a month. */
   storedGbMonth: 0.2,
-  /** A million GB-s that objects are awake, each at 128 MB whatever it uses. Counted by the platform's clock: not here. */
+  /** A million GB-s of awake objects, each billed as 128 MB. Only the platform can measure this time. */
   awakeGbSeconds: 12.5,
-  /** Of each month, before anything is charged. */
+  /** The monthly amounts that the plan includes. */
   included: { objectRequests: 1e6, rowsWritten: 50e6, rowsRead: 25e9, storedGb: 5, awakeGbSeconds: 400_000 },
 } as const;
 
-/** Dollars for a million times what was counted, beyond what is included; without the time objects are awake. */
+/** Dollars for a million operations. Ignores the included amounts and the time that objects are awake. */
 export function dollarsPerMillion(counts: Counts, times: number): number {
   const { objectRequests, workerRequests, rowsWritten, rowsRead } = prices.perMillion;
   const total =

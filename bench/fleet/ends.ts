@@ -1,4 +1,4 @@
-/** How long a replica's store takes to apply a batch that ends leases, or suspects them: what bounds `limits.expiriesPerBatch`. */
+/** Times batches that expire leases or make them suspect. The result justifies `limits.expiriesPerBatch`. */
 import { encodeCommand } from "../../src/store/command-codec.ts";
 import { leaseId } from "../../src/support/brand.ts";
 import { Driver, expire, put } from "../../test/unit/store/driver.ts";
@@ -7,11 +7,11 @@ import { guard, ttlMs } from "./fleet.ts";
 export interface Ends {
   readonly batches: number;
   readonly commandBytes: number;
-  /** Of processor: others may be at work here. */
+  /** Processor time, because the machine may be busy. */
   readonly longestMs: number;
 }
 
-/** Of ten thousand leases with a key of 300 bytes each this share is past due, and ends in batches of this size. */
+/** Expires `share` of 10,000 leases in batches of `size`. Each lease has a key of 300 bytes. */
 export function endsIn(size: number, share: number): Ends {
   const driver = new Driver();
   const names = Array.from({ length: 10_000 }, (_, n) => `web/instance-${n}`);

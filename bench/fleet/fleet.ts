@@ -1,8 +1,7 @@
 /**
- * A fleet of service instances in the simulator's world: they register, renew, fall silent and come back, through the
- * gateway's real code, against real replicas and acceptors with their real store on real SQLite, in virtual time. Whoever
- * looks compares each answer with what is known of every instance. Used by `npm run bench:fleet` and by its short form
- * among the tests.
+ * Simulated service instances that register, renew, stop renewing and resume. Gateways, replicas and acceptors run the
+ * production code on SQLite, in virtual time. Lookups are compared with the true state of each instance. Used by `npm
+ * run bench:fleet` and `test/sim/fleet.test.ts`.
  */
 import { agentNode, instanceName, serviceName } from "../../src/registry/keys.ts";
 import type { InstancePlace, InstanceRecord, ServiceName } from "../../src/registry/model.ts";
@@ -14,7 +13,7 @@ import { Cluster } from "../../test/sim/cluster.ts";
 import { fairWeather } from "../../test/sim/swarm.ts";
 import { World } from "../../test/sim/world.ts";
 
-/** What a deployment has unless it says otherwise. */
+/** The defaults of a deployment. */
 export const guard: ExpiryGuard = { percent: 85, atLeast: 10, holdTtls: 3 };
 export const ttlMs = 30_000;
 export const renewEveryMs = 10_000;
@@ -22,14 +21,14 @@ export const renewEveryMs = 10_000;
 export interface FleetOptions {
   readonly instances: number;
   readonly services: number;
-  /** How many of a region renew together, in one request; 1: each by itself. */
+  /** The number of instances of a region that renew in one request. */
   readonly perRequest: number;
   readonly seed: number;
-  /** How far apart looks are while something happens, in ms: what times are known to. */
+  /** The interval of lookups during a scenario. It is the resolution of the measured times. */
   readonly lookMs: number;
 }
 
-/** What happened, counted from the beginning. */
+/** Totals since the start. */
 export interface Counts {
   readonly renewals: number;
   /** From clients. */
@@ -41,17 +40,17 @@ export interface Counts {
   readonly votes: number;
 }
 
-/** What one look at all services in all regions has found. */
+/** The result of looking up all services in all regions. */
 export interface Look {
-  /** Since the fleet began, in virtual ms, when the last answer came. */
+  /** The time of the last answer, in virtual ms since the start. */
   readonly at: number;
-  /** Instances that had to be there and were not, in any answer. */
+  /** Instances that any answer wrongly omitted. */
   readonly missing: number;
-  /** Those that have fallen silent and are still answered, wherever most of them are. */
+  /** Instances that stopped renewing and are still listed, in the region that lists the most. */
   readonly silent: number;
-  /** The same, shown as suspects. */
+  /** Those of them that are listed as suspect. */
   readonly suspects: number;
-  /** Shown as suspects although they renew. */
+  /** Instances that are listed as suspect although they renew. */
   readonly wronged: number;
 }
 
@@ -60,7 +59,7 @@ interface Member {
   record: InstanceRecord;
   alive: boolean;
   registered: boolean;
-  /** When the last request began that was acknowledged: it lives a ttl from then on at least. */
+  /** The start of the last acknowledged request. The instance lives for at least one TTL after it. */
   renewedAt: number;
 }
 
@@ -78,7 +77,7 @@ export class Fleet {
   readonly lookMs: number;
   /** Requests, or single tasks of them, that were not carried out. */
   failed = 0;
-  /** Held so long after their time by the guard, in ms: no silent one may be gone before. */
+  /** The guard's hold after the TTL. No instance may disappear earlier. */
   graceMs = 0;
   readonly #began: number;
   readonly #byKey: ReadonlyMap<string, Member>;
@@ -143,9 +142,9 @@ export class Fleet {
     await this.world.run(ms);
   }
 
-  // --- living ---
+  // --- instances ---
 
-  /** One request for all that live, again and again: the first one registers. */
+  /** Renews all live members periodically, in one request. The first request registers them. */
   #live(region: string, members: readonly Member[]): void {
     this.world.after(renewEveryMs, () => this.#live(region, members));
     const living = members.filter(({ alive }) => alive);
@@ -176,7 +175,7 @@ export class Fleet {
     );
   }
 
-  /** So large a share of each region falls silent. @returns how many. */
+  /** Stops the renewals of `share` of each region's instances. @returns their number. */
   silence(share: number): number {
     let silenced = 0;
     for (const region of this.cluster.regions) {
@@ -190,12 +189,12 @@ export class Fleet {
     return silenced;
   }
 
-  /** All that fell silent renew again, as if nothing had been. */
+  /** Resumes all stopped renewals. */
   revive(): void {
     for (const member of this.members) member.alive = true;
   }
 
-  /** One instance of a service says something else of itself. */
+  /** Changes the registration of one instance of a service. */
   change(service: ServiceName): void {
     const member = this.members.find((one) => one.place.service === service);
     if (member === undefined) throw new Error(`nobody offers ${service}`);
@@ -210,7 +209,7 @@ export class Fleet {
     );
   }
 
-  /** The region that leads, as far as the replicas say. */
+  /** The leader's region, according to the replicas. */
   async leader(): Promise<string> {
     const leading: string[] = [];
     for (const [region, replica] of this.cluster.replicas) {
@@ -224,9 +223,9 @@ export class Fleet {
     return region;
   }
 
-  // --- looking ---
+  // --- lookups ---
 
-  /** Asks for everything everywhere; what comes of it stands in `looks` a little later. */
+  /** Looks up all services in all regions. The result is recorded when the answers arrive. */
   look(): void {
     this.#looking += 1;
     const answers = this.cluster.regions.flatMap((region) => this.services.map((service) => ({ region, service })));
@@ -247,7 +246,7 @@ export class Fleet {
     }
   }
 
-  /** Looks every so often for so long. */
+  /** Repeats the lookups every `everyMs` for `forMs`. */
   async watch(forMs: number, everyMs: number): Promise<readonly Look[]> {
     const from = this.looks.length;
     for (let passed = 0; passed < forMs; passed += everyMs) {

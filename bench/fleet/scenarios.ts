@@ -1,13 +1,12 @@
 /**
- * What a fleet goes through, one function for each: it renews, half of it dies, nine tenths of it die, they come back in
- * time, and others wait for its changes. Each tells what was counted and measured, in virtual time. Used by `npm run
- * bench:fleet`, which prints it, and by its short form among the tests.
+ * The scenarios of a fleet: renewals, the death of 50 % or 90 % of the instances, their return, and blocking queries.
+ * Each returns counts and virtual times. Used by `npm run bench:fleet` and `test/sim/fleet.test.ts`.
  */
 import { guard, renewEveryMs, ttlMs } from "./fleet.ts";
 import type { Counts, Fleet, Look } from "./fleet.ts";
 import { Waiters } from "./waiters.ts";
 
-/** Counts of a part of the time. */
+/** The counts of one period. */
 export type Used = Counts & { readonly ms: number };
 
 async function counted<Result>(fleet: Fleet, work: () => Promise<Result>): Promise<readonly [Used, Result]> {
@@ -27,7 +26,7 @@ async function counted<Result>(fleet: Fleet, work: () => Promise<Result>): Promi
 
 const missingIn = (looks: readonly Look[]): number => looks.reduce((sum, { missing }) => sum + missing, 0);
 
-/** When the first of these looks was that has it, since `from`, in ms; null: none has. */
+/** The ms from `from` to the first result that satisfies `has`, or null. */
 const since = (from: number, looks: readonly Look[], has: (look: Look) => boolean): number | null => {
   const found = looks.find(has);
   return found === undefined ? null : found.at - from;
@@ -35,7 +34,7 @@ const since = (from: number, looks: readonly Look[], has: (look: Look) => boolea
 
 /** @returns what it cost. */
 export async function registered(fleet: Fleet): Promise<Used> {
-  // Everybody registers within one interval, from a second on.
+  // All instances register within one interval, starting after a second.
   const [used] = await counted(fleet, async () => fleet.pass(renewEveryMs + 2_000));
   return used;
 }
@@ -57,7 +56,7 @@ export interface LostLeader extends Renewed {
   readonly moved: boolean;
 }
 
-/** The leader's region is down for so long, gateway excepted, while everybody renews. */
+/** Takes the leader's region down for `downMs` while all instances renew. Its gateway stays up. */
 export async function lostLeader(fleet: Fleet, downMs: number): Promise<LostLeader> {
   const leader = await fleet.leader();
   const failed = fleet.failed;
@@ -74,7 +73,7 @@ export async function lostLeader(fleet: Fleet, downMs: number): Promise<LostLead
 
 export interface Died extends Used {
   readonly silenced: number;
-  /** Until one of them was no longer answered anywhere, and until none was, since they fell silent. */
+  /** The times from the stop of renewals until the first and the last instance are gone from all regions. */
   readonly firstGoneMs: number | null;
   readonly allGoneMs: number | null;
   readonly looks: number;
@@ -82,7 +81,7 @@ export interface Died extends Used {
   readonly leasesLeft: number;
 }
 
-/** So large a share falls silent, too small a one for the guard. */
+/** Stops `share` of the instances, too few to trigger the guard. */
 export async function fewDied(fleet: Fleet, share: number): Promise<Died> {
   const from = fleet.at;
   const silenced = fleet.silence(share);
@@ -100,18 +99,18 @@ export async function fewDied(fleet: Fleet, share: number): Promise<Died> {
 
 export interface Suspected {
   readonly silenced: number;
-  /** Until the first, and until the last of them was shown as suspect, since they fell silent. */
+  /** The times from the stop of renewals until the first and the last instance are suspect. */
   readonly firstSuspectMs: number | null;
   readonly allSuspectMs: number | null;
   readonly looks: number;
-  /** Gone too early: the living at all, the silent before they were held for as long as is said. */
+  /** Instances that disappeared while they renewed, or before their hold ended. */
   readonly missing: number;
-  /** The living that were shown as suspects. */
+  /** Live instances that were listed as suspect. */
   readonly wronged: number;
   readonly leasesLeft: number;
 }
 
-/** How long it takes until the last of those who fell silent at once has been held for long enough, and gone. */
+/** The time until all stopped instances have passed their hold and are removed. */
 const untilGoneMs = ttlMs + guard.holdTtls * ttlMs + 3 * renewEveryMs;
 
 const suspectedIn = (from: number, silenced: number, looks: readonly Look[]) => ({
@@ -120,7 +119,7 @@ const suspectedIn = (from: number, silenced: number, looks: readonly Look[]) => 
   allSuspectMs: since(from, looks, ({ suspects }) => suspects === silenced),
 });
 
-/** So large a share falls silent that it is probably us. */
+/** Stops `share` of the instances, enough to trigger the guard. */
 export async function mostDied(fleet: Fleet, share: number): Promise<Suspected & Died> {
   const from = fleet.at;
   const silenced = fleet.silence(share);
@@ -139,11 +138,11 @@ export async function mostDied(fleet: Fleet, share: number): Promise<Suspected &
 }
 
 export interface Returned extends Suspected {
-  /** Until nobody was suspected any more, since they came back. */
+  /** The time from the return of the instances until none is suspect. */
   readonly clearedMs: number | null;
 }
 
-/** The same, but they come back while they are held. */
+/** Like `mostDied`, but the instances return during their hold. */
 export async function mostReturned(fleet: Fleet, share: number): Promise<Returned> {
   const from = fleet.at;
   const silenced = fleet.silence(share);
@@ -164,17 +163,17 @@ export async function mostReturned(fleet: Fleet, share: number): Promise<Returne
 
 export interface Woken {
   readonly waiting: number;
-  /** Times that anybody was woken while all of the fleet renewed. */
+  /** Wake-ups while the fleet only renewed. */
   readonly byRenewals: number;
-  /** One service changes: who was woken, and how often altogether. */
+  /** The woken clients and total wake-ups after one service changes. */
   readonly ofOne: { readonly expected: number; readonly own: number; readonly all: number; readonly times: number };
-  /** Until the last of them was. */
+  /** The time until the last of these clients woke. */
   readonly withinMs: number;
-  /** Each other service changes once: the same, all together. */
+  /** The totals after every other service changes once. */
   readonly ofAll: { readonly waiters: number; readonly times: number };
 }
 
-/** Many wait at one replica, each for one service. */
+/** Many clients wait at one replica, each for one service. */
 export async function woken(fleet: Fleet, waiting: number): Promise<Woken> {
   const waiters = new Waiters(fleet, waiting);
   await fleet.pass(60_000);

@@ -1,6 +1,6 @@
 /**
- * Clients that wait at one replica for a service of a fleet to change: each is told how often it was woken. They ask as
- * long polls do, by the gateway's real code. Used by `npm run bench:fleet` and by its short form among the tests.
+ * Clients that wait for changes of a service by long polls through the real gateway code, and count their wake-ups.
+ * Used by `npm run bench:fleet` and `test/sim/fleet.test.ts`.
  */
 import type { ServiceName } from "../../src/registry/model.ts";
 import { wholeService, lookUp, waitForChange } from "../../workers/operations/registry.ts";
@@ -20,7 +20,7 @@ export class Waiters {
   readonly #region: string;
   #stopped = false;
 
-  /** Evenly among all services, all at the first region's gateway and replica. */
+  /** Spreads the clients evenly over the services. All use the first region's gateway and replica. */
   constructor(fleet: Fleet, count: number) {
     this.#fleet = fleet;
     this.#region = fleet.cluster.regions[0] ?? "";
@@ -55,7 +55,7 @@ export class Waiters {
     );
   }
 
-  /** How many were woken, those of one service or all, and how often altogether. */
+  /** The woken clients and their total wake-ups, for one service or for all. */
   woken(service: ServiceName | null = null): {
     readonly waiters: number;
     readonly times: number;
@@ -69,7 +69,7 @@ export class Waiters {
     };
   }
 
-  /** Who is woken from now on does not wait again. */
+  /** Clients stop after their next wake-up. */
   stop(): void {
     this.#stopped = true;
   }

@@ -1,6 +1,4 @@
-/**
- * What the parts of `npm run bench:growth` share: a Synod of their own, times taken turn about, and what the process takes.
- */
+/** Shared by the parts of `npm run bench:growth`: a local Synod, interleaved timing, and resource usage. */
 import { readFileSync } from "node:fs";
 import type { Client } from "../cost/client.ts";
 import { inTurn, keysFrom } from "../cost/client.ts";
@@ -10,7 +8,7 @@ import { median } from "../report.ts";
 export interface Ground {
   /** Starts a counted Synod on a directory of that name; the same name finds the same data again. */
   readonly start: (name: string) => Promise<Counted>;
-  /** Few and small: a form that ends in seconds. */
+  /** Uses small sizes, so that the run takes seconds. */
   readonly quick: boolean;
   readonly directory: string;
 }
@@ -21,7 +19,7 @@ export async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - began;
 }
 
-/** Median ms of each kind of work, all of them once in every round, so that what disturbs one disturbs all. */
+/** The median ms of each kind of work. Every round runs each kind once, so background work affects all alike. */
 export async function turnAbout(
   rounds: number,
   kinds: readonly ((round: number) => Promise<unknown>)[],
@@ -34,7 +32,7 @@ export async function turnAbout(
   return times.map(median);
 }
 
-/** Fills a namespace with so many keys, a thousand in each slot. */
+/** Fills a namespace with `keys` keys, 1,000 in each slot. */
 export async function fill(client: Client, keys: number, value = "0123456789abcdef"): Promise<void> {
   for (let at = 0; at < keys; at += 1_000) await client.batch(keysFrom(at, Math.min(1_000, keys - at)), value);
 }

@@ -1,4 +1,4 @@
-/** How cost grows with the keys of a store, in the real runtime: latencies turn about, database size, cold start. */
+/** Measures latency, database size and cold start in workerd as the number of keys grows. */
 import { Client, inTurn } from "../cost/client.ts";
 import { printTable } from "../report.ts";
 import { fill, mib, ms, ratios, residentMiB, sizesOf, timed, turnAbout } from "./ground.ts";

@@ -1,7 +1,7 @@
 /**
- * How cost grows with the log: very many slots of one put each, over 1,000 keys, with the acceptor's votes trimmed and the
- * store's history cleared as they go, then a snapshot into an empty store. The real store and acceptor storage on SQLite
- * files, in this process: through the runtime a million slots would take hours. No network and no fsync in its times.
+ * Measures cost as the log grows: many slots of one put each over 1,000 keys, with trimming and clearing, and then a
+ * snapshot into an empty store. The real store and acceptor storage run on SQLite files in this process, because a
+ * million slots would take hours in workerd. The times include no network and no fsync.
  */
 import { join } from "node:path";
 import type { Command } from "../../src/store/command.ts";
@@ -44,7 +44,7 @@ export async function log({ directory, quick }: Ground): Promise<void> {
   const votes = open(join(directory, "log-votes"));
   const store = new Store(sql);
   const acceptor = new AcceptorStorage(votes);
-  // Nothing here asks who it is.
+  // This benchmark never reads the acceptor's identity.
   acceptor.enrol({} as Enrolment, "bench");
   const under = ballot(1, "bench", "bench");
   const rows: string[][] = [
@@ -63,7 +63,7 @@ export async function log({ directory, quick }: Ground): Promise<void> {
   for (let step = 1; step <= steps; step += 1) {
     let [storing, voting] = [0, 0];
     for (let at = (slots / steps) * (step - 1); at < (slots / steps) * step; at += 1) {
-      // A hundred slots a second: an hour, after which history may go, is 360,000 of them.
+      // At 100 slots a second, the hour of retained history has 360,000 slots.
       const now = 1_700_000_000_000 + at * (quick ? 1_000 : 10);
       const command: Command = {
         id: requestId(`log-${at}`),

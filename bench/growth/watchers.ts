@@ -1,11 +1,11 @@
-/** How cost grows with those who watch one key over WebSockets, in the real runtime. */
+/** Measures cost in workerd as more WebSockets watch one key. */
 import { Client, inTurn } from "../cost/client.ts";
 import type { Counted } from "../cost/counted.ts";
 import { median, printTable } from "../report.ts";
 import { ratios, residentMiB, timed } from "./ground.ts";
 import type { Ground } from "./ground.ts";
 
-/** Sockets that are told together: settles the next time all of them have been. */
+/** A group of sockets that receive the same events. */
 class Audience {
   readonly #sockets: WebSocket[] = [];
   #missing = 0;
@@ -34,7 +34,7 @@ class Audience {
     });
   }
 
-  /** @returns settles when every socket has been told once more. */
+  /** Resolves when every socket has received one more event. */
   async told(): Promise<void> {
     this.#missing = this.#sockets.length;
     return new Promise((resolve) => {

@@ -1,7 +1,7 @@
 /**
- * Five members of the real etcd, from the Debian package, each with a data directory of its own, behind the delays of
- * `peer-proxies.ts`. Its clients talk to their own region's member directly. Timeouts stretched to the matrix as etcd's own
- * tuning guide asks (the heartbeat about one round trip, the election ten of them). Used by `npm run bench:wan`.
+ * Starts five members of Debian's etcd behind the delays of `peer-proxies.ts`. Clients connect directly to their
+ * region's member. Timeouts follow etcd's tuning guide: about one round trip for heartbeats, and ten for elections.
+ * Used by `npm run bench:wan`.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -89,7 +89,7 @@ export async function startEtcdCluster(regions: readonly string[], roundTrips: R
   }
 }
 
-/** @returns what ends it. */
+/** @returns a function that stops the member. */
 function launch(member: Member, members: readonly Member[], directory: string, keeper: Keeper): () => Promise<void> {
   const data = join(directory, member.region);
   mkdirSync(data, { mode: 0o700 });
@@ -109,7 +109,7 @@ function launch(member: Member, members: readonly Member[], directory: string, k
   };
   const given = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   const child = spawn("etcd", given, { stdio: "ignore", detached: true });
-  // What could not be started shows in nobody answering.
+  // A failed start is detected when the member does not answer.
   child.on("error", () => undefined);
   const { pid } = child;
   if (pid === undefined) throw new Error("etcd cannot be started");

@@ -1,6 +1,6 @@
 /**
- * What distance alone costs, computed from a matrix of round trips: no protocol that survives the loss of a minority of
- * its acceptors answers sooner. Counts neither computing nor disks. Pure; used by `npm run bench:wan`.
+ * Computes minimum latencies from a matrix of round trips, without processing or disk time. No protocol that survives
+ * the loss of a minority can be faster. Pure. Used by `npm run bench:wan`.
  */
 import { roundTrip, type RoundTrips } from "../../scripts/links/round-trips.ts";
 
@@ -14,7 +14,7 @@ export class Floor {
     this.#roundTrips = roundTrips;
   }
 
-  /** One round trip from here to the nearest acceptors that, the one here included, make a majority. */
+  /** The round trip from `from` to its nearest majority, which includes its own acceptor. */
   majority(from: string): number {
     const distances = this.#regions.map((to) => roundTrip(this.#roundTrips, from, to)).toSorted((a, b) => a - b);
     return distances[Math.floor(this.#regions.length / 2)] ?? Number.NaN;
@@ -35,7 +35,7 @@ export class Floor {
     return this.write(from, leader);
   }
 
-  /** Two phases from here; in one, if the proposer needed no first one. */
+  /** A decision takes two phases, each with a round trip to the nearest majority. */
   decision(from: string): number {
     return 2 * this.majority(from);
   }
@@ -44,7 +44,7 @@ export class Floor {
     return Math.max(...this.#regions.map((from) => Math.max(...this.#regions.map((to) => this.#between(from, to)))));
   }
 
-  /** Where a leader serves the clients of all regions best, on average, and where worst. */
+  /** The leader regions with the lowest and the highest mean write latency. */
   get placements(): { readonly best: string; readonly worst: string } {
     const cost = (leader: string): number => this.#regions.reduce((sum, from) => sum + this.write(from, leader), 0);
     const order = this.#regions.toSorted((a, b) => cost(a) - cost(b));

@@ -22,18 +22,18 @@ async function measure(count: number, question: (index: number) => Question): Pr
   }
 }
 
-/** Waits for what the last writes still send to the other regions: nothing is to be in flight. */
+/** Waits until the messages of earlier writes have reached all regions. */
 const quiet = async (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 1_000));
 
 export interface Round {
   readonly cluster: Cluster;
   readonly samples: Samples;
   readonly round: number;
-  /** Of each kind. */
+  /** The number of requests of each kind. */
   readonly count: number;
 }
 
-/** A namespace of its own, which its first writer leads; too briefly written to for leadership to move. */
+/** Uses a new namespace, which its first writer leads. The run is too short for the leadership to move. */
 export async function synodWrites({ cluster, samples, round, count }: Round, from: string, leader: string) {
   const namespace = `w-${leader}-${from}-${round}`;
   await new Probe().time({ method: "PUT", url: `${urlOf(cluster, leader)}/ns/${namespace}/kv/a`, body: value });

@@ -1,7 +1,7 @@
 /**
- * What this machine adds to distance, whoever is measured: how late the delays are, and how long the runtime takes for an
- * answer with nothing behind it when it had some 100 ms to grow cold, as between two messages of a far quorum. Printed by
- * `npm run bench:wan` beside its figures, and never taken off them.
+ * Measures this machine's overhead: the error of the simulated delays, and the runtime's time for an empty answer after
+ * about 100 ms of idleness, as between messages of a distant quorum. `npm run bench:wan` prints both, and never
+ * subtracts them from its results.
  */
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -13,7 +13,7 @@ import { Probe, percentile } from "./probe.ts";
 const count = 40;
 const distanceMs = 100;
 
-/** A bare HTTP server at a distance of 100 ms: what its median answer takes beyond that. */
+/** The median extra latency of a bare HTTP server behind a delay of 100 ms. */
 async function lateness(): Promise<number> {
   const server = createServer((_, response) => response.end("ok")).listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -31,7 +31,7 @@ async function lateness(): Promise<number> {
   }
 }
 
-/** The median of an answer that asks no object, at a gateway here. */
+/** The median latency of a request to a local gateway that calls no object. */
 async function emptyAnswer(gateway: string, pauseMs: number): Promise<number> {
   const probe = new Probe();
   const times: number[] = [];

@@ -6,7 +6,7 @@ import type { Cluster } from "../../scripts/runtime/cluster.ts";
 import { statusOf, urlOf } from "../../test/processes/support/gateway.ts";
 import { Probe, percentile } from "./probe.ts";
 
-/** What a load saw while one region led. */
+/** The measurements of a period with one leader. */
 export interface Stretch {
   readonly from: string;
   readonly leader: string;
@@ -16,7 +16,7 @@ export interface Stretch {
 
 const clients = 3;
 
-/** Writes from one region for a while; a stretch for each leader that it saw, in order. */
+/** Writes from one region for `seconds`. @returns one period for each leader, in order. */
 async function load(cluster: Cluster, namespace: string, from: string, seconds: number): Promise<readonly Stretch[]> {
   const base = `${urlOf(cluster, from)}/ns/${namespace}`;
   const begin = performance.now();
@@ -47,7 +47,7 @@ async function load(cluster: Cluster, namespace: string, from: string, seconds: 
   });
 }
 
-/** First from one region, then from the other, each for so long. */
+/** Writes from one region and then from the other, for the same time. */
 export async function movingLoad(
   cluster: Cluster,
   places: readonly string[],

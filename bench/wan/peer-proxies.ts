@@ -1,9 +1,8 @@
 /**
- * etcd's members behind the same delays as Synod's regions. Every member dials a peer at the one address which that peer
- * advertises, so there is one proxy for each member, and who dials is read from what the connection says: etcd sends
- * `X-Server-From`, the sender's id, with every request between members (raft streams and pipelines), and a member never
- * shares its connections with another. A connection that has named nobody yet is not delayed; `unnamed` counts those
- * that were not, so that a measurement can show that nothing but probes went past the delays.
+ * Puts etcd's members behind the same delays as Synod's regions. Each member advertises one address, so it has one
+ * proxy. The proxy identifies the sender by the `X-Server-From` header of peer requests. Members never share a
+ * connection. A connection without that header is not delayed. `unnamed` counts these, to verify that only probes
+ * bypass the delays.
  */
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
@@ -42,13 +41,13 @@ export class PeerProxies {
     return (server.address() as AddressInfo).port;
   }
 
-  /** From now on there is distance between the members. @param regionOf by member id. */
+  /** Turns the delays on. @param regionOf the regions by member id. */
   delay(regionOf: ReadonlyMap<string, string>): void {
     this.#regionOf = regionOf;
     for (const dialled of this.#open) this.#place(dialled);
   }
 
-  /** Connections that have not said who dialled. */
+  /** The number of connections with an unknown sender. */
   get unnamed(): number {
     return [...this.#open].filter(({ from }) => from === null).length;
   }
@@ -65,7 +64,7 @@ export class PeerProxies {
   #accept(opener: Socket, target: string, targetPort: number): void {
     const there = new Direction("", target, 0);
     const back = new Direction(target, "", 0);
-    // Heard before the connection hears it: the request that names its sender is delayed like all that follow it.
+    // This listener runs first, so the request that names the sender is already delayed.
     opener.on("data", (bytes: Buffer) => {
       const from = senderIn(bytes);
       if (from === null || from === dialled.from) return;
@@ -87,7 +86,7 @@ export class PeerProxies {
   }
 }
 
-/** The member that sent this request; null for bytes that are none, or that name nobody. */
+/** The sender of a request. Null if the bytes are not a request or name no sender. */
 export function senderIn(bytes: Buffer): string | null {
   if (!/^(GET|POST) /.test(bytes.toString("latin1", 0, 8))) return null;
   return /\r\nX-Server-From: ([0-9a-f]+)\r\n/i.exec(bytes.toString("latin1", 0, 4096))?.[1]?.toLowerCase() ?? null;

@@ -1,6 +1,6 @@
 /**
- * One client that asks one thing after another over one connection it keeps, and how long each answer took. Nothing else
- * is under way meanwhile, so what is measured is latency and not queueing. Used by `npm run bench:wan`.
+ * Times sequential requests over one persistent connection. Only one is in flight, so the times include no queueing.
+ * Used by `npm run bench:wan`.
  */
 import { once } from "node:events";
 import { Agent, request } from "node:http";
@@ -12,13 +12,13 @@ export interface Question {
   readonly body?: string;
 }
 
-/** Longer than either server promises to take. */
+/** Longer than the timeouts of both servers. */
 const patienceMs = 10_000;
 
 export class Probe {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
 
-  /** @returns milliseconds from the question to the last byte of its answer. Fails if that is not a success. */
+  /** @returns the ms from the request to the last byte of its answer. Fails unless the request succeeds. */
   async time({ method, url, body }: Question): Promise<number> {
     const begin = performance.now();
     const outgoing = request(url, { method, agent: this.#agent, signal: AbortSignal.timeout(patienceMs) });
@@ -30,7 +30,7 @@ export class Probe {
     return ms;
   }
 
-  /** Asks `count` questions, one after the other; `pauseMs` between them. */
+  /** Times `count` sequential requests. */
   async times(count: number, question: (index: number) => Question): Promise<readonly number[]> {
     const times: number[] = [];
     for (let index = 0; index < count; index += 1) times.push(await this.time(question(index)));

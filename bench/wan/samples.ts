@@ -1,4 +1,4 @@
-/** Latencies by what was measured, gathered over the rounds of `npm run bench:wan`, and how they are shown. */
+/** Collects named latency samples over the rounds of `npm run bench:wan`, and formats them. */
 import { allowed } from "./floor.ts";
 import { percentile } from "./probe.ts";
 
@@ -19,7 +19,7 @@ export class Samples {
     return `${percentile(times, 0.5).toFixed(1)} / ${percentile(times, 0.99).toFixed(1)}`;
   }
 
-  /** The same with how far the median lies above the floor, and whether that is within the goal. */
+  /** Like `show`, with the median's distance from the minimum and whether that meets the goal. */
   judge(name: string, floorMs: number): string {
     const over = this.median(name) - floorMs;
     const verdict = this.median(name) <= allowed(floorMs) ? "met" : "missed";

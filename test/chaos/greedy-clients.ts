@@ -15,7 +15,7 @@ export interface Target {
 /** Takes part until `isOver`. */
 type Participant = (target: Target, isOver: () => boolean) => Promise<void>;
 
-/** Sends requests one after the other over so many connections. */
+/** Sends sequential requests on each of the given number of connections. */
 const flood =
   (connections: number, send: (gateway: string, name: string) => Promise<unknown>): Participant =>
   async ({ gateways }, isOver) => {
@@ -79,7 +79,7 @@ const idle: Participant = async (_, isOver) => {
   while (!isOver()) await pause(100);
 };
 
-/** The first one is the standard of comparison. */
+/** The first participant is the baseline. */
 export const participants: ReadonlyMap<string, Participant> = new Map([
   ["nobody else", idle],
   ["one client sends all it can", flood(16, async (gateway, name) => put(gateway, name, "x"))],

@@ -15,14 +15,14 @@ import { openSite } from "./site.ts";
 
 const normalClients = 4;
 const turnMs = 10_000;
-/** Requests that begin so soon before or after a change of the leader are counted apart, in ms. */
+/** Requests that begin within this time of a leader change are counted separately. */
 const takeoverMs = 6_000;
 
 interface Sample {
   readonly beside: string;
   readonly at: number;
   readonly tookMs: number;
-  /** Why the request failed. Null: it did not. */
+  /** Why the request failed, or null. */
   readonly failure: string | null;
 }
 
@@ -64,7 +64,7 @@ export async function runGreedy(minutes: number, stopped: Promise<unknown>): Pro
       beside = name;
       const over = performance.now() + turnMs;
       await takePart({ gateways, hanging: other.pid }, () => isEnding || performance.now() >= over);
-      // What it leaves behind is its own: the next participant begins when that is over.
+      // The next participant begins only after the backlog of this one is gone.
       beside = "";
       await pause(turnMs / 5);
     }

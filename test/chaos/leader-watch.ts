@@ -1,11 +1,11 @@
-/** Asks the regions in turn who leads: to aim at the leader, and to count how often it was another one. */
+/** Polls the regions for the leader, to target it with faults and to count leader changes. */
 import { pause } from "./clients/pause.ts";
 
 const everyMs = 400;
 const patienceMs = 1_000;
 
 export class LeaderWatch {
-  /** Null until somebody is known to have led. */
+  /** Null until a leader is known. */
   leader: string | null = null;
   /** Takeovers seen; two within one interval look like one, or none. */
   changes = 0;

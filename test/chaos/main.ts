@@ -1,4 +1,4 @@
-/** `npm run chaos`: a storm over a real cluster, and the judgement of what its clients were told. */
+/** `npm run chaos`: injects faults into a real cluster, and checks the answers that its clients got. */
 import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +34,7 @@ async function main(): Promise<void> {
   const result = await run(rest, untilStopSignal());
   printReport(result);
   if (report !== undefined) writeFileSync(report, `${JSON.stringify(reportOf(result), undefined, 2)}\n`);
-  // What went wrong once may not go wrong again: the evidence is kept.
+  // A failure may not be reproducible, so its history is always saved.
   const kept = result.verdict === "holds" ? history : (history ?? join(tmpdir(), `synod-chaos-${rest.seed}.json`));
   if (kept !== undefined) {
     writeFileSync(kept, JSON.stringify(historyOf(result)));

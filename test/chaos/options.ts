@@ -27,7 +27,7 @@ violation, or not decided. 2: a wrong flag.
 export interface CommandLine extends Options {
   readonly report: string | undefined;
   readonly history: string | undefined;
-  /** What runs instead of the storm. */
+  /** A special kind of run. Null for the default. */
   readonly mode: Mode | null;
 }
 

@@ -1,7 +1,6 @@
 /**
- * What the clients of a chaos run asked and were told: plain data, the evidence that the judges weigh. All times are of
- * one clock, `performance.now()` of the process in which all clients run: taken before a request is sent, and when its
- * whole answer is there.
+ * The requests and answers of a chaos run, as plain data for the checks. All times are `performance.now()` of the
+ * clients' process, taken before a request is sent and after its whole answer has arrived.
  */
 import type { Condition } from "../linearizability/key-value-calls.ts";
 
@@ -10,19 +9,19 @@ export type Consistency = "linearizable" | "session" | "local";
 interface Made {
   readonly client: string;
   readonly calledAt: number;
-  /** Of a call whose outcome is unknown: when its client stopped waiting. */
+  /** If the outcome is unknown, the time at which the client stopped waiting. */
   readonly returnedAt: number;
 }
 
-/** What the writer of a key may conclude (SPEC U1). */
+/** The outcome of a write, as its client knows it (SPEC U1). */
 export type Told =
   | {
       readonly type: "acknowledged";
-      /** The store's, in the answer. */
+      /** The store's revision in the answer. */
       readonly revision: number;
       /** Of a put: how often the key was written since it was created. */
       readonly version: number | null;
-      /** Of a delete: whether something was there. True for a put. */
+      /** Whether a delete found the key. True for a put. */
       readonly changed: boolean;
     }
   /** 412, with the key's mod revision if it exists. */
@@ -33,12 +32,12 @@ export type Told =
 export interface WriteCall extends Made {
   readonly operation: "put" | "delete";
   readonly key: string;
-  /** Of a put: nobody else writes the same text. */
+  /** The value of a put. It is unique in the run. */
   readonly value: string | null;
   readonly condition: Condition;
   /** How often it was sent: more than once only under an `Idempotency-Key`. */
   readonly sent: number;
-  /** Whether an attempt before the last one may have taken effect, for all its client knew then. */
+  /** Whether an earlier attempt had an unknown outcome. */
   readonly retriedInDoubt: boolean;
   readonly told: Told;
 }
@@ -46,7 +45,7 @@ export interface WriteCall extends Made {
 export interface Found {
   readonly value: string;
   readonly modRevision: number;
-  /** Listings tell it, single reads do not. */
+  /** Only listings report it. */
   readonly version: number | null;
 }
 
@@ -56,7 +55,7 @@ export interface ReadCall extends Made {
   readonly listing: boolean;
   /** The key that was read; of a listing each key of the group, absent ones included. */
   readonly shown: readonly Shown[];
-  /** What the client takes the answer for. */
+  /** The consistency that the client assumes. */
   readonly consistency: Consistency;
   readonly atLeast: number | null;
   readonly revision: number;
@@ -81,7 +80,7 @@ export interface Repeat {
 
 export interface DecisionCall extends Made {
   readonly id: string;
-  /** Null: only asked. */
+  /** Null for a read. */
   readonly proposed: string | null;
   readonly told:
     | { readonly type: "decided"; readonly value: string; readonly yours: boolean }
@@ -119,11 +118,11 @@ export interface GuardedWrite extends Made {
   readonly token: number;
   readonly value: number;
   readonly told: "acknowledged" | "refused" | "not-applied" | "unknown";
-  /** Of an acknowledged one: its revision, and how often the counter had been written then. */
+  /** If acknowledged: the write's revision, and the counter's version after it. */
   readonly made: { readonly revision: number; readonly version: number } | null;
 }
 
-/** A request that nobody answered while its client had patience. */
+/** A request that timed out. */
 export interface Silence {
   readonly region: string;
   readonly what: string;
@@ -142,7 +141,7 @@ export class Recording {
   readonly acquisitions: Acquisition[] = [];
   readonly holds: Hold[] = [];
   readonly guarded: GuardedWrite[] = [];
-  /** Answers that no fault explains: their mere presence is a violation. */
+  /** Answers that no fault explains. Each one is a violation. */
   readonly surprises: string[] = [];
   /** Operations by kind, and of each kind by outcome. */
   readonly counts = new Map<string, Map<string, number>>();

@@ -1,4 +1,4 @@
-/** What a chaos run says of itself: as text for people, as JSON for programs. */
+/** Formats the result of a chaos run as text or JSON. */
 import { print, printHead, printTable } from "../../bench/report.ts";
 import type { Ledger } from "./faults/ledger.ts";
 import type { Finding } from "./judge/finding.ts";
@@ -85,7 +85,7 @@ export function reportOf(result: Result): unknown {
   };
 }
 
-/** All that was asked and told, and what was done to the cluster meanwhile, by the same clock. */
+/** All requests, answers and faults, with times of the same clock. */
 export function historyOf({ recording, ledger }: Result): unknown {
   const standings = ledger.entries.map(({ since, away, cuts }) => ({ since, away: [...away], cuts: [...cuts] }));
   const { writes, reads, repeats, decisions, renewals, lookups, silences, acquisitions, holds, guarded } = recording;

@@ -1,4 +1,4 @@
-/** One chaos run from beginning to end: a cluster, clients, a storm, calm, judgement. */
+/** One chaos run: starts a cluster and clients, injects faults, waits for recovery, and checks the history. */
 import { createHash } from "node:crypto";
 import { seededRandom } from "../../src/support/random.ts";
 import { eventually, put } from "../processes/support/gateway.ts";
@@ -32,7 +32,9 @@ import type { Twin } from "./twins.ts";
 export interface Options {
   readonly seed: number;
   readonly minutes: number;
-  /** Of keys and values, besides one that is bound to each region, two of decisions, two instances and three lock holders. */
+  /**
+   * The number of key clients. A run adds one per region, two decision clients, two instances and three lock holders.
+   */
   readonly clients: number;
   readonly twin: Twin | null;
 }
@@ -59,10 +61,10 @@ const decisionClients = 2;
 const instanceClients = 2;
 const lockClients = 3;
 
-/** After the storm, with the clients still at work. */
+/** How long the clients continue after the faults. */
 const calmMs = 2_000;
 
-/** @param asked settles when somebody wants the storm to end early. */
+/** @param asked resolves to end the run early. */
 export async function run(options: Options, asked: Promise<unknown>): Promise<Result> {
   const site = await openSite();
   try {
@@ -77,7 +79,7 @@ async function runAt({ cluster, disks, heard }: Site, options: Options, asked: P
   const gateways = new Map(cluster.regions.map(({ region, url }) => [region, url]));
   const totalMs = options.minutes * 60_000;
   const plan = planOf(options, names, disks instanceof Disks);
-  // Founding needs all regions, so it comes before the storm.
+  // Initialization needs all regions, so it comes before the faults.
   await eventually("the founding", async () => {
     const response = await put(`${[...gateways.values()][0]}/kv/founded`, "yes");
     return response.ok ? true : null;

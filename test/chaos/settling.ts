@@ -1,6 +1,6 @@
 /**
- * After the storm: everything must come back within a bound, without a hand. Reads every key in every region once more,
- * linearizably, so that the judges see what is left of what was acknowledged.
+ * Checks that the cluster recovers by itself within a bound after the faults. Then reads every key linearizably in
+ * every region, so that the checks detect lost writes.
  */
 import type { Cluster } from "../../scripts/runtime/cluster.ts";
 import { seededRandom } from "../../src/support/random.ts";
@@ -13,7 +13,7 @@ import { readGroup } from "./clients/reading.ts";
 import { finding, type Finding } from "./judge/finding.ts";
 import type { Recording } from "./recording.ts";
 
-/** Leases of the last instances included. Nothing in Synod waits longer than some seconds; a machine at work may. */
+/** Includes the expiry of the last leases. Synod needs only seconds, but the machine may be busy. */
 const boundMs = 60_000;
 
 export async function settle(

@@ -1,6 +1,5 @@
 /**
- * The cluster of a chaos run: real region processes on disks of their own where mounting is allowed, and an ear on what
- * they print.
+ * Starts the region processes of a chaos run and monitors their output. Each gets its own disk if mounting is allowed.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,13 +9,13 @@ import { Disks } from "./faults/disks.ts";
 
 export interface Site {
   readonly cluster: Cluster;
-  /** The reason if there are none. */
+  /** The disks, or the reason why they could not be mounted. */
   readonly disks: Disks | string;
   readonly heard: Heard;
   readonly close: () => Promise<void>;
 }
 
-/** What the regions printed, as far as it matters. */
+/** The relevant output of the regions. */
 export interface Heard {
   /** Lines that say that a write failed because the disk was full. */
   diskFull: number;
@@ -37,7 +36,7 @@ export async function openSite(): Promise<Site> {
     rmSync(dataDir, { recursive: true, force: true });
   };
   try {
-    // The first start lays out the directories that are then mounted upon.
+    // The first start creates the directories that become mount points.
     const first = await startCluster({ dataDir });
     const regions = first.regions.map(({ region }) => region);
     await first.stop();

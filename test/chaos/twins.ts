@@ -1,17 +1,17 @@
 /**
- * Broken twins: clients that err on purpose, so that a run with one must end in a violation. They show that the judges can
- * fail; nothing in the cluster is changed for them.
+ * Twins: clients with a deliberate mistake, which must cause a violation. They prove that the checks can fail. The
+ * cluster is unchanged.
  */
 import type { Told } from "./recording.ts";
 
 export const twins = ["stale-reads", "lost-acknowledgement"] as const;
 
 /**
- * `stale-reads`: takes whatever the nearest replica holds for a linearizable read. `lost-acknowledgement`: claims success
- * for writes whose outcome it does not know.
+ * `stale-reads` records local reads as linearizable. `lost-acknowledgement` records writes with unknown outcome as
+ * successful.
  */
 export type Twin = (typeof twins)[number];
 
-/** What the second twin makes of what it was told, with a revision that nobody has, just above those it has seen. */
+/** The outcome that `lost-acknowledgement` records. It invents a revision just above the last one seen. */
 export const claimed = (told: Told, last: number): Told =>
   told.type === "unknown" ? { type: "acknowledged", revision: last + 0.5, version: null, changed: true } : told;

@@ -1,6 +1,6 @@
 /**
- * The etcd door against the real etcd and one of its clients, in short. The long form: `npm run interop:etcd`. Where they
- * are not installed nothing is compared, and that is said aloud.
+ * The short form of `npm run interop:etcd`: compares the etcd API with the real etcd, and runs one of its clients.
+ * Skipped with a message if they are not installed.
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { endLaunched } from "../processes/launched.ts";
@@ -34,7 +34,7 @@ describe.skipIf(!installed)("the etcd door", () => {
   it("answers a few hundred random operations as etcd does", async () => {
     const { run } = await differential({ etcd: etcd.url, synod: synod.url }, 1, 330);
     expect(run.differences).toEqual([]);
-    // Most of them did something, and some were refused.
+    // Most operations succeeded, and some were refused.
     expect(run.errors).toBeGreaterThan(50);
     expect(run.revision).toBeGreaterThan(50);
   });
@@ -45,7 +45,7 @@ describe.skipIf(!installed)("the etcd door", () => {
   });
 
   it("differs where the documents say so, and as they say", async () => {
-    // What was never compacted is one of them, so this takes an etcd of its own.
+    // One difference needs a store that was never compacted, so this starts a new etcd.
     const fresh = await startEtcd();
     try {
       const found = await knownDifferences({ etcd: fresh.url, synod: `${synod.url}/ns/known` });

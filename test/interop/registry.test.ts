@@ -1,6 +1,6 @@
 /**
- * The registry under the real clients of Consul and DNS, in short and all at once. The long form: `npm run interop:registry`.
- * Who is not installed is not tried, and that is said aloud.
+ * The short form of `npm run interop:registry`: runs real Consul and DNS clients concurrently. A client that is not
+ * installed is skipped with a message.
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { endLaunched } from "../processes/launched.ts";

@@ -1,6 +1,6 @@
 /**
- * The simulated clocks. True time is a number that only the simulator knows. A base runs too fast or too slow, its rate
- * wanders, it stands still while its machine sleeps; a source's clock is off by what the scenario says and shows ticks.
+ * Simulated clocks. Only the simulator knows the true time. The client's base clock drifts at a varying rate, and stops
+ * while its machine sleeps. A source's clock has the scenario's offset and advances in ticks.
  */
 import type { Random } from "../../src/support/random.ts";
 
@@ -15,13 +15,13 @@ export const floored = (ms: number, tickMs: number): number => (tickMs > 0 ? Mat
 
 export interface BaseSpec {
   readonly tickMs: number;
-  /** How much it gains. */
+  /** The rate error. Positive if the clock is fast. */
   readonly ppm: number;
   /** Standard deviation of the rate's random walk, per second, as a share of the time. */
   readonly wander: number;
-  /** Spans of true time, in ms since the start, in which it stands still. */
-  /** When its rate changes at once, and by how much. */
+  /** Sudden changes of the rate. */
   readonly jumps: readonly { readonly atMs: number; readonly ppm: number }[];
+  /** Spans of true time, in ms since the start, in which it stands still. */
   readonly sleeps: readonly { readonly fromMs: number; readonly untilMs: number }[];
 }
 
@@ -63,7 +63,7 @@ export class Base {
     return sum;
   }
 
-  /** True time at which it will have gone on by so much, as far as can be said now. */
+  /** The true time at which the clock will have advanced by `ms`, at its current rate. */
   after(now: number, ms: number): number {
     return now + Math.max(0.01, this.#spec.tickMs / 2, ms / this.#rate);
   }

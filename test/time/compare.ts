@@ -16,7 +16,7 @@ export interface Row {
   readonly meanBoundMs: number;
 }
 
-/** Before this, nobody is judged, s. */
+/** Errors before this time are ignored. */
 const settledS = 300;
 
 class Tally {
@@ -62,7 +62,7 @@ const world = (name: string, specs: readonly SourceSpec[], ppm = 0): Scenario =>
   scenario(name, "", {
     sources: specs,
     base: { ppm, wander: 1e-9 },
-    // The others have no model of drift, so long pauses would be all that is seen of them.
+    // The other estimators do not model drift, so long poll intervals would dominate their error.
     settings: { pollMin: 6, pollMax: 6, burst: 8 },
     limits: null,
   });

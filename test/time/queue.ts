@@ -1,4 +1,4 @@
-/** What happens next in virtual time: a binary heap, first come first served at one instant. */
+/** The task queue of virtual time: a binary heap. Tasks with the same time run in insertion order. */
 interface Task {
   readonly at: number;
   readonly order: number;

@@ -50,7 +50,7 @@ const gain = 16;
 export const phaseLockedFrequency = (offset: number, poll: number, mu: number): number =>
   (offset * Math.min(mu, 2 ** poll)) / (4 * gain * 2 ** poll) ** 2;
 
-/** What the first second takes off an offset; of the rest, the next takes the same share. */
+/** The correction in the first second. Each later second corrects the same share of the remainder. */
 export const firstSecondPhase = (offset: number, poll: number): number => offset / (gain * 2 ** poll);
 
 /** The RFC text's and its skeleton's jitter, for the vector that shows that they differ. */

@@ -1,4 +1,4 @@
-/** How others would have told the time from the same answers: estimators without a promise, each with the bound it implies. */
+/** Other time estimators for comparison. They guarantee no error bound, so each reports the bound that it implies. */
 import type { Answer } from "../../src/time/answer.ts";
 import { ClockFilter } from "../../src/time/clock-filter.ts";
 import { cluster, combine } from "../../src/time/combine.ts";
@@ -15,13 +15,13 @@ export interface Guess {
 export interface Rival {
   readonly name: string;
   answered(source: string, answer: Answer): void;
-  /** A round is over. @returns null when it keeps what it had. */
+  /** Ends a round. @returns null if the estimate is unchanged. */
   concluded(now: number): Guess | null;
 }
 
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** npm's `timesync`: drops round trips of a deviation above the median, averages the rest, then the peers; jumps. */
+/** npm's `timesync`: drops round trips one deviation above the median, averages samples and peers, and steps. */
 export class Averaging implements Rival {
   readonly name = "averaging (npm timesync)";
   #answers = new Map<string, Answer[]>();
@@ -45,7 +45,7 @@ export class Averaging implements Rival {
   }
 }
 
-/** The answer with the shortest way of all: plain minimum-delay filtering. */
+/** Minimum-delay filtering: uses the answer with the shortest round trip. */
 export class LeastDelay implements Rival {
   readonly name = "least delay";
   #best: Guess | null = null;

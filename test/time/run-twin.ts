@@ -5,7 +5,7 @@ import type { TimeTwin } from "./twins.ts";
 
 const repository = fileURLToPath(new URL("../..", import.meta.url));
 
-/** @returns the checks that saw it; or what else went wrong, as one. */
+/** @returns the checks that failed, or one entry that describes another error. */
 export async function checksThatCatch({ name, scenario }: TimeTwin): Promise<readonly string[]> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const hook = ["--import", "./test/time/twin-hook.ts"];

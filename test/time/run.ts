@@ -1,4 +1,4 @@
-/** Runs one scenario: the real synchroniser, stepped in virtual time, watched once a second by someone who knows the truth. */
+/** Runs one scenario with the real synchroniser in virtual time, and compares it with the true time every second. */
 import { seededRandom } from "../../src/support/random.ts";
 import type { Random } from "../../src/support/random.ts";
 import type { Answer, Failure } from "../../src/time/answer.ts";
@@ -29,7 +29,7 @@ export interface Result {
   readonly limited: number;
   /** Since when the estimate has been within the limit, s; Infinity: not at the end. */
   readonly syncS: number;
-  /** Since when something has been promised, with the truth in it, s. */
+  /** The time since which the client has had an interval that contains the true time, in s. */
   readonly knownS: number;
   readonly maxMs: number;
   readonly rmsMs: number;
@@ -41,7 +41,7 @@ export interface Result {
   readonly faults: readonly Fault[];
 }
 
-/** Sees what the client sees, and may judge it with what it cannot see. */
+/** Receives the client's samples, and also knows the true time. */
 export interface Observer {
   answered?(source: string, answer: Answer): void;
   concluded?(now: number, conclusion: Conclusion): void;
@@ -103,7 +103,7 @@ class Run {
     return this.#sum();
   }
 
-  /** When the sleep under way is over; now, if there is none. */
+  /** The end of the current sleep, or now if the machine is awake. */
   #wakesUp(): number {
     const elapsed = this.#elapsed;
     const sleep = this.#scenario.base.sleeps.find(({ fromMs, untilMs }) => elapsed >= fromMs && elapsed < untilMs);
@@ -188,7 +188,7 @@ class Run {
     this.#queue.at(came + held, () => {
       const t3 = source.frozen ? t2 : this.#stamp(source);
       this.#queue.at(this.#queue.now + source.back(this.#random), () => {
-        // Whoever sleeps hears nothing.
+        // A sleeping machine receives nothing.
         if (this.#wakesUp() > this.#queue.now) return;
         const t4 = this.#base.read(this.#queue.now);
         this.#observe();
@@ -226,7 +226,7 @@ class Run {
       this.#firstViolation ||= `at ${s} s it was ${truth}, not in [${earliest}, ${latest}]`;
     }
     if (estimate === null) return;
-    // An interval that is withdrawn and given anew begins anew.
+    // Monotonicity is not required after the interval was withdrawn.
     const earlier = status !== "unknown" && earliest < this.#last.earliest - roundingMs && !recedes(this.#elapsed);
     if (estimate < this.#last.estimate || earlier) this.#backwards += 1;
     this.#last = { estimate, earliest: status === "unknown" ? -Infinity : earliest };

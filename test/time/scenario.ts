@@ -1,4 +1,4 @@
-/** What a scenario consists of: the world, how the client is set, and what must come out. Times in ms since the start. */
+/** The type of a scenario: environment, client settings and expected results. Times are in ms since the start. */
 import type { Random } from "../../src/support/random.ts";
 import type { TimeSettings } from "../../src/time/settings.ts";
 import type { BaseSpec } from "./clocks.ts";
@@ -11,14 +11,14 @@ export interface SourceSpec {
   readonly back: (random: Random) => number;
   /** Its clock minus true time. */
   readonly error: (elapsedMs: number) => number;
-  /** What it says of that. */
+  /** The error bound that the source reports. */
   readonly rootDispersionMs: number;
   readonly tickMs: number;
-  /** The stamp of leaving is the stamp of coming, as where the clock stands still between input and output. */
+  /** The transmit timestamp equals the receive timestamp, as on a platform whose clock advances only on I/O. */
   readonly frozen: boolean;
   readonly answers: (elapsedMs: number, random: Random) => boolean;
   readonly leap: (elapsedMs: number) => number;
-  /** Two questions closer than this are answered "not so often". */
+  /** Requests closer together than this are rate-limited. */
   readonly minIntervalMs: number;
   /** It answers RATE or DENY. */
   readonly refuses: (elapsedMs: number) => "rate" | "denied" | null;
@@ -30,13 +30,13 @@ export interface Limits {
   readonly maxMs: number;
   readonly rmsMs: number;
   readonly frequencyPpm?: number;
-  /** Share of the seconds in which something must be promised; 0.95 unless said otherwise. */
+  /** The share of the time in which the client must have an interval. The default is 0.95. */
   readonly known?: number;
-  /** From then on something must be promised all the time, with the truth in it. */
+  /** From this time on, the client must always have an interval that contains the true time. */
   readonly knownS?: number;
 }
 
-/** What went wrong, by the name of the check that saw it. */
+/** A violation, with the name of the check that found it. */
 export interface Fault {
   readonly check: string;
   readonly detail: string;
@@ -56,13 +56,13 @@ export interface Scenario {
   readonly wall: ((elapsedMs: number) => number) | null;
   /** Stamps travel as 64-bit NTP timestamps, and are read with a pivot in 2026. */
   readonly ntpStamps: boolean;
-  /** Null: there is nothing that could be followed. */
+  /** Null if the scenario has no usable source. */
   readonly limits: Limits | null;
-  /** Where the limit comes from, and why it is another than there. */
+  /** The origin of the limits, and the reason for any deviation from it. */
   readonly why: string;
-  /** When the world's own time goes back, `earliest` may. The estimate never does. */
+  /** True while civil time goes back, so that `earliest` may decrease. The estimate never does. */
   readonly recedes: (elapsedMs: number) => boolean;
-  /** When nobody could know better: the world's time has jumped, and no round has been since. */
+  /** True between a jump of time and the next poll, when the client cannot know of the jump. */
   readonly excused: (elapsedMs: number) => boolean;
   readonly judge: (result: Result) => readonly Fault[];
 }

@@ -1,6 +1,6 @@
 /**
- * The scenarios: chrony's list (70 numbered ones run in clknetsim) as far as it is about the estimator, with chrony's limits
- * where a tick of 1 ms lets them stand, and those that only we have. `why` says where a limit comes from.
+ * The scenarios: those of chrony's 70 clknetsim tests that concern the estimator, and Synod's own. They use chrony's
+ * limits where a tick of 1 ms allows. `why` gives the origin of each limit.
  */
 import type { Random } from "../../src/support/random.ts";
 import type { TimeSettings } from "../../src/time/settings.ts";
@@ -13,7 +13,7 @@ import { second } from "./scenario.ts";
 const start = Date.UTC(2026, 10, 23, 12);
 const hour = 3600 * second;
 
-/** chrony's usual world: 100 us there and back, and as much again of jitter. */
+/** chrony's default network: a delay of 100 us, and as much jitter. */
 const usualWay = (random: Random): number => 0.1 + exponential(random, 0.1);
 const way =
   (least: number, jitter: number) =>
@@ -36,7 +36,7 @@ const usualSource = (name: string): SourceSpec => ({
 
 const names = ["weur", "enam", "apac", "wnam", "oc"];
 
-/** The same in so many regions, or something else in each. */
+/** Builds the sources of several regions, with shared or individual settings. */
 export const sources = (
   count: number,
   change: (position: number) => Partial<SourceSpec> = () => ({}),
@@ -58,7 +58,7 @@ interface Part {
   readonly judge?: (result: Result) => readonly Fault[];
 }
 
-/** chrony's 0.3 ms, and the 1 / sqrt(12) ms by which a tick of 1 ms scatters, added in squares. Its 1 ms and 10 ppm stand. */
+/** The RMS limit adds chrony's 0.3 ms and a tick's 1 / sqrt(12) ms in quadrature. 1 ms and 10 ppm are chrony's. */
 const usualLimits: Limits = { syncS: 210, maxMs: 1, rmsMs: 0.4, frequencyPpm: 10 };
 
 export function scenario(name: string, why: string, part: Part): Scenario {
@@ -81,7 +81,7 @@ export function scenario(name: string, why: string, part: Part): Scenario {
   };
 }
 
-/** So much later, all the world's clocks show so much more. */
+/** A step of all clocks at a given time. */
 const stepAt =
   (atS: number, byMs: number) =>
   (elapsedMs: number): number =>
@@ -92,7 +92,7 @@ const during =
   (elapsedMs: number): boolean =>
     elapsedMs >= fromS * second && elapsedMs < untilS * second;
 
-/** The first `count` of five lie, each in its own way. */
+/** Five sources. The first `count` are falsetickers with different errors. */
 const liars = (count: number, by = 60_000): readonly SourceSpec[] =>
   sources(5, (position) => (position < count ? { error: () => (position + 1) * by } : {}));
 
@@ -259,7 +259,7 @@ export const scenarios: readonly Scenario[] = [
   }),
   scenario("world's time +1 s, stepped", "makestep: once a majority has said it twice", {
     civil: stepAt(3000, 1000),
-    // Nobody can know it before asking again.
+    // The client cannot detect this before its next poll.
     excused: during(3000, 4200),
     limits: { ...usualLimits, syncS: 4200 },
     judge: becomesUnknown,

@@ -23,7 +23,7 @@ describe("next to other estimators, from the same answers", () => {
   it.each(worlds)("the truth is never outside its bound, and it is the closest: $name", (world) => {
     const [ours, ...rivals] = compare(world, 1);
     expect(ours?.outside).toBe(0);
-    // There the others' half tick and the slower way out cancel each other.
+    // In this case, the other estimators' bias of half a tick cancels the asymmetry.
     if (world.name === "6 ms out, 4 ms back") return;
     for (const rival of rivals) expect(ours?.rmsMs).toBeLessThan(rival.rmsMs);
   });

@@ -1,4 +1,4 @@
-/** Every broken twin is seen by the check that is named for it. A check that sees nothing checks nothing. */
+/** Each twin must fail the check that it names. This proves that the checks can fail. */
 import { expect, it } from "vitest";
 import { checksThatCatch } from "./run-twin.ts";
 import { twins } from "./twins.ts";

@@ -24,7 +24,7 @@ function tokensOf(code: string): readonly Token[] {
   return all.filter(({ text }, at) => text !== "," || !/^[)\]}]$/.test(all[at + 1]?.text ?? ""));
 }
 
-/** Every place where the code stands: its exact text if there is any, else what differs only in its formatting. */
+/** All exact occurrences of the code. If there are none, the occurrences that differ only in formatting. */
 export function placesOf(code: string, source: string): readonly Span[] {
   const wanted = tokensOf(code);
   const [first] = wanted;

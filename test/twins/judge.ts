@@ -1,4 +1,4 @@
-/** Runs one twin against the check it names, and says whether it was caught, and by what its author expected. */
+/** Runs a twin against its check, and reports whether the check failed in the expected way. */
 import { runSimulation } from "./run-simulation.ts";
 import { runTests } from "./run-tests.ts";
 import { simulations } from "./twin.ts";
@@ -8,13 +8,13 @@ import type { Verdict } from "./verdict.ts";
 export interface Judgement {
   readonly twin: Twin;
   readonly verdict: Verdict;
-  /** `misfit`: something else went wrong than what the twin is there to show. */
+  /** `misfit`: the check did not pass, but the failure was not the expected one. */
   readonly type: "caught" | "survived" | "misfit";
   readonly seconds: number;
 }
 
 export interface Patience {
-  /** Of the simulator, for each twin. */
+  /** The most simulator seeds for each twin. */
   readonly seeds: number;
   readonly timeoutMs: number;
 }
@@ -34,7 +34,7 @@ export async function judge(twin: Twin, { seeds, timeoutMs }: Patience): Promise
 export const isSimulation = (check: Twin["check"]): check is keyof typeof simulations =>
   Object.hasOwn(simulations, check);
 
-/** Judges all of them, several at a time, in order. @param tell each as soon as its turn in the order has come. */
+/** Runs the twins, `atOnce` at a time. @param tell receives the results in the order of `twins`. */
 export async function judgeAll(
   twins: readonly Twin[],
   patience: Patience,

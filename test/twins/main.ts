@@ -1,7 +1,7 @@
 /**
- * `npm run twins`: runs every broken twin against its check and prints which check caught it, after how many seeds or
- * states. Ends with an error if one survives, or is caught by something else than it should be. `-- --only NAME` runs one
- * (or an area), `--seeds N` at most so many seeds each, `--list` only says what is wrong with each.
+ * `npm run twins`: runs every twin, and prints which check caught it after how many seeds or states. Fails if a twin
+ * survives or causes an unexpected failure. `-- --only NAME` runs one twin or area, `--seeds N` limits the seeds of
+ * each, and `--list` only describes them.
  */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
@@ -11,7 +11,7 @@ import { judgeModels } from "./models.ts";
 import { runSimulation } from "./run-simulation.ts";
 import { head, modelRowOf, rowOf } from "./table.ts";
 
-/** Seeds that the code as it is must pass before its twins are judged. */
+/** The number of seeds that the unchanged code must pass first. */
 const controlSeeds = 5;
 
 interface Plan {

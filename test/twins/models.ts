@@ -17,7 +17,7 @@ export interface ModelJudgement {
   readonly model: string;
   readonly name: string;
   readonly rule: string;
-  /** The invariant that broke first; null for none, or for another than it should. */
+  /** The first violated invariant. Null if there was none, or not the expected one. */
   readonly caughtBy: string | null;
   readonly states: number;
   readonly seconds: number;

@@ -7,13 +7,13 @@ const repository = fileURLToPath(new URL("../..", import.meta.url));
 const quiet = "--disable-warning=ExperimentalWarning";
 
 export interface Ended {
-  /** Null: it was ended because its time was over. */
+  /** Null after a timeout. */
   readonly code: number | null;
   readonly output: string;
   readonly errors: string;
 }
 
-/** @param twin null: the code as it is. */
+/** @param twin null for the unchanged code. */
 export async function runNode(args: readonly string[], twin: string | null, timeoutMs: number): Promise<Ended> {
   const { promise, resolve, reject } = Promise.withResolvers<Ended>();
   const child = spawn(process.execPath, [quiet, ...args], {

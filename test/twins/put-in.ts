@@ -1,7 +1,4 @@
-/**
- * Puts mistakes into files as Node loads them: what the preloaded hooks of the twins share. Called by `hook.ts` here, and
- * by the one of the tests of time.
- */
+/** Applies a twin's edits while Node loads the files. Called by `hook.ts` and `test/time/twin-hook.ts`. */
 import { registerHooks } from "node:module";
 import { fileOf } from "./sources.ts";
 import { appliedAll } from "./twin.ts";
@@ -18,9 +15,9 @@ export function byUrl(edits: readonly Edit[]): ReadonlyMap<string, readonly Edit
 }
 
 /**
+ * Loading a file throws unless the code to replace occurs exactly once.
  * @param edits by the URL of the file that they change.
- * @returns the files that have not been loaded yet: what is never loaded is never broken.
- * Loading throws when a text to replace is not there exactly once.
+ * @returns the files that are not loaded yet, and so not yet changed.
  */
 export function putIn(edits: ReadonlyMap<string, readonly Edit[]>): ReadonlySet<string> {
   const missing = new Set(edits.keys());
@@ -40,7 +37,7 @@ export function putIn(edits: ReadonlyMap<string, readonly Edit[]>): ReadonlySet<
 const textOf = (source: string | ArrayBuffer | NodeJS.TypedArray | undefined): string =>
   typeof source === "string" ? source : new TextDecoder().decode(source);
 
-/** Ends the process with an error when the mistake was never put in. */
+/** Makes the process fail if an edit was never applied. */
 export function insistOn(missing: ReadonlySet<string>): void {
   process.on("exit", () => {
     if (missing.size === 0) return;

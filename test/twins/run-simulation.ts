@@ -3,7 +3,7 @@ import { runNode } from "./process.ts";
 import { simulations } from "./twin.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** @param twin null: the code as it is. */
+/** @param twin null for the unchanged code. */
 export async function runSimulation(
   kind: keyof typeof simulations,
   twin: string | null,
@@ -21,14 +21,14 @@ export async function runSimulation(
   if (code === null)
     return { type: "hung", by: "time limit", message: `nothing failed within ${timeoutMs / 1000} s`, tried: "" };
   if (code === 0) return { type: "passed", by: "", message: "", tried: `${seeds} seeds` };
-  // Thrown where nobody waits for it: then the process ends in the middle of a seed.
+  // An uncaught error ends the process in the middle of a seed.
   const crash = /^InvariantError: [^]*/m.exec(errors)?.[0];
   return crash === undefined
     ? { type: "broken", by: "", message: errors.trim(), tried: "" }
     : { type: "failed", by: finderIn(crash), message: crash.trim(), tried: "a crash" };
 }
 
-/** Who threw: a checker, an actor, or an assertion of the code itself. */
+/** The origin of the error: a checker, an actor, or an assertion in production code. */
 function finderIn(stack: string): string {
   const [, rule, checker] = /^Error: \[(\w+)\](?: ([\w-]+):)?/.exec(stack) ?? [];
   const actor = /test\/sim\/actors\/([\w-]+)\.ts/.exec(stack)?.[1];

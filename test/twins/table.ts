@@ -1,4 +1,4 @@
-/** The table of twins: who caught each, and after how much. */
+/** Formats the table of twins: the check that caught each, and the seeds or states that it needed. */
 import type { Judgement } from "./judge.ts";
 import type { ModelJudgement } from "./models.ts";
 

@@ -1,10 +1,10 @@
 /**
- * A broken twin: the real code with one mistake in it, made on purpose while the module is loaded. The check it names must
- * catch it; nothing in production code knows of it.
+ * A twin is the real code with one deliberate mistake, inserted while the module is loaded (mutation testing). The
+ * check that it names must catch it. Production code never refers to twins.
  */
 import { placesOf } from "./anchor.ts";
 
-/** Code in one file, and what stands in its place in the twin. */
+/** Code in one file, and its replacement. */
 export interface Edit {
   /** Path in the repository. After a move the file is found by the code (`sources.ts`). */
   readonly file: string;
@@ -13,7 +13,7 @@ export interface Edit {
   readonly replace: string;
 }
 
-/** The kinds of simulation, each with what the simulator is told for it. */
+/** The kinds of simulation, with their flags. */
 export const simulations = {
   simulation: [],
   "registry simulation": ["--registry"],
@@ -27,15 +27,15 @@ export const simulations = {
 export interface Twin extends Edit {
   readonly name: string;
   readonly area: string;
-  /** The rule of SPEC.md that it breaks; or `liveness`: somebody waits for ever, or `bounds`: something grows for ever. */
+  /** The SPEC rule that it breaks, or `liveness` for an endless wait, or `bounds` for unbounded growth. */
   readonly rule: string;
   /** Why it is wrong, in one sentence. */
   readonly wrong: string;
-  /** The other guards of the same rule, where one alone would still hold. */
+  /** Further edits, if other code would still uphold the rule. */
   readonly also?: readonly Edit[];
-  /** Seed after seed of whole clusters, perhaps with guests; or a test file, run once. */
+  /** A kind of simulation, which runs with many seeds, or a test file, which runs once. */
   readonly check: keyof typeof simulations | `test/${string}.test.ts`;
-  /** What the failure must say: caught by chance is not caught. */
+  /** The failure message must match, so that an unrelated failure does not count. */
   readonly expected: RegExp;
 }
 

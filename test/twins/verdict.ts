@@ -1,9 +1,9 @@
-/** What came of a check that was run with a twin's mistake in the code. */
+/** The result of running a check with a twin. */
 
 export interface Verdict {
   /** `failed`: the check found something. `passed`: it did not. `hung`: it did not end in time. `broken`: it never ran. */
   readonly type: "failed" | "passed" | "hung" | "broken";
-  /** Who found it: a checker of the simulation, an assertion of the code itself, a test. */
+  /** The simulator's checker, the assertion or the test that failed. */
   readonly by: string;
   readonly message: string;
   /** How much was tried until then, e.g. `3 seeds`. */

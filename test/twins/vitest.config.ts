@@ -20,7 +20,7 @@ const mistake = {
 export default defineConfig({
   root: fileURLToPath(new URL("../..", import.meta.url)),
   test: {
-    // What is kept between runs would be taken for another twin's.
+    // A cached module could contain the mistake of another twin.
     fsModuleCache: false,
     projects: [
       {

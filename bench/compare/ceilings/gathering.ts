@@ -1,6 +1,5 @@
 /**
- * What arrives close together travels together, as in Synod's gateways and leaders and at their pace, so that what a
- * ceiling is compared with differs in all else but this.
+ * Batches concurrent requests with the pacing of Synod's gateways and leaders, so that the ceilings batch like Synod.
  */
 import { CallPacing } from "../../../src/support/call-pacing.ts";
 
@@ -11,9 +10,9 @@ interface Rider<Item> {
   readonly lost: (why: unknown) => void;
 }
 
-/** A first rider that has not left for so long was cut off: whoever comes next takes all along. */
+/** If the first waiting request has not sent the batch after this time, it was cancelled. The next one sends it. */
 const lostMs = 200;
-/** Nobody waits for so long, but whoever waits for nothing of its own is taken for hung by the runtime. */
+/** A timer that should never fire. The runtime treats a request without its own pending I/O as hung. */
 const longMs = 30_000;
 
 const pause = async (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
@@ -27,7 +26,7 @@ export class Gathering<Item> {
     this.#pace = new CallPacing(gapMs);
   }
 
-  /** @param send carries all who wait. @param stay keeps it going should this request be cut off. */
+  /** @param send sends all waiting items. @param stay keeps the call alive if this request is cancelled. */
   async carry(
     item: Item,
     send: (items: readonly Item[]) => Promise<void>,

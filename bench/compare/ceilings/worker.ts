@@ -1,6 +1,6 @@
 /**
- * The least that a Worker and its objects can do for a request, so that what more Synod does can be told from what the
- * runtime takes. Takes Synod's requests: the method and the path say nothing to it but the key.
+ * The minimal work of a Worker and its objects for a request. It separates the runtime's cost from Synod's. Accepts
+ * Synod's requests, but reads only the key from the path and ignores the method.
  */
 import { DurableObject, RpcTarget, WorkerEntrypoint } from "cloudflare:workers";
 import { limits } from "../../../src/support/limits.ts";
@@ -10,17 +10,17 @@ interface Env {
   readonly EMPTY: DurableObjectNamespace<Empty>;
   readonly LEADER: DurableObjectNamespace<Leader>;
   readonly HOLDER: DurableObjectNamespace<Holder>;
-  /** The process of the leader. */
+  /** "true" in the leader's process. */
   readonly LEADS: string;
-  /** The others' doors, for the leader; the leader's, for the others. */
+  /** In the leader's process, the other two processes. In the others, the leader. */
   readonly PEER_1: PeerDoor;
   readonly PEER_2: PeerDoor;
 }
 
-/** The door of another process, as it is seen from here. */
+/** The RPC entrypoint of another process. */
 interface PeerDoor {
   put(puts: string): Promise<void>;
-  /** A line to what holds rounds there, as Synod's objects keep them open (`workers/adapters/connections.ts`). */
+  /** A persistent connection to its `Holder`, like those of `workers/adapters/connections.ts`. */
   line(): HolderLine;
 }
 
@@ -52,7 +52,7 @@ class Rows {
     this.#sql.exec(statement, key, value);
   }
 
-  /** @param round what `Leader` made of several gateways' puts. */
+  /** @param round the puts of several gateways, combined by `Leader`. */
   putAll(round: string): void {
     for (const puts of JSON.parse(round) as readonly string[]) {
       for (const put of JSON.parse(puts) as readonly Put[]) this.put(put);
@@ -96,9 +96,9 @@ export class Write extends WorkerEntrypoint<Env> {
   }
 }
 
-// --- a put that three processes hold ---
+// --- a put that is replicated to three processes ---
 
-/** As Synod's gateways do. */
+/** Batches like Synod's gateways. */
 const gathering = new Gathering<Put>(limits.coalescingMs);
 
 export class Replicate extends WorkerEntrypoint<Env> {
@@ -122,7 +122,7 @@ export class Door extends WorkerEntrypoint<Env> {
   }
 }
 
-/** Puts what two of three processes hold: each round of them is one row at each, then a row of each key. */
+/** Stores each batch as one row in each process, waits for two of the three, and then writes a row for each key. */
 export class Leader extends DurableObject<Env> {
   readonly #rows: Rows;
   readonly #rounds = new Gathering<string>(limits.batchGapMs);
@@ -148,7 +148,7 @@ export class Leader extends DurableObject<Env> {
   }
 }
 
-/** Resolves once two of the three have. */
+/** Resolves when two of the three promises have resolved. */
 const majority = async (of: readonly Promise<unknown>[]): Promise<void> =>
   new Promise((resolve, reject) => {
     let held = 0;
@@ -159,7 +159,7 @@ const majority = async (of: readonly Promise<unknown>[]): Promise<void> =>
     for (const each of of) each.then(one, reject);
   });
 
-/** Holds a round in a row of its own, and outside the leader's process puts the keys of the one before. */
+/** Stores a batch in one row. Outside the leader's process it also writes the keys of the previous batch. */
 export class Holder extends DurableObject<Env> {
   readonly #rows: Rows;
   #round = 0;

@@ -1,7 +1,6 @@
 /**
- * The deployed Worker, counted: the same gateway and the same objects, whose every call, statement and alarm is added up
- * on the way. Started by `bench/cost/counted.ts` in place of the deployed entry, with all regions in one process. Changes
- * nothing of what they do; only the clock can be put forward, so that history grows old in an afternoon.
+ * The production Worker with counters for every call, SQL statement and alarm. `bench/cost/counted.ts` starts it with
+ * all regions in one process. The only change in behaviour is a clock that can be advanced to expire history.
  */
 import worker, { Acceptor as A, Checker as Ch, Clock as C, Door, Replica as R } from "../../../workers/gateway.ts";
 import type { ObjectAddress } from "../../../workers/adapters/port.ts";
@@ -47,7 +46,7 @@ function verbAndTable(statement: string): readonly [verb: string, table: string]
   return found;
 }
 
-/** A cursor tells how many rows it has read and written once it has been read to its end. */
+/** A cursor reports its read and written rows only after it is consumed. */
 function countStorage(kind: string, { storage }: DurableObjectState): void {
   const { sql } = storage;
   const exec = sql.exec.bind(sql);
@@ -160,7 +159,7 @@ export { Door };
 
 // --- the Worker ---
 
-/** The methods of this file's own on a stub. */
+/** The methods that this file adds to an object's stub. */
 interface Weighing {
   readonly weigh: (region: string) => Promise<Weighed>;
 }

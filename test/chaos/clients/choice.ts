@@ -1,12 +1,12 @@
 /**
- * Which region a client asks next: any, but rarely one that has just failed it. Without that, a few clients would all wait
- * for the one region that hangs, and the run would measure them instead of the cluster.
+ * Chooses a client's next region at random, but rarely one that has just failed. Otherwise all clients would soon wait
+ * for the one region that hangs.
  */
 import { integerBetween, type Random } from "../../../src/support/random.ts";
 
 const shunnedForMs = 1_500;
 
-/** How often a client tries a region that has just failed all the same. */
+/** The probability of trying a region that has just failed. */
 const boldness = 0.1;
 
 export class Choice {

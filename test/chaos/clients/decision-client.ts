@@ -1,6 +1,6 @@
 /**
- * A client of decisions: proposes a value of its own for what is just open, or asks what was decided. Some proposals carry
- * an `Idempotency-Key` and are repeated until somebody knows.
+ * A client that proposes a unique value for the open decision, or reads a decision. Some proposals have an
+ * `Idempotency-Key` and are retried until the outcome is known.
  */
 import { randomIdentity, type Random } from "../../../src/support/random.ts";
 import type { DecisionCall } from "../recording.ts";

@@ -1,6 +1,6 @@
 /**
- * One request as a careful client sends it: real HTTP over kept connections, an end to all waiting, and an honest account
- * of what is known afterwards. Knows the API's answers, not what they are asked for.
+ * Sends one HTTP request over a persistent connection, with a timeout. Reports whether it was answered, not sent, or
+ * has an unknown outcome. Independent of the kind of operation.
  */
 
 /** How long a client waits for an answer: a little more than the 5 s within which one is promised. */
@@ -14,9 +14,9 @@ export interface Answer {
 
 export type Reply =
   | { readonly type: "answered"; readonly answer: Answer }
-  /** Nobody listened: nothing was sent. */
+  /** The connection was refused, so nothing was sent. */
   | { readonly type: "not-sent" }
-  /** Silence, or a connection that broke: nobody knows. */
+  /** The outcome is unknown. */
   | { readonly type: "no-answer"; readonly why: "silence" | "broken connection" | "walked away" };
 
 export interface Exchange {
@@ -30,7 +30,7 @@ export interface Sending {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly patienceMs?: number;
-  /** The client walks away after so long, whatever is on its way. */
+  /** The client abandons the request after this time. */
   readonly walksAwayAfterMs?: number | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A service's instance that renews well within its time to live, looks itself and the others up, and after a while falls
- * silent for ever, to be followed by another one.
+ * A service instance that renews well within its TTL and looks up the service. After a while it stops renewing, and a
+ * new instance replaces it.
  */
 import { integerBetween, type Random } from "../../../src/support/random.ts";
 import { Choice } from "./choice.ts";
@@ -11,7 +11,7 @@ import { keepGoing, type Surroundings } from "./surroundings.ts";
 export const service = "chaos";
 
 const ttlMs = 5_000;
-/** Renewed after so long, at the latest: what remains is for retries. */
+/** The range of renewal intervals. The rest of the TTL is left for retries. */
 const renewSoonestMs = 800;
 const renewLatestMs = 3_000;
 const patienceMs = 1_500;
@@ -63,7 +63,7 @@ export class InstanceClient {
       this.#renewNext = calledAt + integerBetween(this.#random, renewSoonestMs, renewLatestMs);
       return;
     }
-    // It is due again at once.
+    // The renewal is retried at once.
     const problem = reply.type === "answered" ? troubleIn(this.#around, `PUT ${instance}`, reply.answer) : null;
     recording.count("PUT instance", reply.type === "not-sent" ? "not-applied" : (problem?.outcome ?? "unknown"));
   }

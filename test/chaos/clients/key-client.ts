@@ -1,6 +1,6 @@
 /**
- * A client of keys and values: draws what to do, does it, records it. One that is bound to a region asks only there, and
- * mostly writes: by those it is seen how long a region's users had to wait.
+ * A client that sends random operations on keys and records them. A client that is bound to a region uses only that
+ * region and mostly writes. Its waits measure the region's availability.
  */
 import { integerBetween, randomIdentity, type Random } from "../../../src/support/random.ts";
 import type { Condition } from "../../linearizability/key-value-calls.ts";
@@ -11,17 +11,17 @@ import { readGroup, readKey, type Level } from "./reading.ts";
 import { keepGoing, type Surroundings } from "./surroundings.ts";
 import { carryOut, repeat, type Write, type Written } from "./writing.ts";
 
-/** How much of each 100 operations is what. */
+/** The mix of operations, in percent. */
 const everywhere = { put: 26, retried: 12, abandoned: 4, remove: 7, linearizable: 24, session: 10, local: 10, list: 7 };
 const bound = { put: 80, retried: 0, abandoned: 0, remove: 5, linearizable: 15, session: 0, local: 0, list: 0 };
 type Action = keyof typeof everywhere;
 
-/** How many linearizable reads are followed by a local one of the same replica: it has just made sure, and says so. */
+/** The share of linearizable reads that a local read of the same replica follows, whose age is then small. */
 const doubleShare = 0.25;
 
-/** How many answered writes are sent once more. */
+/** The share of answered writes that are sent again. */
 const repeatShare = 0.2;
-/** How many of those who retry walk away from their first attempt: it is then still under way beside the second. */
+/** The share of retried writes whose first attempt is abandoned, so that it overlaps with the second. */
 const impatientShare = 0.4;
 const longestStayMs = 25;
 
@@ -31,9 +31,9 @@ export class KeyClient {
   readonly #around: Surroundings;
   readonly #weights: Readonly<Record<Action, number>>;
   readonly #choice: Choice;
-  /** Of each key, the revision this client last saw it changed by. */
+  /** The last mod revision that this client saw, by key. */
   readonly #seen = new Map<string, number>();
-  /** The store's highest revision that this client has seen: what its session reads ask for. */
+  /** The highest revision that this client has seen. Its session reads require it. */
   #last = 0;
   #written = 0;
 

@@ -1,6 +1,6 @@
 /**
- * The keys that all clients share at one time: few, so that they collide, and retired after some hundred calls, so that
- * every key's history stays small enough to be judged. Keys come in groups under one prefix, which listings read whole.
+ * The keys that all clients currently share. They are few, so that clients conflict. They are replaced after a few
+ * hundred calls, so that histories stay small enough to check. A group of keys shares a prefix, which listings read.
  */
 import { integerBetween, type Random } from "../../../src/support/random.ts";
 
@@ -13,7 +13,7 @@ const groupsAtOnce = 2;
 const keysOfGroup = 4;
 const callsUntilRetired = 600;
 
-/** Writes of unknown outcome in one group: each may take effect at any later time, or never, and so doubles the search. */
+/** The limit of writes with unknown outcome in one group. Each one doubles the checker's search. */
 const doubtsUntilRetired = 16;
 
 interface Current {

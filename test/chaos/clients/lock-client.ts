@@ -1,6 +1,6 @@
 /**
- * A client that counts under a lock: it takes the lock, reads the counter, writes the next number with its token (`If-Lock`),
- * renews, and releases; or falls silent, or stalls until its lock is long another's, and writes all the same.
+ * A client that increments a counter under a lock: it acquires, reads, writes with `If-Lock`, renews and releases.
+ * Sometimes it stops renewing, or pauses until it has lost the lock and then still writes.
  */
 import { integerBetween, type Random } from "../../../src/support/random.ts";
 import type { GuardedWrite } from "../recording.ts";
@@ -15,9 +15,9 @@ const counter = "counted-under-the-lock";
 const ttlMs = 2_000;
 const waitMs = 4_000;
 const meanPauseMs = 200;
-/** What who lost the lock is told: by a write, and by a renewal. */
+/** The problem codes of a write and of a renewal after the lock is lost. */
 const isGone: readonly string[] = ["lock-lost", "lock-not-found"];
-/** Between two numbers, so that some lock is held when something happens. */
+/** The pause between increments, so that faults are likely to occur while the lock is held. */
 const betweenMs = 150;
 
 export class LockClient {
@@ -48,7 +48,7 @@ export class LockClient {
       await pause(2 * betweenMs * this.#random.next());
     }
     hold.to = performance.now();
-    // Or it dies: its place goes with its lease.
+    // Otherwise the client acts as if it crashed, and its queue entry expires with its lease.
     if (this.#random.next() < 0.7) await this.#release(token);
   }
 
@@ -94,7 +94,7 @@ export class LockClient {
         : null;
     const write: GuardedWrite = { client: this.#name, token, value, calledAt, returnedAt, told, made };
     this.#around.recording.guarded.push(write);
-    // What nobody knows may still happen as long as the lock is held: nothing is counted on top of that.
+    // A write with unknown outcome may still apply while the lock is held, so the client stops counting.
     return told === "acknowledged";
   }
 
@@ -106,7 +106,7 @@ export class LockClient {
   async #release(token: number): Promise<void> {
     const { reply } = await this.#send(`/locks/${lock}/${token}`, { method: "DELETE" });
     const told = this.#conclude("DELETE lock", reply, isGone);
-    // Once more, with a token that is certainly of the past: any number would do harm.
+    // Writes again with the released token. This write must be refused.
     if (told === "acknowledged" && this.#random.next() < 0.3) await this.#write(token, -1);
   }
 

@@ -1,2 +1,2 @@
-/** Waits. Beside all clients, because all of them do. */
+/** The sleep function that all clients share. */
 export const pause = async (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,4 +1,4 @@
-/** One read as its reader sees it: a single key, or a whole group of them as one listing; null when nobody could answer. */
+/** Reads one key, or lists a group of keys. The result is null if the request fails. */
 import type { Consistency, Found, ReadCall } from "../recording.ts";
 import { ageIn, problemIn, revisionIn, taggedRevision, type Answer } from "./http.ts";
 import type { Group } from "./key-pool.ts";

@@ -1,4 +1,4 @@
-/** How a client reaches the cluster: it chooses a region, sends, and remembers what failed it, and how. */
+/** Chooses a region for a client's request, sends it, and records failures. */
 import type { Recording } from "../recording.ts";
 import type { Choice } from "./choice.ts";
 import { exchange, problemIn, type Answer, type Exchange, type Problem, type Sending } from "./http.ts";
@@ -10,10 +10,10 @@ export interface Roads {
   readonly recording: Recording;
 }
 
-/** A dead gateway refuses faster than a living one answers: nobody should spend the storm knocking there. */
+/** A dead gateway refuses connections at once. Without a pause, clients would spend the run retrying it. */
 const afterClosedDoorMs = 150;
 
-/** The problems that a region may have while others, or its disk, fail it. Any other code is a surprise. */
+/** The problem codes that injected faults can cause. Any other code is a violation. */
 const explained: ReadonlySet<string> = new Set(["no-quorum", "overloaded", "catching-up", "deadline-passed"]);
 
 export async function send({ gateways, choice, recording }: Roads, path: string, sending?: Sending): Promise<Exchange> {
@@ -30,7 +30,7 @@ export async function send({ gateways, choice, recording }: Roads, path: string,
       await pause(afterClosedDoorMs);
       break;
     case "no-answer":
-      // A client that walked away was not failed by anybody.
+      // An abandoned request is not a failure of the region.
       if (reply.why === "walked away") break;
       choice.failed(region);
       recording.trouble(reply.why);

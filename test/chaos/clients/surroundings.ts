@@ -1,4 +1,4 @@
-/** What every client of a chaos run is handed, and how it goes on and on until it is told to end. */
+/** The context and the main loop that all clients of a chaos run share. */
 import type { Random } from "../../../src/support/random.ts";
 import type { Recording } from "../recording.ts";
 import type { Twin } from "../twins.ts";
@@ -10,13 +10,13 @@ export interface Surroundings {
   readonly gateways: ReadonlyMap<string, string>;
   readonly recording: Recording;
   readonly keys: KeyPool;
-  /** A client that lies or errs on purpose; null for honest ones. */
+  /** The deliberate mistake of the clients, or null. */
   readonly twin: Twin | null;
-  /** True when clients shall finish what they are at, and no more. */
+  /** True when clients must stop after their current operation. */
   readonly ending: () => boolean;
 }
 
-/** Thinking between two operations: long enough to leave the machine to the cluster, short enough to collide. */
+/** The pause between operations. It leaves processor time to the cluster, and is short enough for conflicts. */
 const thinkMs = 40;
 
 export async function keepGoing(

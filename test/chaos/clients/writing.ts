@@ -1,6 +1,6 @@
 /**
- * One write of a key and what its writer may conclude from the answers: sent once, or under an `Idempotency-Key` again and
- * again, at any region, until somebody knows. To the history, all attempts of one write are one call.
+ * Writes a key, and derives the outcome from the answers. With an `Idempotency-Key`, retries at any region until the
+ * outcome is known. The history records all attempts as one call.
  */
 import type { Condition } from "../../linearizability/key-value-calls.ts";
 import type { Told } from "../recording.ts";
@@ -15,7 +15,7 @@ export interface Write {
   readonly condition: Condition;
   /** Null: sent once. */
   readonly idempotencyKey: string | null;
-  /** From the first attempt: under an `Idempotency-Key` the others are waited for. */
+  /** Applies only to the first attempt. */
   readonly walksAwayAfterMs?: number | undefined;
 }
 
@@ -45,7 +45,7 @@ export async function carryOut(roads: UntilEnding, write: Write): Promise<Writte
     inDoubt ||= told.type === "unknown";
     const settled = told.type === "acknowledged" || told.type === "refused";
     if (settled || sent === attempts || roads.ending()) {
-      // What is not applied by the last attempt may have been, or may yet be, by one before it.
+      // Even if the last attempt was not applied, an earlier one may have been, or may still be.
       const known: Told = settled || !inDoubt ? told : { type: "unknown" };
       return { told: known, sent, retriedInDoubt, calledAt, returnedAt: times.returnedAt };
     }
@@ -53,7 +53,7 @@ export async function carryOut(roads: UntilEnding, write: Write): Promise<Writte
   }
 }
 
-/** Sends it once more, as somebody would who missed the answer. */
+/** Sends the write again, like a client that missed the answer. */
 export async function repeat(roads: Roads, write: Write): Promise<Told> {
   const { reply } = await sendOnce(roads, write);
   return conclude(roads, write, reply);

@@ -1,7 +1,6 @@
 /**
- * A small file system for each region's objects, so that a disk can really be full: a tmpfs, shrunk to what it holds when
- * the fault begins, and widened when it ends. Every write that needs another page then fails with ENOSPC inside the real
- * process. Needs the right to mount; without it, `Disks.mount` says why not.
+ * Gives each region a tmpfs that can become full. The fault shrinks it to its contents, so every write that needs a new
+ * page fails with ENOSPC. Needs the right to mount. Without it, `Disks.mount` returns the reason.
  */
 import { spawnSync } from "node:child_process";
 import { statfsSync } from "node:fs";
@@ -10,13 +9,13 @@ import { join } from "node:path";
 /** Never reached: a tmpfs takes memory only for what it holds. */
 const ampleSize = "2g";
 
-/** A file may grow between looking and shrinking: then the kernel refuses, and one looks again. */
+/** The kernel refuses to shrink a tmpfs if a file has grown since the measurement, so shrinking is retried. */
 const attempts = 20;
 
 export class Disks {
   readonly #mounted = new Map<string, string>();
 
-  /** The reason if there can be none. */
+  /** @returns the disks, or the reason why they cannot be mounted. */
   static mount(dataDir: string, regions: readonly string[]): Disks | string {
     const disks = new Disks();
     for (const region of regions) {

@@ -1,6 +1,6 @@
 /**
- * Which regions and links were touched when: a region counts as away from just before it is touched until it is whole
- * again, so between two entries the cluster was at least as well as the ledger says.
+ * Records when regions and links had faults. A region counts as down from just before a fault until it has recovered.
+ * So the cluster was always at least as healthy as recorded.
  */
 export interface Standing {
   readonly since: number;
@@ -11,10 +11,10 @@ export interface Standing {
 
 export class Ledger {
   readonly entries: Standing[] = [{ since: performance.now(), away: new Set(), cuts: new Set() }];
-  /** Faults that were really done, in their order. */
+  /** The injected faults, in order. */
   readonly faults: { readonly kind: string; readonly at: number }[] = [];
 
-  /** When a region was killed that led. */
+  /** The times at which the leader's region was killed. */
   readonly leaderKills: number[] = [];
 
   get now(): Standing {
@@ -48,7 +48,7 @@ export class Ledger {
   }
 }
 
-/** Some region is up and joined, both ways, to enough others that are up to be a majority with them. */
+/** True if some running region has links in both directions to enough running regions for a majority. */
 export function majorityStands({ away, cuts }: Standing, regions: readonly string[]): boolean {
   const up = regions.filter((region) => !away.has(region));
   const joined = (one: string, other: string): boolean => !cuts.has(`${one}>${other}`) && !cuts.has(`${other}>${one}`);

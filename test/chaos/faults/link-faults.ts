@@ -39,7 +39,7 @@ function cutsOf({ cluster, whoIs }: Hands, fault: LinkFault): readonly Pair[] {
   }
 }
 
-/** A delay is of a whole link: half of it each way. */
+/** Each direction of a link gets half of the delay. */
 function delaysOf({ cluster }: Hands, fault: LinkFault): readonly (readonly [from: string, to: string, ms: number])[] {
   if (fault.kind === "delay") {
     const { from, to, delayMs } = fault;

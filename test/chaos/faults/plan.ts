@@ -1,10 +1,10 @@
 /**
- * Which faults come when, drawn from a seed before anything starts: the same seed, minutes and disks give the same plan.
- * Whom it hits can depend on the run, because "the leader" is whoever leads then; and the machine's own timing is its own.
+ * Draws the schedule of faults before the run. The same seed, duration and disks give the same plan. The affected
+ * region can still differ, because the current leader depends on timing.
  */
 import { integerBetween, type Random } from "../../../src/support/random.ts";
 
-/** The leader, or the named region while nobody is known to lead. */
+/** The leader, or the named region if no leader is known. */
 export interface Target {
   readonly leader: boolean;
   readonly region: string;
@@ -27,19 +27,19 @@ export type RegionFault =
 export type LinkFault =
   | { readonly kind: "one-way cut"; readonly from: string; readonly to: string }
   | { readonly kind: "two-way cut"; readonly from: string; readonly to: string }
-  /** Every link of one region: what it says, what it hears, or both. */
+  /** Cuts a region's outgoing links (`mute`), incoming links (`deaf`), or both. */
   | { readonly kind: "isolation"; readonly target: Target; readonly mute: boolean; readonly deaf: boolean }
   | { readonly kind: "delay"; readonly from: string; readonly to: string; readonly delayMs: number }
   | { readonly kind: "delay everywhere"; readonly delayMs: number };
 
 export interface Step<Fault> {
-  /** Quiet before it. */
+  /** The pause before the fault. */
   readonly afterMs: number;
   readonly fault: Fault;
   readonly holdMs: number;
 }
 
-/** Two hands that work at the same time, each one fault after the other. */
+/** Two sequences of faults that run concurrently. */
 export interface Plan {
   readonly regions: readonly Step<RegionFault>[];
   readonly links: readonly Step<LinkFault>[];
@@ -81,7 +81,7 @@ export function drawPlan(random: Random, frame: Frame): Plan {
   };
 }
 
-/** Deals the kinds like cards: each comes once before any comes again, so that short runs are varied too. */
+/** Uses each kind once before repeating any, so that short runs are varied too. */
 function fill<Kind extends string, Fault extends { readonly kind: Kind }>(
   random: Random,
   { totalMs }: Frame,
@@ -105,7 +105,7 @@ function fill<Kind extends string, Fault extends { readonly kind: Kind }>(
   return steps;
 }
 
-/** Milliseconds, shortest and longest, where a kind differs from the others. */
+/** The shortest and longest duration in ms, for kinds that differ from the default. */
 const holds: Readonly<Record<string, readonly [number, number]>> = {
   kill: [0, 3_000],
   "clean restart": [0, 500],

@@ -10,10 +10,10 @@ export interface Hands {
   readonly cluster: Cluster;
   readonly disks: Disks | null;
   readonly ledger: Ledger;
-  /** Null while nobody is known to lead. */
+  /** Null if no leader is known. */
   readonly leader: () => string | null;
   readonly whoIs: (target: Target) => string;
-  /** Waits so long, or until the storm is called off. */
+  /** Waits for `ms`, or until the run is cancelled. */
   readonly hold: (ms: number) => Promise<void>;
 }
 
@@ -96,7 +96,7 @@ async function filled(
   ledger.leaves(region);
   disks.fill(region);
   await hold(holdMs);
-  // What a process leaves behind that dies while nothing more can be written must be good enough to start from.
+  // A process that is killed while its disk is full must be able to restart from its data.
   if (kill) await cluster.kill(region);
   disks.free(region);
   const { pid } = cluster.regions.find((one) => one.region === region) ?? { pid: 0 };

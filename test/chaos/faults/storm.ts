@@ -1,4 +1,4 @@
-/** Carries out a plan: both hands at once, until the time is over or the storm is called off; then all is undone. */
+/** Injects both fault sequences of a plan until they end or are cancelled, and then undoes all faults. */
 import type { Cluster } from "../../../scripts/runtime/cluster.ts";
 import type { Disks } from "./disks.ts";
 import { Ledger } from "./ledger.ts";
@@ -8,7 +8,7 @@ import { carryOutRegionFault, type Hands } from "./region-faults.ts";
 
 interface Storm {
   readonly ledger: Ledger;
-  /** Settles when everything has been undone, with what could not be done. */
+  /** Resolves when all faults are undone, with the errors of those that could not be injected. */
   readonly over: Promise<readonly string[]>;
   readonly callOff: () => void;
 }
@@ -16,7 +16,7 @@ interface Storm {
 export interface Surface {
   readonly cluster: Cluster;
   readonly disks: Disks | null;
-  /** Null while nobody is known to lead. */
+  /** Null if no leader is known. */
   readonly leader: () => string | null;
 }
 

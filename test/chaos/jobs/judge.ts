@@ -1,4 +1,4 @@
-/** J1 to J3 for a run with real processes: compares what producers were told, what workers did, and what Synod has stored. */
+/** Checks J1 to J3 by comparing the answers to producers, the actions of workers, and the stored jobs. */
 import { finding } from "../judge/finding.ts";
 import type { Finding } from "../judge/finding.ts";
 
@@ -7,7 +7,7 @@ export interface Task {
   readonly key: string;
   /** How long an attempt takes. */
   readonly ms: number;
-  /** So many attempts fail on purpose. */
+  /** The number of attempts that fail on purpose. */
   readonly failures: number;
 }
 

@@ -1,4 +1,4 @@
-/** The requests with which a chaos run sets up its queues, and reads them after the storm. */
+/** The requests with which a chaos run sets up its queues, and reads them after the faults. */
 import { eventually } from "../../processes/support/gateway.ts";
 
 /** Longer than held leases and the pauses between all attempts of a job. */
@@ -21,7 +21,7 @@ export async function call<Answer>(method: string, url: string, body?: object): 
   return eventually(`${method} ${url}`, attempt, patienceMs);
 }
 
-/** Waits until no job of a queue waits or runs. If the time is over first, the judges name what is left. */
+/** Waits until a queue has no waiting or running job. After a timeout, the checks report the remaining jobs. */
 export async function drained(url: string): Promise<void> {
   const isEmpty = async (): Promise<true | null> => {
     const { jobs } = await call<{ jobs: { waiting: number; running: number } }>("GET", url);

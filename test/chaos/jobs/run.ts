@@ -1,6 +1,6 @@
 /**
- * `npm run chaos -- --mode jobs`: producers and worker processes use a queue during the usual storm, while the workers
- * fail, too. Afterwards every job id that a producer was given must be accounted for.
+ * `npm run chaos -- --mode jobs`: producers and worker processes use a queue while regions, links and workers fail.
+ * Afterwards every job id that a producer was given must be accounted for.
  */
 import { print, printHead, printTable } from "../../../bench/report.ts";
 import { Synod } from "../../../src/client/index.ts";
@@ -29,7 +29,7 @@ const queue = "chaos";
 const mostJobs = 9_000;
 const producersPerRegion = 5;
 
-/** @param asked settles when the storm should end early. @returns true if every rule holds. */
+/** @param asked resolves to end the run early. @returns true if every rule holds. */
 export async function runJobs(options: Options, asked: Promise<unknown>): Promise<boolean> {
   printHead(
     `npm run chaos -- --mode jobs --minutes ${options.minutes} --seed ${options.seed}`,

@@ -1,25 +1,22 @@
-/** How long nobody had a write acknowledged: over the whole run, and while a majority of the regions stood. */
+/** Measures the longest time without an acknowledged write: overall, and while a majority was connected. */
 import { majorityStands, type Standing } from "../faults/ledger.ts";
 import type { Recording } from "../recording.ts";
 import { finding, type Finding } from "./finding.ts";
 
 export interface Gap {
   readonly ms: number;
-  /** Since the storm began. */
+  /** Relative to the start of the faults. */
   readonly fromMs: number;
 }
 
 export interface Availability {
   readonly longest: Gap;
   readonly longestWithMajority: Gap;
-  /** Part of the time during which a majority stood. */
+  /** The share of the time with a connected majority. */
   readonly majorityShare: number;
 }
 
-/**
- * Long enough for a takeover to fail and be tried again under delays, on a machine that does other work too; a cluster
- * that got stuck is not back after it.
- */
+/** Enough for a takeover to fail and be retried under delays on a busy machine. A longer gap means a stuck cluster. */
 const boundMs = 30_000;
 
 export function measureAvailability(

@@ -1,4 +1,4 @@
-/** C2: everybody who is told what was decided is told the same, it was proposed, and it was at most one client's own. */
+/** C2: all clients get the same value for a decision. It was proposed, and at most one client wins. */
 import type { DecisionCall, Recording } from "../recording.ts";
 import { finding, type Finding } from "./finding.ts";
 

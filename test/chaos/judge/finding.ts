@@ -1,11 +1,11 @@
-/** What a judge found: how much it looked at, and what contradicts the promise. */
+/** The result of one check: the number of checked answers, and the violations. */
 export interface Finding {
-  /** The promise, with its rule of SPEC where there is one. */
+  /** The guarantee, with its SPEC rule if it has one. */
   readonly check: string;
   readonly verdict: "holds" | "violated" | "undecided";
-  /** How many answers it was judged by: a promise that nothing tested was not shown to hold. */
+  /** The number of checked answers. With none, the check proves nothing. */
   readonly judged: number;
-  /** The first few. */
+  /** The first few violations. */
   readonly complaints: readonly string[];
 }
 

@@ -1,7 +1,7 @@
 /**
- * Linearizability of keys and values: each group of keys is a store of its own to the checker, with values, conditions,
- * listings and revisions; groups follow each other in time, so histories stay small. What concerns keys of two groups is
- * judged in `revisions.ts`. Session and local reads promise less and are no part of it.
+ * Checks linearizability of values, conditions, listings and revisions. Each group of keys is checked as a separate
+ * store, which keeps histories small. `revisions.ts` checks the order across groups. Session and local reads are
+ * excluded.
  */
 import type { KeyValueCall, KeyValueInput, KeyValueOutput } from "../../linearizability/key-value-calls.ts";
 import { checkStore } from "../../linearizability/key-value-model.ts";
@@ -32,7 +32,7 @@ export function judgeLinearizability({ writes, reads }: Recording): Finding {
     if (verdict.type === "linearizable") continue;
     undecided ||= verdict.type === "undecided";
     complaints.push(`group ${prefix}, ${history.length} calls, ${verdict.type}:\n${verdict.report}`);
-    // One is enough to know, and each may take long.
+    // Stops at the first violation, because each search may take long.
     if (verdict.type === "violated") return { check, verdict: "violated", judged, complaints };
   }
   return { check, verdict: undecided ? "undecided" : "holds", judged, complaints };

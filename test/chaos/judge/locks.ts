@@ -1,6 +1,6 @@
 /**
- * K1: tokens grow in real time; what is written under a lock is written in the order of tokens, never with one that was
- * released or followed by another; and a counter that is read and written under the lock loses nothing.
+ * K1: tokens grow in real time. Guarded writes apply in token order, and never with a released or superseded token. A
+ * counter under the lock loses no increment.
  */
 import type { Recording } from "../recording.ts";
 import { finding, type Finding } from "./finding.ts";
@@ -35,6 +35,6 @@ export function judgeLocks({ acquisitions, guarded }: Recording): readonly Findi
   ];
 }
 
-/** How often a region was killed that led, while somebody held the lock. */
+/** How often the leader's region was killed while a client held the lock. */
 export const leaderKillsUnderLock = ({ holds }: Pick<Recording, "holds">, kills: readonly number[]): number =>
   kills.filter((at) => holds.some(({ from, to }) => from <= at && at <= to)).length;

@@ -1,4 +1,4 @@
-/** X1: a request that was answered, and is sent once more under its `Idempotency-Key`, is told its first outcome. */
+/** X1: an answered request that is repeated with its `Idempotency-Key` gets its first outcome. */
 import type { Recording, Told } from "../recording.ts";
 import { finding, type Finding } from "./finding.ts";
 

@@ -1,8 +1,9 @@
 /**
- * What revisions give away, whichever key and however strong the read: real time agrees with the order of revisions
- * across all keys (R1); whatever a read shows is the newest at the revision it names (L1, L2), and so is a prefix of one
- * history; a revision stands for one change and a change for one revision (C2, X1); what was told `not-applied` never
- * shows (U1).
+ * Checks revisions across all keys and consistency levels:
+ * - Their order agrees with real time (R1).
+ * - A read returns the newest value at the revision that it reports (L1, L2).
+ * - Revisions and changes correspond one to one (C2, X1).
+ * - A write that was reported as `not-applied` is never visible (U1).
  */
 import type { ReadCall, Recording, WriteCall } from "../recording.ts";
 import { finding, type Finding } from "./finding.ts";
@@ -28,7 +29,7 @@ interface Point {
   readonly made: boolean;
 }
 
-/** A call that begins after another returned sees at least the other's revision; one that makes a revision, a higher one. */
+/** A call sees at least the revision of every call that returned before it began. A change gets a higher one. */
 function outOfOrder({ writes, reads }: Recording): readonly string[] {
   const points: readonly Point[] = [
     ...writes.flatMap((write): readonly Point[] => {
@@ -85,7 +86,7 @@ function contradiction(writes: readonly WriteCall[], read: ReadCall, modRevision
   const missed = `revision ${last.revision} by ${nameOf(last.write)} is missing`;
   if (modRevision !== null) return last.revision > modRevision ? missed : null;
   if (last.write.operation === "delete") return null;
-  // Absent after a put: deleted by somebody who was never told so, or not at all.
+  // A key may be absent after a put only if a delete with unknown outcome explains it.
   const excused = writes.some(
     ({ operation, told, calledAt }) => operation === "delete" && told.type === "unknown" && calledAt <= read.returnedAt,
   );
@@ -107,7 +108,7 @@ function notUnique({ writes, reads }: Recording): readonly string[] {
   for (const write of writes) {
     const { operation, key, value, told } = write;
     if (told.type !== "acknowledged" || !told.changed) continue;
-    // A delete leaves nothing by which it could be told from another.
+    // Deletes have no value that distinguishes them.
     note(told.revision, operation === "put" ? `${key}=${value}` : `the deletion of ${key} at ${told.revision}`);
   }
   for (const { shown } of reads) {

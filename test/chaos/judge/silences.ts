@@ -1,4 +1,4 @@
-/** A gateway whose process runs answers, though it be with 503, before its clients lose their patience. */
+/** Checks that a running gateway answers before the client's timeout, at least with 503. */
 import { usualPatienceMs } from "../clients/http.ts";
 import type { Standing } from "../faults/ledger.ts";
 import type { Recording } from "../recording.ts";

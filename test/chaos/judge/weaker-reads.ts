@@ -1,11 +1,8 @@
-/** Session reads (R3) and local reads (R4): what they promise less than a linearizable read, and must keep all the same. */
+/** Checks the guarantees of session reads (R3) and local reads (R4). */
 import type { Recording } from "../recording.ts";
 import { finding, type Finding } from "./finding.ts";
 
-/**
- * How much an age may be too small: it is told in whole milliseconds, and by the system's clock, which may be slewed
- * against this process's by 500 parts in a million.
- */
+/** The tolerance of an age. Ages are whole milliseconds by the system clock, which may be slewed by 500 ppm. */
 const roundingMs = 2;
 const slew = 500 / 1_000_000;
 
@@ -13,7 +10,7 @@ export function judgeWeakerReads(recording: Recording): readonly Finding[] {
   return [judgeSessions(recording), judgeAges(recording)];
 }
 
-/** Each client asks for what it last saw, so this makes its session reads monotonic and lets it read its own writes. */
+/** Each client requires its last seen revision, so this also checks monotonic reads and read-your-writes. */
 function judgeSessions({ reads }: Recording): Finding {
   const session = reads.filter(({ consistency }) => consistency === "session");
   const complaints = session
@@ -46,7 +43,7 @@ function judgeAges({ reads, writes }: Recording): Finding {
   return finding("a state is no older than its age says (R4)", aged.length, complaints);
 }
 
-/** The last place whose time is before `time`; -1 if there is none. */
+/** The last index with a time before `time`, or -1. */
 function lastBefore(times: readonly { readonly at: number }[], time: number): number {
   let low = 0;
   let high = times.length;

@@ -68,7 +68,7 @@ export class Caller {
 
   async #lookUp(region: string, turn: number): Promise<void> {
     const calledAt = performance.now();
-    // What is healthy from the beginning to the end of the lookup must be in it.
+    // The answer must contain every instance that is healthy during the whole lookup.
     const established = this.#instances.all.filter((one) => one.deadSince === null && one.isKnown);
     const names = await this.#namesIn(region);
     if (names === null) return;

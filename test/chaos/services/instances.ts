@@ -53,7 +53,7 @@ export class Instances {
     return new Instances(all, gateways);
   }
 
-  /** It answers nobody from now on, and is not renewed. */
+  /** The instance stops answering, and is no longer renewed. */
   kill(one: Instance): void {
     one.deadSince = performance.now();
     one.server.close();

@@ -14,7 +14,7 @@ import type { Measured } from "./caller.ts";
 import { Instances } from "./instances.ts";
 
 const servers = 50;
-/** The longest wait for the service to be as it should be, after a fault. */
+/** The longest wait for correct lookups after a fault. */
 const settleMs = 180_000;
 
 interface Fault {
@@ -44,7 +44,7 @@ export interface Row extends Measured {
   readonly fault: string;
 }
 
-/** @param asked settles when somebody wants it to end early. */
+/** @param asked resolves to end the run early. */
 export async function runServices(asked: Promise<unknown>, say: (line: string) => void): Promise<readonly Row[]> {
   const dataDir = mkdtempSync(join(tmpdir(), "synod-chaos-services-"));
   const cluster = await startCluster({ dataDir, checkPrivate: true });

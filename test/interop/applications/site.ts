@@ -13,7 +13,7 @@ export const token = "token-of-the-interop-tests-0123456789";
 const command = resolve(import.meta.dirname, "../../../src/cli/main.ts");
 const gateway = JSON.stringify(resolve(import.meta.dirname, "../../../workers/gateway.ts"));
 
-/** The deployed Worker. The local launcher alone would let everybody in. */
+/** The production Worker with a token. The local launcher alone would require none. */
 const withToken = `import gateway from ${gateway};
 export * from ${gateway};
 let guarded;
@@ -85,7 +85,7 @@ export class Site extends Stage {
 
 const textOf = (content: string | object): string => (typeof content === "string" ? content : JSON.stringify(content));
 
-/** Gives the application a site of its own, and ends all that was started there. */
+/** Gives the application its own Synod, and stops all its processes afterwards. */
 export const onSite =
   (use: (tally: Tally, site: Site) => Promise<void>) =>
   async (tally: Tally): Promise<void> => {

@@ -1,4 +1,4 @@
-/** The random operations on keys and leases, and mistakes on purpose. */
+/** Random operations on keys and leases, and deliberately invalid requests. */
 import { setTimeout as pause } from "node:timers/promises";
 import { integerBetween } from "../../../src/support/random.ts";
 import { base64, chance, int64, keyIn, leaseIn, namedLeases, oneOf, rangeIn, revisionOf, valueIn } from "./choices.ts";
@@ -15,7 +15,7 @@ export const remove: Action = async (run) =>
   void (await run.call("deleterange", "/v3/kv/deleterange", deleteRequest(run)));
 export const transact: Action = async (run) => void (await run.call("txn", "/v3/kv/txn", transaction(run)));
 
-/** etcd looks for the history that new watches want ten times a second; compacted before, it is not told. */
+/** etcd sends history to new watches every 100 ms. A compaction before that would drop their events. */
 const historyMs = 300;
 
 export const compact: Action = async (run) => {
@@ -31,7 +31,7 @@ export const compact: Action = async (run) => {
 
 // --- leases ---
 
-/** So long that none ends by itself while the comparison runs. */
+/** Long enough that no lease expires during the comparison. */
 const seconds = (run: Run): number => integerBetween(run.random, 3600, 1_000_000);
 
 export const grant: Action = async (run) => {
@@ -39,7 +39,7 @@ export const grant: Action = async (run) => {
   await run.call("lease grant", "/v3/lease/grant", { ID, TTL: int64(run.random, seconds(run)) });
 };
 
-/** Each side draws an id; from here on they share a name. */
+/** Each server generates its own id. The comparison gives both ids one name. */
 export const grantAny: Action = async (run) => {
   const name = run.draw();
   const body = JSON.stringify({ TTL: seconds(run) });
@@ -52,7 +52,7 @@ export const grantAny: Action = async (run) => {
   run.compare("lease grant", "/v3/lease/grant any", shape[0], shape[1]);
 };
 
-/** Times to live that are raised, and those that are too large. What would soon end by itself is ended at once. */
+/** TTLs below the minimum and above the maximum. Short leases are revoked at once. */
 export const grantOdd: Action = async (run) => {
   const TTL = oneOf(run.random, [0, 1, 2, -1, -9_000_000_000, 9_000_000_000, 9_000_000_001, "9223372036854775807"]);
   const { status } = await run.call("lease grant", "/v3/lease/grant", { ID: 77, TTL });
@@ -80,7 +80,7 @@ export const keepAlive: Action = async (run) => {
   await run.call("lease keepalive", "/v3/lease/keepalive", body);
 };
 
-/** Ends every lease that was drawn, so that their number stays bounded. */
+/** Revokes all leases with generated ids, so that their number stays bounded. */
 export const forgetLeases: Action = async (run) => {
   for (const name of run.drawnLeases) {
     await run.call("lease revoke", "/v3/lease/revoke", { ID: leasePlaceholder(name) });
@@ -223,7 +223,7 @@ export const mistake: Action = async (run) => {
   await run.call("mistake", `/v3/${path}`, body);
 };
 
-/** Every mistake once, in their order. */
+/** Sends each invalid request once, in order. */
 export const everyMistake: Action = async (run) => {
   for (const one of wrong) {
     const [path, body] = one(run);
@@ -231,7 +231,7 @@ export const everyMistake: Action = async (run) => {
   }
 };
 
-/** A good request with one character of its text changed, if it is then refused as JSON, or means nothing else. */
+/** Sends a range request with one character replaced. */
 async function mistyped(run: Run): Promise<void> {
   const text = JSON.stringify({
     ...keyIn(run.random),

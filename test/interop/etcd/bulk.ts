@@ -1,4 +1,4 @@
-/** More keys and bytes than one page of Synod's holds: that an answer is put together from several must not show. */
+/** Ranges that exceed one of Synod's pages. The combined answer must equal etcd's. */
 import type { Action } from "./actions.ts";
 import { base64 } from "./choices.ts";
 

@@ -1,15 +1,15 @@
-/** What random operations are made of: keys, ranges, values, revisions, leases; and chance itself. */
+/** Random keys, ranges, values, revisions and leases for the generated operations. */
 import { integerBetween } from "../../../src/support/random.ts";
 import type { Random } from "../../../src/support/random.ts";
 import { leasePlaceholder } from "./endpoint.ts";
 import type { Run } from "./run.ts";
 
 /**
- * Few keys, so that they meet, and no more than a range of them is sorted by insertion: beyond twelve Go's sort mixes up
- * what is equal, and then no two runs of etcd itself are alike.
+ * Few keys, so that operations conflict. Go's sort is also unstable above twelve elements, so larger sorted ranges
+ * would differ even between two runs of etcd.
  */
 const keys = ["\x00", "a", "a\x00", "a/1", "a/2", "ab", "b", "b/x", "c", "d", "k", "\xff\xff"] as const;
-/** Where locks and elections are: after all of the keys above but the last. */
+/** These sort after all of the keys above except the last. */
 export const lockNames = ["~lock/1", "~lock/2"] as const;
 
 export const base64 = (latin1: string): string => Buffer.from(latin1, "latin1").toString("base64");
@@ -36,7 +36,7 @@ export function weighted<T>(random: Random, items: readonly Weighted<T>[]): T {
   throw new Error("there is nothing to choose from");
 }
 
-/** Members that are there by chance. */
+/** Includes the members with the given probability. */
 export function maybe<T extends object>(random: Random, probability: number, members: () => T): T | object {
   return chance(random, probability) ? members() : {};
 }
@@ -59,7 +59,7 @@ export function rangeIn(random: Random): { readonly key: string; readonly range_
   ]);
 }
 
-/** Before the locks, so of at most eleven keys. */
+/** A range that ends before the locks, so it has at most eleven keys. */
 export const sortableRange = (random: Random): { readonly key: string; readonly range_end: string } => ({
   key: oneOf(random, ["AA==", base64("a"), base64("a"), base64("b")]),
   range_end: base64(oneOf(random, ["b", "d", "~", "~"])),
@@ -75,7 +75,7 @@ export function valueIn(random: Random): string {
   return base64(bytes);
 }
 
-/** Of the past, of now, of the future; compacted ones among them. */
+/** A compacted, past, current or future revision. */
 export function revisionOf({ random, revision, compacted }: Run): number {
   return weighted(random, [
     { weight: 6, item: Math.max(1, revision - integerBetween(random, 0, 15)) },
@@ -90,7 +90,7 @@ export function revisionOf({ random, revision, compacted }: Run): number {
 export const int64 = (random: Random, number: number): number | string =>
   chance(random, 0.5) ? number : String(number);
 
-/** Leases that the comparison named, and those that each side named by itself. */
+/** Lease ids that the client chooses. The servers generate the others. */
 export const namedLeases = ["101", "102", "103", "9223372036854775807"] as const;
 
 export function leaseIn({ random, drawnLeases }: Run): string {

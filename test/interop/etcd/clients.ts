@@ -3,13 +3,13 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 
-/** The interpreter that Debian's packages belong to: another one on the path does not know them. */
+/** Debian's interpreter. Another one on the path would not find Debian's packages. */
 const python = "/usr/bin/python3";
 const script = join(import.meta.dirname, "uses_etcd3gw.py");
 
 export const hasEtcd3gw = (): boolean => spawnSync(python, ["-c", "import etcd3gw"]).status === 0;
 
-/** @returns its transcript: what every step came to, revisions as they were. @throws {Error} when a step fails. */
+/** @returns the result of every step, with unchanged revisions. @throws {Error} when a step fails. */
 export async function etcd3gw(url: string): Promise<readonly string[]> {
   const { hostname, port } = new URL(url);
   const child = spawn(python, ["-B", script, hostname, port], { stdio: ["ignore", "pipe", "pipe"] });

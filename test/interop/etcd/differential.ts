@@ -52,7 +52,7 @@ export interface Compared {
   readonly ms: number;
 }
 
-/** Differing answers after which it ends: the stores have gone different ways, and what follows only repeats it. */
+/** The run stops after this many differences. The stores have diverged, so more would add nothing. */
 const mostDifferences = 20;
 
 /** @param urls of both, each with an empty store. */

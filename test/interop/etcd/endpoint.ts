@@ -1,4 +1,4 @@
-/** One side of a comparison: sends what it is told, remembers how that side calls what it names by itself. */
+/** The client of one compared server. Maps the lease ids that this server generates to shared names. */
 import { once } from "node:events";
 import { Agent, request } from "node:http";
 import type { ClientRequest, IncomingMessage } from "node:http";
@@ -10,7 +10,7 @@ export interface Answer {
   readonly body: unknown;
 }
 
-/** Text in a body that each side replaces by its own id for a lease that it named itself. */
+/** A placeholder in a body. Each endpoint replaces it with the id that its server generated. */
 export const leasePlaceholder = (name: string): string => `$lease:${name}$`;
 
 /** Long enough for anything that answers at all. */
@@ -42,7 +42,7 @@ export class Endpoint {
     return new Stream(sent, (body) => this.#own(body), first);
   }
 
-  /** What this side calls a lease that it named by itself. Never forgotten: history goes on telling of it. */
+  /** Records the id that this server generated. It is never removed, because history still contains it. */
   nameLease(name: string, id: string): void {
     this.#leases.set(name, id);
     this.#names.set(id, `lease ${name}`);

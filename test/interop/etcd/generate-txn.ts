@@ -80,7 +80,7 @@ function compare(run: Run): Body {
     () => ({ target: "MOD", modRevision: number() }),
     () => ({ target: 3, value: valueIn(random) }),
     () => ({ target: "VALUE", value: valueIn(random) }),
-    // Which of two leases is the larger is no matter of their names where each side draws its own.
+    // Only client-chosen ids have the same order on both servers.
     () => ({ target: "LEASE", lease: oneOf(random, namedLeases) }),
     () => ({ target: "MOD", version: 1 }),
     () => ({ target: oneOf(random, ["LEASE", "CREATE", 9]) }),
@@ -126,7 +126,7 @@ function anyTransaction(run: Run, depth: number, writes: boolean): Body {
   };
 }
 
-/** One that etcd and Synod take alike: Synod also refuses those in which siblings might change a key twice (docs/etcd.md). */
+/** A transaction that both servers treat alike. Synod is stricter about changing a key twice (docs/etcd.md). */
 export function transaction(run: Run): Body {
   for (;;) {
     const drawn = anyTransaction(run, 2, chance(run.random, 0.75));

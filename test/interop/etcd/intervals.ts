@@ -1,6 +1,6 @@
 /**
- * Which transactions are refused for changing a key twice: etcd's rule (`checkIntervals` of v3rpc/key.go), and Synod's,
- * which is stricter. So that the generator knows which transactions have no equal answer.
+ * The rules that refuse a transaction for changing a key twice: etcd's (`checkIntervals` in v3rpc/key.go) and Synod's
+ * stricter one. The generator uses them to avoid transactions with different answers.
  */
 interface Interval {
   readonly key: string;
@@ -62,7 +62,7 @@ function touchedInEtcd(operations: readonly Operation[]): Touched | null {
   return { puts, deletes };
 }
 
-/** Whatever may be put or deleted, by which branch ever, in one list. */
+/** All puts and deletes of all branches. */
 function touchedAtAll(txn: object): { readonly puts: readonly string[]; readonly deletes: readonly Interval[] } {
   const all = [...operationsOf(txn, "success"), ...operationsOf(txn, "failure")];
   const nested = all.flatMap(({ request_txn: request }) => (request === undefined ? [] : [touchedAtAll(request)]));
@@ -82,7 +82,7 @@ function touchedAtAll(txn: object): { readonly puts: readonly string[]; readonly
 const coversAtAll = (interval: Interval, key: string): boolean =>
   interval.end === "\0" ? key >= interval.key : covers(interval, key);
 
-/** Some put meets another put, or a deletion, anywhere in it. */
+/** True if a put overlaps another put or a delete anywhere in the transaction. */
 export function mayTouchTwice(txn: object): boolean {
   const { puts, deletes } = touchedAtAll(txn);
   return new Set(puts).size < puts.length || puts.some((key) => deletes.some((one) => coversAtAll(one, key)));

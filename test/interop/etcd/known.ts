@@ -1,6 +1,6 @@
 /**
- * The differences that are known, each shown by one request: what etcd answers, and what Synod. docs/etcd.md says why. A
- * difference that went away fails here as well as one that is new.
+ * The known differences from etcd, each with a request and both answers. docs/etcd.md gives the reasons. The test fails
+ * if either answer changes.
  */
 import { base64 } from "./choices.ts";
 import { Endpoint } from "./endpoint.ts";

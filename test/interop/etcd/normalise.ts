@@ -1,6 +1,6 @@
 /**
- * What must be equal, and what need not: who answered and in which term; ids that each side draws for itself; the order of
- * lists that etcd takes from a hash table; the seconds that a lease has left; the words for JSON that is none.
+ * Removes what may differ between the servers: member and term, generated ids, the order of lists from etcd's hash
+ * tables, a lease's remaining seconds, and the messages for invalid JSON.
  */
 import type { Answer, Endpoint } from "./endpoint.ts";
 
@@ -19,7 +19,7 @@ function keyOf(base64: string, side: Renaming): string {
   return bytes.slice(0, at) + side.nameOf(bytes.slice(at));
 }
 
-/** Words of etcd's decoder, which are Go's: that it refuses counts, not how it says so. */
+/** Messages of Go's JSON decoder. Only the refusal is compared, not its text. */
 const aboutJson =
   /^(json: |invalid character|unexpected E|unexpected end|illegal base64|unknown value|bytes: |proto: |malformed)/;
 
@@ -50,7 +50,7 @@ function object(value: Json, renaming: Renaming): unknown {
     .filter(([name]) => !sides.includes(name))
     .map(([name, inner]) => [name, shown(name, inner, renaming)] as const);
   const plain = Object.fromEntries(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
-  // Of a lease that lives some time is left, or none of its last second.
+  // The remaining TTL of a live lease varies, and is 0 in its last second.
   if ("grantedTTL" in value && value["TTL"] !== "-1") plain["TTL"] = "some";
   return plain;
 }

@@ -14,7 +14,7 @@ async function withLeases(run: Run, body: () => Promise<void>): Promise<void> {
   for (const ID of [first, second]) await run.call("lease revoke", "/v3/lease/revoke", { ID });
 }
 
-/** Long enough for a request to have taken its place; what it then waits for is sent afterwards. */
+/** Waits until the queue has `count` entries, so that later requests have a defined order. */
 async function untilPlaces(run: Run, name: string, count: number): Promise<void> {
   const body = JSON.stringify({ key: base64(`${name}/`), range_end: base64(`${name}0`), count_only: true });
   for (const side of [run.etcd, run.synod]) {
@@ -26,7 +26,7 @@ async function untilPlaces(run: Run, name: string, count: number): Promise<void>
   }
 }
 
-/** Sends to both what they will answer only later. */
+/** Sends a blocking request to both servers. */
 function waiting(run: Run, kind: string, path: string, message: object): () => Promise<void> {
   const body = JSON.stringify(message);
   const [etcd, synod] = [run.etcd.post(path, body), run.synod.post(path, body)];
@@ -85,7 +85,7 @@ export const elections: Action = async (run) => {
 function observing(run: Run, name: string) {
   const sent = JSON.stringify({ name: base64(name) });
   const streams = [run.etcd.stream("/v3/election/observe", sent), run.synod.stream("/v3/election/observe", sent)];
-  // Revisions in headers say how far each side was when it told, not what it told.
+  // The revisions in headers depend on when each server sent the message.
   const told = (at: 0 | 1): unknown => {
     const side = at === 0 ? run.etcd : run.synod;
     return streams[at]?.lines.map((line) => memberOf(memberOf(normalisedLine(line, side), "result"), "kv"));

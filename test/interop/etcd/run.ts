@@ -13,7 +13,7 @@ export interface Difference {
   readonly synod: unknown;
 }
 
-/** Enough to see what is wrong; what follows is often only its consequence. */
+/** Enough for a diagnosis. Later differences often follow from earlier ones. */
 const mostKept = 50;
 
 export class Run {
@@ -23,14 +23,14 @@ export class Run {
   readonly counts = new Map<string, number>();
   readonly differences: Difference[] = [];
   operations = 0;
-  /** How many of the answers were errors: an error answered twice alike is easily had by sending nothing else. */
+  /** The number of error answers. A run with only errors would agree trivially. */
   errors = 0;
-  /** Of etcd's store, as its last header told. */
+  /** The revision in etcd's last header. */
   revision = 1;
   compacted = 0;
   /** When a watch was last opened. */
   watchOpenedAt = 0;
-  /** Names of leases that each side named by itself, and that were not ended. */
+  /** The names of live leases with server-generated ids. */
   drawnLeases: readonly string[] = [];
   #drawn = 0;
 

@@ -1,6 +1,6 @@
 /**
- * The two that are compared: the real etcd, from the Debian package, and Synod as `npm start` starts it. Each with a
- * temporary directory of its own and free ports of the loopback interface; both are ended by their ids, and leave nothing.
+ * Starts the compared servers: Debian's etcd, and Synod as `npm start` runs it. Each gets a temporary directory and
+ * free loopback ports. Stopping one ends its process by id and removes the directory.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -12,12 +12,12 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { launch } from "../../processes/launched.ts";
 
-/** Whom to install where a program is missing. */
+/** The Debian package of each program. */
 export const packages = { etcd: "etcd-server", etcd3gw: "python3-etcd3gw" } as const;
 
 export interface Server {
   readonly name: "etcd" | "synod";
-  /** What stands before `/v3`. */
+  /** The base URL, without `/v3`. */
   readonly url: string;
   stop(): Promise<void>;
 }
@@ -28,7 +28,7 @@ export function etcdVersion(): string | null {
   return error === undefined ? (/etcd Version: (\S+)/.exec(stdout)?.[1] ?? null) : null;
 }
 
-/** One that nobody listens on. */
+/** Finds an unused TCP port. */
 export async function freePort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -38,7 +38,7 @@ export async function freePort(): Promise<number> {
   return port;
 }
 
-/** Asks until somebody answers. */
+/** Polls until the server answers. */
 async function untilUp(url: string, what: () => string): Promise<void> {
   for (let attempt = 0; attempt < 200; attempt += 1) {
     const answer = await fetch(`${url}/health`).catch(() => null);
@@ -73,7 +73,7 @@ export async function startEtcd(): Promise<Server> {
   return upOrStopped({ name: "etcd", url, stop }, () => printed);
 }
 
-/** @param flags more of `npm start`'s. */
+/** @param flags additional flags for `npm start`. */
 export async function startSynod(...flags: readonly string[]): Promise<Server> {
   const directory = mkdtempSync(join(tmpdir(), "synod-interop-"));
   const synod = launch("start", "--port", "0", "--data", join(directory, "data"), ...flags);

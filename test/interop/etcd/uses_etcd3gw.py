@@ -1,4 +1,4 @@
-"""What a program that uses etcd3gw does, written out step by step as JSON: the same against etcd and against Synod.
+"""Uses etcd3gw, and prints the result of each step as JSON. The output must be equal for etcd and Synod.
 
 Usage: /usr/bin/python3 uses_etcd3gw.py HOST PORT
 """
@@ -100,7 +100,7 @@ def watches(client):
     reader = threading.Thread(target=lambda: [told.put(event) for event in events], daemon=True)
     reader.start()
     time.sleep(0.5)
-    # Its reader takes one message for one piece: not so fast that two come together.
+    # The client expects one message per chunk, so the writes must be spaced out.
     for value in ("1", "2"):
         client.put(key, value)
         show("told", told.get(timeout=10)["kv"]["value"])
@@ -119,7 +119,7 @@ def watches(client):
 def main():
     client = Etcd3Client(host=sys.argv[1], port=int(sys.argv[2]), api_path="/v3/", timeout=30)
     show("status", client.status()["version"])
-    # A client goes on with the URLs that the members tell: they must be the ones it came by.
+    # Clients switch to the advertised URLs, so these must equal the URL in use.
     urls = {url for member in client.members() for url in member["clientURLs"]}
     show("members", urls == {"http://%s:%s" % (sys.argv[1], sys.argv[2])})
     revision = int(client.status()["header"]["revision"])

@@ -1,6 +1,6 @@
 /**
- * Watches on both sides: opened at some revision, left open while other operations go on, and closed once both have told
- * everything up to a mark: a put and a deletion within the range, of which each watch is told one at least.
+ * Compares watches. They start at a random revision and stay open during other operations. They are closed when both
+ * have reached a marker: a put and a delete in the range. Every watch receives at least one of the two.
  */
 import { isDeepStrictEqual } from "node:util";
 import { integerBetween } from "../../../src/support/random.ts";
@@ -33,7 +33,7 @@ export const openWatch: Action = async (run) => {
   const others = openOf(run);
   if (others.length >= 4) return closeWatch(run);
   const range = rangeIn(random);
-  // A revision that is only just kept is a matter of its own: etcd has thrown away deletions that happened then.
+  // The compaction revision is a special case, because etcd has dropped the deletes of that revision.
   const drawn = revisionOf(run);
   const start = chance(random, 0.4) || drawn === run.compacted ? 0 : drawn;
   const body = {
@@ -46,16 +46,16 @@ export const openWatch: Action = async (run) => {
   };
   const sent = JSON.stringify({ create_request: body });
   const [etcd, synod] = [run.etcd.stream("/v3/watch", sent), run.synod.stream("/v3/watch", sent)];
-  // "From now on" begins before anything else is done.
+  // Both watches must be established before the next operation.
   await Promise.all([etcd, synod].map(async (stream) => stream.until((lines) => lines.length > 0)));
   run.watchOpenedAt = performance.now();
   others.push({ sent, key: range.key, start, etcd, synod });
 };
 
-/** Of a stream: everything but events as it came, and all events in one list, however they were put into messages. */
+/** A stream's control messages, and its events in one list regardless of how they were split into messages. */
 function toldBy(run: Run, side: "etcd" | "synod", stream: Stream): object {
   const results = resultsOf(stream.lines.map((line) => normalisedLine(line, run[side])));
-  // Signs of life, whoever gives them when.
+  // Progress notifications, whose timing differs between the servers.
   const isProgress = (one: unknown): boolean =>
     typeof one === "object" && one !== null && Object.keys(one).every((name) => ["header", "watch_id"].includes(name));
   const isEvents = (one: unknown): boolean => memberOf(one, "events") !== undefined;
@@ -82,7 +82,7 @@ export const closeWatch: Action = async (run) => {
   const marked = await run.call("put", "/v3/kv/put", { key, value: "bWFyaw==" });
   const mark = Number(memberOf(memberOf(marked.body, "header"), "revision"));
   await run.call("deleterange", "/v3/kv/deleterange", { key });
-  // Watches that begin beyond the mark are told nothing; that takes no waiting for.
+  // A watch that starts after the marker gets no events, so there is nothing to wait for.
   const done = (lines: readonly unknown[]): boolean => isOver(lines) || toldRevision(lines) >= mark || start > mark + 1;
   await Promise.all([etcd, synod].map(async (stream) => stream.until(done)));
   // The mark's deletion may still be on its way to one of them.
@@ -97,7 +97,7 @@ export const closeWatches: Action = async (run) => {
   while (openOf(run).length > 0) await closeWatch(run);
 };
 
-/** One stream with several watches: numbers, cancelling, progress, and what it says of mistakes. */
+/** Several watches on one stream: ids, cancellation, progress and errors. */
 export const watchControl: Action = async (run) => {
   const { random } = run;
   const requests = Array.from({ length: integerBetween(random, 2, 6) }, () =>

@@ -1,7 +1,6 @@
 /**
- * `npm run interop:ntp`: what chronyd, ntpdig and ntpdate say of the bridge, with a Synod on loopback behind it. The truth is
- * this machine's own clock, which that Synod reads too: the right answer is 0, and what is seen is the error. Nobody sets a
- * clock. Fails when an error lies outside of what the bridge claims.
+ * `npm run interop:ntp`: chronyd, ntpdig and ntpdate query the NTP bridge of a local Synod. All read this machine's
+ * clock, so any reported offset is an error. Fails if the error exceeds the bridge's stated bound. Never sets a clock.
  */
 import { servedSynod } from "../../support/served.ts";
 import { inNamespace, noNamespace } from "./privileged.ts";

@@ -37,12 +37,12 @@ describe("the bridge", () => {
     await bridge.says("synod: synchronised");
     const asked = await askBridge(bridge.port);
     expect(asked?.packet).toMatchObject({ leap: 0, version: 4, mode: 4, stratum: 4, poll: 4, precision: -18 });
-    // The upstream reads this machine's clock: the truth is 0.
+    // The upstream reads this machine's clock, so the true offset is 0.
     expect(Math.abs(asked?.offsetMs ?? Infinity)).toBeLessThanOrEqual(
       (asked?.claimedMs ?? 0) + (asked?.delayMs ?? 0) / 2,
     );
     expect(asked?.claimedMs).toBeGreaterThan(27);
-    // From 16 s on nothing would be known.
+    // In NTP, 16 s or more means that the time is unknown.
     expect(asked?.claimedMs).toBeLessThan(16_000);
     const older = await askBridge(bridge.port, { version: 3 });
     expect(older?.packet).toMatchObject({ version: 3, mode: 4 });

@@ -1,6 +1,6 @@
 /**
- * What knows port 123 only: run inside a namespace of the network's own, where the port is free for everybody and nobody
- * outside is reached. Prints one JSON object. Started by `inNamespace`, never by hand.
+ * Runs the clients that support only port 123. They run in an isolated network namespace, where any user may bind that
+ * port. Prints one JSON object. Started only by `inNamespace`.
  */
 import { spawnSync } from "node:child_process";
 import { servedSynod } from "../../support/served.ts";

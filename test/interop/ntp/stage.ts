@@ -1,4 +1,4 @@
-/** What is judged: the bridge, and something that answers like a Synod with clocks of our choice. */
+/** Starts the NTP bridge under test, and a fake Synod with configurable clocks. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -7,7 +7,7 @@ import { served } from "../../support/served.ts";
 import type { Served } from "../../support/served.ts";
 import { freeUdpPort } from "./tools.ts";
 
-/** Regions whose clocks are ahead of this machine's by so many ms; null does not know the time. */
+/** @param ahead each region's offset from this machine's clock in ms, or null if its time is unknown. */
 export async function feignedSynod(ahead: Readonly<Record<string, number | null>>): Promise<Served> {
   const server = createServer(({ url = "" }, response) => {
     const { pathname, searchParams } = new URL(url, "http://synod.test");
@@ -32,7 +32,7 @@ export async function feignedSynod(ahead: Readonly<Record<string, number | null>
 export interface Bridge {
   readonly port: number;
   readonly log: () => string;
-  /** Settles when the log says so. */
+  /** Resolves when the log contains the text. */
   readonly says: (text: string) => Promise<void>;
   readonly stop: () => Promise<number | null>;
 }

@@ -1,6 +1,6 @@
 /**
- * The judges: chronyd, ntpdig and ntpdate as Debian packs them, run so that none of them can touch the machine's clock, and
- * what they print read back. Whoever lacks one is told which package holds it.
+ * Runs Debian's chronyd, ntpdig and ntpdate, and parses their output. Never lets them set the machine's clock. Names
+ * the package of a missing program.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -18,13 +18,13 @@ export interface Ran {
   readonly output: string;
 }
 
-/** Daemons live where only root's path may lead. */
+/** Daemons are in directories that may be only on root's path. */
 const path = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin`;
 
 const packages = { chronyd: "chrony", chronyc: "chrony", ntpdig: "ntpsec-ntpdig", ntpdate: "ntpsec-ntpdate" } as const;
 export type Tool = keyof typeof packages;
 
-/** @returns why these cannot be asked here, or null. */
+/** @returns why these programs cannot run here, or null. */
 export function missing(...tools: readonly Tool[]): string | null {
   const absent = tools.filter(
     (tool) => spawnSync("sh", ["-c", `command -v ${tool}`], { env: { PATH: path } }).status !== 0,
@@ -110,7 +110,7 @@ export async function chronydFor(port: number, seconds: number): Promise<Trackin
   }
 }
 
-/** ntpdig and ntpdate know port 123 only: for a namespace of the network's own. Without -S or -s ntpdig sets nothing. */
+/** ntpdig and ntpdate need port 123, and so a network namespace. Without -S or -s, ntpdig sets no clock. */
 export async function ntpdig(): Promise<
   Ran & { readonly offsetMs: number | null; readonly precisionMs: number | null }
 > {
@@ -131,10 +131,10 @@ export async function ntpdateQuery(): Promise<Ran & { readonly offsetMs: number 
 
 export interface Asked {
   readonly packet: NtpPacket;
-  /** The bridge minus this machine's clock, and how far that may be wrong by the way there and back. */
+  /** The bridge's clock minus this machine's, and the uncertainty from the round trip. */
   readonly offsetMs: number;
   readonly delayMs: number;
-  /** Half of the root delay and the root dispersion: what the bridge says of itself. */
+  /** The bridge's stated error bound: half the root delay, plus the root dispersion. */
   readonly claimedMs: number;
 }
 
@@ -176,7 +176,7 @@ export async function askBridge(port: number, change: Partial<NtpPacket> = {}): 
 /** Whether chronyd understands a configuration; it prints it back, and does nothing else. */
 export const chronydParses = async (file: string): Promise<Ran> => run("chronyd", ["-p", "-f", file], 5_000);
 
-/** A number nobody listens on, by UDP. */
+/** Finds an unused UDP port. */
 export async function freeUdpPort(): Promise<number> {
   const socket = createSocket("udp4");
   socket.bind(0, "127.0.0.1");

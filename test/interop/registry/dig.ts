@@ -1,6 +1,5 @@
 /**
- * `dig` against the bridge, over UDP and TCP: what it prints is the verdict. Truncation is shown by the whole of it: asked with
- * little room, told that there is more, asked again over TCP.
+ * Runs `dig` against the bridge over UDP and TCP, and checks its output. Includes truncation with the retry over TCP.
  */
 import { run } from "./programs.ts";
 import { deregister, maintain, register } from "./stage.ts";
@@ -21,7 +20,7 @@ export interface Dug {
   readonly text: string;
 }
 
-/** What dig and kdig print differs in little. */
+/** Parses the output of dig or kdig, which is nearly the same. */
 export function parsed(code: number | null, text: string): Dug {
   const section = (name: string): readonly (readonly string[])[] => {
     const found = new RegExp(`^;; ${name}(?: SECTION)?:\\n((?:[^\\n;].*\\n)*)`, "m").exec(text)?.[1] ?? "";
@@ -73,7 +72,7 @@ async function few(t: Tally, url: string, ask: Ask): Promise<void> {
   await register(url, "dig-web", "dig-ill", { address: "10.5.0.9", port: 8083 });
   await maintain(url, "dig-ill", true);
   const name = "dig-web.service.synod";
-  // The nearest replica answers, which hears of writes a moment later, and the bridge keeps an answer for 5 seconds.
+  // The nearest replica may lag behind writes, and the bridge caches answers for 5 s.
   await t.comes("A", async () => dataOf((await ask(name, "A")).answer), ["10.5.0.1", "10.5.0.2"], 500);
   const a = await ask(name, "A");
   t.like("A's code and transport", a, { status: "NOERROR", transport: "UDP", authority: [] });
@@ -191,14 +190,14 @@ async function many(t: Tally, url: string, ask: Ask, count: number): Promise<voi
   t.like("SRV of many", [srv.answer.length, srv.flags.includes("tc")], [shown, false]);
   t.like("each one once", new Set(srv.answer.map((one) => one[4])).size, shown);
   const roomy = await ask(name, "A", "+bufsize=4096", "+ignore");
-  // On loopback nothing is fragmented, so the bridge takes the question's word for the room there is.
+  // Loopback does not fragment, so the bridge accepts the buffer size of the query.
   t.like("4,096 bytes", roomy, { answer: (v: unknown[]) => v.length === shown, flags: ["qr", "aa", "rd"] });
   t.notes.push(`${count} instances: ${shown} answered over TCP, ${cut.answer.length} of them within 512 bytes of UDP`);
   await inTurns(all, async (i) => deregister(url, "dig-many", id(i)));
   await t.comes("NXDOMAIN once all are gone", async () => (await ask(name, "A")).status, "NXDOMAIN", 500);
 }
 
-/** Several in flight, but not all: this machine also runs the other side. */
+/** Limits concurrency, because the server runs on the same machine. */
 async function inTurns(all: readonly number[], each: (i: number) => Promise<void>): Promise<void> {
   const lanes = 8;
   await Promise.all(

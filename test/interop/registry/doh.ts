@@ -1,7 +1,6 @@
 /**
- * DNS over HTTPS as clients do it, with HTTP/2 and TLS: `kdig +https`, `dig +https`, and `curl --doh-url`, which then fetches
- * from the instance that it found. TLS ends in haproxy, with a certificate of a CA made for the occasion: nobody is told to
- * look away.
+ * Tests DNS over HTTPS with HTTP/2: `kdig +https`, `dig +https`, and `curl --doh-url`, which also calls the instance.
+ * haproxy terminates TLS with a certificate from a temporary CA. All clients verify it.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,7 +19,7 @@ interface Front {
   readonly ca: string;
 }
 
-/** One for all that use it. */
+/** The clients of one Synod share a TLS proxy. */
 const fronts = new WeakMap<Stage, Promise<Front>>();
 
 async function frontOf(stage: Stage): Promise<Front> {

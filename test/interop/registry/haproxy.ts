@@ -1,6 +1,6 @@
 /**
- * haproxy as a load balancer that finds its servers by SRV records through the bridge: real requests through it reach the
- * instances that are registered, by their weights, and no others. What its stats socket says is compared with that.
+ * Runs haproxy with servers from the bridge's SRV records. Requests must reach exactly the registered instances, in
+ * proportion to their weights. haproxy's stats socket must agree.
  */
 import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -17,7 +17,7 @@ import type { Tally } from "./tally.ts";
 const server =
   "_ha-web._tcp.service.synod resolvers synod resolve-prefer ipv4 resolve-opts allow-dup-ip init-addr none";
 
-/** haproxy has weights of 0 to 256, and makes of an SRV record's the 256th part, rounded up. */
+/** haproxy divides an SRV weight by 256 and rounds up, for its range of 0 to 256. */
 const weightUnit = 256;
 
 export async function haproxy(tally: Tally, { stage, long }: Setting): Promise<void> {
@@ -74,7 +74,7 @@ export async function haproxy(tally: Tally, { stage, long }: Setting): Promise<v
     [first["ha-a"], first["ha-b"], first["ha-c"]],
   );
 
-  // One leaves, one is ill, one comes, and one is worth less: all at once.
+  // At the same time, one instance leaves, one becomes unhealthy, one joins, and one gets a lower weight.
   await deregister(url, "ha-web", a.name);
   await maintain(url, c.name, true);
   await enrol(d, weightUnit);
@@ -95,7 +95,7 @@ export async function haproxy(tally: Tally, { stage, long }: Setting): Promise<v
   await enrol(a, 2 * weightUnit, { region: "weur" });
   await comes("the first one that comes", [a, 2]);
   tally.like("it is asked", await request(), "ha-a");
-  // It knows no priority, so it takes who is far for as good as who is near.
+  // haproxy ignores SRV priorities, so it treats distant and near instances alike.
   await enrol(b, weightUnit, { region: "apac" });
   await comes("one of another region", [a, 2], [b, 1]);
 }
@@ -133,21 +133,21 @@ backend web
   server-template web 5 ${server}
 `;
 
-/** One command of haproxy's runtime API. @throws {Error} when nobody listens. */
+/** Sends one command to haproxy's runtime API. @throws {Error} if the connection fails. */
 async function command(socket: string, text: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let said = "";
     const client = connect(socket, () => client.end(`${text}\n`));
     client.on("data", (bytes: Buffer) => (said += bytes.toString()));
     client.on("end", () => resolve(said));
-    // It is not up yet, which nobody counts as an answer.
+    // haproxy may still be starting.
     client.on("error", (error: NodeJS.ErrnoException) =>
       error.code === "ENOENT" || error.code === "ECONNREFUSED" ? resolve("") : reject(error),
     );
   });
 }
 
-/** Those that are not in maintenance, with their weights, from its CSV. */
+/** Parses haproxy's CSV into the servers that are not in maintenance, with their weights. */
 function serversOf(csv: string): readonly string[] {
   const [head = "", ...lines] = csv.split("\n");
   const names = head.replace(/^# /, "").split(",");

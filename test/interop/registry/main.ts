@@ -1,7 +1,7 @@
 /**
- * `npm run interop:registry`: the registry under the real clients of Consul and DNS, in the long form, with counts for each.
- * Fails when any of them is told anything else than it should be; who is missing is named, and not counted. With `--twins`
- * the door errs on purpose, in one thing after the other, and it fails when a client does not notice.
+ * `npm run interop:registry`: runs real Consul and DNS clients against Synod, and prints counts for each. Fails on any
+ * wrong answer. Missing clients are listed and skipped. With `--twins` a proxy makes one mistake at a time, and the run
+ * fails unless a client detects it.
  */
 import { parseArgs } from "node:util";
 import { endLaunched } from "../../processes/launched.ts";

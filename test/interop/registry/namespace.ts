@@ -1,6 +1,6 @@
 /**
- * Runs a file of this folder inside a network and a mount namespace of its own: port 53 is free for everybody there, the
- * system's resolver asks whom we name, nobody outside is reached, and the machine keeps its own /etc/resolv.conf.
+ * Runs a file of this folder in isolated network and mount namespaces. There it can bind port 53 and has its own
+ * /etc/resolv.conf. Never changes the machine's resolver.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -8,14 +8,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "./programs.ts";
 
-/** First as anybody; where the kernel gives nobody a namespace of users, as root. */
+/** The first form needs user namespaces. The second needs root. */
 const ways = ["-Urmn", "-mn"];
 const path = "PATH=$PATH:/usr/sbin:/sbin";
 const prepare = `${path}; ip link set lo up && mount --bind "$1" /etc/resolv.conf`;
 
 let way: string | null | undefined;
 
-/** @returns how `unshare` is to be asked, or null. */
+/** @returns the flags of `unshare` that work here, or null. */
 function wayIn(): string | null {
   if (way !== undefined) return way;
   way = inDirectory((resolvers) => {

@@ -7,7 +7,7 @@ import type { Tally } from "./tally.ts";
 export type Client = InstanceType<typeof Consul>;
 
 export const isUuid = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-/** What the package makes of the answer `false`: the layer below it hands on what is true. */
+/** The package returns `undefined` for the answer `false`. */
 const refused = undefined;
 const isIndex = (value: unknown): boolean => typeof value === "number" && value > 0;
 
@@ -94,7 +94,7 @@ export async function sessions(t: Tally, { kv, session }: Client): Promise<void>
 }
 
 export async function transactions(t: Tally, { kv, transaction }: Client): Promise<void> {
-  // The package declares another form than it sends: what it is given, as it is.
+  // The package sends the operations unchanged, although it declares a different type.
   const create = async (operations: readonly unknown[]): Promise<unknown> => transaction.create(operations as never);
   const value = (text: string): string => Buffer.from(text).toString("base64");
   const both = [
@@ -123,7 +123,7 @@ export async function transactions(t: Tally, { kv, transaction }: Client): Promi
   t.like("transaction delete-tree", await kv.get("npm/t1"), undefined);
 }
 
-/** Several count in one key, each by cas, and under one lock. Nothing is lost. */
+/** Several clients increment one key, by cas and under a lock. No increment may be lost. */
 export async function contention(
   t: Tally,
   { kv, session }: Client,

@@ -1,6 +1,6 @@
 /**
- * The npm package `consul` against `/v1`: what a program that uses it does, each answer judged by what Consul's documents
- * promise. Its declarations call much of what it answers `any`, and lack some of what it sends: here all answers are unknown.
+ * Runs the npm package `consul` against `/v1`, and checks each answer against Consul's documentation. The package's
+ * type declarations are incomplete, so all answers are treated as `unknown`.
  */
 import Consul from "consul";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
@@ -37,7 +37,7 @@ export async function npmConsul(tally: Tally, { stage, long }: Setting): Promise
   }
 }
 
-/** Every request that really left, of this package and nobody else. */
+/** Counts the requests that this package sends. */
 function counting(tally: Tally, host: string): { readonly end: () => void } {
   const channel = "http.client.request.start";
   const heard = (message: unknown): void => {
@@ -109,7 +109,7 @@ async function services(t: Tally, { agent, health, catalog }: Client): Promise<v
   t.like("health.service of nobody", await health.service("npm-web"), []);
 }
 
-/** Of one machine, through the agent of its own. */
+/** Maintenance of one machine, through its own agent. */
 async function maintenance(t: Tally, url: string): Promise<void> {
   const options: object = { baseUrl: `${url}/agent/npm-host/v1` };
   const client: Client = new Consul(options);
@@ -153,7 +153,7 @@ async function checks(t: Tally, { agent, health }: Client, url: string): Promise
   await agent.check.deregister("npm-beat");
   t.like("agent.check.deregister", await health.checks("npm-checked"), []);
 
-  // Synod itself is somebody who answers.
+  // Synod itself is the target of the check.
   const active = { name: "up", checkid: "npm-up", serviceid: "npm-checked", interval: "1s", timeout: "1s" };
   await agent.check.register({ ...active, http: `${url}/v1/status/leader` });
   await t.comes("an HTTP check passes", status, { CheckID: "npm-up", Type: "http", Status: "passing" });
@@ -197,7 +197,7 @@ async function catalog(t: Tally, { catalog, health }: Client): Promise<void> {
   t.like("catalog.deregister of a node", await catalog.node.list(), gone);
 }
 
-/** What a register may say besides, other ways to read, and what is refused. */
+/** Optional members of a registration, other kinds of reads, and refused requests. */
 async function more(t: Tally, { agent, catalog, health }: Client, consistent: Client, stale: Client): Promise<void> {
   const checks = [
     { name: "one", ttl: "60s", timeout: "1s", status: "passing" },
@@ -260,7 +260,7 @@ async function watches(t: Tally, client: Client): Promise<void> {
     // A key that is not there has an index too.
     await t.comes("watch of a key at first", () => key.changes.length, 1);
     await t.comes("watch of a prefix at first", () => prefix.changes.length, 1);
-    // What is not theirs wakes nobody.
+    // Unrelated changes wake no watcher.
     await agent.service.register({ name: "npm-other", id: "npm-other-2", port: 1 });
     await kv.set("npm/unwatched", "x");
     await agent.service.register({ name: "npm-watched", id: "npm-watched-2", port: 2 });
@@ -302,7 +302,7 @@ interface Watching {
   readonly end: () => void;
 }
 
-/** The package calls the method by itself, with what it needs: it takes one that is bound to nothing. */
+/** The package calls the method itself, and expects it unbound. */
 function watching(client: Client, of: object, name: string, options: Readonly<Record<string, unknown>>): Watching {
   const [changes, errors]: [unknown[], string[]] = [[], []];
   const method: unknown = Reflect.get(of, name);
@@ -312,7 +312,7 @@ function watching(client: Client, of: object, name: string, options: Readonly<Re
   return { changes, errors, end: () => watch.end() };
 }
 
-/** What takes its time: nobody renews. */
+/** The slow cases, which wait for TTLs to expire. */
 async function time(t: Tally, { agent, health, kv, session }: Client): Promise<void> {
   const { ID } = await session.create({ ttl: "10s", lockdelay: "0s", behavior: "delete" });
   await kv.set({ key: "npm/ends", value: "x", acquire: ID });

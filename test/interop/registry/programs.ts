@@ -1,13 +1,10 @@
-/**
- * The programs that this comparison is about, as Debian packs them: whether they are here, run to their end, or run until
- * they are stopped. Every one is ended by its id.
- */
+/** Finds and runs the external programs of these tests, as commands or daemons. Stops them only by process id. */
 import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess, ChildProcessByStdio } from "node:child_process";
 import { once } from "node:events";
 import type { Readable } from "node:stream";
 
-/** Daemons live where only root's path may lead. */
+/** Daemons are in directories that may be only on root's path. */
 const path = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin`;
 const env = { ...process.env, PATH: path, LC_ALL: "C", CHECKPOINT_DISABLE: "1" };
 
@@ -36,7 +33,7 @@ const isAbsent = (program: string): boolean => spawnSync("sh", ["-c", `command -
 export const missingFromConda = (program: string, name = program): string | null =>
   isAbsent(program) ? `${program} not installed: put conda-forge's ${name} on the PATH` : null;
 
-/** Those that run now. */
+/** The running child processes. */
 const running = new Set<ChildProcess>();
 
 function start(command: string, args: readonly string[]): ChildProcessByStdio<null, Readable, Readable> {
@@ -46,7 +43,7 @@ function start(command: string, args: readonly string[]): ChildProcessByStdio<nu
   return child;
 }
 
-/** Ends what a failed test, or one that was interrupted, left running. They are given time to end what is theirs. */
+/** Stops the programs that a failed or interrupted test left. They get time to stop their children. */
 export async function endPrograms(): Promise<void> {
   await Promise.all([...running].map(ended));
 }
@@ -78,7 +75,7 @@ export async function run(command: string, args: readonly string[], timeoutMs = 
 
 export interface Daemon {
   readonly said: () => string;
-  /** Settles when it says so. @throws {Error} when it ends before, or takes too long. */
+  /** Resolves when the output matches. @throws {Error} if the program exits first, or after a timeout. */
   readonly says: (pattern: RegExp) => Promise<RegExpExecArray>;
   readonly stop: () => Promise<void>;
   /** Ends it without a chance to clean up. */

@@ -1,7 +1,7 @@
 /**
- * A real Prometheus, as Debian builds it, told its targets by Synod: over HTTP (`/v1/sd/prometheus`), and by SRV and A records
- * through the bridge. It asks the servers in /etc/resolv.conf at port 53 and nobody else, so all of it runs in a namespace.
- * Debian's build has no `consul_sd_configs`.
+ * Runs Debian's Prometheus with targets from `/v1/sd/prometheus`, and from SRV and A records of the bridge. It uses
+ * only port 53 of the servers in /etc/resolv.conf, so the test runs in a namespace. Debian's build has no
+ * `consul_sd_configs`.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ import { twinNamed } from "./twins.ts";
 import type { Twin } from "./twins.ts";
 
 const marker = "--inside";
-/** What the A records leave open. */
+/** A records contain no port. */
 const metricsPort = 9100;
 
 export async function prometheus(tally: Tally, { long, twin }: Setting): Promise<void> {
@@ -121,7 +121,7 @@ async function judged(tally: Tally, stage: Stage, long: boolean): Promise<void> 
   const zones = textsOf(listOf(at(relabelled, "data", "result")).map((one) => at(one, "metric", "zone")));
   tally.like("relabelled and asked for", zones, ["prom-a", "prom-b", "prom-c", ...sixes.map(({ name }) => name)]);
 
-  // One leaves, one is ill, one comes: all at once.
+  // At the same time, one instance leaves, one becomes unhealthy, and one joins.
   await deregister(url, "prom", a.name);
   await maintain(url, b.name, true);
   await enrol(d);
@@ -146,7 +146,7 @@ async function judged(tally: Tally, stage: Stage, long: boolean): Promise<void> 
   await tally.comes("the first ones that come", targets, by(a), 250);
 }
 
-/** As SRV's targets name it. */
+/** An address as it appears in SRV targets. */
 const inHex = (address: string): string =>
   address === "::1"
     ? "1".padStart(32, "0")
@@ -183,7 +183,7 @@ scrape_configs:
     dns_sd_configs: [{ names: [prom.service.synod], type: AAAA, port: ${metricsPort}, refresh_interval: 1s }]
 `;
 
-/** Whether this build could be told by Consul's own interface; if so, that is not tried. */
+/** Notes whether this build supports Consul discovery, which this file does not test. */
 async function noConsul(tally: Tally, directory: string): Promise<void> {
   const file = join(directory, "consul.yml");
   writeFileSync(file, "scrape_configs: [{ job_name: c, consul_sd_configs: [{ server: '127.0.0.1:1' }] }]\n");

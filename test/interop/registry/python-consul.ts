@@ -5,7 +5,7 @@ import { run } from "./programs.ts";
 import type { Setting } from "./stage.ts";
 import type { Tally } from "./tally.ts";
 
-/** The interpreter that Debian's packages belong to: another one on the path does not know them. */
+/** Debian's interpreter. Another one on the path would not find Debian's packages. */
 const python = "/usr/bin/python3";
 
 export function noPythonConsul(): string | null {

@@ -1,6 +1,6 @@
 /**
- * Lets every client loose on one Synod, and gathers what came of it. Used by the short form (`../registry.test.ts`) and the
- * long one (`main.ts`). Parts share the Synod, and have names of their own in it; Prometheus' is one of its own.
+ * Runs every client and collects the results. The clients share one Synod and use distinct names, except that
+ * Prometheus has its own Synod. Used by `../registry.test.ts` and `main.ts`.
  */
 import { dig } from "./dig.ts";
 import { curl, digHttps, kdig } from "./doh.ts";
@@ -39,7 +39,7 @@ export interface Outcome extends Told {
   readonly seconds: number;
 }
 
-/** Never throws: what goes wrong is a mismatch. */
+/** Never throws. An error counts as a mismatch. */
 export async function outcomeOf(part: Part, setting: Setting): Promise<Outcome> {
   const tally = new Tally(part.client, setting.twin !== undefined);
   const skipped = part.skipped();

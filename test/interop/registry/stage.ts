@@ -1,6 +1,6 @@
 /**
- * What the clients are let loose on: a Synod as `npm start` starts it, and the DNS bridge in front of it. A temporary
- * directory and free ports of the loopback interface; whatever was started here is ended with the stage, last come first.
+ * The fixture of the clients: Synod as `npm start` runs it, and the DNS bridge. Uses a temporary directory and free
+ * loopback ports. Stops everything that it started, in reverse order.
  */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -20,11 +20,11 @@ const program = resolve(import.meta.dirname, "../../../src/cli/main.ts");
 export const proxyHost = "doh.synod.test";
 
 export class Stage {
-  /** For files of those who use it, from the beginning to the end. */
+  /** A temporary directory for the tests' files. */
   directory = "";
-  /** Of Synod. */
+  /** Synod's URL. */
   url = "";
-  /** Of the bridge, over UDP and TCP. */
+  /** The bridge's UDP and TCP port. */
   dnsPort = 0;
   readonly #started: (() => Promise<void>)[] = [];
 
@@ -67,7 +67,7 @@ export class Stage {
     if (this.directory !== "") rmSync(this.directory, { recursive: true, force: true });
   }
 
-  /** A server that says its name to everybody, and counts them. It has metrics for Prometheus. */
+  /** Starts a server that answers with its name, counts requests, and has metrics for Prometheus. */
   async backend(name: string, address = "127.0.0.1", port = 0): Promise<Backend> {
     let asked = 0;
     const server = createServer(({ url }, response) => {
@@ -94,7 +94,7 @@ export class Stage {
         for (const [i, name] of names.entries()) made.push(await this.backend(name, `127.0.0.${11 + i}`, port));
         return made;
       } catch (error) {
-        // Somebody took it meanwhile.
+        // Another process may have taken the port.
         if (attempt === 5) throw error;
       }
     }
@@ -108,7 +108,7 @@ export interface Backend {
   readonly asked: () => number;
 }
 
-/** Registers natively, for longer than any of this takes. @throws {Error} unless it is told that it did. */
+/** Registers through the native API, with a TTL that outlasts the test. @throws {Error} if that fails. */
 export async function register(
   url: string,
   service: string,
@@ -134,11 +134,11 @@ export async function maintain(url: string, id: string, enable: boolean): Promis
   if (!answer.ok) throw new Error(`${id} was not maintained: ${answer.status} ${await answer.text()}`);
 }
 
-/** What a part is given. */
+/** The input of each client's test. */
 export interface Setting {
   readonly stage: Stage;
-  /** The long form: also what takes long, and more of everything. */
+  /** Includes the slow cases, and uses larger counts. */
   readonly long: boolean;
-  /** Which mistake the stage makes. */
+  /** The mistake that the proxy makes. */
   readonly twin?: Twin;
 }

@@ -1,11 +1,11 @@
 /**
- * What a client was asked to do and what came of it: the counts that are printed, and the mismatches that fail a run. Used by
- * every part; knows none of them. A client whose steps throw is a mismatch too, never a crash of the run.
+ * Counts a client's operations and assertions, and collects the mismatches that fail a run. An exception of a client is
+ * a mismatch, and never ends the run. Used by the tests of all clients.
  */
 import { isDeepStrictEqual } from "node:util";
 import { setTimeout as pause } from "node:timers/promises";
 
-/** A value to be equal to, a pattern of text, a judgement, or a list or an object of these, which may have more members. */
+/** A value, a regular expression, a predicate, or an array or object of these. Extra members are allowed. */
 export type Expected = unknown;
 
 export interface Told {
@@ -13,16 +13,16 @@ export interface Told {
   readonly operations: number;
   readonly assertions: number;
   readonly mismatches: readonly string[];
-  /** What is worth knowing and is no mismatch. */
+  /** Remarks that do not fail the run. */
   readonly notes: readonly string[];
 }
 
-/** For what comes late on a slow machine; and where it is not to come, as with a twin, for the caches on the way. */
+/** The long timeout allows for slow machines. The short one only outlasts the caches, for expected failures. */
 const [patienceMs, shortPatienceMs] = [30_000, 12_000];
 
 export class Tally {
   readonly client: string;
-  /** What was asked of Synod, or of what it told. */
+  /** The requests to Synod, or to the instances that it returned. */
   operations = 0;
   assertions = 0;
   readonly mismatches: string[] = [];
@@ -48,7 +48,7 @@ export class Tally {
     return fits;
   }
 
-  /** Asks until it fits. What takes too long is a mismatch. */
+  /** Polls until the value matches. A timeout is a mismatch. */
   async comes<T>(what: string, read: () => Promise<T> | T, expected: Expected, everyMs = 100): Promise<T> {
     for (const end = Date.now() + this.#patienceMs; ;) {
       const seen = await read();
@@ -64,7 +64,7 @@ export class Tally {
     }
   }
 
-  /** A step that is to be refused, with an error that says so. */
+  /** Expects the step to fail with a matching error. */
   async refused(what: string, step: () => Promise<unknown>, expected: Expected): Promise<void> {
     const came = await this.does(step).then(
       (value) => ({ value }),
@@ -110,13 +110,13 @@ export function isLike(seen: unknown, expected: Expected): boolean {
   return isDeepStrictEqual(seen, expected);
 }
 
-/** A list that holds something like it. */
+/** Matches a list that contains a matching element. */
 export const holds =
   (expected: Expected) =>
   (seen: unknown): boolean =>
     Array.isArray(seen) && seen.some((one) => isLike(one, expected));
 
-/** Follows a path into what somebody answered; undefined where it leads nowhere. */
+/** The value at a path in an answer, or undefined. */
 export function at(value: unknown, ...path: readonly (string | number)[]): unknown {
   let here: unknown = value;
   for (const name of path) {

@@ -1,6 +1,6 @@
 /**
- * Doors that err on purpose: a Synod behind a proxy that changes one thing. Each names the client that must notice, so that
- * clients which notice nothing are themselves noticed. `npm run interop:registry -- --twins`.
+ * Twins for `npm run interop:registry -- --twins`: proxies in front of Synod that each make one mistake. Each names the
+ * client that must detect it. This proves that the tests can fail.
  */
 import { createServer, request } from "node:http";
 import { served } from "../../support/served.ts";
@@ -12,13 +12,13 @@ interface Asked {
   readonly body: Buffer;
 }
 
-/** What is asked instead, or what is answered without asking. */
+/** Returns the changed request, or an answer to send without calling Synod. */
 type Mistake = (asked: Asked) => Asked | string;
 
 export interface Twin {
   readonly name: string;
   readonly wrong: string;
-  /** The part that must see it. */
+  /** The client that must detect the mistake. */
   readonly client: string;
   readonly mistake: Mistake;
 }
@@ -32,7 +32,7 @@ const without =
     return { ...asked, url };
   };
 
-/** Says that it was done, and does nothing. */
+/** Reports success without forwarding the request. */
 const undone =
   (what: RegExp): Mistake =>
   (asked) =>
@@ -65,7 +65,7 @@ export const twins: readonly Twin[] = [
 
 export const twinNamed = (name: string | undefined): Twin | undefined => twins.find((one) => one.name === name);
 
-/** Stands before `upstream` and makes the mistake. */
+/** Starts a proxy for `upstream` that makes the mistake. */
 export async function startTwin({ mistake }: Twin, upstream: string): Promise<Served> {
   const server = createServer((incoming, outgoing) => {
     const parts: Buffer[] = [];

@@ -1,5 +1,5 @@
-"""What a program that uses python-consul (Debian's python3-consul) does, each answer judged. One JSON object per judgement;
-the last one has the number of requests.
+"""Uses python-consul (Debian's python3-consul), and checks each answer. Prints one JSON object per assertion.
+The last one has the number of requests.
 
 Usage: /usr/bin/python3 uses_consul.py HOST PORT [--long]
 """
@@ -226,7 +226,7 @@ def services(c):
     like("agent.service.maintenance, over", agent.service.maintenance("py-web-2", "false"), True)
 
     index, _ = health.service("py-web", passing=True)
-    # What another service does wakes nobody.
+    # A change of another service does not end the wait.
     agent.service.register("py-other", port=1)
     again, _ = health.service("py-web", passing=True, index=index, wait="1s")
     like("another service wakes nobody", again, index)
@@ -311,7 +311,7 @@ def about_itself(c):
 
 def slow(c):
     agent, health = c.agent, c.health
-    # Of all that stands on the agent's node: not while others use it too.
+    # Node maintenance is refused, because several machines share this agent's node.
     refused("agent.maintenance of all machines", consul.base.BadRequest, re.compile("its own agent"),
             lambda: agent.maintenance("true", "all"))
     like("agent.maintenance, over", agent.maintenance("false"), True)
