@@ -1,6 +1,6 @@
 /**
- * The gateway over real sockets: paths as they are sent, before any client's library has tidied them, and bodies that
- * are refused while they come. Then one process for each region, some of them killed, stopped or cut off.
+ * Tests the gateway over real sockets, with unnormalized paths and bodies that are refused in transit. Also tests a
+ * cluster whose regions are killed, suspended or disconnected.
  */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -95,7 +95,7 @@ describe("a cluster of processes", () => {
     `${cluster.regions.find((one) => one.region === region)?.url ?? ""}${path}`;
   const put = async (region: string, path: string, body: string, headers: Readonly<Record<string, string>> = {}) =>
     fetch(url(region, path), { method: "PUT", body, headers });
-  /** @returns what came of it and whether within the promised time. */
+  /** @returns the response, and whether it arrived within the guaranteed time. */
   async function timed(run: Promise<Response>): Promise<{ readonly response: Response; readonly inTime: boolean }> {
     const start = performance.now();
     const response = await run;
@@ -163,7 +163,7 @@ describe("a cluster of processes", () => {
     expect([decision.response.status, decision.inTime]).toEqual([503, true]);
     expect(await decision.response.json()).toMatchObject({ code: "no-quorum", outcome: "not-applied" });
     expect([read.response.status, read.inTime]).toEqual([503, true]);
-    // Who asks for less is served: marked with its age.
+    // A local read still succeeds, and reports its age.
     const local = await fetch(url("wnam", "/kv/a?consistency=local"));
     expect([local.status, local.headers.get("synod-consistency")]).toEqual([200, "local"]);
     const known = await fetch(url("wnam", "/decisions/founded"));
@@ -190,7 +190,7 @@ describe("a cluster of processes", () => {
     expect([known.response.status, known.inTime]).toEqual([200, true]);
     // Its age is not half a minute yet.
     expect(known.response.headers.get("synod-stale")).toBe(null);
-    // A replica that begins in the partition has asked nobody how old its state is.
+    // A replica that starts during the partition does not know the age of its state.
     await cluster.kill("wnam");
     await cluster.restart("wnam");
     const stale = await timed(fetch(url("wnam", local)));

@@ -1,4 +1,4 @@
-/** The smallest form of `npm run bench`: that it measures everybody, and leaves nothing behind. No figure is judged. */
+/** Checks that a minimal `npm run bench` measures all systems and cleans up. Asserts no figures. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
- * A short storm over a real cluster (`npm run chaos` is the long one), judged; and the judges themselves, shown what they
- * must refuse. No time is asserted but those that the judges state.
+ * The short form of `npm run chaos`, and tests that its checks reject invalid histories. Asserts no times beyond the
+ * bounds of those checks.
  */
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -39,7 +39,7 @@ const names = ["wnam", "enam", "weur"];
 
 const patienceMs = 900_000;
 
-/** One storm. On a busy machine little happens in a short one: then a longer one follows. */
+/** One chaos run. If a busy machine lets too little happen, a longer run follows. */
 async function storm(options: Omit<Options, "clients">, shows: (result: Result) => boolean): Promise<Result> {
   const result = await run({ ...options, clients: 6 }, never);
   if (shows(result) || options.minutes > 2) return result;
@@ -73,7 +73,7 @@ describe("a short storm", () => {
     expect(findings.filter(({ verdict }) => verdict !== "holds")).toEqual([]);
     expect(result.verdict).toBe("holds");
 
-    // Nothing of it in vain. (In so short a time a full disk may be noticed by nobody: SQLite uses pages again.)
+    // The run must have injected enough faults. A full disk may have no effect, because SQLite reuses pages.
     expect(faults.size).toBeGreaterThanOrEqual(8);
     if (faults.has("disk full")) console.log(`chaos: a full disk was noticed ${heard.diskFull} times`);
     expect(acknowledgedIn(recording).length).toBeGreaterThan(100);

@@ -141,7 +141,7 @@ describe("synod receipts", () => {
   });
 });
 
-/** Signs whatever clocks it is given: these are ahead of this machine's by so many ms. */
+/** A deployment that signs times with the given offsets from this machine's clock, in ms. */
 async function deploymentOf(ahead: Readonly<Record<string, number>>, token?: string) {
   const { privateKey, publicKey } = generateKeyPairSync("ed25519");
   const x = publicKey.export({ format: "jwk" })["x"] ?? "";

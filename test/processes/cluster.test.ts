@@ -1,4 +1,4 @@
-/** `npm run cluster`: one process for each region, links that obey, and that it leaves nothing behind. */
+/** Tests `npm run cluster`: one process for each region, control of the links, and cleanup. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -12,7 +12,7 @@ afterEach(endLaunched);
 afterEach(() => void vi.unstubAllEnvs());
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Something answered, whatever it said. */
+/** True for any HTTP response. */
 async function answers(url: string): Promise<boolean> {
   try {
     await fetch(url, { signal: AbortSignal.timeout(2_000) });
@@ -130,7 +130,7 @@ describe("the links of a cluster", () => {
       dataDir: join(directory, "links"),
       rtt: { "wnam-enam": rttMs, "wnam-weur": rttMs },
     });
-    // The first write founds the namespace, which takes more round trips than later ones.
+    // The first write initializes the namespace, which takes extra round trips.
     expect(await write("enam", "founded")).toBe(true);
   });
   afterAll(async () => cluster.stop());
@@ -146,7 +146,7 @@ describe("the links of a cluster", () => {
     const start = performance.now();
     expect(await write("wnam", "far")).toBe(true);
     expect(performance.now() - start).toBeGreaterThanOrEqual(rttMs - 2);
-    // Whoever leads now, enam and weur are a majority with nothing between them.
+    // With any leader, enam and weur form a majority without delay.
     const times = [];
     for (const key of ["near-1", "near-2", "near-3", "near-4", "near-5"]) {
       const begin = performance.now();
@@ -178,7 +178,7 @@ describe("npm run cluster", () => {
       { ready: true },
     ]);
     const [first] = cluster.lines as readonly { readonly url: string; readonly pid: number }[];
-    // The first write needs them all: nothing stands between them here.
+    // The first write needs all regions, which are connected here.
     expect((await fetch(`${first?.url}/kv/a`, { method: "PUT", body: "b" })).status).toBe(201);
     const storage = temporaryDirectoryOf(first?.pid ?? -1);
     expect(storage).toContain("synod-cluster-");

@@ -17,7 +17,7 @@ const children = new Set<ChildProcess>();
 let server: Served;
 let synod: Synod;
 
-/** As it is built: it starts faster than the sources. */
+/** The built command starts faster than the sources. */
 const command = join(directory, "synod.mjs");
 
 beforeAll(async () => {

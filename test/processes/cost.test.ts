@@ -1,6 +1,6 @@
 /**
- * What operations cost, counted in the platform's runtime by the Worker that `npm run cost` uses: rows exactly, requests
- * without gossip exactly. A row or a call more is a decision, not an accident.
+ * Pins the rows and requests of operations, excluding gossip, so that any added cost is deliberate. Uses the counting
+ * Worker of `npm run cost`.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,7 +22,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** Gossip, and what it leads to, follows bursts by time: how often is not a matter of the protocol. */
+/** The amount of gossip depends on timing, so it is excluded together with the calls that it causes. */
 const withoutGossip = (counts: Counts): number =>
   ["digest", "catch-up"].reduce((left, what) => left - (counts[called("replica", what)] ?? 0), requestsIn(counts));
 
@@ -43,9 +43,9 @@ describe("with three acceptors and three replicas", () => {
       "replica: batches insert": 30,
     });
     const told = counts[called("replica", "learn")] ?? 0;
-    // To the replica, and three votes.
+    // Each write takes one call to the replica and three to acceptors.
     expect(withoutGossip(counts) - told).toBe(40);
-    // The two others are told of each, or of some together.
+    // The other two replicas learn the batches, sometimes several in one call.
     expect(told).toBeGreaterThanOrEqual(2);
     expect(told).toBeLessThanOrEqual(20);
   });
@@ -62,7 +62,7 @@ describe("with three acceptors and three replicas", () => {
     await client.batch(keysFrom(0, 11));
     const linearizable = await synod.count(async () => inTurn(10, async () => client.get("key-0")));
     const rows = rowsWrittenIn(linearizable);
-    // Now and then all three are asked, to see who is near.
+    // A barrier sometimes asks all three acceptors, to measure their latency.
     expect([20, 21]).toContain(rows);
     expect(withoutGossip(linearizable)).toBe(rows + 10);
     const local = await synod.count(async () =>
@@ -75,7 +75,7 @@ describe("with three acceptors and three replicas", () => {
     const client = await led("idle");
     const counts = await synod.count(async () => synod.quiet());
     expect([requestsIn(counts), rowsWrittenIn(counts), rowsReadIn(counts)]).toEqual([0, 0, 0]);
-    // What is neither scheduled nor asked for cannot happen, in an hour or in a year.
+    // Without timers, alarms or requests, nothing can run later.
     expect((await synod.reading()).timers).toBe(0);
     for (const { alarmAt } of await synod.weigh(client.namespace)) expect(alarmAt).toBe(null);
   });

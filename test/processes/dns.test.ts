@@ -71,7 +71,7 @@ beforeAll(async () => {
       const put = await fetch(`${synod.url}${space}/services/web/web-${i}`, { method: "PUT", headers, body });
       expect(put.status).toBe(201);
     }
-  // The nearest replica answers, which hears of writes a moment later.
+  // The nearest replica answers, and may lag behind writes.
   for (const space of ["", "/ns/team"])
     await until("all of them", async () => {
       const response = await fetch(`${synod.url}${space}/dns-query?name=web.service.synod`);

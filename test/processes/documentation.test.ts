@@ -1,6 +1,6 @@
 /**
- * The README and the tutorial say what is true: their commands give the answers that stand beside them, and the tutorial's
- * programs do their work although answers get lost, processes die and connections break.
+ * Runs the commands of the README and the tutorial, and compares the documented answers. Runs the tutorial's programs
+ * with lost answers, killed processes and broken connections.
  */
 import { execFileSync, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
@@ -82,7 +82,7 @@ describe.concurrent.each([
     return { process: child, printed: () => printed, ended: once(child, "close") };
   }
 
-  /** Between the programs and a store of their own, the first answer to each request of these methods gets lost. */
+  /** A proxy to a separate store. It drops the first answer to each request with one of these methods. */
   async function losing(store: string, methods: readonly string[]): Promise<LossyProxy> {
     const heard = new Set<string>();
     const proxy = await lossyProxy(namespace(`${store}-${ending}`), (method, asked) => {

@@ -1,6 +1,6 @@
 /**
- * Requests of many clients that travel to a replica together, on the real runtime: each is told its own answer, and those
- * whose companions hang up, the one that took them along included, are answered all the same.
+ * Tests requests that share a call to a replica, in workerd. Each gets its own answer, even if other clients
+ * disconnect, including the one whose request made the call.
  */
 import { Agent, request } from "node:http";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -21,7 +21,7 @@ interface Answer {
   readonly text: string;
 }
 
-/** @param hangsUpAfterMs closes the connection then, and hears nothing. */
+/** @param hangsUpAfterMs closes the connection after this time, without reading the answer. */
 async function send(method: string, path: string, body?: string, hangsUpAfterMs?: number): Promise<Answer | null> {
   return new Promise((resolve, reject) => {
     const agent = new Agent();
@@ -67,7 +67,7 @@ it("answers everybody who stays, and each with its own", async () => {
     await new Promise((resolve) => setTimeout(resolve, 15));
   }
   await Promise.all(writes);
-  // Nobody who hung up has left anything behind that would hold others up.
+  // The disconnected clients must not block later requests.
   const later = await Promise.all(Array.from({ length: 32 }, async (_, n) => send("PUT", `/kv/later-${n}`, "x")));
   expect(later.map((answer) => answer?.status)).toEqual(later.map(() => 201));
 }, 60_000);

@@ -1,4 +1,4 @@
-/** Clients that take without giving: what they hold is bounded, and others are served meanwhile. */
+/** Clients that send without reading use bounded memory, and other clients are still served. */
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { limits } from "../../src/support/limits.ts";

@@ -1,7 +1,4 @@
-/**
- * Starts a launcher as a person would, reads what it prints, and finds the processes it left. For tests; runs the very
- * programs behind `npm start` and `npm run cluster`.
- */
+/** Runs the real launchers of `npm start` and `npm run cluster`, reads their output, and finds leftover processes. */
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join, resolve } from "node:path";
@@ -34,7 +31,7 @@ export function launch(program: "start" | "cluster", ...flags: string[]): Launch
   return { process: child, stdout: () => printed.stdout, stderr: () => printed.stderr, exit };
 }
 
-/** Ends what a failed test left running; the launchers' own children follow them. */
+/** Stops the launchers that a failed test left. Their children exit with them. */
 export function endLaunched(): void {
   for (const child of launched) child.kill("SIGKILL");
 }

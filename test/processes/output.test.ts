@@ -26,12 +26,12 @@ it("goes on when the readers of its output have ended", async () => {
   synod.process.stderr?.destroy();
   const answers = async (): Promise<boolean> => (await fetch(`http://127.0.0.1:${port}/`)).ok;
   await expect.poll(async () => answers().catch(() => false)).toBe(true);
-  // It greets once its gateway answers, whether it is asked to end by then or not.
+  // The launcher prints its greeting when the gateway answers, even after a signal to stop.
   synod.process.kill("SIGINT");
   expect(await synod.exit).toBe(0);
 });
 
-/** Logs far more than anything on the way holds, then writes to a file that it is still alive, and ends. */
+/** A program that logs more than the buffers hold, then writes a file to show that it is alive, and exits. */
 function writeChatter(): string {
   const program = join(directory, "chatter.ts");
   const text = `
@@ -47,7 +47,7 @@ function writeChatter(): string {
   return program;
 }
 
-/** Nobody reads what `command` prints. */
+/** Runs the command without reading its output. */
 async function expectToEnd(program: string, [file = "", ...args]: readonly string[]): Promise<void> {
   const child = spawn(file, args, { stdio: ["ignore", "pipe", "pipe"] });
   try {

@@ -31,7 +31,7 @@ it("[X1] loses no acknowledged write and carries out none twice, whoever dies", 
     await cluster.restart(region);
   };
   const write = async (n: number): Promise<void> => {
-    // A busy moment refuses, and says that nothing was done.
+    // An overloaded server may refuse the write as not applied.
     for (;;) {
       try {
         const { version } = await client.put(`k${n}`, String(n));

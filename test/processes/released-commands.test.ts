@@ -43,7 +43,7 @@ describe.each(released)("of %s", (version) => {
 
   const withFlags = Object.entries(commands.scripts).filter(([, flags]) => flags.length > 0);
   it.each(withFlags)("`npm run %s` takes its flags", (script, flags) => {
-    // A flag that nobody can know ends it before it does anything, and is the first to be complained about.
+    // An unknown flag ends the command before it does anything. The error names the first unknown flag.
     const unknown = "--no-such-flag";
     const path = [dirname(process.execPath), join(root, "node_modules/.bin"), process.env["PATH"]].join(delimiter);
     const ran = spawnSync("sh", ["-c", `${scripts[script]} "$@"`, "sh", ...words(flags), unknown], {

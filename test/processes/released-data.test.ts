@@ -1,7 +1,7 @@
 /**
- * The current code opens what released versions stored, and reads everything in it: keys with their history, leases, locks
- * with who waits for them, elections, decisions, services and checks, remembered results, sessions, a trimmed log, the data
- * of a process that was killed under load, and that of a cluster with a region left behind.
+ * The current code reads all data that released versions stored: keys, history, leases, locks with queues, elections,
+ * decisions, services, checks, outcomes, sessions and a trimmed log. One set is from a process that was killed under
+ * load, and one from a cluster with a lagging region.
  */
 import { resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

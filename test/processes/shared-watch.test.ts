@@ -1,6 +1,6 @@
 /**
- * Streams of many clients that share their gateway's questions, on the real runtime: whoever hangs up, reads slowly or
- * begins in the past, each of those who stay is told every change, once and in order.
+ * Tests streams that share their gateway's watch requests, in workerd. Each gets every change once and in order, while
+ * other clients disconnect, read slowly or start in the past.
  */
 import { Agent, request, type ClientRequest, type IncomingMessage } from "node:http";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -20,7 +20,7 @@ interface Shown {
   readonly modRevision: number;
 }
 
-/** A client of its own connection, that remembers what it was told. */
+/** A client with its own connection, which records its events. */
 class Watcher {
   readonly #agent = new Agent();
   readonly #outgoing: ClientRequest;
@@ -97,7 +97,7 @@ it("[N1] [N2] [N3] tells all who stay of everything, once and in order", async (
   const later: { readonly watcher: Watcher; readonly from: number }[] = [];
   for (let round = 0; round < 20; round += 1) {
     const watchers = [...staying];
-    // Among them is whoever asked on behalf of the others: the first to begin, or the first that was told.
+    // These include the client that made the shared request: the first to start, or the first to get an event.
     if (round % 2 === 0 && watchers.length > 12) {
       const leaving = watchers[round % 4 === 0 ? 0 : round % watchers.length];
       if (leaving !== undefined) {
@@ -107,7 +107,7 @@ it("[N1] [N2] [N3] tells all who stay of everything, once and in order", async (
     }
     if (round % 5 === 1) watchers.at(-1)?.pause();
     if (round % 5 === 4) watchers.at(-1)?.resume();
-    // Some writes follow each other at once, and some are elsewhere.
+    // Some writes are back to back, and some are outside the watched range.
     for (let i = 0; i <= round % 3; i += 1) written.push(await put(`shared/${i}`));
     await put("elsewhere");
     if (round % 4 === 3) {
@@ -129,7 +129,7 @@ it("[N1] [N2] [N3] tells all who stay of everything, once and in order", async (
 
 it("[N2] tells the others when whoever asked for them hangs up while all wait", async () => {
   const [asks, ...others] = await opened(10, "key=quiet");
-  // Their questions are under way.
+  // The watch requests are now pending.
   for (let i = 0; i < 3; i += 1) await put("elsewhere");
   asks?.hangUp();
   for (let i = 0; i < 3; i += 1) await put("elsewhere");

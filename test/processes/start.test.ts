@@ -70,7 +70,7 @@ describe("npm start", () => {
     const path = `${first.url}/decisions/colour`;
     await fetch(path, { method: "PUT", body: "blue" });
     const kept = await fetch(path);
-    // A browser may keep the answer, but asks each time whether it still stands.
+    // A browser may cache the answer, but must revalidate it.
     expect(kept.headers.get("cache-control")).toBe("no-cache");
     const asked = { headers: { "if-none-match": kept.headers.get("etag") ?? "" } };
     expect((await fetch(path, asked)).status).toBe(304);
@@ -150,7 +150,7 @@ describe("npm start", () => {
   });
 
   it("says in one line why a directory cannot be made", async () => {
-    // Node's own way to make it never returns.
+    // Node's recursive mkdir never returns for this path.
     const synod = launch("start", "--port", "0", "--data", "/proc/synod/data");
     expect(await synod.exit).toBe(1);
     expect(synod.stderr()).toBe("synod: /proc/synod cannot be created: no such file or directory\n");

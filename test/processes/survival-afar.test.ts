@@ -1,6 +1,5 @@
 /**
- * Regions with a real distance between them, and a leader that stops and comes back believing that it still leads: the one
- * failure that a crash does not show.
+ * Tests distant regions with a leader that is suspended and then resumes as a stale leader. A crash cannot cause this.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
 /**
- * One process for each region, really killed, stopped and cut off, under load: what was acknowledged stays, and whoever can
- * still reach a majority goes on. Figures that depend on the machine are printed; only promised bounds are asserted.
+ * Kills, suspends and disconnects region processes under load. Acknowledged writes must survive, and regions that reach
+ * a majority must continue. Asserts only guaranteed bounds, and prints figures that depend on the machine.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -25,7 +25,7 @@ afterAll(async () => {
   await cluster.stop();
   rmSync(directory, { recursive: true, force: true });
 });
-/** Each test finds all regions up and joined. */
+/** Each test starts with all regions running and connected. */
 afterEach(async () => {
   cluster.heal();
   for (const region of [...dead]) await revive(region);
@@ -42,7 +42,7 @@ async function revive(region: string): Promise<void> {
   dead.delete(region);
   await cluster.restart(region);
 }
-/** The region that leads, once somebody has asked for something: nobody leads on suspicion. */
+/** The leader's region. A replica takes over only when it has a request. */
 async function leading(gateway: string): Promise<string> {
   await eventually(`a write at ${gateway}`, async () => {
     const told = await putKey(gateway, "who-leads", "?");
@@ -108,7 +108,7 @@ describe("a killed region", () => {
       const response = await put(`${url("enam")}/ns/late/kv/taken`, "1");
       return response.ok ? response : null;
     });
-    // The first change there: what was refused before did not happen first.
+    // This is the first change, so the refused write was not applied before it.
     expect(await founded.json()).toMatchObject({ revision: 2 });
     expect((await ask(`${url("weur")}/ns/late/kv/refused`)).status).toBe(404);
     expect((await ask(`${url("weur")}/ns/late/decisions/refused`)).status).toBe(404);
@@ -170,7 +170,7 @@ describe("two killed regions of three", () => {
     const gateway = url(survivor);
     const writers = new Writers(cluster, "two/", all);
     await writers.progress(all, 20);
-    // A linearizable read: from here on the survivor knows what it is asked for below.
+    // After this linearizable read, the surviving replica has the data that is read below.
     expect((await ask(`${gateway}/services/shop`)).status).toBe(200);
 
     await Promise.all(victims.map(kill));
@@ -232,7 +232,7 @@ describe("a cut between two regions", () => {
     }
     const cut = performance.now();
     await writers.progress([leader, apart], 20);
-    // Long enough for a detour to be taken, to end and to be taken again.
+    // Long enough for a relay to be used, to time out, and to be used again.
     while (performance.now() - cut < 7_000) {
       await writers.progress([leader, apart], 20);
       await pause(200);
@@ -300,7 +300,7 @@ describe("a decision", () => {
     const winners = told.filter(({ yours }) => yours);
     expect(winners.length).toBeLessThanOrEqual(1);
     for (const { status, asked } of winners) expect([status, asked]).toEqual([201, decided]);
-    // Without a winner, the one whose value it is must have been left in doubt.
+    // If no client won, the proposer of the chosen value must have got an unknown outcome.
     if (winners.length === 0) expect(answers.find(({ asked }) => asked === decided)?.status).toBe(503);
     for (const region of all) {
       expect(await (await ask(`${url(region)}/decisions/contested`)).json()).toMatchObject({ value: decided });

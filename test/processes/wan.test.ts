@@ -1,6 +1,6 @@
 /**
- * The short form of `npm run bench:wan`: both clusters start behind their delays, leaders stand where they are put, and
- * every latency is measured. No figure is asserted: distances are a twentieth of the real ones.
+ * The short form of `npm run bench:wan`: both clusters start, leaders are placed as requested, and every latency is
+ * measured. Delays are a twentieth of the real ones. Asserts no figures.
  */
 import { describe, expect, it } from "vitest";
 import { installedEtcd, startEtcdCluster } from "../../bench/wan/etcd.ts";

@@ -1,6 +1,6 @@
 /**
- * Watching a cluster of real processes: at every region's gateway, over a region's death, and behind a cut. What one gateway
- * promises alone is tested in the runtime.
+ * Tests watches on a real cluster: at every gateway, across a region's crash, and during a partition. `test/runtime`
+ * covers a single gateway.
  */
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { startCluster, type Cluster } from "../../scripts/runtime/cluster.ts";
@@ -22,7 +22,7 @@ interface Shown {
 }
 type Message = Readonly<Record<string, unknown>> & { readonly type: string };
 
-/** A WebSocket's client that remembers what it is told, and acknowledges it. */
+/** A WebSocket client that records and acknowledges its events. */
 class Client {
   readonly #socket: WebSocket;
   readonly told: Shown[] = [];
@@ -85,7 +85,7 @@ async function follow(
     }
     return last;
   } catch {
-    // The region has died in the middle: what was told whole counts.
+    // The region died during the stream. Only complete events count.
     return last;
   } finally {
     gone.abort();
@@ -113,7 +113,7 @@ it("[N3] goes on at another region's gateway when the one before dies, with noth
   const writer = (async () => {
     for (let i = 0; i < 150;) {
       const said = await putKey(url(i % 2 === 0 ? "wnam" : "enam"), `moved/${i}`, "x");
-      // What was not acknowledged may be told of all the same.
+      // An unacknowledged write may still produce an event.
       if (said.type !== "acknowledged") continue;
       acknowledged.push(said.revision);
       i += 1;

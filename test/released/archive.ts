@@ -6,14 +6,14 @@ import type { Json } from "./json.ts";
 import { folderOf } from "./versions.ts";
 
 export interface Archive {
-  /** When the version that wrote it stopped, in ms: the data is as old as that when it is opened. */
+  /** When the writing version stopped, in ms. The clock resumes there when the data is opened. */
   readonly stoppedAt: number;
-  /** What whoever wrote it knows about it. */
+  /** The writer's notes for the reader. */
   readonly notes: Json;
   readonly files: readonly { readonly path: string; readonly bytes: Buffer }[];
 }
 
-/** Databases with their logs, and what the directory says of itself. A launcher makes the rest anew at each start. */
+/** The databases, their logs and the directory's metadata. A launcher recreates the other files at each start. */
 const isStored = (path: string): boolean => path === "synod.json" || /\.sqlite(-wal)?$/.test(path);
 
 export function archiveOf(directory: string, stoppedAt: number, notes: Json): Archive {
@@ -34,7 +34,7 @@ export function unpack({ files }: Archive, directory: string): void {
 
 const fileOf = (version: string, name: string): string => join(folderOf(version), `${name}.data`);
 
-/** One line of JSON says what follows it. */
+/** The archive begins with one line of JSON that describes its contents. */
 export function writeArchive(version: string, name: string, { stoppedAt, notes, files }: Archive): void {
   const sizes = files.map(({ path, bytes }) => ({ path, size: bytes.length }));
   const header = Buffer.from(`${JSON.stringify({ stoppedAt, notes, files: sizes })}\n`);

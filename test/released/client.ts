@@ -24,7 +24,7 @@ export type Headers = Readonly<Record<string, string>>;
 /** Response headers that describe the connection, not the answer. */
 const connection = new Set(["date", "content-length", "transfer-encoding", "connection", "keep-alive", "server"]);
 
-/** How often, and how far apart, a read is repeated that waits for something. */
+/** The number and the interval of attempts when polling. */
 const attempts = 200;
 const pauseMs = 50;
 
@@ -104,7 +104,7 @@ export class Client {
       body === undefined || typeof body === "string" || body instanceof Uint8Array ? body : JSON.stringify(body);
     return new Promise((resolve, reject) => {
       const sent = httpRequest({
-        // A connection of its own: none can be closed by the server while a request is on its way.
+        // A new connection, because the server could close a reused one during the request.
         agent: false,
         host: this.#url.hostname,
         port: this.#url.port,
@@ -120,8 +120,8 @@ export class Client {
 }
 
 /**
- * What an overloaded Synod says: natively, as etcd and as Consul, and of its parts in `/status`. No recorded answer says so,
- * and none has to: how busy a machine is belongs to no version.
+ * The messages of an overloaded Synod in the native, etcd and Consul APIs and in `/status`. They depend on the machine,
+ * so they are never recorded.
  */
 const busyWords =
   /"status":(429|503)\b|"reachable":false|etcdserver: (request timed out|unhealthy cluster|too many requests)|No cluster leader|Your IP is issuing/;

@@ -1,6 +1,6 @@
 /**
- * What can be typed and imported in a released version: `commands.json` in its folder, copied from the help texts, from
- * `package.json`, and from the modules that programs import.
+ * Reads the commands, flags and exports of a released version from its `commands.json`. That file is copied from the
+ * help texts, `package.json` and the public modules.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

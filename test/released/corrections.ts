@@ -1,21 +1,7 @@
 /**
- * Answers of released versions that were wrong, and what the current code answers instead. Everything else that a released
- * version answered must stay. The test `test/processes/released-api.test.ts` prints a ready entry for each difference.
- *
- * One entry for each request:
- *
- *   {
- *     request: "locks: release again",            // as the test names it: the group, a colon, the request
- *     now: { status: 404, "body.code": "lock-not-found", "body.released": gone },
- *     reason: "releasing a lock twice looked like a success",
- *   },
- *
- * `now` names each place that changes and the value it has now. Places are `status`, `headers.<name>`, `body` and members
- * below it, joined by dots (`body.results.0.status`). `gone`, imported from `./correct.ts`, stands for a member that is no
- * longer answered. A text that begins with `~` stands for any value of a type: `~string`, `~digits` (a number as text),
- * `~number`, `~boolean`, `~array`, `~object`, `~any`.
- * An entry with `group` says that all requests of a group make fewer revisions than they did.
- * An entry that changes nothing fails the test. One entry may hold for several released versions.
+ * Wrong answers of released versions, and what the current code answers instead. All other answers must stay.
+ * `test/processes/released-api.test.ts` prints a ready entry for each difference, and fails if an entry changes
+ * nothing. An entry may apply to several released versions.
  */
 import { gone } from "./correct.ts";
 import type { AnyCorrection } from "./correct.ts";
@@ -30,6 +16,13 @@ const noReplica = {
 
 const atOnce = "others could see an instance without its checks, and a failure between the two left it so";
 
+/**
+ * - `request` is the group, a colon and the request's name, such as "locks: release again".
+ * - `now` maps each changed path to its new value: `status`, `headers.<name>`, `body` or `body.results.0.status`.
+ *   `gone` marks a removed member. `~string`, `~digits` (a number as text), `~number`, `~boolean`, `~array`, `~object`
+ *   and `~any` match any value of that type.
+ * - An entry with `group` states that the group's requests make fewer revisions than they did.
+ */
 export const corrections: readonly AnyCorrection[] = [
   { group: "services", joined: [5, 7], reason: atOnce },
   { group: "consul registry", joined: [3, 5, 10, 12, 15, 16], reason: atOnce },

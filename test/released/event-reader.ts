@@ -1,6 +1,5 @@
 /**
- * Reads a stream that stays open: Server-Sent Events, or one JSON value a line. Signs of life are left out, because their
- * number depends on time.
+ * Reads an open stream of Server-Sent Events or JSON lines. Skips keep-alives, because their number depends on time.
  */
 import type { IncomingMessage } from "node:http";
 import type { Json } from "./json.ts";
@@ -38,7 +37,7 @@ export class EventReader {
     }
   }
 
-  /** Waits until so many events have come in all, or the stream has ended. @returns the last of them. */
+  /** Waits for a total of `count` events, or for the end of the stream. @returns the last event. */
   async until(count: number): Promise<Json> {
     const timer = setTimeout(() => {
       this.#ended = true;

@@ -16,7 +16,7 @@ export function listIn(value: Json, name: string): readonly Json[] {
   return isList(member) ? member : [];
 }
 
-/** What a later request needs of an answer. Text that is missing makes that request fail, which is then seen. */
+/** Reads a member for use in a later request. If it is missing, that request fails visibly. */
 export function numberIn(value: Json, name: string): number {
   const member = memberOf(value, name);
   return typeof member === "number" ? member : -1;

@@ -1,12 +1,9 @@
 /**
- * Records what a released version answers, and leaves data that it stored, so that later versions can be held to both:
- *
- *   git worktree add --detach ../old v0.1.0 && (cd ../old && npm ci)
- *   npm run released -- --version 0.1.0 --checkout ../old
- *
- * `--runs N` asks everything so often (5): what differs between runs is recorded by its type. Run it while the machine does
- * other work, so that they do differ. `--only NAME` records `api` or one set of data alone, and `--stored` asks the data that
- * is there already. A new version also goes into `versions.ts`, and gets a `commands.json`, which is written by hand.
+ * Records the answers and stored data of a released version. Add it to `versions.ts` and write its `commands.json`.
+ * Setup: git worktree add --detach ../old v0.1.0 && (cd ../old && npm ci)
+ * Usage: npm run released -- --version 0.1.0 --checkout ../old
+ * `--runs N` sets the repetitions (5). Values that vary are recorded by type, so use a busy machine to make them vary.
+ * `--only NAME` records only `api` or one data set. `--stored` reads the existing data sets.
  */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -12,7 +12,7 @@ import type { Archive } from "./archive.ts";
 export type Shape = "single" | "cluster";
 
 export interface Running {
-  /** Where it answers: once, or once for each region. */
+  /** One URL, or one for each region. */
   readonly urls: readonly string[];
   /** Kills the process behind one of `urls`, without warning. */
   readonly kill: (at: number) => Promise<void>;
@@ -46,7 +46,7 @@ export async function start(checkout: string, shape: Shape, dataDir: string, ent
   };
 }
 
-/** Opens a copy. One process sees the time at which the data was left; a cluster's data holds nothing that ends. */
+/** Opens a copy. A single process resumes at the archive's time. A cluster's data has nothing that expires. */
 export async function open(checkout: string, shape: Shape, archive: Archive): Promise<Running> {
   const directory = mkdtempSync(join(tmpdir(), "synod-opened-"));
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
@@ -69,7 +69,7 @@ export async function open(checkout: string, shape: Shape, archive: Archive): Pr
   }
 }
 
-/** A Worker that is the deployed one but for its clock. */
+/** The production Worker with the slow clock. */
 function entryOf(checkout: string, stoppedAt: number): string {
   const clock = JSON.stringify(fileURLToPath(new URL("./slow-clock.ts", import.meta.url)));
   const gateway = JSON.stringify(join(checkout, "workers/gateway.ts"));

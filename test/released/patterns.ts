@@ -17,7 +17,7 @@ const unsteady: ReadonlySet<string> = new Set([
   ...["hash", "digest", "confirmed", "cursor", "Revision"],
 ]);
 
-/** The same, and null for a moment. */
+/** Members that vary and may also be null temporarily. */
 const passing: ReadonlySet<string> = new Set(["leader", "promised", "alarmAt"]);
 
 /** Text for people: its wording may improve. Clients look at `code`. */
@@ -29,7 +29,7 @@ const foreign: ReadonlySet<string> = new Set(["error", "message", "What", "text"
 const foreignWords =
   /^(etcdserver: (key is not provided|key not found|value is provided|lease is provided|too many operations|duplicate key|request is too large|invalid sort option|requested lease not found|lease already exists|too large lease TTL|mvcc: required revision|request timed out|unhealthy cluster|invalid auth token|permission denied|not supported by Synod)|election: no leader|No cluster leader|Permission denied|raft apply failed: invalid session|Invalid Session TTL|Request decode failed|Failed to parse body|Unknown (service|check) ID|Session id '|method \w+ not allowed|No path to datacenter|Failed to create boolean expression evaluator|not supported by Synod)/;
 
-/** Reads one answer: what depends on its moment is replaced by its type. @param name of the member that holds it. */
+/** Replaces the time-dependent values of an answer with their types. @param name the member that holds the value. */
 export function steady(value: Json, name = ""): Json {
   if (unsteady.has(name) || (wording.has(name) && typeof value === "string")) return typeOf(value);
   if (passing.has(name) && (name === "promised" || !isObject(value))) return "~any";
@@ -50,11 +50,11 @@ export function steady(value: Json, name = ""): Json {
   ]);
 }
 
-/** Members that depend on their moment, or are wording, only beside certain others. */
+/** Members that are time-dependent or free text only if certain other members are present. */
 function wordedMembers(value: JsonObject): readonly string[] {
-  // Beside the time that was granted, etcd's `TTL` is what is left of it.
+  // Next to `grantedTTL`, etcd's `TTL` is the remaining time.
   if (Object.hasOwn(value, "grantedTTL")) return ["TTL"];
-  // What an alias or an active check says is Synod's wording; the others repeat what they were told.
+  // Synod writes the output of alias and active checks. Other checks return the client's text.
   const kind = value["kind"] ?? value["Type"] ?? null;
   return kind === "alias" || kind === "http" ? ["output", "Output"] : [];
 }

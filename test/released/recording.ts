@@ -17,7 +17,7 @@ export function recordingOf(runs: readonly ReadonlyMap<string, Json>[]): Recordi
   return new Map(names.map((name) => [name, common(runs.map((run) => plain(run.get(name) ?? null)))]));
 }
 
-/** The text of an error, too, is compared only as far as clients look into it. */
+/** Compares only the parts of an error text that clients depend on. */
 function plain(answer: Json): Json {
   const isError = Number(memberOf(answer, "status")) >= 400;
   const members = isObject(answer) ? Object.entries(answer) : [];

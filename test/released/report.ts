@@ -1,4 +1,4 @@
-/** Judges all answers against a recording, and says what differs in a way that can be acted on. */
+/** Compares all answers with a recording, and describes each difference. */
 import { differences } from "./compare.ts";
 import type { Difference } from "./compare.ts";
 import { corrected } from "./correct.ts";

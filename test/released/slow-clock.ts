@@ -4,7 +4,7 @@
  * the machine is. Becomes part of the Worker that the test runs (`opened.ts`).
  */
 
-/** The Worker's time passes so many times more slowly than the machine's. */
+/** The factor by which the Worker's clock is slower than the machine's. */
 const slowness = 5;
 
 interface State {
@@ -26,10 +26,10 @@ export function setClock(stoppedAt: number): void {
   };
 }
 
-/** The same object, whose alarms ring by the slow clock: the platform keeps them by the machine's. */
+/** Wraps an object class so that its alarms follow the slow clock. The platform schedules them by the machine's. */
 export function bySlowClock<Environment>(Original: ObjectClass<Environment>): ObjectClass<Environment> {
   return class extends Original {
-    /** Kept, because what is changed below would be lost with it. */
+    /** Keeps a reference, because the patches below would be lost with the object. */
     readonly slowStorage: State["storage"];
 
     constructor(state: State, environment: Environment) {

@@ -1,11 +1,11 @@
-/** Data of every kind: what writes it, and what reads it again. The time between the two is only seconds, as `slow-clock.ts` has it. */
+/** Writes and reads data of every kind. By the clock of `slow-clock.ts`, only seconds pass in between. */
 import type { Client } from "./client.ts";
 import { listIn, memberOf, numberIn, textIn } from "./json.ts";
 
 /** Longer than any test takes, whatever the clock. */
 const forEver = 9_000_000_000;
 
-/** Where the recorded health check asks. Who opens the data must listen there first. */
+/** The port of the recorded health check. A test must listen there before it opens the data. */
 export const checkedPort = 19_787;
 
 const web = { address: "10.0.0.5", port: 8080, tags: ["blue"], meta: { zone: "a" }, region: "weur" };
@@ -13,7 +13,7 @@ const sure = (name: string) => ({ "idempotency-key": `stored-${name}` });
 const inOrder = (sequence: number) => ({ "synod-session": "writer", "synod-sequence": String(sequence) });
 const b64 = (text: string): string => Buffer.from(text).toString("base64");
 
-/** Sent again after opening: each must be told its first outcome. */
+/** These requests are repeated after opening, and must get their first outcomes. */
 async function sendOnce(client: Client): Promise<void> {
   await client.send("idempotent write", "PUT /kv/paid", "10", sure("kv"));
   await client.send(
@@ -75,17 +75,17 @@ export async function writeKinds(client: Client): Promise<void> {
   await client.until("GET /services/web/web-3", (body) => textIn(body, "status") === "passing");
 }
 
-/** One waits for the lock when the version is stopped. @returns once it stands in the queue. */
+/** Leaves a client waiting for the lock when the version stops. Resolves when it is in the queue. */
 export async function waitInQueue(client: Client): Promise<void> {
   const wanted = { ttl: forEver, wait: 60, owner: "ci-2" };
-  // Nobody answers: the version is stopped meanwhile.
+  // The version stops before it answers.
   client.send("wait", "POST /locks/deploy", wanted, sure("wait")).catch(() => undefined);
   await client.until("GET /locks/deploy", (body) => listIn(body, "waiting").length === 1);
 }
 
 export async function readKinds(client: Client): Promise<void> {
   const get = async (path: string) => client.send(path, `GET ${path}`);
-  // First, because a place that waits lives only as long as its gateway renews it.
+  // This comes first, because a waiting queue entry expires when its gateway stops renewing it.
   const lock = await get("/locks/deploy");
   const token = numberIn(memberOf(lock.body, "holder"), "token");
   for (const path of ["/elections/primary", "/leases", "/leases/7?keys=true", "/kv?limit=1000", "/kv?revision=9"])

@@ -1,4 +1,4 @@
-/** Who is let in: the bearer token at the gateway, the secret at the internal door. */
+/** Authentication: the bearer token at the gateway, and the secret at the internal entrypoint. */
 import { createExecutionContext, waitOnExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { describe, expect, it, vi } from "vitest";

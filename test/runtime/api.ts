@@ -8,7 +8,7 @@ import { expectDeclared } from "./declared.ts";
 
 let count = 0;
 
-/** A namespace that nobody has used: the path to put before a door. */
+/** The path prefix of an unused namespace. */
 export function freshNamespace(): string {
   count += 1;
   return `/ns/t${count}-${crypto.randomUUID().slice(0, 8)}`;
@@ -38,10 +38,7 @@ export const putJson = async (path: string, body: unknown, headers: Sent["header
 export const postJson = async (path: string, body: unknown, headers: Sent["headers"] = {}): Promise<Response> =>
   send("POST", path, { headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(body) });
 
-/**
- * Asks again until it is so. Between two times the runtime's timers and alarms get their turn.
- * @throws {Error} when it is not so for too long.
- */
+/** Polls until there is a result. Timers and alarms run between attempts. @throws {Error} after a timeout. */
 export async function until<T>(what: string, ask: () => Promise<T | null>, atMostMs = 120_000): Promise<T> {
   for (const end = Date.now() + atMostMs; Date.now() < end;) {
     const found = await ask();
@@ -66,7 +63,7 @@ export const valueOf = async (response: Response): Promise<string> => new TextDe
 
 export const jsonIn = async (response: Response): Promise<Readonly<Record<string, unknown>>> => response.json();
 
-/** Expects one problem, and for a write what became of it. */
+/** Expects a problem document, and for a write its outcome. */
 export async function expectProblem(response: Response, status: number, code: string, outcome?: string): Promise<void> {
   const problem = await problemIn(response);
   expect({ status: response.status, code: problem["code"], outcome: problem["outcome"] }).toEqual({

@@ -1,4 +1,4 @@
-/** What clients must not send, and what they are told. Each is refused before anything is asked of an object. */
+/** Invalid requests and their errors. Each is refused before any object is called. */
 import { describe, expect, it } from "vitest";
 import { limits } from "../../src/support/limits.ts";
 import { expectProblem, freshNamespace, get, problemIn, put, send, statusOf, valueOf } from "./api.ts";

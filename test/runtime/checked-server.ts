@@ -1,6 +1,6 @@
 /**
- * What active checks look at: an HTTP server that does as its paths say, and ports that come and go. Listens in the process
- * that runs the tests, outside of the runtime; a test steers it by requests. Vitest calls this once.
+ * The targets of active checks: a configurable HTTP server, and ports that open and close. They run in the test
+ * process, outside workerd, and tests control them by requests. Vitest calls this once.
  */
 import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -12,7 +12,7 @@ declare module "vitest" {
   interface ProvidedContext {
     /** Where it listens: `http://127.0.0.1:port`. */
     readonly checkedServer: string;
-    /** Whether tests wait out what they otherwise set back. */
+    /** Whether tests wait in real time instead of changing stored times. */
     readonly checkerLong: boolean;
   }
 }
@@ -47,7 +47,7 @@ export default async function setup({ provide }: TestProject): Promise<() => Pro
   };
 }
 
-/** `PUT /control/{name}` with a behaviour; `GET /control/{name}`: what was asked; `/ports`: a listener comes or goes. */
+/** `PUT /control/{name}` sets a behaviour, and `GET` lists its requests. `/ports` opens and closes listeners. */
 async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method = "", url = "" } = request;
   const body = await textOf(request);

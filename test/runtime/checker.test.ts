@@ -1,7 +1,7 @@
 /**
- * Active checks in the real runtime: a server and a port that come and go, and the Checker that looks at them by real
- * alarms. Each test has a namespace and a Checker of its own, so that they wait side by side. With SYNOD_CHECKER=long the
- * Checker's patience is waited for too, which is otherwise set back in its row: 40 s more.
+ * Tests active checks in workerd, with real alarms and targets that fail and recover. Each test has its own namespace
+ * and Checker, so the tests run concurrently. They skip the Checker's idle timeout by editing its row.
+ * SYNOD_CHECKER=long waits for it instead, which takes 40 s more.
  */
 import { evictDurableObject, runInDurableObject } from "cloudflare:test";
 import { env } from "cloudflare:workers";
@@ -16,7 +16,7 @@ import { contextWith } from "./contexts.ts";
 
 const server = inject("checkedServer");
 let count = 0;
-/** A place at the server that nobody else looks at. */
+/** A path at the server that no other test uses. */
 const freshTarget = (): string => `t${(count += 1)}-${crypto.randomUUID().slice(0, 8)}`;
 const steer = async (target: string, behaviour: object): Promise<void> => {
   await fetch(`${server}/control/${target}`, { method: "PUT", body: JSON.stringify(behaviour) });
@@ -66,7 +66,7 @@ const leftOf = async (ns: string, region = "wnam"): Promise<Left> =>
     tables: storage.sql.exec("SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT GLOB '_cf_*'").toArray(),
   }));
 
-/** As if it had waited long enough for checks that it was told of. */
+/** Ends the time for which the Checker waits for announced checks. */
 async function endPatience(ns: string): Promise<void> {
   await runInDurableObject(checkerOf(ns), (_, { storage }) => {
     storage.sql.exec("UPDATE checker SET armed_until = ?", Date.now() - 1);
@@ -145,7 +145,7 @@ describe.concurrent("an HTTP check", () => {
       "nothing is left",
       async () => {
         const found = await leftOf(ns);
-        // While an alarm rings there is none either.
+        // The alarm is also null while its handler runs.
         return found.alarm === null && found.tables.length === 0 ? found : null;
       },
       90_000,
@@ -213,13 +213,13 @@ describe.concurrent("a check of another kind", () => {
   });
 });
 
-/** What a Checker does from now on. Its memory is gone once, so that nothing is left of how it began. */
+/** Counts a Checker's work from now on. It is evicted first, so its earlier state has no effect. */
 interface Costs {
   /** As the database counts them, indexes too. */
   readonly rows: () => number;
   /** Alarms set: each is a row too. */
   alarms: number;
-  /** Questions to replicas, by what they ask. */
+  /** The types of its requests to replicas. */
   readonly asked: string[];
 }
 
@@ -271,10 +271,10 @@ describe.concurrent("what checks cost that say the same", () => {
       return now.every((length) => length >= 6) ? now : null;
     });
     const rounds = Math.max(...total);
-    // One row when its patience ended, none of the checks.
+    // The end of its wait writes one row. The checks write none.
     expect(costs.rows()).toBeLessThanOrEqual(1);
     expect(costs.alarms).toBeLessThanOrEqual(rounds + 2);
-    // It began without memory, and read the list; then it only asks whether that has changed, every fifth time at most.
+    // After the eviction it reads the list once. Then it checks for changes on at most every fifth run.
     expect(costs.asked.filter((one) => one === "checks")).toHaveLength(1);
     expect(costs.asked.length).toBeLessThanOrEqual(2 + Math.ceil(rounds / 4));
   });
@@ -305,7 +305,7 @@ describe("a check that must not be run", () => {
   });
 });
 
-/** A registration that no door has looked at. */
+/** A registration that bypasses the API's validation. */
 function registrationOf(url: string): Registration {
   const timing = { intervalMs: 10_000, timeoutMs: 1000, successBeforePassing: 0, failuresBeforeCritical: 0 };
   const asks = { kind: "http", url, method: "GET", headers: {}, body: "" };

@@ -1,4 +1,4 @@
-/** Who is let in at the Consul door: the deployment's token, in any of the ways Consul's clients send one. */
+/** Authentication of the Consul API: the deployment's token, in every form that Consul's clients send. */
 import { createExecutionContext, waitOnExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";

@@ -43,7 +43,7 @@ describe("agent/check", () => {
     });
     await consul.done("agent/check/warn/disk?note=90");
     expect((await consul.json<ById>("agent/checks"))["disk"]).toMatchObject({ Status: "warning", Output: "90" });
-    // The node stands for many machines, so its check is none of the service.
+    // The node represents many machines, so its check does not count for the service.
     expect(await consul.json("health/service/web")).toMatchObject([
       { Checks: [{ CheckID: "serfHealth" }, { CheckID: "mem" }] },
     ]);

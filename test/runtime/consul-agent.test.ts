@@ -246,7 +246,7 @@ describe("GET /v1/agent/service/:id?hash=", () => {
       return one;
     });
     await consul.done("agent/service/register", { Name: "db" });
-    // What its checks say is no part of it.
+    // Check results do not affect it.
     await consul.done("agent/check/pass/service:web-1");
     expect(state.answered).toBe(false);
     await consul.done("agent/service/register", { ...web, Port: 81 });

@@ -151,7 +151,7 @@ describe("reading health", () => {
   });
 });
 
-/** A question that waits, and whether it has been answered yet. */
+/** A blocking query, and whether it has been answered. */
 function waiting<Shape = readonly Json[]>(asked: Promise<{ readonly index: number; readonly body: Shape }>) {
   const state = { answered: false };
   const answer = asked.then((one) => {

@@ -59,7 +59,7 @@ describe("a key", () => {
     expect(await pairAt(ns, "one")).toMatchObject({ Value: b64("native"), Flags: 3, CreateIndex: 2, ModifyIndex: 3 });
     await etcd(`${ns}/v3/kv/put`, { key: b64("two"), value: b64("etcd") });
     expect(await pairAt(ns, "two")).toMatchObject({ Value: b64("etcd"), CreateIndex: 4 });
-    // What stood beside the old key is not the new one's.
+    // The new key does not inherit the metadata of the old one.
     await send("DELETE", `${ns}/kv/one`);
     await put(`${ns}/kv/one`, "again");
     expect(await pairAt(ns, "one")).toMatchObject({ Flags: 0, CreateIndex: 6 });

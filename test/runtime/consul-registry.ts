@@ -1,4 +1,4 @@
-/** The Consul door's registry as its clients see it, for tests in the runtime. */
+/** A client of the Consul API's registry, for runtime tests. */
 import { expect } from "vitest";
 import { freshNamespace, get, send } from "./api.ts";
 
@@ -17,7 +17,7 @@ export class Consul {
     return send("PUT", `${this.at}/${path}`, text === undefined ? { headers } : { body: text, headers });
   }
 
-  /** @returns what was said, of a call that must succeed. */
+  /** @returns the body of a call that must succeed. */
   async done(path: string, body?: unknown): Promise<string> {
     const response = await this.put(path, body);
     const said = await response.text();
@@ -36,7 +36,7 @@ export class Consul {
     return JSON.parse(said) as Shape;
   }
 
-  /** What there is and its index. */
+  /** The body and the index of an answer. */
   async indexed<Shape = readonly Json[]>(path: string): Promise<{ readonly index: number; readonly body: Shape }> {
     const response = await this.get(path);
     expect(response.status).toBe(200);

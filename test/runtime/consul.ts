@@ -1,4 +1,4 @@
-/** The Consul door as its clients see it, for tests in the runtime. */
+/** A client of the Consul API, for runtime tests. */
 import { expect } from "vitest";
 import { get, send } from "./api.ts";
 

@@ -1,4 +1,4 @@
-/** A request's surroundings with a transport that the test holds in its hand. */
+/** Builds a request context with a transport that the test controls. */
 import { env } from "cloudflare:workers";
 import { Memory } from "../../workers/replicas/memory.ts";
 import { contextOf } from "../../workers/arrival.ts";

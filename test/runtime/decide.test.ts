@@ -1,4 +1,4 @@
-/** Decisions when acceptors are silent: the real ones, behind a transport that loses what the test wants lost. */
+/** Tests decisions with the real acceptors behind a transport that drops selected messages. */
 import { describe, expect, it } from "vitest";
 import { textOf, utf8 } from "../../src/support/bytes.ts";
 import { decodeAcceptorRequest } from "../../src/wire/acceptor-codec.ts";
@@ -53,7 +53,7 @@ async function problemOf(run: Promise<unknown>): Promise<unknown> {
   }
 }
 
-/** Any decision founds the namespace: then only the one under test is left to be made. */
+/** Initializes the namespace with another decision, so that the test covers only its own. */
 async function founded(): Promise<string> {
   const ns = freshNamespace();
   const { context } = losing(ns, nothingLost);
@@ -81,7 +81,7 @@ describe("deciding", () => {
     const ns = await founded();
     const { context } = losing(ns, (region, { body }) => region !== "wnam" && body.type === "accept", 10);
     expect(await problemOf(decide(context, "a"))).toEqual(["no-quorum", "unknown"]);
-    // Two without a vote are a majority: nothing is chosen yet. One with and one without settle nothing.
+    // Two acceptors without a vote prove that nothing is chosen. One with a vote and one without prove nothing.
     expect(await ask(losing(ns, (region) => region === "wnam").context)).toBeNull();
     expect(await ask(losing(ns, (region) => region === "enam").context)).toBe("a");
     expect(await decide(losing(ns, nothingLost).context, "b")).toBe("a");

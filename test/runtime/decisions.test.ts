@@ -1,4 +1,4 @@
-/** Decisions through the real acceptors: one value for ever, and the edge's memory of it. */
+/** Tests decisions through the real acceptors: the value never changes, and gateways cache it. */
 import { describe, expect, it } from "vitest";
 import { expectProblem, freshNamespace, get, jsonIn, problemIn, put, send, statusOf } from "./api.ts";
 

@@ -1,4 +1,4 @@
-/** Holds every answer that a test gets from Synod's own API to the declaration of its route. */
+/** Checks every answer of the native API in these tests against the declaration of its route. */
 import { expect } from "vitest";
 import { codesOf } from "../../workers/http/routes.ts";
 import type { Route } from "../../workers/http/routes.ts";
@@ -8,7 +8,7 @@ import { routes } from "../../workers/routes.ts";
 /** What is answered before a route is known. */
 const unrouted: readonly string[] = ["not-found", "method-not-allowed"];
 
-/** As the router finds them: of two that fit, the one that is more exact. */
+/** Matches like the router, which prefers the more specific route. */
 function routeOf(method: string, path: string): Route | null {
   const fits = ({ path: template }: Route): boolean =>
     new RegExp(`^${template.replaceAll(/\{\+\w+\}/g, ".*").replaceAll(/\{\w+\}/g, "[^/]+")}$`, "s").test(path);

@@ -1,4 +1,4 @@
-/** The DNS door through the real objects: messages by GET and POST, JSON, and what is refused with which code. */
+/** Tests the DNS API through the real objects: messages by GET and POST, JSON, and error codes. */
 import { createExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -23,7 +23,7 @@ beforeAll(async () => {
   await putJson(`${ns}/services/web/b`, { ...web, address: "10.0.0.2", region: "enam", tags: ["v2"] });
   await putJson(`${ns}/services/web/c`, { ...web, address: "2001:db8::3", region: "oc", protocol: "udp" });
   await putJson(`${ns}/services/named/n`, { ...web, address: "db.example.com" });
-  // The nearest replica answers, which hears of writes a moment later.
+  // The nearest replica answers, and may lag behind writes.
   await until("the last write", async () => ((await data("named.service.synod", "SRV")).length === 1 ? true : null));
 });
 

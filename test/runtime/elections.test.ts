@@ -1,4 +1,4 @@
-/** Elections through the real objects: one leader at a time, what it proclaims, and who is told. */
+/** Tests elections through the real objects: one leader at a time, its value, and observers. */
 import { describe, expect, it } from "vitest";
 import { expectProblem, freshNamespace, get, jsonIn, postJson, problemIn, putJson, send, until } from "./api.ts";
 

@@ -1,4 +1,4 @@
-/** What surrounds etcd's services: paths, methods, who is let in, what is not supported, what it says of itself. */
+/** Tests the general parts of the etcd API: paths, methods, authentication, unsupported calls and status. */
 import { createExecutionContext, waitOnExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { describe, expect, it } from "vitest";
@@ -162,7 +162,7 @@ describe("who is let in", () => {
       expect(await status.json()).toMatchObject({ enabled: true });
       expect((await at(closed, { body: "{}" }, `${v3}/cluster/member/list`)).status).toBe(200);
       expect((await at(closed, { body: "{}" }, `${v3}/maintenance/status`)).status).toBe(401);
-      // Nowhere else a token comes without its scheme.
+      // The other APIs accept no token without its scheme.
       expect((await at(closed, { method: "GET", body: null, headers: { authorization: token } }, "/kv/a")).status).toBe(
         401,
       );

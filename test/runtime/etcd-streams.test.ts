@@ -65,7 +65,7 @@ describe("a watch", () => {
     const ns = freshNamespace();
     const value = b64("v".repeat(160 * 1024));
     const puts = Array.from({ length: 5 }, (_, at) => ({ request_put: { key: b64(`k${at}`), value } }));
-    // One transaction holds less than a message tells; what was there before makes it more.
+    // One transaction fits into a message. With the previous values it no longer does.
     await etcd(`${ns}/v3/kv/txn`, { success: puts });
     await etcd(`${ns}/v3/kv/txn`, { success: puts });
     const wanted = { key: b64("k"), range_end: b64("l"), start_revision: 3, prev_kv: true };

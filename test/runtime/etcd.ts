@@ -1,4 +1,4 @@
-/** The etcd door as its clients see it, for tests in the runtime. */
+/** A client of the etcd API, for runtime tests. */
 import { exports } from "cloudflare:workers";
 import { expect } from "vitest";
 import { send } from "./api.ts";
@@ -11,7 +11,7 @@ export const b64 = (text: string): string => btoa(text);
 export const post = async (path: string, message: unknown = {}): Promise<Response> =>
   send("POST", path, { body: typeof message === "string" ? message : JSON.stringify(message) });
 
-/** What a call answered, without who answered it. */
+/** The answer to a call, without the server's identity. */
 export async function etcd(path: string, message: unknown = {}): Promise<Json> {
   const response = await post(path, message);
   const said = await response.text();
@@ -31,7 +31,7 @@ function plain(value: unknown): unknown {
   );
 }
 
-/** An error in etcd's shape, which says the same three times. */
+/** Reads an error in etcd's format, and checks that its redundant members agree. */
 export async function etcdError(response: Response): Promise<readonly [status: number, code: unknown, text: unknown]> {
   const said: Json = await response.json();
   expect(response.headers.get("content-type")).toBe("application/json");
@@ -71,7 +71,7 @@ export class Lines {
     await this.#writer?.write(encoded(message));
   }
 
-  /** The next line, without who told it; null: the stream has ended. */
+  /** The next line without the server's identity, or null at the end of the stream. */
   async next(): Promise<Json | null> {
     for (;;) {
       const end = this.#text.indexOf("\n");

@@ -28,7 +28,7 @@ const writes: readonly (readonly [string, (ns: string, headers: Headers) => Prom
   ["POST /elections", async (ns, headers) => postJson(`${ns}/elections/e`, { ttl: 60, value: "v" }, headers)],
 ];
 
-/** Something of everything: revision 2 to 3, a lease, and a lock that was lost to another. */
+/** Sets up revisions 2 and 3, a lease, and a lock that another client has taken over. */
 async function lost(): Promise<{ readonly ns: string; readonly token: number; readonly next: number }> {
   const ns = freshNamespace();
   await put(`${ns}/kv/a`, "before");

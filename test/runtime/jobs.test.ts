@@ -1,4 +1,4 @@
-/** Job queues through the real objects: workers, their reports, waiting claims, and what becomes of who hangs up. */
+/** Tests job queues through the real objects: workers, reports, waiting claims and disconnects. */
 import { exports } from "cloudflare:workers";
 import { describe, expect, it } from "vitest";
 import { freshNamespace, get, jsonIn, postJson, problemIn, put, send, until } from "./api.ts";

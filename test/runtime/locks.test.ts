@@ -1,4 +1,4 @@
-/** Locks through the real objects: one holder, a fair queue, tokens that only grow, and what becomes of who hangs up. */
+/** Tests locks through the real objects: one holder, a fair queue, growing tokens and disconnects. */
 import { exports } from "cloudflare:workers";
 import { describe, expect, it } from "vitest";
 import { handedOver } from "../../workers/http/handover.ts";
@@ -110,7 +110,7 @@ describe("POST /locks/{name}", () => {
     const token = await take(ns, { ttl: 60 });
     const waiting = postJson(lock(ns), { ttl: 1, wait: 30 });
     const before = await untilWaiting(ns, 1);
-    // Twice as long as it lives by itself.
+    // Twice its lifetime without renewals.
     await new Promise((resolve) => {
       setTimeout(resolve, 3_000);
     });

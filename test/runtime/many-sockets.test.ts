@@ -1,6 +1,6 @@
 /**
- * More WebSockets at a replica than are told within the turn that applied a write: they are told after its answer has left,
- * and what they are promised holds all the same.
+ * Tests more WebSockets than a replica notifies in the step that applies a write. They get their events after the
+ * write's answer, with the same guarantees.
  */
 import { evictDurableObject } from "cloudflare:test";
 import { afterEach, expect, it, vi } from "vitest";
@@ -11,7 +11,7 @@ import type { Message } from "./watching.ts";
 
 const valuesIn = ({ events }: Message): readonly unknown[] => (events as readonly Message[]).map(({ value }) => value);
 
-/** One more than are told at once. */
+/** Opens one socket more than a step notifies. */
 async function crowd(ns: string): Promise<readonly Socket[]> {
   const sockets: Socket[] = [];
   for (let n = 0; n <= limits.watchSocketsToldAtOnce; n += 1) sockets.push(await Socket.open(ns, "?key=a"));
@@ -44,7 +44,7 @@ it("[N4] says how far it has told only after it has, though that still waits for
   const ns = freshNamespace();
   const sockets = await crowd(ns);
   const last = sockets.at(-1) as Socket;
-  // Nobody is told by a timer from here on.
+  // From here on, no timer delivers events.
   vi.useFakeTimers({ toFake: ["setTimeout"] });
   await put(`${ns}/kv/a`, "1");
   expect(await last.progress()).toMatchObject({ type: "events", next: "3" });

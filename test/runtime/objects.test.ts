@@ -1,6 +1,6 @@
 /**
- * The objects themselves, in the real runtime: evicted in mid-work and woken, emptied, looked at row by row. What a
- * client sees of them is tested next door.
+ * Tests the objects in workerd: eviction during work, wake-up, lost storage, and stored rows. The other files of this
+ * folder test the API.
  */
 import {
   abortAllDurableObjects,
@@ -30,7 +30,7 @@ const rows = async (
   runInDurableObject(objectOf(kind, ns, region), (_, state) => state.storage.sql.exec(statement).toArray());
 const tables = "SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT LIKE '\\_cf\\_%' ESCAPE '\\'";
 
-/** Takes all rows of an object away, and its memory with them. */
+/** Deletes an object's rows and its state in memory. */
 async function empty(kind: Kind, ns: string, region: string): Promise<void> {
   const emptied = runInDurableObject(objectOf(kind, ns, region), async (_, state) => {
     await state.storage.deleteAll();

@@ -17,7 +17,7 @@ class Client extends ClientEnd {
     this.send({ requests });
   }
 
-  /** The answers to so many requests, in the order of their ids; nothing else has come. */
+  /** The answers to `count` requests, ordered by id. No other message may have arrived. */
   async answers(count: number): Promise<readonly Json[]> {
     const results: Json[] = [];
     while (results.length < count) {

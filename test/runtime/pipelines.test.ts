@@ -1,4 +1,4 @@
-/** How many pipelines a gateway holds: those that stand, and none that is gone. */
+/** A gateway's limit of pipelines counts only the open ones. */
 import { expect, it, vi } from "vitest";
 import { limits } from "../../src/support/limits.ts";
 import { isolateMemory } from "../../workers/replicas/memory.ts";

@@ -1,4 +1,4 @@
-/** What replicas may answer, as problems: also what takes an hour, or a broken clock, to bring about. */
+/** Tests how replies of replicas map to problems, including those that need an hour or a broken clock to occur. */
 import { describe, expect, it } from "vitest";
 import { revision } from "../../src/support/brand.ts";
 import type { ByteString } from "../../src/support/brand.ts";

@@ -1,4 +1,4 @@
-/** Many instances in one request, through the real objects: what comes of each, and what it costs. */
+/** Tests bulk requests for instances through the real objects: the result of each, and the cost. */
 import { describe, expect, it } from "vitest";
 import { expectProblem, freshNamespace, get, jsonIn, postJson, putJson, statusOf } from "./api.ts";
 

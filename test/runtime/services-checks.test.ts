@@ -1,4 +1,4 @@
-/** Checks of instances through the real objects: what they say, what that makes of lookups, and who goes for it. */
+/** Tests checks of instances through the real objects: their status, their effect on lookups, and deregistration. */
 import { describe, expect, it } from "vitest";
 import { expectProblem, freshNamespace, get, jsonIn, putJson, send, until } from "./api.ts";
 

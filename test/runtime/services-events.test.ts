@@ -1,4 +1,4 @@
-/** Being told of services, as Server-Sent Events, through the real objects. */
+/** Tests the Server-Sent Events of services through the real objects. */
 import { describe, expect, it } from "vitest";
 import { expectProblem, freshNamespace, get, putJson, send } from "./api.ts";
 import { Stream } from "./watching.ts";
@@ -12,7 +12,7 @@ async function open(path: string, lastId: string | null = null): Promise<Stream>
   return new Stream(response);
 }
 
-/** The next event that tells something. */
+/** The next event with content. */
 async function next(stream: Stream): Promise<Told> {
   for (;;) {
     const told = await stream.next();

@@ -84,7 +84,7 @@ describe("GET /services/{service}", () => {
     const known = { "if-none-match": tag };
     const same = await get(`${web}?near=oc`, known);
     expect([same.status, same.headers.get("etag"), await same.text()]).toEqual([304, tag, ""]);
-    // Another question, or another answer, has another tag; what happens elsewhere changes nothing.
+    // The tag depends on the query and the answer. Unrelated changes do not affect it.
     expect((await get(`${web}?near=weur`, known)).status).toBe(200);
     await putJson(`${web}-2/x`, instance);
     expect((await get(`${web}?near=oc`, known)).status).toBe(304);

@@ -1,4 +1,4 @@
-/** The client's end of a WebSocket, for tests in the runtime: what it is told is kept until the test asks for it. */
+/** A WebSocket client for runtime tests. It buffers messages until the test reads them. */
 import { expect } from "vitest";
 import { send } from "./api.ts";
 
@@ -36,7 +36,7 @@ export class ClientEnd {
     this.socket.send(JSON.stringify(message));
   }
 
-  /** The first that fits of those that were not asked for yet. @throws {Error} when none can come any more. */
+  /** The first unread message that matches. @throws {Error} if none can arrive any more. */
   async first(fits: (data: unknown) => boolean): Promise<unknown> {
     for (;;) {
       const at = this.#heard.findIndex(fits);
@@ -48,7 +48,7 @@ export class ClientEnd {
     }
   }
 
-  /** How many of those that were not asked for yet fit. */
+  /** The number of unread messages that match. */
   count(fits: (data: unknown) => boolean): number {
     return this.#heard.filter(fits).length;
   }

@@ -63,7 +63,7 @@ describe.concurrent("a standby Checker", () => {
     await takeOver(ns);
     await steer(target, 500);
     await untilStatus(ns, "critical");
-    // It reports to the region's own Checker, which is back by that.
+    // The standby reports to the region's own Checker, which wakes that Checker.
     await until("the standby waits again", async () => ((await recordOf(ns)) === null ? true : null));
     await steer(target, 200);
     await untilStatus(ns, "passing");

@@ -1,4 +1,4 @@
-/** The time as NTP's packet, on a WebSocket, limited and doubted. */
+/** Tests the time API: NTP packets, WebSockets, rate limits and suspect clocks. */
 import { env } from "cloudflare:workers";
 import { afterEach, describe, expect, it } from "vitest";
 import { limits } from "../../src/support/limits.ts";
@@ -169,7 +169,7 @@ describe("a rate", () => {
     expect(mayAsk(buckets, "b", 0)).toBe(true);
     await expect(spend("a", undefined, buckets, 0)).rejects.toMatchObject({ code: "rate-limited" });
     await spend(null, undefined, buckets, 0);
-    // However long it rests, it never holds more.
+    // The budget never exceeds its maximum, however long it is idle.
     const budget = new Budget(0);
     let asked = 0;
     while (budget.mayAsk(1e9)) asked += 1;
@@ -205,7 +205,7 @@ describe("a doubtful clock", () => {
 });
 
 describe("measureRegions", () => {
-  /** Clocks that are so many milliseconds ahead; null is silent. */
+  /** Clocks with these offsets in ms. A clock with null does not answer. */
   const measured = async (ahead: Readonly<Record<string, number | null>>) => {
     const context = contextWith(() => ({
       call: async (_, { region }) => {
@@ -259,7 +259,7 @@ describe("measureRegions", () => {
 describe("a WebSocket for the time", () => {
   async function opened(headers: Readonly<Record<string, string>> = {}) {
     const end = new ClientEnd(await upgrade("/time", headers));
-    /** Null: it is closed, and has no more to say. */
+    /** Null if the socket is closed and has no unread message. */
     const next = async (): Promise<unknown> => {
       const data = await end.first(() => true).catch(() => null);
       return typeof data === "string" ? (JSON.parse(data) as Json) : data;
@@ -350,7 +350,7 @@ describe("a WebSocket for the time", () => {
       socket.send("{}");
       await next();
     }
-    // A slow machine takes so long for them that there is room for a few more.
+    // On a slow machine the budget refills meanwhile, so a few more may succeed.
     const codes: unknown[] = [];
     for (let more = 0; more < 4; more += 1) {
       socket.send("{}");

@@ -107,7 +107,7 @@ describe("a chain", () => {
     const [first] = await chainOf(["wnam"]);
     const honest = decodeReceipt(first);
     if (honest === null) throw new Error("no receipt");
-    // Signed by the very key, with a clock that is 100 ms behind.
+    // Signed with the right key, but by a clock that is 100 ms behind.
     const t2 = honest.t2 - 100;
     const statement = { ...honest, nonce: "n1", previous: await receiptHash(honest), region: "weur", t2, t3: t2 };
     const late = { ...statement, signature: await key.sign(statementBytes(statement)) };

@@ -66,7 +66,7 @@ describe("GET /time/regions", () => {
       expect(reachable).toBe(true);
       expect(offset_ms).toBe((Number(t2) - Number(t1) + Number(t3) - Number(t4)) / 2);
       expect(delay_ms).toBeGreaterThanOrEqual(0);
-      // One machine, one clock: the truth is 0.
+      // All regions share this machine's clock, so the true offset is 0.
       expect(Math.abs(Number(offset_ms))).toBeLessThanOrEqual(Number(error_bound_ms));
     }
   });

@@ -1,4 +1,4 @@
-/** Transactions through the real objects: compared, carried out altogether or not at all, and shown as `/kv` shows keys. */
+/** Tests transactions through the real objects: comparisons, atomicity, and results in the format of `/kv`. */
 import { describe, expect, it } from "vitest";
 import { expectProblem, freshNamespace, get, jsonIn, postJson, problemIn, put, send, until, valueOf } from "./api.ts";
 

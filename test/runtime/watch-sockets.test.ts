@@ -1,6 +1,6 @@
 /**
- * `/watch` as a WebSocket, through the real objects: the same guarantees as a stream, asleep and awake, with clients that
- * do not acknowledge, talk nonsense, or come from where they may not.
+ * Tests `/watch` over WebSockets through the real objects. The guarantees of streams also hold across hibernation.
+ * Includes clients that do not acknowledge, send invalid messages, or have a forbidden origin.
  */
 import {
   createExecutionContext,
@@ -23,7 +23,7 @@ const remove = async (ns: string, key: string): Promise<Response> => send("DELET
 const revisionsIn = ({ events }: Message): readonly unknown[] =>
   (events as readonly Message[]).map(({ modRevision }) => modRevision);
 const keysIn = ({ events }: Message): readonly string[] => (events as readonly Message[]).map(({ key }) => String(key));
-/** The replica that holds the sockets: the nearest one, which is the first without a place. */
+/** Evicts the replica with the sockets. Without a client location, that is the first region's. */
 const sleep = async (ns: string): Promise<void> => evictDurableObject(replicaOf(ns));
 
 afterEach(() => void vi.useRealTimers());
@@ -183,7 +183,7 @@ describe("a replica with sockets", () => {
     await sleep(ns);
     for (const { socket } of sockets) socket.send("ping");
     for (const socket of sockets) expect(await socket.nextText()).toBe("pong");
-    // Nothing of the instance before is left, and the sockets are.
+    // The object's memory is gone, but its sockets remain.
     expect(await mark()).toBeUndefined();
     await sleep(ns);
     await put(`${ns}/kv/1`, "x");
@@ -258,7 +258,7 @@ describe("a client that does not acknowledge", () => {
     expect(await socket.progress()).toMatchObject({ type: "progress", revision: most + 6, next: String(most + 2) });
     await sleep(ns);
     expect(await socket.progress()).toMatchObject({ type: "progress", next: String(most + 2) });
-    // All that was left is one message: it was never queued.
+    // The remaining events come in one message, so they were never queued.
     socket.send({ type: "ack", next: told[0]?.["next"] });
     expect(revisionsIn(await socket.events())).toEqual([18, 19, 20, 21, 22]);
   });
@@ -313,7 +313,7 @@ describe("what a client may not say", () => {
     expect(await socket.next()).toEqual({ type: "error", detail: expect.stringMatching(/\w+/) as unknown });
     const [closed, reason] = await socket.closed;
     expect([closed, reason]).toEqual([code, expect.stringMatching(/\w+/)]);
-    // Nobody else minds.
+    // Other sockets are not affected.
     expect(await other.progress()).toMatchObject({ type: "progress" });
   });
 });

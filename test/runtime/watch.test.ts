@@ -14,7 +14,7 @@ const eventsIn = ({ data }: Told) => data["events"] as readonly Readonly<Record<
 const keysIn = (told: Told): readonly string[] => eventsIn(told).map(({ key }) => String(key));
 
 afterEach(async () => {
-  // What still waits at a replica goes with it.
+  // This also ends the requests that still wait at replicas.
   await abortAllDurableObjects();
 });
 
@@ -100,7 +100,7 @@ describe("GET /watch", () => {
     const heard: string[] = [];
     while (heard.length < keys.length) heard.push(...keysIn(await stream.changes()));
     expect(heard.toSorted()).toEqual(keys);
-    // Nothing else was told before this.
+    // No other event may arrive before this one.
     await put(`${ns}/kv/${keys[0]}`, "last");
     expect(eventsIn(await stream.changes())).toMatchObject([{ key: keys[0], value: "last" }]);
     await stream.close();
@@ -193,7 +193,7 @@ describe("GET /watch", () => {
       told.push(Number(data["revision"]));
       if (count % 9 !== 0 || told.length === 160) continue;
       await stream.close();
-      // The query says where it began; the header says where it goes on.
+      // The query has the original start. The header has the position to resume from.
       stream = await Stream.open(ns, `?prefix=w/${count % 2 === 0 ? "&revision=1" : ""}`, stream.lastId);
     }
     await writers;

@@ -19,7 +19,7 @@ export class Stream {
   readonly response: Response;
   readonly #reader: ReadableStreamDefaultReader<Uint8Array>;
   #text = "";
-  /** As a browser keeps it, for the next time. */
+  /** The last event id, which a browser keeps for reconnecting. */
   lastId: string | null = null;
 
   constructor(response: Response) {
@@ -87,12 +87,12 @@ export class Socket extends ClientEnd {
     return JSON.parse(String(await this.first(isMessage))) as Message;
   }
 
-  /** The next that is no message: an answer to a ping. */
+  /** The next plain text, which is the answer to a ping. */
   async nextText(): Promise<string> {
     return String(await this.first((data) => !isMessage(data)));
   }
 
-  /** Messages that have come and were not asked for yet. */
+  /** The number of unread messages. */
   get pending(): number {
     return this.count(isMessage);
   }
@@ -105,7 +105,7 @@ export class Socket extends ClientEnd {
     return message as Message & { readonly events: readonly Message[]; readonly next: string };
   }
 
-  /** Asks how far it was told, and waits for the answer; there must be nothing else to hear. */
+  /** Requests the watch's progress, and waits for it. No other message may arrive. */
   async progress(): Promise<Message> {
     this.send({ type: "progress" });
     return this.next();
@@ -115,7 +115,7 @@ export class Socket extends ClientEnd {
 export const replicaOf = (ns: string, region = "wnam"): DurableObjectStub =>
   env.REPLICA.get(env.REPLICA.idFromName(`${ns.slice("/ns/".length)}/${region}`));
 
-/** Has an operation carried out that has no door of its own here. */
+/** Applies a store operation directly, without a route. */
 async function carryOut(ns: string, operation: Operation): Promise<number> {
   const context = contextWith((real) => real, ns);
   const { reply } = await askReplicas(context, {

@@ -48,11 +48,11 @@ export async function ground(options: SynodOptions = {}): Promise<Ground> {
   return { namespace, proxy, client, other, ask };
 }
 
-/** Takes the clocks and timers of this process into the test's hand. The network stays real. */
+/** Fakes the clocks and timers of this process. The network stays real. */
 export const holdTime = (): unknown =>
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance", "Date"] });
 
-/** Lets time pass until `work` is done. While Synod owes an answer, time stands still: a busy machine changes nothing. */
+/** Advances time until `work` is done. Time stops during requests to Synod, so machine load has no effect. */
 export async function passTimeUntil<Result>(proxy: FaultyProxy, work: Promise<Result>): Promise<Result> {
   let isDone = false;
   const end = (): void => {
@@ -72,7 +72,7 @@ const turn = async (): Promise<void> =>
     setImmediate(resolve);
   });
 
-/** Lets the network answer while time stands still, until `isSo` and what follows from it has happened. */
+/** Processes network events with time stopped, until `isSo` is true and its effects have run. */
 export async function seen(isSo: () => boolean): Promise<void> {
   while (!isSo()) await turn();
   for (let turns = 0; turns < 50; turns += 1) await turn();

@@ -1,4 +1,4 @@
-/** Locks and elections: nobody goes on with a lock that another client may have. */
+/** Locks and elections: a client stops using a lock as soon as another client may hold it. */
 import { describe, expect, it, vi } from "vitest";
 import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";
 

@@ -1,4 +1,4 @@
-/** What a program that uses the client notices of it: it starts and ends by itself. */
+/** A program that uses the client starts normally, and exits by itself. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { resolve } from "node:path";

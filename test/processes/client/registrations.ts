@@ -1,4 +1,4 @@
-/** Registrations and lookups: both survive an outage, and say what they know. */
+/** Registrations and lookups survive an outage, and report their state. */
 import { describe, expect, it, vi } from "vitest";
 import type { RegistrationState } from "../../../src/client/index.ts";
 import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";

@@ -79,7 +79,7 @@ describe("a watch", () => {
       if (places.length === 3) break;
     }
     await other.put("last", "");
-    // Halfway through a revision its changes are told again.
+    // Resuming within a revision repeats its changes.
     const resumed = places.map(async (place) => nextOf(client.watch(everything, { place })));
     expect(await Promise.all(resumed)).toEqual(["put a 3", "put a 3", "put last 4"]);
   });
@@ -103,7 +103,7 @@ describe("a watch", () => {
     await other.put("third", "");
     const { value } = await changes.next();
     const place = value?.place ?? "";
-    // An empty store stands behind the same address.
+    // The same address now leads to an empty store.
     proxy.redirect = (path) => path.replace(all.namespace, `${all.namespace}-new`);
     proxy.cut();
     await expect(changes.next()).rejects.toMatchObject({ code: "reset" });

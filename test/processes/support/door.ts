@@ -1,7 +1,4 @@
-/**
- * A stranger at the internal door of a region: a runtime of its own that calls it as the other regions' do, with whatever it
- * is told to say.
- */
+/** A separate runtime that calls a region's internal entrypoint like another region, with arguments from the test. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compatibilityDate } from "../../../scripts/runtime/bundle.ts";
@@ -20,7 +17,7 @@ const worker = `export default {
   },
 };`;
 
-/** @param door the path of its socket. */
+/** @param door the path of the entrypoint's socket. */
 const config = (door: string): string => `using Workerd = import "/workerd/workerd.capnp";
 const config :Workerd.Config = (
   services = [

@@ -1,6 +1,6 @@
 /**
- * Stands between a client and Synod, and makes the faults of a network: refuses, cuts, ends, silences or loses answers.
- * Notes each request, and when its client has gone. Listens on loopback only.
+ * A proxy between a client and Synod that refuses requests, and cuts, ends, stalls or drops answers. Records each
+ * request and its end. Listens on loopback only.
  */
 import { once } from "node:events";
 import { createServer, request } from "node:http";
@@ -27,7 +27,7 @@ export class FaultyProxy {
   redirect: (path: string) => string = (path) => path;
   /** While true, no byte of an answer reaches a client, and no connection ends. */
   isSilent = false;
-  /** Of all answers that reached a client. */
+  /** The total size of the answers that reached clients. */
   passedBytes = 0;
   /** The number of requests that Synod has received and not answered. */
   unanswered = 0;

@@ -1,13 +1,13 @@
 /**
- * A cluster's gateways as its clients see them: requests that never wait for ever, and what became of a write. Used by the
- * survival tests and by the benchmarks that kill regions; knows HTTP and nothing behind it.
+ * An HTTP client for a cluster's gateways, with timeouts and the outcomes of writes. Used by the survival tests and by
+ * the benchmarks that kill regions.
  */
 import type { Cluster } from "../../../scripts/runtime/cluster.ts";
 
-/** A client gives up after this long: twice what is promised, so that an answer in time is never missed. */
+/** The client's timeout. It is twice the guaranteed time, so a timely answer is never missed. */
 const patienceMs = 10_000;
 
-/** What the writer of a key may know afterwards (SPEC U1). */
+/** The outcome of a write, as its client knows it (SPEC U1). */
 export type Told =
   | { readonly type: "acknowledged"; readonly revision: number }
   | { readonly type: "not-applied" }
@@ -51,7 +51,7 @@ export async function putKey(gateway: string, key: string, value: string): Promi
     if (response.ok && said.revision !== undefined) return { type: "acknowledged", revision: said.revision };
     return { type: said.outcome === "not-applied" ? "not-applied" : "unknown" };
   } catch (error) {
-    // Nobody listened: nothing was sent. Whatever else went wrong may have gone wrong on the way back.
+    // A refused connection means that nothing was sent. After any other error the outcome is unknown.
     const { cause } = error as { readonly cause?: { readonly code?: string } };
     return { type: cause?.code === "ECONNREFUSED" ? "not-applied" : "unknown" };
   }

@@ -1,4 +1,4 @@
-/** Stands between a program and Synod: passes requests on, and loses answers as a bad network does. */
+/** A proxy between a program and Synod that forwards requests and drops selected answers. */
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";

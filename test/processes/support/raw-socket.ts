@@ -1,4 +1,4 @@
-/** A WebSocket client that may misbehave: it reads only when it is told to, and can vanish without a word. */
+/** A WebSocket client that can misbehave. It reads only on demand, and can disconnect without a close frame. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 
@@ -24,7 +24,7 @@ export class RawSocket {
     socket.on("data", (bytes) => (this.#heard = Buffer.concat([this.#heard, bytes]).subarray(-65_536)));
   }
 
-  /** The end of what was heard. A close frame is the last: its code and reason. */
+  /** The last received bytes. After a close frame they end with its code and reason. */
   get heard(): string {
     return this.#heard.toString("latin1");
   }

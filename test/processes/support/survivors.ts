@@ -1,6 +1,6 @@
 /**
- * What must hold when the worst is over: nothing acknowledged is lost, nothing refused has happened, and all replicas hold
- * the same. Throws with the writes that broke a promise.
+ * Checks a cluster after faults: acknowledged writes exist, refused writes do not, and all replicas are equal. The
+ * error lists the offending writes.
  */
 import type { Cluster } from "../../../scripts/runtime/cluster.ts";
 import { ask, eventually, statusOf, urlOf, type Status } from "./gateway.ts";
@@ -33,7 +33,7 @@ async function keysAt(gateway: string, prefix: string): Promise<ReadonlyMap<stri
   return entries;
 }
 
-/** What a write was told against what is there; null when both agree. */
+/** Compares a write's reported outcome with the stored entry. Null if they agree. */
 function complaintAbout({ key, value, told }: Write, entry: Entry | undefined): string | null {
   switch (told.type) {
     case "unknown":

@@ -1,6 +1,6 @@
 /**
- * Clients that write without pause: each puts one key after the other through its region's gateway, each key once, and
- * remembers what it was told. Nothing is ever written a second time, so whatever was acknowledged stays to be looked for.
+ * Clients that write continuously through their region's gateway, and record the outcomes. Each key is written once, so
+ * every acknowledged write can be verified later.
  */
 import type { Cluster } from "../../../scripts/runtime/cluster.ts";
 import { eventually, pause, putKey, urlOf, type Told } from "./gateway.ts";
@@ -43,7 +43,7 @@ export class Writers {
     );
   }
 
-  /** Waits until each of the regions has so many more writes acknowledged. */
+  /** Waits for `writes` more acknowledged writes in each of the regions. */
   async progress(regions: readonly string[], writes: number): Promise<void> {
     const since = performance.now();
     await eventually(`${writes} more acknowledged writes in each of ${regions.join(", ")}`, async () => {
@@ -65,7 +65,7 @@ export class Writers {
     });
   }
 
-  /** How many writes were told what. */
+  /** The number of writes by outcome. */
   summary(): string {
     const told = Map.groupBy(this.writes, (write) => write.told.type);
     return [...told].map(([type, writes]) => `${writes.length} ${type}`).join(", ");
