@@ -18,7 +18,7 @@ if (installed && !client) {
   console.warn(`SKIPPED: etcd3gw is not installed: apt-get install ${packages.etcd3gw}`);
 }
 
-describe.skipIf(!installed)("the etcd door", () => {
+describe.skipIf(!installed)("the etcd API", () => {
   let etcd: Server;
   let synod: Server;
 

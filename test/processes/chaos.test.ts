@@ -52,7 +52,7 @@ const withLocalReadsAsOthers = (recording: Recording): Recording =>
     reads: recording.reads.map((read) => ({ ...read, consistency: "linearizable" as const })),
   });
 
-describe("a short storm", () => {
+describe("a short chaos run", () => {
   let result: Result;
   beforeAll(async () => {
     result = await storm(
@@ -85,7 +85,7 @@ describe("a short storm", () => {
     expect(judgeLinearizability(withLocalReadsAsOthers(result.recording)).verdict).toBe("violated");
   });
 
-  it("is judged by a checker that notices claims of success for writes that nobody knows of", () => {
+  it("is caught when it claims success for writes with unknown outcome", () => {
     let last = 0;
     const writes = result.recording.writes.map((write) => {
       const told = claimed(write.told, last);
@@ -97,7 +97,7 @@ describe("a short storm", () => {
   });
 });
 
-describe("a storm with a broken twin", () => {
+describe("a chaos run with a twin", () => {
   it("ends in a violation", { timeout: patienceMs }, async () => {
     const { verdict, findings } = await storm(
       { seed: 2, minutes: 0.06, twin: "stale-reads" },
@@ -208,7 +208,7 @@ const recorded = (parts: Partial<Recording>): Recording => Object.assign(new Rec
 const violated = (...findings: readonly Finding[]): readonly string[] =>
   findings.filter(({ verdict }) => verdict === "violated").map(({ check }) => check);
 
-describe("the judges", () => {
+describe("the checks of a chaos run", () => {
   const honest = recorded({
     writes: [put(0, "1", made(1)), put(10, "2", made(2)), put(11, "3", { type: "not-applied" })],
     reads: [

@@ -209,7 +209,7 @@ describe("npm run cluster", () => {
     expect(await cluster.exit).toBe(0);
   });
 
-  it("takes its regions and their doors with it when it is killed, wherever temporary files lie", async () => {
+  it("removes its regions and their sockets when it is killed, with any temporary directory", async () => {
     const data = join(directory, "killed");
     // Too long for the path of a socket, and no ASCII.
     vi.stubEnv("TMPDIR", join(directory, "für Vorläufiges".repeat(6)));

@@ -233,7 +233,7 @@ describe("synod watch", () => {
   });
 });
 
-describe("single questions", () => {
+describe("single requests", () => {
   it("print the answer and nothing else", async () => {
     await synod.register("web", { instance: "web-1", address: "10.0.0.1", port: 80 });
     const [decided, time, services, status] = await Promise.all([

@@ -71,7 +71,7 @@ describe("with three acceptors and three replicas", () => {
     expect([rowsWrittenIn(local), requestsIn(local)]).toEqual([0, 10]);
   });
 
-  it("nobody asks for anything: no request, no row, no alarm, no timer", async () => {
+  it("without clients: no request, no row, no alarm, no timer", async () => {
     const client = await led("idle");
     const counts = await synod.count(async () => synod.quiet());
     expect([requestsIn(counts), rowsWrittenIn(counts), rowsReadIn(counts)]).toEqual([0, 0, 0]);

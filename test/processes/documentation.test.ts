@@ -41,7 +41,7 @@ afterAll(async () => {
 describe.each(["README.md", tutorial])("the commands of %s", (page) => {
   const name = page.toLowerCase().replaceAll(/[^a-z]+/g, "-");
 
-  it("give the answers that stand beside them", () => {
+  it("give the documented answers", () => {
     const commands = commandsOf(page).flat();
     const lines = commands.map(
       ({ line }) => `${line.replace("http://127.0.0.1:8787", namespace(name))}\nprintf '\\036'`,

@@ -46,7 +46,7 @@ async function send(method: string, path: string, body?: string, hangsUpAfterMs?
   });
 }
 
-it("answers everybody who stays, and each with its own", async () => {
+it("gives each remaining client its own answer", async () => {
   const writes: Promise<void>[] = [];
   for (let round = 0; round < 8; round += 1) {
     for (let client = 0; client < 48; client += 1) {

@@ -65,7 +65,7 @@ const run = (program: string): readonly string[] => [
   program,
 ];
 
-it("neither waits nor grows when nobody reads its pipe, and ends", async () => {
+it("neither waits nor grows when its pipe is not read, and ends", async () => {
   const program = writeChatter();
   await expectToEnd(program, run(program));
 });

@@ -220,7 +220,7 @@ describe("the examples", () => {
     expect(await (await fetch(path, { headers: { authorization: "Bearer secret" } })).text()).toBe("2");
   });
 
-  it("worker: a client without the token is told so after one request", async () => {
+  it("worker: a client without the token gets an error after one request", async () => {
     const counted = vi.fn<typeof fetch>(fetch);
     await expect(new Synod(`${url}/synod`, { fetch: counted }).get("a")).rejects.toThrow("option `token`");
     expect(counted).toHaveBeenCalledOnce();

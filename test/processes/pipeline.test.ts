@@ -21,7 +21,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it("[X1] loses no acknowledged write and carries out none twice, whoever dies", async () => {
+it("[X1] loses no acknowledged write and applies none twice, whichever region dies", async () => {
   const client = new Pipeline({ url: urlOf(cluster, "enam"), resend: true, window: 200, timeoutMs: 60_000 });
   const total = 10_000;
   let done = 0;

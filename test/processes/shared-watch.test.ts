@@ -89,7 +89,7 @@ async function allTold(watchers: readonly Watcher[], expected: readonly number[]
   for (const watcher of watchers) expect(revisionsOf(watcher)).toEqual(expected);
 }
 
-it("[N1] [N2] [N3] tells all who stay of everything, once and in order", async () => {
+it("[N1] [N2] [N3] delivers every change to the remaining clients, once and in order", async () => {
   const begun = await put("shared/before");
   const all = await opened(30, "prefix=shared/");
   const written: number[] = [];
@@ -127,7 +127,7 @@ it("[N1] [N2] [N3] tells all who stay of everything, once and in order", async (
   for (const watcher of ends) watcher.hangUp();
 }, 120_000);
 
-it("[N2] tells the others when whoever asked for them hangs up while all wait", async () => {
+it("[N2] serves the waiting clients when the one that made the shared request disconnects", async () => {
   const [asks, ...others] = await opened(10, "key=quiet");
   // The watch requests are now pending.
   for (let i = 0; i < 3; i += 1) await put("elsewhere");

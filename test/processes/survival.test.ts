@@ -84,7 +84,7 @@ describe("a killed region", () => {
     await nothingLost(cluster, [leader], writers);
   }, 90_000);
 
-  it("[F6] keeps new namespaces from being founded, not the founded ones from working", async () => {
+  it("[F6] blocks the initialization of new namespaces, while existing ones work", async () => {
     expect((await put(`${url("enam")}/ns/early/kv/a`, "1")).status).toBe(201);
     await kill("weur");
     const refused = await put(`${url("enam")}/ns/late/kv/refused`, "1");
@@ -134,7 +134,7 @@ describe("all regions", () => {
     await nothingLost(cluster, all, writers);
   }, 120_000);
 
-  it("are judged by a check that notices what is lost, changed or did happen", async () => {
+  it("are verified by a check that detects lost, changed and wrongly applied writes", async () => {
     const writers = new Writers(cluster, "forged/", ["wnam"], 1);
     await writers.progress(["wnam"], 1);
     await writers.stop();
@@ -282,7 +282,7 @@ describe("a leader", () => {
 });
 
 describe("a decision", () => {
-  it("[C2] is one for a hundred clients who want a hundred things", async () => {
+  it("[C2] has one value for a hundred clients with different proposals", async () => {
     const clients = Array.from({ length: 100 }, (_, i) => ({ region: all[i % all.length] ?? "wnam", value: `v${i}` }));
     const answers = await Promise.all(
       clients.map(async ({ region, value }) => {
@@ -308,7 +308,7 @@ describe("a decision", () => {
   }, 60_000);
 });
 
-describe("the internal door", () => {
+describe("the internal entrypoint", () => {
   const here = { namespace: "default", region: "wnam" };
   const files = mkdtempSync(join(tmpdir(), "synod-stranger-"));
   let stranger: Stranger;

@@ -92,7 +92,7 @@ async function follow(
   }
 }
 
-it("tells WebSockets at every region's gateway the same, in the same order", async () => {
+it("delivers the same events in the same order to WebSockets at every gateway", async () => {
   const clients = await Promise.all(regions.map(async (region) => opened(region, "prefix=all/")));
   const written = await Promise.all(
     Array.from({ length: 30 }, async (_, i) => putKey(url(regions[i % 3] ?? "wnam"), `all/${i}`, "x")),
@@ -105,7 +105,7 @@ it("tells WebSockets at every region's gateway the same, in the same order", asy
   }
 }, 60_000);
 
-it("[N3] goes on at another region's gateway when the one before dies, with nothing lost or told twice", async () => {
+it("[N3] resumes at another region's gateway after a crash, without lost or repeated events", async () => {
   await putKey(url("wnam"), "before", "x");
   const told: number[] = [];
   const acknowledged: number[] = [];
@@ -140,7 +140,7 @@ it("[N3] goes on at another region's gateway when the one before dies, with noth
   await cluster.restart("weur");
 }, 120_000);
 
-it("says that it does not know while its region is cut off, and tells what it missed afterwards", async () => {
+it("reports uncertainty while its region is cut off, and delivers the missed events afterwards", async () => {
   const client = await opened("weur", "key=cut");
   const others = ["wnam", "enam"] as const;
   for (const other of others) {

@@ -86,7 +86,7 @@ describe("a deployment that makes no sense", () => {
   });
 });
 
-describe("the internal door", () => {
+describe("the internal entrypoint", () => {
   const door = (bindings: Partial<Bindings> = {}): RegionEntrypoint =>
     new RegionEntrypoint(createExecutionContext(), { ...env, SYNOD_SECRET: "s3", ...bindings });
   const here = { namespace: "default", region: "wnam" };
@@ -236,7 +236,7 @@ describe("a web page", () => {
     expect(refused.headers.get("access-control-allow-origin")).toBe("https://elsewhere.test");
   });
 
-  it("is told beforehand what it may send, without a token", async () => {
+  it("gets a preflight answer without a token", async () => {
     const asked = {
       "access-control-request-method": "PUT",
       "access-control-request-headers": "authorization, if-match",

@@ -24,7 +24,7 @@ async function resultsOf(response: Response): Promise<readonly Result[]> {
 const putOf = (key: string, value = "x") => ({ put: { key, value } });
 
 describe("POST /batch", () => {
-  it("answers each operation as its own door would", async () => {
+  it("answers each operation as its own route would", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/there`, "1");
     const results = await resultsOf(
@@ -84,7 +84,7 @@ describe("POST /batch", () => {
     expect((await get(`${ns}/kv/a`)).status).toBe(404);
   });
 
-  it("ties keys to a lease, and refuses one that nobody granted, each by itself", async () => {
+  it("ties keys to a lease, and refuses an unknown lease, for each operation separately", async () => {
     const ns = freshNamespace();
     await postJson(`${ns}/leases`, { ttl: 60, id: "7" });
     const tied = (key: string, lease: string) => ({ put: { key, value: "x", lease } });
@@ -194,7 +194,7 @@ describe("a batch that one replica cannot help with", () => {
     ]);
   });
 
-  it("[U1] is a problem as a whole when nobody answers", async () => {
+  it("[U1] fails as a whole when no replica answers", async () => {
     await expect(askBatch(answering([null, null, null]), [read] as never)).rejects.toMatchObject({ code: "no-quorum" });
   });
 });

@@ -75,7 +75,7 @@ async function endPatience(ns: string): Promise<void> {
 }
 
 describe.concurrent("an HTTP check", () => {
-  it("is critical until it was run, then what its server says", { timeout: 60_000 }, async () => {
+  it("is critical until its first run, and then follows its server's answer", { timeout: 60_000 }, async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "all is well" });
@@ -93,7 +93,7 @@ describe.concurrent("an HTTP check", () => {
     expect(await untilStatus(ns, "critical")).toContain("no answer within 1000 ms");
   });
 
-  it("asks as it was told, and reads no more than it keeps", { timeout: 60_000 }, async () => {
+  it("sends the configured request, and reads no more than it keeps", { timeout: 60_000 }, async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "x".repeat(1_000_000) });
@@ -107,7 +107,7 @@ describe.concurrent("an HTTP check", () => {
     });
   });
 
-  it("changes its mind after as many results as it was told", { timeout: 60_000 }, async () => {
+  it("changes its status after the configured number of results", { timeout: 60_000 }, async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -153,7 +153,7 @@ describe.concurrent("an HTTP check", () => {
     expect(left).toEqual({ alarm: null, tables: [] });
   });
 
-  it("of an instance that stands elsewhere is run from the nearest region", { timeout: 60_000 }, async () => {
+  it("of an instance outside the deployed regions is run from the nearest one", { timeout: 60_000 }, async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -184,7 +184,7 @@ describe.concurrent("an HTTP check", () => {
 });
 
 describe.concurrent("a TCP check", () => {
-  it("passes as long as somebody listens", { timeout: 60_000 }, async () => {
+  it("passes while the port is open", { timeout: 60_000 }, async () => {
     const ns = freshNamespace();
     const port = await listen();
     const check = { kind: "tcp", host: "127.0.0.1", port, interval: 1 };
@@ -255,7 +255,7 @@ async function costsOf(ns: string): Promise<Costs> {
   return costs;
 }
 
-describe.concurrent("what checks cost that say the same", () => {
+describe.concurrent("the cost of checks with unchanged results", () => {
   it("is a request each, one alarm for all of a moment, and a look now and then", { timeout: 60_000 }, async () => {
     const ns = freshNamespace();
     const targets = Array.from({ length: 5 }, freshTarget);
@@ -294,7 +294,7 @@ describe("a check that must not be run", () => {
     expect(await leftOf(ns)).toEqual({ alarm: null, tables: [] });
   });
 
-  it("is refused before it is written when nobody is there to run it", async () => {
+  it("is refused before it is written if no Checker can run it", async () => {
     const context = contextWith((real) => ({
       call: async (port, address, payload, timeoutMs) =>
         port === "checker" ? null : real.call(port, address, payload, timeoutMs),

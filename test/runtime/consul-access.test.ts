@@ -30,6 +30,6 @@ it.each([
   expect([status, text]).toEqual([403, "Permission denied: send the deployment's token as X-Consul-Token"]);
 });
 
-it("takes a token in the query string at no other door", async () => {
+it("accepts a token in the query string on no other route", async () => {
   expect((await at("/status?token=right")).status).toBe(401);
 });

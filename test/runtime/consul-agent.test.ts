@@ -76,7 +76,7 @@ describe("PUT /v1/agent/service/register", () => {
     });
   });
 
-  it("keeps what checks say, and checks that are not sent unless ?replace-existing-checks", async () => {
+  it("keeps check results, and omitted checks unless ?replace-existing-checks", async () => {
     const consul = new Consul();
     await consul.done("agent/service/register", { ...web, Checks: [{ TTL: "1h" }, { TTL: "1h" }] });
     await consul.done("agent/check/pass/service:web-1:1");
@@ -110,7 +110,7 @@ describe("PUT /v1/agent/service/register", () => {
     expect(await consul.indexed("health/service/web")).toEqual(before);
   });
 
-  it("keeps the checks of all who register the same service at the same time", async () => {
+  it("keeps the checks of all concurrent registrations of one service", async () => {
     const consul = new Consul();
     const ids = ["a", "b", "c", "d"];
     await Promise.all(

@@ -87,7 +87,7 @@ describe("PUT /v1/catalog/register", () => {
     expect(await consul.json("sd/prometheus?service=db")).toMatchObject([{ targets: ["10.0.0.9:5432"] }]);
   });
 
-  it("sets what a check says by registering it again, and changes nothing by repeating itself", async () => {
+  it("sets a check's result by registering it again, and changes nothing on a repeat", async () => {
     const consul = new Consul();
     const check = { CheckID: "c", Name: "c", ServiceID: "web-1", Status: "passing", Output: "fine" };
     const all = { ...node, Service: web, Check: check };

@@ -8,7 +8,7 @@ import type { Json } from "./consul-registry.ts";
 const unknownSession = "00000000-0000-4000-8000-000000000000";
 
 describe("words that clients look for", () => {
-  it("stand at the beginning of the answer for a session that has ended", async () => {
+  it("begin the answer for a session that has ended", async () => {
     const response = await putText(`${freshNamespace()}/v1/kv/leader?acquire=${unknownSession}`, "me");
     expect([response.status, await response.text()]).toEqual([500, `invalid session "${unknownSession}"`]);
   });
@@ -31,7 +31,7 @@ describe("words that clients look for", () => {
   });
 });
 
-describe("a store that nobody has written to", () => {
+describe("a store that was never written", () => {
   it("has a leader, so that probes let clients write", async () => {
     const leader = await new Consul().json<string>("status/leader");
     expect(leader).toMatch(/^[a-z-]+\.synod:8300$/);

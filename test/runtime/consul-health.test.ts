@@ -220,7 +220,7 @@ describe("a blocking query", () => {
     expect(gone.index).toBeGreaterThan(there.index);
   });
 
-  it("is woken by a check of the node that its instances stand on", async () => {
+  it("is woken by a check of its instances' node", async () => {
     const consul = new Consul();
     await consul.done("catalog/register", { Node: "n1", Address: "10.0.0.1", Service: { Service: "db" } });
     const db = await consul.indexed("health/service/db?passing");
@@ -266,7 +266,7 @@ describe("a blocking query", () => {
 });
 
 describe("a check with a TTL", () => {
-  it("is critical once nobody has refreshed it for so long, and passing again when somebody does", async () => {
+  it("is critical after its TTL without a refresh, and passing after the next one", async () => {
     const consul = new Consul();
     await consul.done("agent/service/register", { Name: "web", Check: { TTL: "1s", Status: "passing" } });
     const { index } = await consul.indexed("health/service/web?passing");

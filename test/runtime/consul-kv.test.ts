@@ -51,7 +51,7 @@ describe("a key", () => {
     expect(pretty.endsWith("]\n")).toBe(true);
   });
 
-  it("is the same one at every door", async () => {
+  it("is the same in every API", async () => {
     const ns = freshNamespace();
     await consul("PUT", `${ns}/v1/kv/one?flags=3`, "consul");
     expect(await valueOf(await get(`${ns}/kv/one`))).toBe("consul");
@@ -67,7 +67,7 @@ describe("a key", () => {
     expect(shown["count"]).toBe("2");
   });
 
-  it("whose content stays the same keeps its index, and wakes nobody", async () => {
+  it("whose content stays the same keeps its index, and wakes no query", async () => {
     const ns = freshNamespace();
     await consul("PUT", `${ns}/v1/kv/a?flags=1`, "x");
     expect(await consul("PUT", `${ns}/v1/kv/a?flags=1`, "x")).toBe(true);
@@ -106,7 +106,7 @@ describe("cas", () => {
     expect(said.filter((one) => one === true)).toHaveLength(1);
   });
 
-  it("counts what many add to one key", async () => {
+  it("counts the increments of many clients on one key", async () => {
     const ns = freshNamespace();
     await consul("PUT", `${ns}/v1/kv/count`, "0");
     const add = async (): Promise<void> => {
@@ -153,7 +153,7 @@ describe("a prefix", () => {
     expect(all.every(({ Value }) => Value.length === 4 * Math.ceil(value.length / 3))).toBe(true);
   });
 
-  it("goes altogether, with what stood beside its keys", async () => {
+  it("is deleted completely, with the metadata of its keys", async () => {
     const ns = freshNamespace();
     const session = await newSession(ns);
     await consul("PUT", `${ns}/v1/kv/t/a?acquire=${session}`, "x");
@@ -267,7 +267,7 @@ describe("bad input", () => {
     expect((await get(`${ns}/v1/kv/?recurse`)).status).toBe(404);
   });
 
-  it("tells the methods that a path takes", async () => {
+  it("lists the methods of a path", async () => {
     expect((await send("POST", "/v1/kv/a")).headers.get("allow")).toBe("GET,PUT,DELETE");
     expect((await send("OPTIONS", "/v1/kv/a")).headers.get("allow")).toBe("GET,PUT,DELETE");
   });

@@ -19,7 +19,7 @@ describe("GET /v1/sd/prometheus", () => {
     await add("d", "db", "passing", { Address: "db.internal", Port: 0 });
   });
 
-  it("tells the healthy ones, with their labels", async () => {
+  it("returns the healthy ones, with their labels", async () => {
     const [db, a, b, ...more] = await consul.json("sd/prometheus");
     expect(more).toEqual([]);
     expect(db).toMatchObject({ targets: ["db.internal"] });

@@ -188,7 +188,7 @@ describe("a lock", () => {
 });
 
 describe("events", () => {
-  it("are told to who asks, in order, and wake who waits", async () => {
+  it("are listed in order, and wake blocking queries", async () => {
     const ns = freshNamespace();
     const fired = await consul<Json>("PUT", `${ns}/v1/event/fire/deploy?service=web&tag=v1`, "now");
     expect(fired).toMatchObject({
@@ -228,7 +228,7 @@ describe("many large events", () => {
 });
 
 describe("who is here", () => {
-  it("is told as a leader, peers, members, and oneself", async () => {
+  it("is reported as leader, peers, members and self", async () => {
     const ns = freshNamespace();
     await consul("PUT", `${ns}/v1/kv/a`, "x");
     const peers = await consul<readonly string[]>("GET", `${ns}/v1/status/peers`);

@@ -49,7 +49,7 @@ describe("a transaction", () => {
     expect(await txn(ns, { Verb: "delete", Key: "a" })).toEqual({ Results: null, Errors: null });
   });
 
-  it("that fails changes nothing, and tells all that failed", async () => {
+  it("that fails changes nothing, and reports all failures", async () => {
     const ns = freshNamespace();
     await consul("PUT", `${ns}/v1/kv/a`, "1");
     const session = await newSession(ns);

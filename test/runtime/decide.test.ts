@@ -62,7 +62,7 @@ async function founded(): Promise<string> {
 }
 
 describe("deciding", () => {
-  it("needs no more than a majority, and waits for nobody else", async () => {
+  it("waits only for a majority", async () => {
     const ns = await founded();
     const { context } = losing(ns, (region) => region === "wnam");
     expect(await decide(context, "a")).toBe("a");
@@ -77,7 +77,7 @@ describe("deciding", () => {
     expect(await ask(losing(ns, nothingLost).context)).toBeNull();
   });
 
-  it("[U1] does not know once its value left; whoever asks completes it", async () => {
+  it("[U1] has an unknown outcome once its value was sent, and a later read completes it", async () => {
     const ns = await founded();
     const { context } = losing(ns, (region, { body }) => region !== "wnam" && body.type === "accept", 10);
     expect(await problemOf(decide(context, "a"))).toEqual(["no-quorum", "unknown"]);
@@ -87,7 +87,7 @@ describe("deciding", () => {
     expect(await decide(losing(ns, nothingLost).context, "b")).toBe("a");
   });
 
-  it("[U1] is told what it decided just before time was up, and asks no further question", async () => {
+  it("[U1] reports a decision made just before the deadline, and sends no further request", async () => {
     const ns = await founded();
     let laterMs = 0;
     let accepted = 0;
@@ -111,7 +111,7 @@ describe("deciding", () => {
     expect(valueOf(await decideOnce(pausing, "d", proposal("a")))).toBe("a");
   });
 
-  it("[U1] knows that a value of somebody else's does not make its own possible", async () => {
+  it("[U1] does not count another proposer's value as its own", async () => {
     const ns = await founded();
     const halfway = losing(ns, (region, { body }) => region !== "wnam" && body.type === "accept", 10);
     await problemOf(decide(halfway.context, "a"));
@@ -131,7 +131,7 @@ describe("deciding", () => {
     expect(await decide(losing(ns, nothingLost).context, "b")).toBe("b");
   });
 
-  it("[F2] founds only with all acceptors", async () => {
+  it("[F2] initializes only with all acceptors", async () => {
     const ns = freshNamespace();
     const { context } = losing(ns, (region) => region === "weur");
     expect(await problemOf(decide(context, "a"))).toEqual(["founding-incomplete", "not-applied"]);
@@ -157,7 +157,7 @@ describe("deciding", () => {
     expect(await decide(context, "a")).toBe("a");
   });
 
-  it("[F5] tells each acceptor how far it was seen to have counted", async () => {
+  it("[F5] sends each acceptor its highest observed counter", async () => {
     const ns = await founded();
     const { context, sent } = losing(ns, nothingLost);
     await decide(context, "a");

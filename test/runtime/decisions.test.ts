@@ -6,7 +6,7 @@ const countersOf = async (namespace: string): Promise<readonly number[]> =>
   (await statusOf(namespace)).acceptors.map(({ counter }) => counter);
 
 describe("PUT /decisions/{id}", () => {
-  it("chooses the first proposal, and tells every later one", async () => {
+  it("chooses the first proposal, and returns it to every later one", async () => {
     const ns = freshNamespace();
     const first = await put(`${ns}/decisions/leader`, "me");
     expect(first.status).toBe(201);
@@ -54,7 +54,7 @@ describe("PUT /decisions/{id}", () => {
 });
 
 describe("GET /decisions/{id}", () => {
-  it("answers 404 where nothing was decided, and lets nobody keep that", async () => {
+  it("answers an uncacheable 404 if nothing was decided", async () => {
     const ns = freshNamespace();
     const unfounded = await get(`${ns}/decisions/a`);
     expect(unfounded.headers.get("cache-control")).toBe("no-store");
@@ -113,7 +113,7 @@ describe("bad input to /decisions", () => {
     await expectProblem(await send(method, path), 400, code);
   });
 
-  it("is refused before anything is founded", async () => {
+  it("is refused before the namespace is initialized", async () => {
     const ns = freshNamespace();
     const large = await put(`${ns}/decisions/a`, "x".repeat(64 * 1024 + 1));
     await expectProblem(large, 413, "body-too-large", "not-applied");

@@ -233,7 +233,7 @@ describe("/dns-query as JSON", () => {
     expect(await told("web.service.synod", "A", freshNamespace())).toMatchObject({ Status: 3 });
   });
 
-  it("leaves out who is gone", async () => {
+  it("omits instances that are gone", async () => {
     await putJson(`${ns}/services/brief/brief`, { address: "10.0.0.9", port: 1, ttl: 600 });
     await expect.poll(async () => data("brief.service.synod"), patience).toEqual(["10.0.0.9"]);
     await send("DELETE", `${ns}/services/brief/brief`);
@@ -242,7 +242,7 @@ describe("/dns-query as JSON", () => {
 });
 
 describe("a replica", () => {
-  it("that nobody reaches makes SERVFAIL, and a reason", async () => {
+  it("that is unreachable causes SERVFAIL with a reason", async () => {
     const context = contextWith(() => ({ call: async () => Promise.resolve(null) }));
     const { question: asked } = question("web.service.synod");
     const { reply, comment } = await answerDns(context, asked);
@@ -250,7 +250,7 @@ describe("a replica", () => {
     expect(comment).toBe("no-quorum: no replica answered in time");
   });
 
-  it("that hears of no other marks what it says", async () => {
+  it("that reaches no other marks its answers", async () => {
     const context = contextWith(
       (real) => ({
         ...real,
@@ -267,7 +267,7 @@ describe("a replica", () => {
   });
 });
 
-it("asks for the token, as every door does", async () => {
+it("requires the token, like every route", async () => {
   const closed = { ...env, SYNOD_OPEN: "", SYNOD_TOKEN: "right" };
   const ask = async (headers = {}): Promise<Response> =>
     gateway.fetch(

@@ -12,7 +12,7 @@ async function elected(response: Response): Promise<number> {
 }
 
 describe("an election", () => {
-  it("has one leader, and says who and what it proclaims", async () => {
+  it("has one leader, and returns it with its value", async () => {
     const ns = freshNamespace();
     await expectProblem(await get(election(ns)), 404, "no-leader");
     const won = await campaign(ns, "one");
@@ -50,7 +50,7 @@ describe("an election", () => {
     expect(await jsonIn(await send("DELETE", `${election(ns)}/${first}`))).toMatchObject({ resigned: false });
   });
 
-  it("lets nobody proclaim who only waits", async () => {
+  it("does not let a waiting candidate proclaim", async () => {
     const ns = freshNamespace();
     const first = await elected(await campaign(ns, "one"));
     const waiting = campaign(ns, "two", { wait: 30 });
@@ -91,7 +91,7 @@ describe("an election", () => {
 });
 
 describe("GET /elections/{name}/observe", () => {
-  it("tells who leads now, and whenever that changes", async () => {
+  it("reports the current leader, and every change", async () => {
     const ns = freshNamespace();
     const response = await get(`${election(ns)}/observe`);
     expect(response.headers.get("content-type")).toBe("text/event-stream");

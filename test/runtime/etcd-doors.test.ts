@@ -29,7 +29,7 @@ describe("paths and methods", () => {
     expect((await post("/version")).status).toBe(405);
   });
 
-  it("tells what is wrong with a namespace in etcd's words", async () => {
+  it("reports an invalid namespace in etcd's format", async () => {
     expect(await etcdError(await post("/ns/BAD/v3/kv/range"))).toEqual([400, 3, expect.stringContaining("namespace")]);
   });
 });
@@ -129,7 +129,7 @@ describe("authentication, which is off", () => {
   });
 });
 
-describe("who is let in", () => {
+describe("authentication", () => {
   async function at(bindings: Partial<Bindings>, init: RequestInit, path = "/v3/kv/range"): Promise<Response> {
     const context = createExecutionContext();
     const request = new Request(`http://synod.test${path}`, { method: "POST", body: '{"key":"YQ=="}', ...init });
@@ -169,7 +169,7 @@ describe("who is let in", () => {
     },
   );
 
-  it.each(["/version", "/health", "/livez", "/readyz"])("is told %s before it logs in", async (path) => {
+  it.each(["/version", "/health", "/livez", "/readyz"])("gets %s before it logs in", async (path) => {
     const asked = { method: "GET", body: null };
     expect((await at(closed, asked, path)).status).toBe(200);
     const isStored = path === "/health" || path === "/readyz";

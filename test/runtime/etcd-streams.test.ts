@@ -14,7 +14,7 @@ const kv = (name: string, created: number, modified: number, version: number, va
 });
 
 describe("a watch", () => {
-  it("tells what happened since a revision, and goes on", async () => {
+  it("delivers the events since a revision, and continues", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "1");
     const create_request = { key: b64("a"), start_revision: "2", prev_kv: true };
@@ -61,7 +61,7 @@ describe("a watch", () => {
     await watch.close();
   });
 
-  it("tells a revision that does not fit one message in one all the same, or in fragments", async () => {
+  it("sends an oversized revision in one message, or in fragments", async () => {
     const ns = freshNamespace();
     const value = b64("v".repeat(160 * 1024));
     const puts = Array.from({ length: 5 }, (_, at) => ({ request_put: { key: b64(`k${at}`), value } }));
@@ -84,7 +84,7 @@ describe("a watch", () => {
     await parts.close();
   });
 
-  it("is told nothing twice and misses nothing when it reads slowly", async () => {
+  it("gets every event exactly once when it reads slowly", async () => {
     const ns = freshNamespace();
     const create_request = { key: b64("k"), range_end: b64("l") };
     const watch = await Lines.open(`${ns}/v3/watch`, { create_request }, { create_request });
@@ -187,7 +187,7 @@ describe("a lock", () => {
     expect(await waiting).toEqual({ header: header(4), key: b64("l/12") });
   });
 
-  it("is not waited for any more by who hangs up, and its place is free", async () => {
+  it("removes the queue entry of a waiting client that disconnects", async () => {
     const ns = freshNamespace();
     await etcd(`${ns}/v3/lock/lock`, { name: b64("l") });
     const hangUp = new AbortController();

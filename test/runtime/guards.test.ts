@@ -71,7 +71,7 @@ describe("[K1] a write under a lock", () => {
     expect((await statuses(next)).slice(0, 2)).toEqual([200, 200]);
   });
 
-  it("that nobody holds any more, or that only waits, is refused", async () => {
+  it("that is no longer held, or only waits, is refused", async () => {
     const ns = freshNamespace();
     const token = await take(ns);
     const waiting = postJson(`${ns}/locks/deploy`, { ttl: 60, wait: 30 });
@@ -164,7 +164,7 @@ it("[K1] a leader fences its writes with its own token", async () => {
   expect(await valueOf(await get(`${ns}/kv/a`))).toBe("second");
 });
 
-it("a leader keeps leading without a body, and goes on proclaiming what it did", async () => {
+it("a leader keeps its leadership and its value if it sends no body", async () => {
   const ns = freshNamespace();
   const { token } = await jsonIn(await postJson(`${ns}/elections/main`, { ttl: 60, value: "v" }));
   const renewed = await send("PUT", `${ns}/elections/main/${String(token)}`);

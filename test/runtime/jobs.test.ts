@@ -88,7 +88,7 @@ describe("a job", () => {
     expect((await get(`${ns}/kv/count`)).headers.get("etag")).toBe(`"${(claimed?.token ?? 0) + 1}"`);
   });
 
-  it("is cancelled, and runs again if somebody wants it", async () => {
+  it("is cancelled, and runs again on request", async () => {
     const ns = freshNamespace();
     const id = await add(ns, {});
     const [claimed] = await claim(ns);

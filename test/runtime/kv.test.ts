@@ -80,7 +80,7 @@ describe("GET /kv/{key}", () => {
     });
   });
 
-  it("answers 304 to who has it already", async () => {
+  it("answers 304 to a client that has it already", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "x");
     const same = await get(`${ns}/kv/a`, { "if-none-match": '"0", W/"2"' });
@@ -218,7 +218,7 @@ describe("GET /kv", () => {
     expect(await jsonIn(await put(`${ns}/kv/%ff`, "x"))).toMatchObject({ key: "/w==", keyEncoding: "base64" });
   });
 
-  it("refuses a cursor of another listing, or of a revision that nobody has", async () => {
+  it("refuses a cursor of another listing, or of a revision that no replica has", async () => {
     const ns = freshNamespace();
     for (const key of ["a", "b"]) await put(`${ns}/kv/${key}`, "x");
     const { cursor } = await jsonIn(await get(`${ns}/kv?limit=1`));
@@ -243,7 +243,7 @@ describe("namespaces", () => {
     expect(await valueOf(await get("/ns/default/kv/default-key"))).toBe("x");
   });
 
-  it("[F6] are not founded by reading", async () => {
+  it("[F6] are not initialized by a read", async () => {
     const ns = freshNamespace();
     expect((await get(`${ns}/kv/a`)).status).toBe(404);
     expect(await jsonIn(await get(`${ns}/kv`))).toEqual({ keys: [], revision: 1, cursor: null });

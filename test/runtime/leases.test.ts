@@ -6,7 +6,7 @@ const grant = async (ns: string, body: unknown, headers: Readonly<Record<string,
   postJson(`${ns}/leases`, body, headers);
 
 describe("POST /leases", () => {
-  it("grants one with an id of its own, or the one it is told", async () => {
+  it("grants one with a generated or a given id", async () => {
     const ns = freshNamespace();
     const minted = await grant(ns, { ttl: 60 });
     expect(minted.status).toBe(201);
@@ -18,7 +18,7 @@ describe("POST /leases", () => {
     await expectProblem(await grant(ns, most), 409, "lease-exists", "not-applied");
   });
 
-  it("[X1] grants one only under one key, and tells a retry its id", async () => {
+  it("[X1] grants one lease per idempotency key, and returns its id to a retry", async () => {
     const ns = freshNamespace();
     const first = await jsonIn(await grant(ns, { ttl: 60 }, { "idempotency-key": "k" }));
     expect(await jsonIn(await grant(ns, { ttl: 60 }, { "idempotency-key": "k" }))).toEqual(first);
@@ -80,7 +80,7 @@ describe("a lease", () => {
     expect((await get(`${ns}/kv/a`)).status).toBe(200);
   });
 
-  it("ends with its keys when nobody renews it", { timeout: 20_000 }, async () => {
+  it("ends with its keys when it is not renewed", { timeout: 20_000 }, async () => {
     const ns = freshNamespace();
     await grant(ns, { ttl: 2, id: "7" });
     await put(`${ns}/kv/a?lease=7`, "x");
@@ -117,7 +117,7 @@ describe("a lease", () => {
 });
 
 describe("GET /leases", () => {
-  it("lists what was granted, page by page, and no place, and no instance", async () => {
+  it("lists granted leases page by page, without those of queue entries and instances", async () => {
     const ns = freshNamespace();
     for (const id of ["10", "9", "8"]) await grant(ns, { ttl: 60, id });
     await postJson(`${ns}/locks/l`, { ttl: 60 });

@@ -56,7 +56,7 @@ describe("POST /locks/{name}", () => {
     expect(await jsonIn(now)).toEqual({ name: "deploy", holder, waiting: [], revision: 2 });
   });
 
-  it("is told 409, the holder and its token, where it is held, and leaves no place", async () => {
+  it("gets 409 with the holder and its token if the lock is held, and leaves no queue entry", async () => {
     const ns = freshNamespace();
     const token = await take(ns, { ttl: 60, owner: "one" });
     for (const wait of [0, 1]) {
@@ -66,7 +66,7 @@ describe("POST /locks/{name}", () => {
     expect(await shown(ns)).toMatchObject({ holder: { token }, waiting: [] });
   });
 
-  it("gives it to those who wait in the order in which they came", async () => {
+  it("grants it to waiting clients in order of arrival", async () => {
     const ns = freshNamespace();
     let token = await take(ns);
     const waiters: Promise<Response>[] = [];
@@ -131,7 +131,7 @@ describe("POST /locks/{name}", () => {
     }
   });
 
-  it("leaves no place behind when who waits hangs up", async () => {
+  it("leaves no queue entry when a waiting client disconnects", async () => {
     const ns = freshNamespace();
     const token = await take(ns);
     const hangUp = new AbortController();
@@ -148,7 +148,7 @@ describe("POST /locks/{name}", () => {
 describe("under one Idempotency-Key", () => {
   const key = { "idempotency-key": "k" };
 
-  it("[X1] a retry takes no second place, and is told the same token", async () => {
+  it("[X1] a retry adds no second queue entry, and gets the same token", async () => {
     const ns = freshNamespace();
     const token = await take(ns);
     const body = { ttl: 60, wait: 30 };
@@ -185,7 +185,7 @@ describe("under one Idempotency-Key", () => {
   });
 });
 
-describe("an answer to who has waited", () => {
+describe("an answer to a client that has waited", () => {
   const answering = (refused: () => void) =>
     handedOver(
       contextWith((real) => real),
@@ -204,7 +204,7 @@ describe("an answer to who has waited", () => {
     expect([response.status, await jsonIn(response), given]).toEqual([201, { token: 1 }, 0]);
   });
 
-  it("gives the place up when nobody is there to take it", async () => {
+  it("removes the queue entry when its client is gone", async () => {
     let given = 0;
     const reader = answering(() => (given += 1)).body?.getReader();
     await reader?.read();
@@ -260,7 +260,7 @@ describe("a lock that is held", () => {
   });
 });
 
-describe("what a lock's door does not understand changes nothing:", () => {
+describe("an invalid lock request changes nothing:", () => {
   it.each([
     ["no ttl", {}],
     ["a ttl of zero", { ttl: 0 }],

@@ -47,7 +47,7 @@ describe("a page", () => {
     expect(result).toMatchObject({ code: "revision-compacted", extra: { compactedRevision: 5 } });
   });
 
-  it("of a revision that nobody has is refused", async () => {
+  it("of a revision that no replica has is refused", async () => {
     expect(await reading({ type: "future" })).toMatchObject({ code: "revision-in-future" });
   });
 });

@@ -7,7 +7,7 @@ import { routes } from "../../workers/routes.ts";
 const named = routes.map((route) => ({ name: `${route.method} ${route.path}`, route }));
 
 describe("declarations", () => {
-  it("stand once for each method and path", () => {
+  it("exist once for each method and path", () => {
     expect(named.map(({ name }) => name)).toEqual([...new Set(named.map(({ name }) => name))]);
   });
 

@@ -23,7 +23,7 @@ async function slotsOf(ns: string, work: () => Promise<unknown>): Promise<number
 }
 
 describe("POST /services", () => {
-  it("registers, renews and removes, and says what came of each", async () => {
+  it("registers, renews and removes, and reports each result", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/old`, instance);
     await putJson(`${ns}/services/web/gone`, instance);

@@ -40,7 +40,7 @@ describe("checks", () => {
     expect(await found(ns)).toEqual([]);
   });
 
-  it("fall silent: what was passing is critical when its time is over", async () => {
+  it("turn from passing to critical when their TTL expires", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [{ ...beat, ttl: 1, status: "passing" }] });
     expect(await found(ns)).toEqual(["i1"]);
@@ -61,7 +61,7 @@ describe("checks", () => {
     expect(await found(ns)).toEqual([]);
   });
 
-  it("keep what they said when the instance is registered again", async () => {
+  it("keep their results when the instance is registered again", async () => {
     const ns = freshNamespace();
     const body = { ...instance, checks: [{ kind: "plain" }] };
     await putJson(`${ns}/services/web/i1`, body);

@@ -22,7 +22,7 @@ async function next(stream: Stream): Promise<Told> {
 }
 
 describe("GET /services/{service}/events", () => {
-  it("tells how it is, then what becomes of it, and nothing of others", async () => {
+  it("sends its current state and then its changes, and none of other services", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/w1`, instance);
     const stream = await open(`${ns}/services/web/events`);
@@ -47,7 +47,7 @@ describe("GET /services/{service}/events", () => {
     await stream.close();
   }, 30_000);
 
-  it("goes on for who comes back: with nothing, or with all that is when something was missed", async () => {
+  it("resumes with nothing, or with the full state if the client missed a change", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/w1`, instance);
     const first = await open(`${ns}/services/web/events`);
@@ -72,7 +72,7 @@ describe("GET /services/{service}/events", () => {
 });
 
 describe("GET /services/events?prefix=", () => {
-  it("tells of all services whose names begin so", async () => {
+  it("reports all services with a name prefix", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/w1`, instance);
     await putJson(`${ns}/services/web-2/x1`, instance);
@@ -92,7 +92,7 @@ describe("GET /services/events?prefix=", () => {
     await stream.close();
   }, 30_000);
 
-  it("tells who comes back that a whole service went", async () => {
+  it("reports the removal of a whole service to a client that resumes", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/w1`, instance);
     await putJson(`${ns}/services/api/a1`, instance);

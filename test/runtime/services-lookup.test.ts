@@ -54,7 +54,7 @@ describe("GET /services/{service}", () => {
     expect(await found(`${web}?near=weur&failover=me`)).toEqual([]);
   });
 
-  it("draws by weight, and goes round, on request; and nobody may keep such an answer", async () => {
+  it("orders by weight or round-robin on request, and forbids caching such an answer", async () => {
     const web = await filled();
     for (const order of ["weighted", "round-robin"]) {
       const response = await get(`${web}?order=${order}`);
@@ -101,7 +101,7 @@ describe("GET /services/{service}", () => {
     expect(await jsonIn(local)).not.toHaveProperty("stale");
   });
 
-  it("has no instances of an unknown service, and waits for it all the same", async () => {
+  it("has no instances of an unknown service, but can wait for it", async () => {
     const ns = freshNamespace();
     expect(await jsonIn(await get(`${ns}/services/none`))).toMatchObject({ instances: [], index: 1 });
     await putJson(`${ns}/services/other/o1`, instance);

@@ -267,7 +267,7 @@ describe("a WebSocket for the time", () => {
     return { socket: end.socket, next, closed: end.closed.then(([code]) => code) };
   }
 
-  it("answers many questions, and tells when the answer before really left", async () => {
+  it("answers many requests, and reports when the previous answer was sent", async () => {
     const { socket, next, closed } = await opened();
     socket.send('{"t1":"a"}');
     const first = (await next()) as Json;
@@ -318,7 +318,7 @@ describe("a WebSocket for the time", () => {
     socket.close(1000);
   });
 
-  it("closes on whoever goes on sending garbage", async () => {
+  it("closes the socket of a client that keeps sending garbage", async () => {
     const { socket, closed } = await opened();
     for (let i = 0; i <= limits.timeFaults; i += 1) socket.send(new Uint8Array(3));
     expect(await closed).toBe(1008);

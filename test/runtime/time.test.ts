@@ -73,7 +73,7 @@ describe("GET /time/regions", () => {
 });
 
 describe("GET /status", () => {
-  it("founds nothing", async () => {
+  it("initializes nothing", async () => {
     const ns = freshNamespace();
     for (let i = 0; i < 2; i += 1) {
       const status = await statusOf(ns);
@@ -82,7 +82,7 @@ describe("GET /status", () => {
     }
   });
 
-  it("shows who leads, how far everybody is, and equal digests", async () => {
+  it("shows the leader, the progress of each region, and equal digests", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "x");
     await expect
@@ -125,7 +125,7 @@ describe("GET /status", () => {
 });
 
 describe("GET /", () => {
-  it("lists the doors", async () => {
+  it("lists the routes", async () => {
     const index = await get("/");
     expect(await jsonIn(index)).toMatchObject({
       name: "synod",

@@ -128,7 +128,7 @@ describe("POST /txn", () => {
     expect((await txn(ns, { then: [moved] })).status).toBe(200);
   });
 
-  it("[X1] is carried out once under one key, and told what came of it", async () => {
+  it("[X1] is applied once per idempotency key, and a retry gets the outcome", async () => {
     const ns = freshNamespace();
     const body = { then: [putOf("a", "1"), { get: { key: "a" } }] };
     const first = await jsonIn(await txn(ns, body, { "idempotency-key": "k" }));

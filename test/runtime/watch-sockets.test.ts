@@ -29,7 +29,7 @@ const sleep = async (ns: string): Promise<void> => evictDurableObject(replicaOf(
 afterEach(() => void vi.useRealTimers());
 
 describe("a WebSocket at /watch", () => {
-  it("begins with what comes after everything acknowledged, and tells it", async () => {
+  it("starts after all acknowledged writes, and delivers later ones", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "before");
     const socket = new Socket(await upgrade(`${ns}/watch`));
@@ -46,7 +46,7 @@ describe("a WebSocket at /watch", () => {
     expect(await socket.closed).toEqual([1000, "done"]);
   });
 
-  it("goes back to a revision, with filters and what was there before", async () => {
+  it("starts at a past revision, with filters and previous values", async () => {
     const ns = freshNamespace();
     for (const key of ["a/1", "b", "a/2"]) await put(`${ns}/kv/${key}`, key);
     await remove(ns, "a/1");
@@ -59,7 +59,7 @@ describe("a WebSocket at /watch", () => {
     expect(await one.events()).toMatchObject({ events: [{ key: "b" }], next: "6" });
   });
 
-  it("waits for the first write of a namespace that was never founded, asleep", async () => {
+  it("hibernates until the first write of an uninitialized namespace", async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns);
     await sleep(ns);
@@ -67,7 +67,7 @@ describe("a WebSocket at /watch", () => {
     expect(keysIn(await socket.events())).toEqual(["a"]);
   });
 
-  it("[N2] tells what changed at once in one message, and parts of what is too much for one", async () => {
+  it("[N2] delivers one revision in one message, or in parts if it is too large", async () => {
     const ns = freshNamespace();
     const keys: string[] = [];
     for (let batch = 0; batch < 3; batch += 1) {
@@ -115,7 +115,7 @@ describe("a WebSocket at /watch", () => {
     expect(told).toEqual(acknowledged.toSorted((a, b) => a - b));
   }, 30_000);
 
-  it("says how far it was told, and that nothing acknowledged before is missing", async () => {
+  it("reports its progress, which includes all acknowledged writes", async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns, "?key=a");
     for (let i = 0; i < 3; i += 1) await put(`${ns}/kv/b`, String(i));
@@ -142,7 +142,7 @@ describe("a WebSocket at /watch", () => {
     expect(await last.next()).toEqual({ type: "progress", revision: 4, next: "5", confirmed: true });
   });
 
-  it("[N4] keeps its place over what it was not told of, when that is compacted while it sleeps", async () => {
+  it("[N4] keeps its position when unrelated changes are compacted during hibernation", async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns, "?key=a");
     await put(`${ns}/kv/a`, "1");
@@ -155,7 +155,7 @@ describe("a WebSocket at /watch", () => {
     expect(await socket.events()).toMatchObject({ events: [{ key: "a", value: "2" }] });
   });
 
-  it("[N3] is told that history is gone, from where on it is not, and is closed", async () => {
+  it("[N3] gets a compaction error with the oldest available revision, and is closed", async () => {
     const ns = freshNamespace();
     for (let i = 0; i < 5; i += 1) await put(`${ns}/kv/a`, String(i));
     await compact(ns, 5);
@@ -168,7 +168,7 @@ describe("a WebSocket at /watch", () => {
 });
 
 describe("a replica with sockets", () => {
-  it("sleeps while they stay open, and pings wake nobody", async () => {
+  it("hibernates while they stay open, and pings do not wake it", async () => {
     const ns = freshNamespace();
     const sockets = await Promise.all(Array.from({ length: 20 }, async (_, i) => Socket.open(ns, `?prefix=${i % 2}`)));
     await put(`${ns}/kv/0`, "x");
@@ -275,7 +275,7 @@ describe("a client that does not acknowledge", () => {
     expect(revisionsIn(await socket.events())).toEqual([4]);
   });
 
-  it("is cut off at last, and told where it can go on", async () => {
+  it("is eventually disconnected, with the position to resume from", async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns);
     const quick = await Socket.open(ns);
@@ -296,7 +296,7 @@ describe("a client that does not acknowledge", () => {
   });
 });
 
-describe("what a client may not say", () => {
+describe("invalid client messages", () => {
   it.each<[string, string | Uint8Array, number]>([
     ["nothing", "", 1008],
     ["no JSON", "hello", 1008],
@@ -318,7 +318,7 @@ describe("what a client may not say", () => {
   });
 });
 
-describe("who may open one", () => {
+describe("permission to open one", () => {
   async function at(bindings: Partial<Bindings>, headers: Readonly<Record<string, string>>): Promise<Response> {
     const context = createExecutionContext();
     const request = new Request(`http://synod.test${freshNamespace()}/watch`, {

@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 describe("GET /watch", () => {
-  it("begins with what comes after everything acknowledged, and says where that is", async () => {
+  it("starts after all acknowledged writes, and reports that position", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "before");
     const stream = await Stream.open(ns);
@@ -50,7 +50,7 @@ describe("GET /watch", () => {
     await stream.close();
   });
 
-  it("tells the members that listings have", async () => {
+  it("has the same members as listings", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/%ff`, Uint8Array.of(0xfe));
     await put(`${ns}/kv/%ff`, Uint8Array.of(0xfd));
@@ -62,7 +62,7 @@ describe("GET /watch", () => {
     await stream.close();
   });
 
-  it("waits for the first write of a namespace that was never founded", async () => {
+  it("waits for the first write of an uninitialized namespace", async () => {
     const ns = freshNamespace();
     const stream = await Stream.open(ns);
     expect(await stream.next()).toMatchObject({ event: "ready", id: "2" });
@@ -106,7 +106,7 @@ describe("GET /watch", () => {
     await stream.close();
   });
 
-  it("tells only the kinds that are asked for", async () => {
+  it("delivers only the requested kinds", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "1");
     await remove(ns, "a");
@@ -125,7 +125,7 @@ describe("GET /watch", () => {
     }
   });
 
-  it("tells what was there before, if asked", async () => {
+  it("includes previous values on request", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "1");
     await put(`${ns}/kv/a`, "2");
@@ -141,7 +141,7 @@ describe("GET /watch", () => {
     await stream.close();
   });
 
-  it("[N2] tells what changed at once in one event", async () => {
+  it("[N2] delivers the changes of one revision in one event", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/gone`, "x");
     const stream = await Stream.open(ns);
@@ -153,7 +153,7 @@ describe("GET /watch", () => {
     await stream.close();
   });
 
-  it("[N2] tells a revision that fits no answer in parts that say so, and may be left between them", async () => {
+  it("[N2] splits a large revision into marked parts, and can resume between them", async () => {
     const ns = freshNamespace();
     const keys: string[] = [];
     for (let batch = 0; batch < 12; batch += 1) {
@@ -232,7 +232,7 @@ describe("GET /watch", () => {
     await stream.close();
   });
 
-  it("[N3] says so also where it goes on when somebody else compacts", async () => {
+  it("[N3] also reports another client's compaction when it resumes", async () => {
     const ns = freshNamespace();
     const followed = { range: userRange, puts: true, deletes: true, previous: false };
     const steps = told(

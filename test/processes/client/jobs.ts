@@ -6,7 +6,7 @@ import type { Store, SynodError } from "../../../src/client/index.ts";
 import { ground, holdTime, seen } from "./ground.ts";
 
 describe("a worker", () => {
-  it("works on several jobs at once, and reports what came of them", async () => {
+  it("works on several jobs at once, and reports their results", async () => {
     const { client, other } = await ground();
     const names = ["a", "b", "c", "none", "late"];
     const ids = await Promise.all(names.map(async (name) => (await client.enqueue("q", name)).id));

@@ -98,7 +98,7 @@ describe("a lock", () => {
 });
 
 describe("an election", () => {
-  it("tells its leader, and each change", async () => {
+  it("reports its leader, and each change", async () => {
     const { client, other } = await ground();
     const leaders = other.leader("primary");
     const next = async (): Promise<string | undefined> => (await leaders.next()).value?.text();

@@ -6,7 +6,7 @@ import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";
 const address = { address: "10.0.0.1", port: 80 } as const;
 
 describe("a registration", () => {
-  it("comes back once if somebody removed the instance, without asking for what is not there", async () => {
+  it("registers again once after the instance was removed, without requests for the missing one", async () => {
     const { client, proxy, ask } = await ground();
     const told: RegistrationState[] = [];
     holdTime();
