@@ -15,7 +15,7 @@ export interface Load {
   readonly path: string;
 }
 
-const usualConnections = 64;
+const defaultConnections = 64;
 const body = "hello";
 const distinctKeys = 1_000;
 
@@ -26,7 +26,7 @@ export async function requestsPerSecond(
   url: string,
   load: Load,
   seconds: number,
-  connections: number = usualConnections,
+  connections: number = defaultConnections,
 ): Promise<number> {
   return tool === "wrk" ? withWrk(url, load, seconds, connections) : withNode(url, load, seconds, connections);
 }

@@ -10,7 +10,7 @@ import { syncs } from "./compare/disk.ts";
 import { startEtcdMembers } from "./compare/etcd.ts";
 import { printFairness } from "./compare/fairness.ts";
 import { Watchers } from "./compare/fan-out.ts";
-import { keyCount, loads, putsPerRequest, usualConnections, valueBytes } from "./compare/loads.ts";
+import { keyCount, loads, putsPerRequest, defaultConnections, valueBytes } from "./compare/loads.ts";
 import type { Load } from "./compare/loads.ts";
 import { compare } from "./compare/measure.ts";
 import type { Series } from "./compare/measure.ts";
@@ -40,7 +40,7 @@ async function start(resources: Resources, { connections }: Options): Promise<Co
   const ceilings = await startCeilings(resources);
   const etcd = await startEtcdMembers(resources);
   const synod = await startSynodCluster(resources);
-  const single = connections.includes(usualConnections) ? await startSynodSingle(resources) : undefined;
+  const single = connections.includes(defaultConnections) ? await startSynodSingle(resources) : undefined;
   for (const system of [synod, single, etcd]) if (system !== undefined) await prepare(system);
   return { synod, single, etcd, ceilings };
 }
@@ -62,7 +62,7 @@ class Results {
     for (const connections of options.connections) {
       progress(`${loads[load]}, ${connections}`);
       const beside = besides[load] ?? [];
-      const also = connections === usualConnections ? single : undefined;
+      const also = connections === defaultConnections ? single : undefined;
       const systems = [synod, etcd, also, ...beside.map((step) => ceilings[step])].filter(
         (system) => system !== undefined,
       );
@@ -90,7 +90,7 @@ class Results {
       { system: synod },
       { system: etcd },
       { system: synod, load: "pipeline" },
-      { system: etcd, load: "puts", connections: usualConnections },
+      { system: etcd, load: "puts", connections: defaultConnections },
     ] as const;
     progress(`${loads.batch}, ${loads.pipeline}`);
     const series = await compare(resources, options, { load: "batch", connections: 1, systems });
@@ -104,7 +104,7 @@ class Results {
       [`one client, \`/pipeline\`, ${pipelinedPuts} puts unanswered`, pipelined],
     ] as const) {
       this.#rows.push({ title: `${title}; etcd: transactions`, connections: "1", subject, rival: transactions });
-      const connections = `1; etcd: ${usualConnections}`;
+      const connections = `1; etcd: ${defaultConnections}`;
       this.#rows.push({ title: `${title}; etcd: its puts`, connections, subject, rival: puts });
     }
   }

@@ -12,7 +12,7 @@ import { Floor } from "./wan/floor.ts";
 import { etcdRound, synodReads, synodWrites } from "./wan/latency.ts";
 import { describeMachine } from "./wan/machine.ts";
 import { wanRegions, wanRoundTrips, wanTable } from "./wan/matrix.ts";
-import { movingLoad, stretchRow } from "./wan/moving-load.ts";
+import { movingLoad, periodRow } from "./wan/moving-load.ts";
 import { Samples } from "./wan/samples.ts";
 
 const [rounds = 5, count = 12] = process.argv
@@ -115,7 +115,7 @@ delays: ${etcd.proxies.named}; ${etcd.proxies.unnamed} others, which only probe,
 async function showDrift(cluster: Cluster): Promise<void> {
   print("A load of three clients that moves region; ms. The last column is the longest wait of any of them.\n");
   const stretches = await movingLoad(cluster, [best, worst, best], movingSeconds);
-  const rows = stretches.map((stretch) => stretchRow(stretch, floor.write(stretch.from, stretch.leader)));
+  const rows = stretches.map((stretch) => periodRow(stretch, floor.write(stretch.from, stretch.leader)));
   printTable([["load in", "leader", "for", "writes", "p50 / p99", "floor", "longest"], ...rows]);
 }
 

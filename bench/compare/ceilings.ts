@@ -27,10 +27,10 @@ export type Step = (typeof steps)[number]["name"];
 
 const objects = ["Empty", "Leader", "Holder"] as const;
 
-/** @param address where the other processes reach this one. @param peers their addresses, the leader first. */
+/** @param ownAddress where the other processes reach this one. @param peers their addresses, the leader first. */
 const config = (
   leads: boolean,
-  door: string,
+  ownAddress: string,
   peers: readonly string[],
 ): string => `using Workerd = import "/workerd/workerd.capnp";
 const config :Workerd.Config = (
@@ -39,7 +39,7 @@ const config :Workerd.Config = (
     (name = "${storageName}", disk = (path = "${storageName}", writable = true)),
 ${peers.map((peer, at) => `    (name = "peer-${at + 1}", external = (address = "unix:${peer}", ${remoteCalls})),\n`).join("")}  ],
   sockets = [
-${steps.map(({ name, entrypoint }) => socket(name, "127.0.0.1:0", entrypoint)).join("")}${socket("door", `unix:${door}`, "Door", remoteCalls)}  ],
+${steps.map(({ name, entrypoint }) => socket(name, "127.0.0.1:0", entrypoint)).join("")}${socket("door", `unix:${ownAddress}`, "Door", remoteCalls)}  ],
 );
 const worker :Workerd.Worker = (
   modules = [(name = "worker", esModule = embed "worker.js")],
@@ -60,16 +60,16 @@ export async function startCeilings(resources: Resources): Promise<Readonly<Reco
   const module = join(resources.subdirectory("ceiling"), "worker.js");
   await bundleWorker(fileURLToPath(new URL("ceilings/worker.ts", import.meta.url)), module);
   // Unix sockets, as in the cluster.
-  const doors = Array.from({ length: processCount }, (_, index) => join(resources.directory, `door-${index}`));
+  const addresses = Array.from({ length: processCount }, (_, index) => join(resources.directory, `door-${index}`));
   const runtimes: RuntimeProcess[] = [];
-  for (const [index, door] of doors.entries()) {
+  for (const [index, ownAddress] of addresses.entries()) {
     const configFile = join(resources.directory, "ceiling", `${index}.capnp`);
     writeFileSync(
       configFile,
       config(
         index === 0,
-        door,
-        doors.filter((other) => other !== door),
+        ownAddress,
+        addresses.filter((other) => other !== ownAddress),
       ),
     );
     const storageDirectory = resources.subdirectory(`ceiling/objects-${index}`);

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { Agent, request, type ClientRequest, type IncomingMessage } from "node:http";
 import { base64, valueOf } from "./loads.ts";
 import type { Resources } from "./resources.ts";
-import type { Language, System } from "./system.ts";
+import type { Api, System } from "./system.ts";
 
 const key = "fan-out";
 /** How many streams are opened at once. */
@@ -14,7 +14,7 @@ const opening = 50;
 const patienceMs = 30_000;
 
 const languages: Readonly<
-  Record<Language, { readonly ready: string; readonly event: string; readonly watch: readonly string[] }>
+  Record<Api, { readonly ready: string; readonly event: string; readonly watch: readonly string[] }>
 > = {
   synod: { ready: "event: ready", event: '"modRevision"', watch: ["GET", `/watch?key=${key}`, ""] },
   etcd: {

@@ -2,13 +2,13 @@
  * Builds the HTTP requests of each load. All systems get the same keys, values and order, each in its own API. Requests
  * have only the headers that the server needs. Pure.
  */
-import type { Language } from "./system.ts";
+import type { Api } from "./system.ts";
 
 export const keyCount = 1_000;
 export const valueBytes = 100;
 export const putsPerRequest = 100;
 /** Used for `npm start`, for etcd in the single-client comparison, and for the warm-up. */
-export const usualConnections = 63;
+export const defaultConnections = 63;
 /** Every nth request of the mixed load is a put. */
 const mixedEvery = 10;
 /** The distance between consecutive keys. It is coprime to the number of keys, so all keys are used. */
@@ -28,12 +28,12 @@ export type Load = keyof typeof loads;
 /** How many operations one request carries. */
 export const operationsPerRequest = (load: Load): number => (load === "batch" ? putsPerRequest : 1);
 
-export function requestsOf(load: Exclude<Load, "pipeline">, language: Language): readonly string[] {
+export function requestsOf(load: Exclude<Load, "pipeline">, language: Api): readonly string[] {
   const count = load === "batch" ? keyCount / putsPerRequest : keyCount;
   return Array.from({ length: count }, (_, index) => requestOf(load, language, index));
 }
 
-function requestOf(load: Exclude<Load, "pipeline">, language: Language, index: number): string {
+function requestOf(load: Exclude<Load, "pipeline">, language: Api, index: number): string {
   const key = keyOf((index * stride) % keyCount);
   if (load === "batch") return batch(language, index * putsPerRequest);
   if (load === "puts" || (load === "mixed" && index % mixedEvery === 0)) return put(language, key);
@@ -46,18 +46,18 @@ export const base64 = (text: string): string => Buffer.from(text).toString("base
 
 const etcdPut = (key: string): object => ({ key: base64(key), value: base64(valueOf(key)) });
 
-function put(language: Language, key: string): string {
+function put(language: Api, key: string): string {
   if (language === "synod") return http("PUT", `/kv/${key}`, valueOf(key));
   return http("POST", "/v3/kv/put", JSON.stringify(etcdPut(key)));
 }
 
-function get(language: Language, key: string, local: boolean): string {
+function get(language: Api, key: string, local: boolean): string {
   if (language === "synod") return http("GET", `/kv/${key}${local ? "?consistency=local" : ""}`);
   const range = { key: base64(key), ...(local && { serializable: true }) };
   return http("POST", "/v3/kv/range", JSON.stringify(range));
 }
 
-function batch(language: Language, first: number): string {
+function batch(language: Api, first: number): string {
   const keys = Array.from({ length: putsPerRequest }, (_, index) => keyOf((first + index) % keyCount));
   if (language === "synod") {
     const operations = keys.map((key) => ({ put: { key, value: valueOf(key) } }));

@@ -3,7 +3,7 @@
  * system does the work. Then runs an unmeasured load, so that the runtime compiles its hot code as on a long-running
  * server. Used by `bench/main.ts` and `bench/versions.ts`.
  */
-import { base64, keyCount, keyOf, putsPerRequest, requestsOf, usualConnections, valueOf } from "./loads.ts";
+import { base64, keyCount, keyOf, putsPerRequest, requestsOf, defaultConnections, valueOf } from "./loads.ts";
 import type { Resources } from "./resources.ts";
 import type { System } from "./system.ts";
 import { shoot } from "./wrk.ts";
@@ -26,7 +26,7 @@ export async function warmUp(
   seconds: number,
   leastRequests = 0,
 ): Promise<void> {
-  const shot = { gateways, requests: requestsOf("mixed", language), connections: usualConnections, seconds, turn: 0 };
+  const shot = { gateways, requests: requestsOf("mixed", language), connections: defaultConnections, seconds, turn: 0 };
   let answered = 0;
   do answered += (await shoot(resources, shot)).requests;
   while (answered < leastRequests);

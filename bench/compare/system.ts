@@ -2,7 +2,7 @@
 import { treesOf } from "./usage.ts";
 
 /** The API that clients must use. The ceilings accept Synod's. */
-export type Language = "synod" | "etcd";
+export type Api = "synod" | "etcd";
 
 export interface Used {
   /** The total of all processes. */
@@ -14,7 +14,7 @@ export interface Used {
 
 export interface System {
   readonly name: string;
-  readonly language: Language;
+  readonly language: Api;
   /** Clients are spread over these. */
   readonly gateways: readonly string[];
   /** The processes with their roles. Each includes its descendants. */

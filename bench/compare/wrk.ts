@@ -16,7 +16,7 @@ export interface Answered {
   readonly p99Ms: number;
 }
 
-export interface Shot {
+export interface WrkRun {
   readonly gateways: readonly string[];
   readonly requests: readonly string[];
   readonly connections: number;
@@ -26,7 +26,7 @@ export interface Shot {
 }
 
 /** Fails unless all requests succeed, because fast errors would inflate the throughput. */
-export async function shoot(resources: Resources, shot: Shot): Promise<Answered> {
+export async function shoot(resources: Resources, shot: WrkRun): Promise<Answered> {
   const { gateways, connections, seconds, turn } = shot;
   const threads = connections % gateways.length === 0 ? gateways.length : 1;
   if (threads === 1 && connections > 1 && gateways.length > 1) {

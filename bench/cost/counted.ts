@@ -7,10 +7,10 @@ import { startSingle } from "../../scripts/runtime/single.ts";
 import type { Single } from "../../scripts/runtime/single.ts";
 import { pause } from "../../test/processes/support/gateway.ts";
 import { difference, requestsIn, rowsWrittenIn, wrote } from "./counts.ts";
-import type { Counts, Reading, Weighed } from "./counts.ts";
+import type { Counts, Reading, ObjectState } from "./counts.ts";
 
 /** Longer than the pauses between gossip messages (`limits.gossipMs` and its first retries). */
-const usualQuietMs = 1_200;
+const defaultQuietMs = 1_200;
 const patienceMs = 60_000;
 
 export class Counted {
@@ -67,7 +67,7 @@ export class Counted {
     await this.#json(`/ns/${namespace}/status?digest=true`);
   }
 
-  async weigh(namespace: string): Promise<readonly Weighed[]> {
+  async weigh(namespace: string): Promise<readonly ObjectState[]> {
     return this.#json(`/counted/weigh?namespace=${namespace}`);
   }
 
@@ -81,7 +81,7 @@ export class Counted {
   }
 }
 
-export async function startCounted(dataDir: string, quietMs: number = usualQuietMs): Promise<Counted> {
+export async function startCounted(dataDir: string, quietMs: number = defaultQuietMs): Promise<Counted> {
   const entry = join(import.meta.dirname, "worker", "entry.ts");
   return new Counted(await startSingle({ dataDir, port: 0, entry }), quietMs);
 }

@@ -18,7 +18,7 @@ export interface Reading {
 }
 
 /** The state of one object. It is requested after the measurement, because the request wakes the object. */
-export interface Weighed {
+export interface ObjectState {
   readonly kind: "acceptor" | "replica";
   readonly region: string;
   readonly bytes: number;

@@ -41,7 +41,7 @@ export interface Counts {
 }
 
 /** The result of looking up all services in all regions. */
-export interface Look {
+export interface LookupResult {
   /** The time of the last answer, in virtual ms since the start. */
   readonly at: number;
   /** Instances that any answer wrongly omitted. */
@@ -73,7 +73,7 @@ export class Fleet {
   readonly world: World;
   readonly services: readonly ServiceName[];
   readonly members: readonly Member[];
-  readonly looks: Look[] = [];
+  readonly looks: LookupResult[] = [];
   readonly lookMs: number;
   /** Requests, or single tasks of them, that were not carried out. */
   failed = 0;
@@ -247,7 +247,7 @@ export class Fleet {
   }
 
   /** Repeats the lookups every `everyMs` for `forMs`. */
-  async watch(forMs: number, everyMs: number): Promise<readonly Look[]> {
+  async watch(forMs: number, everyMs: number): Promise<readonly LookupResult[]> {
     const from = this.looks.length;
     for (let passed = 0; passed < forMs; passed += everyMs) {
       this.look();
@@ -257,7 +257,7 @@ export class Fleet {
     return this.looks.slice(from);
   }
 
-  #judged(found: readonly ReadonlyMap<string, boolean>[]): Look {
+  #judged(found: readonly ReadonlyMap<string, boolean>[]): LookupResult {
     let missing = 0;
     for (const [name, { alive, registered, renewedAt }] of this.#byKey) {
       const hasToBe = registered && (alive || this.world.now < renewedAt + ttlMs + this.graceMs);

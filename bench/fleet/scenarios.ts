@@ -3,7 +3,7 @@
  * Each returns counts and virtual times. Used by `npm run bench:fleet` and `test/sim/fleet.test.ts`.
  */
 import { guard, renewEveryMs, ttlMs } from "./fleet.ts";
-import type { Counts, Fleet, Look } from "./fleet.ts";
+import type { Counts, Fleet, LookupResult } from "./fleet.ts";
 import { Waiters } from "./waiters.ts";
 
 /** The counts of one period. */
@@ -24,10 +24,10 @@ async function counted<Result>(fleet: Fleet, work: () => Promise<Result>): Promi
   return [used, result];
 }
 
-const missingIn = (looks: readonly Look[]): number => looks.reduce((sum, { missing }) => sum + missing, 0);
+const missingIn = (looks: readonly LookupResult[]): number => looks.reduce((sum, { missing }) => sum + missing, 0);
 
 /** The ms from `from` to the first result that satisfies `has`, or null. */
-const since = (from: number, looks: readonly Look[], has: (look: Look) => boolean): number | null => {
+const since = (from: number, looks: readonly LookupResult[], has: (look: LookupResult) => boolean): number | null => {
   const found = looks.find(has);
   return found === undefined ? null : found.at - from;
 };
@@ -113,7 +113,7 @@ export interface Suspected {
 /** The time until all stopped instances have passed their hold and are removed. */
 const untilGoneMs = ttlMs + guard.holdTtls * ttlMs + 3 * renewEveryMs;
 
-const suspectedIn = (from: number, silenced: number, looks: readonly Look[]) => ({
+const suspectedIn = (from: number, silenced: number, looks: readonly LookupResult[]) => ({
   silenced,
   firstSuspectMs: since(from, looks, ({ suspects }) => suspects > 0),
   allSuspectMs: since(from, looks, ({ suspects }) => suspects === silenced),

@@ -1,10 +1,10 @@
 /** Measures latency, database size and cold start in workerd as the number of keys grows. */
 import { Client, inTurn } from "../cost/client.ts";
 import { printTable } from "../report.ts";
-import { fill, mib, ms, ratios, residentMiB, sizesOf, timed, turnAbout } from "./ground.ts";
-import type { Ground } from "./ground.ts";
+import { fill, mib, ms, ratios, residentMiB, sizesOf, timed, interleaved } from "./fixture.ts";
+import type { Fixture } from "./fixture.ts";
 
-export async function keys({ start, quick }: Ground): Promise<void> {
+export async function keys({ start, quick }: Fixture): Promise<void> {
   const sizes = quick ? [1_000, 10_000] : [10_000, 100_000, 1_000_000];
   const rounds = quick ? 20 : 300;
   const rows: (readonly string[])[] = [["keys", ...sizes.map((size) => size.toLocaleString("en"))]];
@@ -24,7 +24,7 @@ export async function keys({ start, quick }: Ground): Promise<void> {
     ["get, local", async (client, key) => client.get(key, "?consistency=local")],
   ];
   for (const [title, one] of work) {
-    const times = await turnAbout(
+    const times = await interleaved(
       rounds,
       clients().map((client, at) => async (round) => one(client, keyIn(sizes[at] ?? 1, round + 1))),
     );

@@ -16,8 +16,8 @@ import type { Enrolment } from "../../src/paxos/enrolment.ts";
 import { ballot } from "../../src/paxos/ballot.ts";
 import { AcceptorStorage } from "../../workers/adapters/acceptor-storage.ts";
 import { printTable } from "../report.ts";
-import { mib } from "./ground.ts";
-import type { Ground } from "./ground.ts";
+import { mib } from "./fixture.ts";
+import type { Fixture } from "./fixture.ts";
 
 function open(path: string): NodeSql {
   const sql = new NodeSql(path);
@@ -37,7 +37,7 @@ const bytesOf = (sql: NodeSql): number =>
   number(sql, "PRAGMA page_count") * number(sql, "PRAGMA page_size") -
   number(sql, "PRAGMA freelist_count") * number(sql, "PRAGMA page_size");
 
-export async function log({ directory, quick }: Ground): Promise<void> {
+export async function log({ directory, quick }: Fixture): Promise<void> {
   const slots = quick ? 5_000 : 1_000_000;
   const steps = 4;
   const sql = open(join(directory, "log-store"));

@@ -1,23 +1,23 @@
 /** How cost grows with the size of values, in the real runtime. */
 import { Client } from "../cost/client.ts";
 import { printTable } from "../report.ts";
-import { ratios, turnAbout } from "./ground.ts";
-import type { Ground } from "./ground.ts";
+import { ratios, interleaved } from "./fixture.ts";
+import type { Fixture } from "./fixture.ts";
 
-export async function values({ start, quick }: Ground): Promise<void> {
+export async function values({ start, quick }: Fixture): Promise<void> {
   const sizes = quick ? [16, 4_096] : [16, 256, 4_096, 65_536, 262_144];
   const synod = await start("values");
   const client = new Client(synod.url, "values");
   const rounds = quick ? 10 : 100;
-  const puts = await turnAbout(
+  const puts = await interleaved(
     rounds,
     sizes.map((size) => async () => client.put(`v-${size}`, "v".repeat(size))),
   );
-  const gets = await turnAbout(
+  const gets = await interleaved(
     rounds,
     sizes.map((size) => async () => client.get(`v-${size}`)),
   );
-  const local = await turnAbout(
+  const local = await interleaved(
     rounds,
     sizes.map((size) => async () => client.get(`v-${size}`, "?consistency=local")),
   );

@@ -2,11 +2,11 @@
 import { Client, inTurn } from "../cost/client.ts";
 import type { Counted } from "../cost/counted.ts";
 import { median, printTable } from "../report.ts";
-import { ratios, residentMiB, timed } from "./ground.ts";
-import type { Ground } from "./ground.ts";
+import { ratios, residentMiB, timed } from "./fixture.ts";
+import type { Fixture } from "./fixture.ts";
 
 /** A group of sockets that receive the same events. */
-class Audience {
+class SocketGroup {
   readonly #sockets: WebSocket[] = [];
   #missing = 0;
   #all: () => void = () => undefined;
@@ -47,18 +47,18 @@ class Audience {
   }
 }
 
-export async function watchers({ start, quick }: Ground): Promise<void> {
+export async function watchers({ start, quick }: Fixture): Promise<void> {
   const counts = quick ? [1, 20] : [1, 10, 100, 1_000];
   const synod = await start("watchers");
   const client = new Client(synod.url, "watchers");
   await client.put("watched");
-  const audience = new Audience();
+  const group = new SocketGroup();
   const [puts, told, resident]: [number[], number[], number[]] = [[], [], []];
   for (const count of counts) {
-    await audience.grow(synod, client.namespace, count);
+    await group.grow(synod, client.namespace, count);
     const [acknowledged, all]: [number[], number[]] = [[], []];
     await inTurn(quick ? 5 : 20, async () => {
-      const everybody = audience.told();
+      const everybody = group.told();
       all.push(
         await timed(async () => {
           acknowledged.push(await timed(async () => client.put("watched")));
@@ -70,7 +70,7 @@ export async function watchers({ start, quick }: Ground): Promise<void> {
     told.push(median(all));
     resident.push(residentMiB(synod));
   }
-  audience.close();
+  group.close();
   printTable([
     ["watchers", ...counts.map(String)],
     ["put acknowledged, ms (ratio)", ...ratios(puts)],

@@ -7,7 +7,7 @@ import { statusOf, urlOf } from "../../test/processes/support/gateway.ts";
 import { Probe, percentile } from "./probe.ts";
 
 /** The measurements of a period with one leader. */
-export interface Stretch {
+export interface Period {
   readonly from: string;
   readonly leader: string;
   readonly seconds: number;
@@ -17,7 +17,7 @@ export interface Stretch {
 const clients = 3;
 
 /** Writes from one region for `seconds`. @returns one period for each leader, in order. */
-async function load(cluster: Cluster, namespace: string, from: string, seconds: number): Promise<readonly Stretch[]> {
+async function load(cluster: Cluster, namespace: string, from: string, seconds: number): Promise<readonly Period[]> {
   const base = `${urlOf(cluster, from)}/ns/${namespace}`;
   const begin = performance.now();
   const end = begin + seconds * 1_000;
@@ -52,13 +52,13 @@ export async function movingLoad(
   cluster: Cluster,
   places: readonly string[],
   seconds: number,
-): Promise<readonly Stretch[]> {
-  const stretches: Stretch[] = [];
+): Promise<readonly Period[]> {
+  const stretches: Period[] = [];
   for (const from of places) stretches.push(...(await load(cluster, "moving-load", from, seconds)));
   return stretches;
 }
 
-export const stretchRow = ({ from, leader, seconds, times }: Stretch, floorMs: number): readonly string[] => [
+export const periodRow = ({ from, leader, seconds, times }: Period, floorMs: number): readonly string[] => [
   from,
   leader,
   `${seconds.toFixed(1)} s`,

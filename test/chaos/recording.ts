@@ -14,7 +14,7 @@ interface Made {
 }
 
 /** The outcome of a write, as its client knows it (SPEC U1). */
-export type Told =
+export type WriteOutcome =
   | {
       readonly type: "acknowledged";
       /** The store's revision in the answer. */
@@ -39,7 +39,7 @@ export interface WriteCall extends Made {
   readonly sent: number;
   /** Whether an earlier attempt had an unknown outcome. */
   readonly retriedInDoubt: boolean;
-  readonly told: Told;
+  readonly told: WriteOutcome;
 }
 
 export interface Found {
@@ -74,8 +74,8 @@ export interface Shown {
 export interface Repeat {
   readonly client: string;
   readonly key: string;
-  readonly first: Told;
-  readonly again: Told;
+  readonly first: WriteOutcome;
+  readonly again: WriteOutcome;
 }
 
 export interface DecisionCall extends Made {

@@ -2,17 +2,17 @@
 import { createHash } from "node:crypto";
 import { seededRandom } from "../../src/support/random.ts";
 import { eventually, put } from "../processes/support/gateway.ts";
-import { Agenda, DecisionClient } from "./clients/decision-client.ts";
+import { OpenDecision, DecisionClient } from "./clients/decision-client.ts";
 import { InstanceClient } from "./clients/instance-client.ts";
 import { KeyClient } from "./clients/key-client.ts";
 import { KeyPool } from "./clients/key-pool.ts";
 import { LockClient } from "./clients/lock-client.ts";
 import { pause } from "./clients/pause.ts";
-import type { Surroundings } from "./clients/surroundings.ts";
+import type { ClientContext } from "./clients/context.ts";
 import { Disks } from "./faults/disks.ts";
 import type { Ledger } from "./faults/ledger.ts";
 import { drawPlan, type Plan } from "./faults/plan.ts";
-import { unleash } from "./faults/storm.ts";
+import { injectFaults } from "./faults/storm.ts";
 import { judgeAvailability, measureAvailability, type Availability } from "./judge/availability.ts";
 import { judgeDecisions } from "./judge/decisions.ts";
 import { finding, type Finding } from "./judge/finding.ts";
@@ -26,7 +26,7 @@ import { judgeWeakerReads } from "./judge/weaker-reads.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { Recording } from "./recording.ts";
 import { settle } from "./settling.ts";
-import { openSite, type Heard, type Site } from "./site.ts";
+import { openSite, type RegionOutput, type Site } from "./site.ts";
 import type { Twin } from "./twins.ts";
 
 export interface Options {
@@ -47,7 +47,7 @@ export interface Result {
   readonly ledger: Ledger;
   /** Kinds of faults that could not be injected, with the reason. */
   readonly skipped: ReadonlyMap<string, string>;
-  readonly heard: Heard;
+  readonly heard: RegionOutput;
   readonly takeovers: number;
   /** How often the leader was killed while a client held the lock. */
   readonly leaderKillsUnderLock: number;
@@ -88,11 +88,11 @@ async function runAt({ cluster, disks, heard }: Site, options: Options, asked: P
   const recording = new Recording();
   const keys = new KeyPool();
   let ending = false;
-  const around: Surroundings = { gateways, recording, keys, twin: options.twin, ending: () => ending };
+  const around: ClientContext = { gateways, recording, keys, twin: options.twin, ending: () => ending };
   const watch = new LeaderWatch([...gateways.values()]);
   const clients = gather(options, around).map(async (client) => client.run());
   const surface = { cluster, disks: disks instanceof Disks ? disks : null, leader: () => watch.leader };
-  const storm = unleash(surface, plan, totalMs);
+  const storm = injectFaults(surface, plan, totalMs);
   const begin = performance.now();
   void asked.then(storm.callOff);
   const undone = await storm.over;
@@ -151,10 +151,10 @@ function planOf({ seed, minutes }: Options, names: readonly string[], disks: boo
   return drawPlan(seededRandom(seed), { names, totalMs: minutes * 60_000, disks });
 }
 
-function gather({ seed, clients }: Options, around: Surroundings): readonly { run(): Promise<void> }[] {
+function gather({ seed, clients }: Options, around: ClientContext): readonly { run(): Promise<void> }[] {
   let drawn = 0;
   const random = () => seededRandom(seed * 1_000 + (drawn += 1));
-  const agenda = new Agenda();
+  const agenda = new OpenDecision();
   const many = <Client>(count: number, make: (index: number) => Client): readonly Client[] =>
     Array.from({ length: count }, (_, index) => make(index + 1));
   return [

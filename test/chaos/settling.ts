@@ -29,11 +29,11 @@ export async function settle(
     Promise.all(regions.map(async ({ region, url }) => complaint(region, async () => nobodyLives(url)))),
   ]);
   const readings = regions.map(async ({ region }) => {
-    const roads = { gateways, choice: new Choice(seededRandom(0), [region]), recording };
+    const router = { gateways, choice: new Choice(seededRandom(0), [region]), recording };
     const complaints: string[] = [];
     for (const group of groups) {
       const level = { consistency: "linearizable", atLeast: null } as const;
-      const call = await readGroup(roads, `finally in ${region}`, group, level);
+      const call = await readGroup(router, `finally in ${region}`, group, level);
       if (call === null) complaints.push(`${region} did not answer a listing of ${group.prefix}`);
       else recording.reads.push(call);
     }

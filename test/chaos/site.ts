@@ -11,12 +11,12 @@ export interface Site {
   readonly cluster: Cluster;
   /** The disks, or the reason why they could not be mounted. */
   readonly disks: Disks | string;
-  readonly heard: Heard;
+  readonly heard: RegionOutput;
   readonly close: () => Promise<void>;
 }
 
 /** The relevant output of the regions. */
-export interface Heard {
+export interface RegionOutput {
   /** Lines that say that a write failed because the disk was full. */
   diskFull: number;
   /** Stops that no full disk explains: an invariant broke. */
@@ -25,7 +25,7 @@ export interface Heard {
 
 export async function openSite(): Promise<Site> {
   const dataDir = mkdtempSync(join(tmpdir(), "synod-chaos-"));
-  const heard: Heard = { diskFull: 0, stops: [] };
+  const heard: RegionOutput = { diskFull: 0, stops: [] };
   const listen = (line: string): void => {
     if (line.includes("SQLITE_FULL")) heard.diskFull += 1;
     else if (/replica stops|unexpected error in the gateway/.test(line)) heard.stops.push(line.slice(0, 500));

@@ -2,7 +2,7 @@
  * Twins: clients with a deliberate mistake, which must cause a violation. They prove that the checks can fail. The
  * cluster is unchanged.
  */
-import type { Told } from "./recording.ts";
+import type { WriteOutcome } from "./recording.ts";
 
 export const twins = ["stale-reads", "lost-acknowledgement"] as const;
 
@@ -13,5 +13,5 @@ export const twins = ["stale-reads", "lost-acknowledgement"] as const;
 export type Twin = (typeof twins)[number];
 
 /** The outcome that `lost-acknowledgement` records. It invents a revision just above the last one seen. */
-export const claimed = (told: Told, last: number): Told =>
+export const claimed = (told: WriteOutcome, last: number): WriteOutcome =>
   told.type === "unknown" ? { type: "acknowledged", revision: last + 0.5, version: null, changed: true } : told;

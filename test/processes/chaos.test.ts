@@ -9,7 +9,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { UsageError } from "../../scripts/runtime/errors.ts";
 import { seededRandom } from "../../src/support/random.ts";
 import { Disks } from "../chaos/faults/disks.ts";
-import { majorityStands } from "../chaos/faults/ledger.ts";
+import { hasMajority } from "../chaos/faults/ledger.ts";
 import { drawPlan } from "../chaos/faults/plan.ts";
 import { measureAvailability } from "../chaos/judge/availability.ts";
 import { judgeDecisions } from "../chaos/judge/decisions.ts";
@@ -27,7 +27,7 @@ import {
   type DecisionCall,
   type GuardedWrite,
   type ReadCall,
-  type Told,
+  type WriteOutcome,
   type WriteCall,
 } from "../chaos/recording.ts";
 import { timesOf } from "../chaos/report.ts";
@@ -163,7 +163,7 @@ describe("the command line", () => {
 });
 
 const at = (time: number) => ({ client: "c", calledAt: time, returnedAt: time + 1 });
-const put = (time: number, value: string, told: Told): WriteCall => ({
+const put = (time: number, value: string, told: WriteOutcome): WriteCall => ({
   ...at(time),
   operation: "put",
   key: "g0/0",
@@ -173,7 +173,7 @@ const put = (time: number, value: string, told: Told): WriteCall => ({
   retriedInDoubt: false,
   told,
 });
-const made = (revision: number): Told => ({ type: "acknowledged", revision, version: 1, changed: true });
+const made = (revision: number): WriteOutcome => ({ type: "acknowledged", revision, version: 1, changed: true });
 const get = (time: number, revision: number, value: string | null, more: Partial<ReadCall> = {}): ReadCall => ({
   ...at(time),
   listing: false,
@@ -316,7 +316,7 @@ describe("the checks of a chaos run", () => {
       majorityShare: 0.4,
     });
     const joined = { since: 0, away: new Set<string>(), cuts: new Set(["wnam>enam", "weur>wnam"]) };
-    expect(majorityStands(joined, names)).toBe(true);
-    expect(majorityStands({ ...joined, cuts: new Set([...joined.cuts, "enam>weur"]) }, names)).toBe(false);
+    expect(hasMajority(joined, names)).toBe(true);
+    expect(hasMajority({ ...joined, cuts: new Set([...joined.cuts, "enam>weur"]) }, names)).toBe(false);
   });
 });

@@ -14,16 +14,16 @@ const start = Date.UTC(2026, 10, 23, 12);
 const hour = 3600 * second;
 
 /** chrony's default network: a delay of 100 us, and as much jitter. */
-const usualWay = (random: Random): number => 0.1 + exponential(random, 0.1);
+const defaultDelay = (random: Random): number => 0.1 + exponential(random, 0.1);
 const way =
   (least: number, jitter: number) =>
   (random: Random): number =>
     least + exponential(random, jitter);
 
-const usualSource = (name: string): SourceSpec => ({
+const defaultSource = (name: string): SourceSpec => ({
   name,
-  out: usualWay,
-  back: usualWay,
+  out: defaultDelay,
+  back: defaultDelay,
   error: () => 0,
   rootDispersionMs: 0,
   tickMs: 1,
@@ -41,7 +41,7 @@ export const sources = (
   count: number,
   change: (position: number) => Partial<SourceSpec> = () => ({}),
 ): readonly SourceSpec[] =>
-  names.slice(0, count).map((name, position) => ({ ...usualSource(name), ...change(position) }));
+  names.slice(0, count).map((name, position) => ({ ...defaultSource(name), ...change(position) }));
 
 interface Part {
   readonly seconds?: number;
@@ -59,7 +59,7 @@ interface Part {
 }
 
 /** The RMS limit adds chrony's 0.3 ms and a tick's 1 / sqrt(12) ms in quadrature. 1 ms and 10 ppm are chrony's. */
-const usualLimits: Limits = { syncS: 210, maxMs: 1, rmsMs: 0.4, frequencyPpm: 10 };
+const defaultLimits: Limits = { syncS: 210, maxMs: 1, rmsMs: 0.4, frequencyPpm: 10 };
 
 export function scenario(name: string, why: string, part: Part): Scenario {
   return {
@@ -74,7 +74,7 @@ export function scenario(name: string, why: string, part: Part): Scenario {
     civil: part.civil ?? (() => 0),
     wall: part.wall ?? null,
     ntpStamps: part.ntpStamps ?? false,
-    limits: part.limits === undefined ? usualLimits : part.limits,
+    limits: part.limits === undefined ? defaultLimits : part.limits,
     excused: part.excused ?? (() => false),
     recedes: part.recedes ?? part.excused ?? (() => false),
     judge: part.judge ?? (() => []),
@@ -129,24 +129,24 @@ export const scenarios: readonly Scenario[] = [
   scenario("50,000 ppm fast", "chrony: 1000 s; assumption A raised to 60,000 ppm", {
     base: { ppm: 50_000 },
     settings: { driftPpm: 60_000 },
-    limits: { ...usualLimits, syncS: 1000 },
+    limits: { ...defaultLimits, syncS: 1000 },
   }),
   scenario("50,000 ppm slow", "as before", {
     base: { ppm: -50_000 },
     settings: { driftPpm: 60_000 },
-    limits: { ...usualLimits, syncS: 1000 },
+    limits: { ...defaultLimits, syncS: 1000 },
   }),
   scenario("offset +100 s, slewed", "chrony: 1400 s after it begins, here at 1000 s; stepping switched off", {
     civil: stepAt(1000, 100_000),
     settings: { stepThresholdMs: Infinity, pollMax: 6 },
     excused: during(1000, 1100),
-    limits: { ...usualLimits, syncS: 2400 },
+    limits: { ...defaultLimits, syncS: 2400 },
   }),
   scenario("offset -100 s, slewed", "as before; a virtual clock is never stepped back", {
     civil: stepAt(1000, -100_000),
     settings: { pollMax: 6 },
     excused: during(1000, 1100),
-    limits: { ...usualLimits, syncS: 2400 },
+    limits: { ...defaultLimits, syncS: 2400 },
   }),
   scenario("jitter 100 ms", "chrony: 500 ms, 100 ms", {
     sources: sources(3, () => ({ out: way(0.1, 100), back: way(0.1, 100) })),
@@ -199,20 +199,20 @@ export const scenarios: readonly Scenario[] = [
   scenario("sleep of 600 s", "the base stands still; within two rounds of waking all is well again", {
     base: { sleeps: [{ fromMs: 3000 * second, untilMs: 3600 * second }] },
     wall: () => 0,
-    limits: { ...usualLimits, syncS: 3700 },
+    limits: { ...defaultLimits, syncS: 3700 },
     judge: becomesUnknown,
   }),
   scenario("sleep of 8 h", "the same past the panic limit", {
     seconds: 40_000,
     base: { sleeps: [{ fromMs: hour, untilMs: 9 * hour }] },
     wall: () => 0,
-    limits: { ...usualLimits, syncS: 9 * 3600 + 100 },
+    limits: { ...defaultLimits, syncS: 9 * 3600 + 100 },
     judge: becomesUnknown,
   }),
   scenario("sleep of 4 s", "the clocks differ by less than the jump that makes the time unknown", {
     base: { sleeps: [{ fromMs: 3000 * second, untilMs: 3004 * second }] },
     wall: () => 0,
-    limits: { ...usualLimits, syncS: 3010, knownS: 3010 },
+    limits: { ...defaultLimits, syncS: 3010, knownS: 3010 },
   }),
   scenario("sleep of 0.3 s every 100 s", "each is widened for until the next round", {
     base: { sleeps: Array.from({ length: 99 }, (_, i) => ({ fromMs: (i + 1) * 1e5, untilMs: (i + 1) * 1e5 + 300 })) },
@@ -229,14 +229,14 @@ export const scenarios: readonly Scenario[] = [
     scenario(`paused for ${minutes} min, unnoticed`, "known again within a minute after the end, also beyond panic", {
       ...paused(3000, 3000 + minutes * 60),
       excused: during(3000, 3060 + minutes * 60),
-      limits: { ...usualLimits, syncS: 3060 + minutes * 60, knownS: 3060 + minutes * 60 },
+      limits: { ...defaultLimits, syncS: 3060 + minutes * 60, knownS: 3060 + minutes * 60 },
     }),
   ),
   ...[4000, 30_000].map((untilS) =>
     scenario(`no network from 300 s to ${untilS} s`, "known again within a minute", {
       seconds: 40_000,
       sources: sources(3, () => ({ answers: (elapsed) => elapsed < 300 * second || elapsed >= untilS * second })),
-      limits: { ...usualLimits, rmsMs: 0.6, syncS: untilS + 60, knownS: untilS + 60, known: 0.2 },
+      limits: { ...defaultLimits, rmsMs: 0.6, syncS: untilS + 60, knownS: untilS + 60, known: 0.2 },
     }),
   ),
   ...(["denied", "rate"] as const).flatMap((refusal) =>
@@ -261,13 +261,13 @@ export const scenarios: readonly Scenario[] = [
     civil: stepAt(3000, 1000),
     // The client cannot detect this before its next poll.
     excused: during(3000, 4200),
-    limits: { ...usualLimits, syncS: 4200 },
+    limits: { ...defaultLimits, syncS: 4200 },
     judge: becomesUnknown,
   }),
   scenario("world's time +1e8 s", "panic first; started again after four rounds that agree", {
     civil: stepAt(3000, 1e11),
     excused: during(3000, 3060),
-    limits: { ...usualLimits, syncS: 3060, knownS: 3060 },
+    limits: { ...defaultLimits, syncS: 3060, knownS: 3060 },
     judge: (result) => [
       ...named("reason named", (result.refusals["panic"] ?? 0) > 0, JSON.stringify(result.refusals)),
       ...becomesUnknown(result),
@@ -312,7 +312,7 @@ export const scenarios: readonly Scenario[] = [
     startUnixMs: Date.UTC(2026, 11, 31, 23),
     sources: sources(3, () => ({ leap: (elapsed) => (elapsed < hour ? 1 : 0) })),
     civil: stepAt(3600, -1000),
-    limits: { ...usualLimits, syncS: 4800 },
+    limits: { ...defaultLimits, syncS: 4800 },
     recedes: during(3590, 3610),
     judge: ({ statuses }) => named("no doubt", statuses.unknown < 30, `${statuses.unknown} s unknown`),
   }),
@@ -320,7 +320,7 @@ export const scenarios: readonly Scenario[] = [
     startUnixMs: Date.UTC(2026, 11, 31, 23),
     civil: stepAt(3600, -1000),
     excused: during(3600, 4800),
-    limits: { ...usualLimits, syncS: 5000 },
+    limits: { ...defaultLimits, syncS: 5000 },
   }),
   scenario("tick of 3 ms", "the platform's precise_timers; three times the default limits", {
     sources: sources(3, () => ({ tickMs: 3 })),

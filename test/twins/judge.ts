@@ -13,13 +13,13 @@ export interface Judgement {
   readonly seconds: number;
 }
 
-export interface Patience {
+export interface Budget {
   /** The most simulator seeds for each twin. */
   readonly seeds: number;
   readonly timeoutMs: number;
 }
 
-export async function judge(twin: Twin, { seeds, timeoutMs }: Patience): Promise<Judgement> {
+export async function judge(twin: Twin, { seeds, timeoutMs }: Budget): Promise<Judgement> {
   const began = performance.now();
   const { check, name } = twin;
   const verdict = isSimulation(check)
@@ -37,7 +37,7 @@ export const isSimulation = (check: Twin["check"]): check is keyof typeof simula
 /** Runs the twins, `atOnce` at a time. @param tell receives the results in the order of `twins`. */
 export async function judgeAll(
   twins: readonly Twin[],
-  patience: Patience,
+  budget: Budget,
   atOnce: number,
   tell: (judgement: Judgement) => void,
 ): Promise<readonly Judgement[]> {
@@ -48,7 +48,7 @@ export async function judgeAll(
     for (let at = begun++; at < twins.length; at = begun++) {
       const twin = twins[at];
       if (twin === undefined) return;
-      judgements[at] = await judge(twin, patience);
+      judgements[at] = await judge(twin, budget);
       for (let next = judgements[told]; next !== undefined; next = judgements[told]) {
         tell(next);
         told += 1;

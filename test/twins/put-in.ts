@@ -38,7 +38,7 @@ const textOf = (source: string | ArrayBuffer | NodeJS.TypedArray | undefined): s
   typeof source === "string" ? source : new TextDecoder().decode(source);
 
 /** Makes the process fail if an edit was never applied. */
-export function insistOn(missing: ReadonlySet<string>): void {
+export function requireApplied(missing: ReadonlySet<string>): void {
   process.on("exit", () => {
     if (missing.size === 0) return;
     process.stderr.write(`never loaded, so never broken: ${[...missing].join(", ")}\n`);

@@ -3,7 +3,7 @@
  */
 import { CallPacing } from "../../../src/support/call-pacing.ts";
 
-interface Rider<Item> {
+interface Waiter<Item> {
   readonly item: Item;
   readonly since: number;
   readonly carried: () => void;
@@ -19,7 +19,7 @@ const pause = async (ms: number): Promise<void> => new Promise((resolve) => void
 
 export class Gathering<Item> {
   readonly #pace: CallPacing;
-  #waiting: Rider<Item>[] = [];
+  #waiting: Waiter<Item>[] = [];
   #underWay = 0;
 
   constructor(gapMs: number) {
@@ -50,24 +50,24 @@ export class Gathering<Item> {
   }
 
   async #leave(send: (items: readonly Item[]) => Promise<void>, stay: (work: Promise<void>) => void): Promise<void> {
-    const riders = this.#waiting;
+    const waiters = this.#waiting;
     this.#waiting = [];
     const leftAt = Date.now();
     this.#underWay += 1;
-    this.#pace.callSent(leftAt, riders.length);
+    this.#pace.callSent(leftAt, waiters.length);
     const ended = (): void => {
       this.#underWay -= 1;
       const now = Date.now();
       this.#pace.callAnswered(now, now - leftAt, this.#waiting.length);
     };
-    const work = send(riders.map(({ item }) => item)).then(
+    const work = send(waiters.map(({ item }) => item)).then(
       () => {
         ended();
-        for (const rider of riders) rider.carried();
+        for (const waiter of waiters) waiter.carried();
       },
       (error: unknown) => {
         ended();
-        for (const rider of riders) rider.lost(error);
+        for (const waiter of waiters) waiter.lost(error);
         throw error;
       },
     );

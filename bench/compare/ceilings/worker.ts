@@ -13,18 +13,18 @@ interface Env {
   /** "true" in the leader's process. */
   readonly LEADS: string;
   /** In the leader's process, the other two processes. In the others, the leader. */
-  readonly PEER_1: PeerDoor;
-  readonly PEER_2: PeerDoor;
+  readonly PEER_1: PeerEntrypoint;
+  readonly PEER_2: PeerEntrypoint;
 }
 
 /** The RPC entrypoint of another process. */
-interface PeerDoor {
+interface PeerEntrypoint {
   put(puts: string): Promise<void>;
   /** A persistent connection to its `Holder`, like those of `workers/adapters/connections.ts`. */
-  line(): HolderLine;
+  line(): HolderConnection;
 }
 
-interface HolderLine {
+interface HolderConnection {
   hold(round: string): Promise<void>;
 }
 
@@ -126,7 +126,7 @@ export class Door extends WorkerEntrypoint<Env> {
 export class Leader extends DurableObject<Env> {
   readonly #rows: Rows;
   readonly #rounds = new Gathering<string>(limits.batchGapMs);
-  readonly #others: readonly HolderLine[];
+  readonly #others: readonly HolderConnection[];
 
   constructor(ctx: DurableObjectState, env: Env) {
     super(ctx, env);
@@ -178,12 +178,12 @@ export class Holder extends DurableObject<Env> {
     this.#before = round;
   }
 
-  line(): Line {
-    return new Line(this);
+  line(): Connection {
+    return new Connection(this);
   }
 }
 
-class Line extends RpcTarget {
+class Connection extends RpcTarget {
   readonly #holder: Holder;
 
   constructor(holder: Holder) {

@@ -7,7 +7,7 @@ import type { ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { Bindings } from "../../../workers/bindings.ts";
 import { configOf } from "../../../workers/config.ts";
 import { called, read, wrote } from "../counts.ts";
-import type { Reading, Weighed } from "../counts.ts";
+import type { Reading, ObjectState } from "../counts.ts";
 
 const counts: Record<string, number> = {};
 const add = (what: string, by = 1): void => void (counts[what] = (counts[what] ?? 0) + by);
@@ -70,7 +70,7 @@ function countStorage(kind: string, { storage }: DurableObjectState): void {
   };
 }
 
-async function weigh(kind: Weighed["kind"], region: string, { storage }: DurableObjectState): Promise<Weighed> {
+async function weigh(kind: ObjectState["kind"], region: string, { storage }: DurableObjectState): Promise<ObjectState> {
   return { kind, region, bytes: storage.sql.databaseSize, alarmAt: await storage.getAlarm() };
 }
 
@@ -89,7 +89,7 @@ export class Acceptor extends A {
     add(called("acceptor", "status"));
     return super.status(address);
   }
-  async weigh(region: string): Promise<Weighed> {
+  async weigh(region: string): Promise<ObjectState> {
     return weigh("acceptor", region, this.ctx);
   }
 }
@@ -124,7 +124,7 @@ export class Replica extends R {
     add(called("replica", "alarm"));
     return super.alarm();
   }
-  async weigh(region: string): Promise<Weighed> {
+  async weigh(region: string): Promise<ObjectState> {
     return weigh("replica", region, this.ctx);
   }
 }
@@ -161,10 +161,10 @@ export { Door };
 
 /** The methods that this file adds to an object's stub. */
 interface Weighing {
-  readonly weigh: (region: string) => Promise<Weighed>;
+  readonly weigh: (region: string) => Promise<ObjectState>;
 }
 
-async function weighAll(env: Bindings, namespace: string): Promise<readonly Weighed[]> {
+async function weighAll(env: Bindings, namespace: string): Promise<readonly ObjectState[]> {
   const stubs = configOf(env).regions.flatMap((region) =>
     [env.ACCEPTOR, env.REPLICA].map((objects) => ({
       region,

@@ -4,10 +4,10 @@
  */
 import { integerBetween, type Random } from "../../../src/support/random.ts";
 
-const shunnedForMs = 1_500;
+const avoidedForMs = 1_500;
 
 /** The probability of trying a region that has just failed. */
-const boldness = 0.1;
+const retryFailedShare = 0.1;
 
 export class Choice {
   readonly #random: Random;
@@ -21,8 +21,8 @@ export class Choice {
 
   next(): string {
     const now = performance.now();
-    const fresh = this.#regions.filter((region) => now - (this.#failedAt.get(region) ?? -Infinity) > shunnedForMs);
-    const among = fresh.length === 0 || this.#random.next() < boldness ? this.#regions : fresh;
+    const fresh = this.#regions.filter((region) => now - (this.#failedAt.get(region) ?? -Infinity) > avoidedForMs);
+    const among = fresh.length === 0 || this.#random.next() < retryFailedShare ? this.#regions : fresh;
     const region = among[integerBetween(this.#random, 0, among.length - 1)];
     if (region === undefined) throw new Error("no region to choose from");
     return region;

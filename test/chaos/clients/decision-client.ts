@@ -6,12 +6,12 @@ import { randomIdentity, type Random } from "../../../src/support/random.ts";
 import type { DecisionCall } from "../recording.ts";
 import { Choice } from "./choice.ts";
 import { problemIn, type Exchange, type Reply, type Sending } from "./http.ts";
-import { send, troubleIn } from "./roads.ts";
+import { send, troubleIn } from "./router.ts";
 import { pause } from "./pause.ts";
-import { keepGoing, type Surroundings } from "./surroundings.ts";
+import { keepGoing, type ClientContext } from "./context.ts";
 
 /** Which decision is open: the clients share it, so that they contend. */
-export class Agenda {
+export class OpenDecision {
   #asked = 0;
 
   next(): string {
@@ -28,12 +28,12 @@ const meanPauseMs = 120;
 export class DecisionClient {
   readonly #name: string;
   readonly #random: Random;
-  readonly #around: Surroundings;
-  readonly #agenda: Agenda;
+  readonly #around: ClientContext;
+  readonly #agenda: OpenDecision;
   readonly #choice: Choice;
   #proposed = 0;
 
-  constructor(name: string, random: Random, around: Surroundings, agenda: Agenda) {
+  constructor(name: string, random: Random, around: ClientContext, agenda: OpenDecision) {
     this.#name = name;
     this.#random = random;
     this.#around = around;

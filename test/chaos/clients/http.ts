@@ -4,7 +4,7 @@
  */
 
 /** How long a client waits for an answer: a little more than the 5 s within which one is promised. */
-export const usualPatienceMs = 6_000;
+export const defaultTimeoutMs = 6_000;
 
 export interface Answer {
   readonly status: number;
@@ -35,7 +35,7 @@ export interface Sending {
 }
 
 export async function exchange(url: string, sending: Sending = {}): Promise<Exchange> {
-  const { walksAwayAfterMs, patienceMs = usualPatienceMs, ...init } = sending;
+  const { walksAwayAfterMs, patienceMs = defaultTimeoutMs, ...init } = sending;
   const calledAt = performance.now();
   const signal = AbortSignal.timeout(walksAwayAfterMs ?? patienceMs);
   let reply: Reply;

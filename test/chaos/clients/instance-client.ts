@@ -5,8 +5,8 @@
 import { integerBetween, type Random } from "../../../src/support/random.ts";
 import { Choice } from "./choice.ts";
 import type { Exchange, Sending } from "./http.ts";
-import { send, troubleIn } from "./roads.ts";
-import { keepGoing, type Surroundings } from "./surroundings.ts";
+import { send, troubleIn } from "./router.ts";
+import { keepGoing, type ClientContext } from "./context.ts";
 
 export const service = "chaos";
 
@@ -22,13 +22,13 @@ const longestLifeMs = 25_000;
 export class InstanceClient {
   readonly #name: string;
   readonly #random: Random;
-  readonly #around: Surroundings;
+  readonly #around: ClientContext;
   readonly #choice: Choice;
   #lives = 0;
   #silentFrom = 0;
   #renewNext = 0;
 
-  constructor(name: string, random: Random, around: Surroundings) {
+  constructor(name: string, random: Random, around: ClientContext) {
     this.#name = name;
     this.#random = random;
     this.#around = around;

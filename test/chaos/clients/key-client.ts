@@ -4,11 +4,11 @@
  */
 import { integerBetween, randomIdentity, type Random } from "../../../src/support/random.ts";
 import type { Condition } from "../../linearizability/key-value-calls.ts";
-import type { ReadCall, Told } from "../recording.ts";
+import type { ReadCall, WriteOutcome } from "../recording.ts";
 import { claimed } from "../twins.ts";
 import { Choice } from "./choice.ts";
 import { readGroup, readKey, type Level } from "./reading.ts";
-import { keepGoing, type Surroundings } from "./surroundings.ts";
+import { keepGoing, type ClientContext } from "./context.ts";
 import { carryOut, repeat, type Write, type Written } from "./writing.ts";
 
 /** The mix of operations, in percent. */
@@ -28,7 +28,7 @@ const longestStayMs = 25;
 export class KeyClient {
   readonly #name: string;
   readonly #random: Random;
-  readonly #around: Surroundings;
+  readonly #around: ClientContext;
   readonly #weights: Readonly<Record<Action, number>>;
   readonly #choice: Choice;
   /** The last mod revision that this client saw, by key. */
@@ -37,7 +37,7 @@ export class KeyClient {
   #last = 0;
   #written = 0;
 
-  constructor(name: string, random: Random, around: Surroundings, region: string | null = null) {
+  constructor(name: string, random: Random, around: ClientContext, region: string | null = null) {
     this.#name = name;
     this.#random = random;
     this.#around = around;
@@ -179,7 +179,7 @@ export class KeyClient {
     return modRevision === undefined ? null : { type: "unchanged-since", modRevision };
   }
 
-  #learn(key: string, told: Told): void {
+  #learn(key: string, told: WriteOutcome): void {
     if (told.type === "refused" && told.modRevision !== null) this.#seen.set(key, told.modRevision);
     if (told.type !== "acknowledged") return;
     this.#last = Math.max(this.#last, told.revision);

@@ -14,7 +14,7 @@ const keysOfGroup = 4;
 const callsUntilRetired = 600;
 
 /** The limit of writes with unknown outcome in one group. Each one doubles the checker's search. */
-const doubtsUntilRetired = 16;
+const unknownWritesUntilRetired = 16;
 
 interface Current {
   readonly group: Group;
@@ -50,7 +50,7 @@ export class KeyPool {
     const current = this.#current.find(({ group }) => group.keys.includes(key));
     if (current === undefined) return;
     current.doubts += 1;
-    if (current.doubts >= doubtsUntilRetired) this.#retire(current);
+    if (current.doubts >= unknownWritesUntilRetired) this.#retire(current);
   }
 
   #retire(retired: Current): void {

@@ -5,10 +5,10 @@
 import { integerBetween, type Random } from "../../../src/support/random.ts";
 import type { GuardedWrite } from "../recording.ts";
 import { Choice } from "./choice.ts";
-import { problemIn, usualPatienceMs, type Exchange, type Reply, type Sending } from "./http.ts";
-import { send, troubleIn } from "./roads.ts";
+import { problemIn, defaultTimeoutMs, type Exchange, type Reply, type Sending } from "./http.ts";
+import { send, troubleIn } from "./router.ts";
 import { pause } from "./pause.ts";
-import { keepGoing, type Surroundings } from "./surroundings.ts";
+import { keepGoing, type ClientContext } from "./context.ts";
 
 const lock = "chaos";
 const counter = "counted-under-the-lock";
@@ -23,10 +23,10 @@ const betweenMs = 150;
 export class LockClient {
   readonly #name: string;
   readonly #random: Random;
-  readonly #around: Surroundings;
+  readonly #around: ClientContext;
   readonly #choice: Choice;
 
-  constructor(name: string, random: Random, around: Surroundings) {
+  constructor(name: string, random: Random, around: ClientContext) {
     this.#name = name;
     this.#random = random;
     this.#around = around;
@@ -58,7 +58,7 @@ export class LockClient {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ ttl: ttlMs / 1_000, wait: waitMs / 1_000, owner: this.#name }),
-      patienceMs: usualPatienceMs + waitMs,
+      patienceMs: defaultTimeoutMs + waitMs,
     });
     const told = this.#conclude("POST lock", reply, ["lock-held", ...isGone]);
     if (told !== "acknowledged" || reply.type !== "answered") return null;

@@ -2,7 +2,7 @@
 import type { Consistency, Found, ReadCall } from "../recording.ts";
 import { ageIn, problemIn, revisionIn, taggedRevision, type Answer } from "./http.ts";
 import type { Group } from "./key-pool.ts";
-import { send, troubleIn, type Roads } from "./roads.ts";
+import { send, troubleIn, type Router } from "./router.ts";
 
 export interface Level {
   readonly consistency: Consistency;
@@ -11,8 +11,8 @@ export interface Level {
 
 type Seen = Omit<ReadCall, "client" | "listing" | "shown">;
 
-export async function readKey(roads: Roads, client: string, key: string, level: Level): Promise<ReadCall | null> {
-  const asked = await ask(roads, `/kv/${key}?${parameters(level)}`, level);
+export async function readKey(router: Router, client: string, key: string, level: Level): Promise<ReadCall | null> {
+  const asked = await ask(router, `/kv/${key}?${parameters(level)}`, level);
   if (asked === null) return null;
   const { answer, seen } = asked;
   const modRevision = taggedRevision(answer);
@@ -27,12 +27,12 @@ interface Page {
 }
 
 export async function readGroup(
-  roads: Roads,
+  router: Router,
   client: string,
   { prefix, keys }: Group,
   level: Level,
 ): Promise<ReadCall | null> {
-  const asked = await ask(roads, `/kv?prefix=${encodeURIComponent(prefix)}&${parameters(level)}`, level);
+  const asked = await ask(router, `/kv?prefix=${encodeURIComponent(prefix)}&${parameters(level)}`, level);
   if (asked === null) return null;
   const { answer, seen } = asked;
   const page = JSON.parse(answer.body) as Page;
@@ -40,7 +40,7 @@ export async function readGroup(
     page.keys.map(({ key, value, modRevision, version }) => [key, { value, modRevision, version }]),
   );
   for (const key of found.keys()) {
-    if (!keys.includes(key)) roads.recording.surprises.push(`a listing of ${prefix} holds ${key}, which nobody wrote`);
+    if (!keys.includes(key)) router.recording.surprises.push(`a listing of ${prefix} holds ${key}, which nobody wrote`);
   }
   const shown = keys.map((key) => ({ key, found: found.get(key) ?? null }));
   return { client, ...seen, listing: true, shown };
@@ -50,16 +50,16 @@ const parameters = ({ consistency, atLeast }: Level): string =>
   `consistency=${consistency}${atLeast === null ? "" : `&at-least=${atLeast}`}`;
 
 async function ask(
-  roads: Roads,
+  router: Router,
   path: string,
   { consistency, atLeast }: Level,
 ): Promise<{ readonly answer: Answer; readonly seen: Seen } | null> {
-  const { reply, calledAt, returnedAt } = await send(roads, path);
+  const { reply, calledAt, returnedAt } = await send(router, path);
   if (reply.type !== "answered") return null;
   const { answer } = reply;
   const absent = answer.status === 404 && problemIn(answer).code === "key-not-found";
   if (answer.status !== 200 && !absent) {
-    troubleIn(roads, `GET ${path}`, answer);
+    troubleIn(router, `GET ${path}`, answer);
     return null;
   }
   const servedBy = answer.headers.get("synod-region") ?? "nobody";

@@ -3,9 +3,9 @@
  * outcome is known. The history records all attempts as one call.
  */
 import type { Condition } from "../../linearizability/key-value-calls.ts";
-import type { Told } from "../recording.ts";
+import type { WriteOutcome } from "../recording.ts";
 import { problemIn, taggedRevision, type Answer, type Exchange, type Reply } from "./http.ts";
-import { send, troubleIn, type Roads } from "./roads.ts";
+import { send, troubleIn, type Router } from "./router.ts";
 import { pause } from "./pause.ts";
 
 export interface Write {
@@ -20,33 +20,33 @@ export interface Write {
 }
 
 export interface Written {
-  readonly told: Told;
+  readonly told: WriteOutcome;
   readonly sent: number;
   readonly retriedInDoubt: boolean;
   readonly calledAt: number;
   readonly returnedAt: number;
 }
 
-interface UntilEnding extends Roads {
+interface UntilEnding extends Router {
   readonly ending: () => boolean;
 }
 
 const attemptsUnderOneKey = 8;
 const pauseBetweenAttemptsMs = 150;
 
-export async function carryOut(roads: UntilEnding, write: Write): Promise<Written> {
+export async function carryOut(router: UntilEnding, write: Write): Promise<Written> {
   const attempts = write.idempotencyKey === null ? 1 : attemptsUnderOneKey;
   let inDoubt = false;
   for (let sent = 1, calledAt = Infinity; ; sent += 1) {
-    const { reply, ...times } = await sendOnce(roads, write, sent === 1 ? write.walksAwayAfterMs : undefined);
+    const { reply, ...times } = await sendOnce(router, write, sent === 1 ? write.walksAwayAfterMs : undefined);
     calledAt = Math.min(calledAt, times.calledAt);
-    const told = conclude(roads, write, reply);
+    const told = conclude(router, write, reply);
     const retriedInDoubt = inDoubt;
     inDoubt ||= told.type === "unknown";
     const settled = told.type === "acknowledged" || told.type === "refused";
-    if (settled || sent === attempts || roads.ending()) {
+    if (settled || sent === attempts || router.ending()) {
       // Even if the last attempt was not applied, an earlier one may have been, or may still be.
-      const known: Told = settled || !inDoubt ? told : { type: "unknown" };
+      const known: WriteOutcome = settled || !inDoubt ? told : { type: "unknown" };
       return { told: known, sent, retriedInDoubt, calledAt, returnedAt: times.returnedAt };
     }
     await pause(pauseBetweenAttemptsMs);
@@ -54,15 +54,15 @@ export async function carryOut(roads: UntilEnding, write: Write): Promise<Writte
 }
 
 /** Sends the write again, like a client that missed the answer. */
-export async function repeat(roads: Roads, write: Write): Promise<Told> {
-  const { reply } = await sendOnce(roads, write);
-  return conclude(roads, write, reply);
+export async function repeat(router: Router, write: Write): Promise<WriteOutcome> {
+  const { reply } = await sendOnce(router, write);
+  return conclude(router, write, reply);
 }
 
-async function sendOnce(roads: Roads, write: Write, walksAwayAfterMs?: number): Promise<Exchange> {
+async function sendOnce(router: Router, write: Write, walksAwayAfterMs?: number): Promise<Exchange> {
   const headers: Record<string, string> = { ...headersOf(write.condition) };
   if (write.idempotencyKey !== null) headers["idempotency-key"] = write.idempotencyKey;
-  return send(roads, `/kv/${write.key}`, {
+  return send(router, `/kv/${write.key}`, {
     method: write.operation === "put" ? "PUT" : "DELETE",
     headers,
     walksAwayAfterMs,
@@ -83,27 +83,27 @@ function headersOf(condition: Condition): Readonly<Record<string, string>> {
   }
 }
 
-function conclude(roads: Roads, write: Write, reply: Reply): Told {
+function conclude(router: Router, write: Write, reply: Reply): WriteOutcome {
   switch (reply.type) {
     case "not-sent":
       return { type: "not-applied" };
     case "no-answer":
       return { type: "unknown" };
     case "answered":
-      return read(roads, write, reply.answer);
+      return read(router, write, reply.answer);
   }
 }
 
-function read(roads: Roads, { operation, key }: Write, answer: Answer): Told {
+function read(router: Router, { operation, key }: Write, answer: Answer): WriteOutcome {
   if (answer.status < 300) return acknowledged(answer);
   if (answer.status === 412 && problemIn(answer).code === "precondition-failed") {
     return { type: "refused", modRevision: taggedRevision(answer) };
   }
-  const { outcome } = troubleIn(roads, `${operation} ${key}`, answer);
+  const { outcome } = troubleIn(router, `${operation} ${key}`, answer);
   return { type: outcome === "not-applied" ? "not-applied" : "unknown" };
 }
 
-function acknowledged({ body }: Answer): Told {
+function acknowledged({ body }: Answer): WriteOutcome {
   const { revision, version, deleted } = JSON.parse(body) as {
     readonly revision: number;
     readonly version?: number;

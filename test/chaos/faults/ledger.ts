@@ -2,7 +2,7 @@
  * Records when regions and links had faults. A region counts as down from just before a fault until it has recovered.
  * So the cluster was always at least as healthy as recorded.
  */
-export interface Standing {
+export interface ClusterState {
   readonly since: number;
   readonly away: ReadonlySet<string>;
   /** `from>to` of each direction that is cut. */
@@ -10,14 +10,14 @@ export interface Standing {
 }
 
 export class Ledger {
-  readonly entries: Standing[] = [{ since: performance.now(), away: new Set(), cuts: new Set() }];
+  readonly entries: ClusterState[] = [{ since: performance.now(), away: new Set(), cuts: new Set() }];
   /** The injected faults, in order. */
   readonly faults: { readonly kind: string; readonly at: number }[] = [];
 
   /** The times at which the leader's region was killed. */
   readonly leaderKills: number[] = [];
 
-  get now(): Standing {
+  get now(): ClusterState {
     const last = this.entries.at(-1);
     if (last === undefined) throw new Error("the ledger begins with an entry");
     return last;
@@ -43,13 +43,13 @@ export class Ledger {
     this.#note({ cuts: new Set() });
   }
 
-  #note(change: Partial<Standing>): void {
+  #note(change: Partial<ClusterState>): void {
     this.entries.push({ ...this.now, ...change, since: performance.now() });
   }
 }
 
 /** True if some running region has links in both directions to enough running regions for a majority. */
-export function majorityStands({ away, cuts }: Standing, regions: readonly string[]): boolean {
+export function hasMajority({ away, cuts }: ClusterState, regions: readonly string[]): boolean {
   const up = regions.filter((region) => !away.has(region));
   const joined = (one: string, other: string): boolean => !cuts.has(`${one}>${other}`) && !cuts.has(`${other}>${one}`);
   return up.some((centre) => 2 * up.filter((other) => joined(centre, other)).length > regions.length);

@@ -1,22 +1,22 @@
 /** Carries out one fault of the links between regions, and heals them all after a while. */
 import type { LinkFault } from "./plan.ts";
-import type { Hands } from "./region-faults.ts";
+import type { FaultContext } from "./region-faults.ts";
 
 type Pair = readonly [from: string, to: string];
 
-export async function carryOutLinkFault(hands: Hands, fault: LinkFault, holdMs: number): Promise<void> {
-  const { cluster, ledger, hold } = hands;
+export async function carryOutLinkFault(context: FaultContext, fault: LinkFault, holdMs: number): Promise<void> {
+  const { cluster, ledger, hold } = context;
   ledger.begins(fault.kind);
-  const cuts = cutsOf(hands, fault);
+  const cuts = cutsOf(context, fault);
   ledger.cut(cuts.map(([from, to]) => `${from}>${to}`));
   for (const [from, to] of cuts) cluster.link(from, to, { cut: true });
-  for (const [from, to, delayMs] of delaysOf(hands, fault)) cluster.link(from, to, { delayMs });
+  for (const [from, to, delayMs] of delaysOf(context, fault)) cluster.link(from, to, { delayMs });
   await hold(holdMs);
   cluster.heal();
   ledger.heal();
 }
 
-function cutsOf({ cluster, whoIs }: Hands, fault: LinkFault): readonly Pair[] {
+function cutsOf({ cluster, whoIs }: FaultContext, fault: LinkFault): readonly Pair[] {
   switch (fault.kind) {
     case "one-way cut":
       return [[fault.from, fault.to]];
@@ -40,7 +40,10 @@ function cutsOf({ cluster, whoIs }: Hands, fault: LinkFault): readonly Pair[] {
 }
 
 /** Each direction of a link gets half of the delay. */
-function delaysOf({ cluster }: Hands, fault: LinkFault): readonly (readonly [from: string, to: string, ms: number])[] {
+function delaysOf(
+  { cluster }: FaultContext,
+  fault: LinkFault,
+): readonly (readonly [from: string, to: string, ms: number])[] {
   if (fault.kind === "delay") {
     const { from, to, delayMs } = fault;
     return [

@@ -6,7 +6,7 @@ import type { Disks } from "./disks.ts";
 import type { Ledger } from "./ledger.ts";
 import type { RegionFault, Target } from "./plan.ts";
 
-export interface Hands {
+export interface FaultContext {
   readonly cluster: Cluster;
   readonly disks: Disks | null;
   readonly ledger: Ledger;
@@ -18,45 +18,45 @@ export interface Hands {
 }
 
 /** How long a process that was asked to end may take before it is killed. */
-const farewellMs = 3_000;
+const shutdownMs = 3_000;
 
-export async function carryOutRegionFault(hands: Hands, fault: RegionFault, holdMs: number): Promise<void> {
-  const { cluster, whoIs } = hands;
+export async function carryOutRegionFault(context: FaultContext, fault: RegionFault, holdMs: number): Promise<void> {
+  const { cluster, whoIs } = context;
   const names = cluster.regions.map(({ region }) => region);
-  hands.ledger.begins(fault.kind);
+  context.ledger.begins(fault.kind);
   switch (fault.kind) {
     case "kill":
     case "long absence":
-      return killed(hands, [whoIs(fault.target)], holdMs);
+      return killed(context, [whoIs(fault.target)], holdMs);
     case "all killed":
-      return killed(hands, names, holdMs);
+      return killed(context, names, holdMs);
     case "majority killed": {
       const spared = whoIs(fault.spared);
       return killed(
-        hands,
+        context,
         names.filter((name) => name !== spared),
         holdMs,
       );
     }
     case "pause":
-      return paused(hands, [whoIs(fault.target)], holdMs);
+      return paused(context, [whoIs(fault.target)], holdMs);
     case "majority paused": {
       const spared = whoIs(fault.spared);
       return paused(
-        hands,
+        context,
         names.filter((name) => name !== spared),
         holdMs,
       );
     }
     case "clean restart":
-      return restarted(hands, whoIs(fault.target), holdMs);
+      return restarted(context, whoIs(fault.target), holdMs);
     case "disk full":
-      return filled(hands, whoIs(fault.target), fault.killed, holdMs);
+      return filled(context, whoIs(fault.target), fault.killed, holdMs);
   }
 }
 
 async function killed(
-  { cluster, ledger, leader, hold }: Hands,
+  { cluster, ledger, leader, hold }: FaultContext,
   regions: readonly string[],
   holdMs: number,
 ): Promise<void> {
@@ -68,7 +68,11 @@ async function killed(
   for (const region of regions) ledger.returns(region);
 }
 
-async function paused({ cluster, ledger, hold }: Hands, regions: readonly string[], holdMs: number): Promise<void> {
+async function paused(
+  { cluster, ledger, hold }: FaultContext,
+  regions: readonly string[],
+  holdMs: number,
+): Promise<void> {
   for (const region of regions) ledger.leaves(region);
   await Promise.all(regions.map(async (region) => cluster.kill(region, "SIGSTOP")));
   await hold(holdMs);
@@ -76,10 +80,10 @@ async function paused({ cluster, ledger, hold }: Hands, regions: readonly string
   for (const region of regions) ledger.returns(region);
 }
 
-async function restarted({ cluster, ledger, hold }: Hands, region: string, holdMs: number): Promise<void> {
+async function restarted({ cluster, ledger, hold }: FaultContext, region: string, holdMs: number): Promise<void> {
   ledger.leaves(region);
   const { pid } = await cluster.kill(region, "SIGTERM");
-  const end = performance.now() + farewellMs;
+  const end = performance.now() + shutdownMs;
   while (signalProcess(pid, 0) && performance.now() < end) await pause(20);
   await hold(holdMs);
   await cluster.restart(region);
@@ -87,7 +91,7 @@ async function restarted({ cluster, ledger, hold }: Hands, region: string, holdM
 }
 
 async function filled(
-  { cluster, disks, ledger, hold }: Hands,
+  { cluster, disks, ledger, hold }: FaultContext,
   region: string,
   kill: boolean,
   holdMs: number,

@@ -4,7 +4,7 @@ import type { Disks } from "./disks.ts";
 import { Ledger } from "./ledger.ts";
 import { carryOutLinkFault } from "./link-faults.ts";
 import type { Plan, Step } from "./plan.ts";
-import { carryOutRegionFault, type Hands } from "./region-faults.ts";
+import { carryOutRegionFault, type FaultContext } from "./region-faults.ts";
 
 interface Storm {
   readonly ledger: Ledger;
@@ -20,7 +20,7 @@ export interface Surface {
   readonly leader: () => string | null;
 }
 
-export function unleash(surface: Surface, plan: Plan, totalMs: number): Storm {
+export function injectFaults(surface: Surface, plan: Plan, totalMs: number): Storm {
   const ledger = new Ledger();
   const end = Promise.withResolvers<void>();
   let ended = false;
@@ -35,7 +35,7 @@ export function unleash(surface: Surface, plan: Plan, totalMs: number): Storm {
     await Promise.race([waited, end.promise]);
     clearTimeout(timer);
   };
-  const hands: Hands = {
+  const context: FaultContext = {
     ...surface,
     ledger,
     hold,
@@ -43,12 +43,12 @@ export function unleash(surface: Surface, plan: Plan, totalMs: number): Storm {
   };
   const work = async <Fault>(
     steps: readonly Step<Fault>[],
-    carryOut: (hands: Hands, fault: Fault, holdMs: number) => Promise<void>,
+    carryOut: (context: FaultContext, fault: Fault, holdMs: number) => Promise<void>,
   ): Promise<void> => {
     for (const { afterMs, fault, holdMs } of steps) {
       await hold(afterMs);
       if (ended) return;
-      await carryOut(hands, fault, holdMs);
+      await carryOut(context, fault, holdMs);
     }
     await end.promise;
   };

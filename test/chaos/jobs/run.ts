@@ -11,7 +11,7 @@ import { converged } from "../../processes/support/survivors.ts";
 import { pause } from "../clients/pause.ts";
 import { Disks } from "../faults/disks.ts";
 import { drawPlan } from "../faults/plan.ts";
-import { unleash } from "../faults/storm.ts";
+import { injectFaults } from "../faults/storm.ts";
 import { finding } from "../judge/finding.ts";
 import type { Finding } from "../judge/finding.ts";
 import { LeaderWatch } from "../leader-watch.ts";
@@ -78,7 +78,7 @@ async function runAt(
   for (const [at, url] of urls.entries()) workers.start(url, queue, seededRandom(seed * 100 + 30 + at));
   const watch = new LeaderWatch(urls);
   const plan = drawPlan(seededRandom(seed), { names, totalMs, disks: disks instanceof Disks });
-  const storm = unleash(
+  const storm = injectFaults(
     { cluster, disks: disks instanceof Disks ? disks : null, leader: () => watch.leader },
     plan,
     totalMs,

@@ -1,5 +1,5 @@
 /** Measures the longest time without an acknowledged write: overall, and while a majority was connected. */
-import { majorityStands, type Standing } from "../faults/ledger.ts";
+import { hasMajority, type ClusterState } from "../faults/ledger.ts";
 import type { Recording } from "../recording.ts";
 import { finding, type Finding } from "./finding.ts";
 
@@ -21,7 +21,7 @@ const boundMs = 30_000;
 
 export function measureAvailability(
   { writes }: Recording,
-  entries: readonly Standing[],
+  entries: readonly ClusterState[],
   regions: readonly string[],
   end: number,
 ): Availability {
@@ -31,7 +31,7 @@ export function measureAvailability(
   const begin = entries[0]?.since ?? end;
   const stretches: { readonly from: number; to: number }[] = [];
   entries.forEach((entry, index) => {
-    if (!majorityStands(entry, regions)) return;
+    if (!hasMajority(entry, regions)) return;
     const to = entries[index + 1]?.since ?? end;
     const last = stretches.at(-1);
     if (last?.to === entry.since) last.to = to;

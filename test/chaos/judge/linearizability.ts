@@ -5,7 +5,7 @@
  */
 import type { KeyValueCall, KeyValueInput, KeyValueOutput } from "../../linearizability/key-value-calls.ts";
 import { checkStore } from "../../linearizability/key-value-model.ts";
-import type { ReadCall, Recording, Told, WriteCall } from "../recording.ts";
+import type { ReadCall, Recording, WriteOutcome, WriteCall } from "../recording.ts";
 import type { Finding } from "./finding.ts";
 
 const check = "keys and values are linearizable (R1, X1)";
@@ -45,7 +45,7 @@ function fromWrite({ client, calledAt, returnedAt, operation, key, value, condit
   return { client, input, output, calledAt, returnedAt: output === null ? Infinity : returnedAt };
 }
 
-function outputOf(operation: WriteCall["operation"], told: Told): KeyValueOutput | null {
+function outputOf(operation: WriteCall["operation"], told: WriteOutcome): KeyValueOutput | null {
   switch (told.type) {
     case "acknowledged":
       return operation === "put"

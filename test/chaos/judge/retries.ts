@@ -1,5 +1,5 @@
 /** X1: an answered request that is repeated with its `Idempotency-Key` gets its first outcome. */
-import type { Recording, Told } from "../recording.ts";
+import type { Recording, WriteOutcome } from "../recording.ts";
 import { finding, type Finding } from "./finding.ts";
 
 export function judgeRetries({ repeats }: Recording): Finding {
@@ -10,7 +10,7 @@ export function judgeRetries({ repeats }: Recording): Finding {
   return finding("a retry is told the first outcome (X1)", answered.length, complaints);
 }
 
-function text(told: Told): string {
+function text(told: WriteOutcome): string {
   switch (told.type) {
     case "acknowledged":
       return `acknowledged at revision ${told.revision}, version ${told.version}`;

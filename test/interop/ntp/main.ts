@@ -4,7 +4,7 @@
  */
 import { servedSynod } from "../../support/served.ts";
 import { inNamespace, noNamespace } from "./privileged.ts";
-import { feignedSynod, startBridge } from "./stage.ts";
+import { fakeSynod, startBridge } from "./stage.ts";
 import { askBridge, chronydFor, chronydOnce, missing } from "./tools.ts";
 
 interface Row {
@@ -51,7 +51,7 @@ async function chronyJudges(): Promise<void> {
     await bridge.stop();
     await synod.stop();
   }
-  const ahead = await feignedSynod({ wnam: 250, enam: 250, weur: 30_000 });
+  const ahead = await fakeSynod({ wnam: 250, enam: 250, weur: 30_000 });
   const other = await startBridge(ahead.url);
   try {
     await other.says("synod: synchronised");

@@ -10,7 +10,7 @@ import { kissCode } from "../../../src/time/ntp-packet.ts";
 import { servedSynod } from "../../support/served.ts";
 import type { Served } from "../../support/served.ts";
 import { inNamespace, noNamespace } from "./privileged.ts";
-import { feignedSynod, startBridge } from "./stage.ts";
+import { fakeSynod, startBridge } from "./stage.ts";
 import type { Bridge } from "./stage.ts";
 import { askBridge, chronydOnce, chronydParses, freeUdpPort, missing } from "./tools.ts";
 
@@ -57,7 +57,7 @@ describe("the bridge", () => {
     ["version 0", { version: 0 }],
     ["version 5", { version: 5 }],
   ])("is silent to %s", async (_, change) => {
-    const bridge = await bridgeTo(await feignedSynod({ wnam: 0 }));
+    const bridge = await bridgeTo(await fakeSynod({ wnam: 0 }));
     await bridge.says("answering NTP");
     expect(await askBridge(bridge.port, change)).toBeNull();
   });
@@ -71,21 +71,21 @@ describe("the bridge", () => {
       [{ wnam: 0, enam: 10_000, weur: -10_000 }, "no-majority"],
       [{ wnam: 0, enam: null, weur: null }, "too-few-answers"],
     ] as const) {
-      const bridge = await bridgeTo(await feignedSynod(ahead));
+      const bridge = await bridgeTo(await fakeSynod(ahead));
       await bridge.says(`not steered: ${reason}`);
       expect((await askBridge(bridge.port))?.packet).toMatchObject({ leap: 3, stratum: 0 });
     }
   });
 
   it("follows the majority, not the liar", async () => {
-    const bridge = await bridgeTo(await feignedSynod({ wnam: 250, enam: 30_000, weur: 250 }));
+    const bridge = await bridgeTo(await fakeSynod({ wnam: 250, enam: 30_000, weur: 250 }));
     await bridge.says("falsetickers: enam");
     const asked = await askBridge(bridge.port);
     expect(Math.abs((asked?.offsetMs ?? 0) - 250)).toBeLessThanOrEqual(asked?.claimedMs ?? 0);
   });
 
   it("tells whoever floods it to ask less often, and then says nothing", async () => {
-    const bridge = await bridgeTo(await feignedSynod({ wnam: 0 }));
+    const bridge = await bridgeTo(await fakeSynod({ wnam: 0 }));
     await bridge.says("synod: synchronised");
     const answers = await Promise.all(Array.from({ length: 60 }, async () => askBridge(bridge.port)));
     const kisses = answers.filter((answer) => answer !== null && kissCode(answer.packet) === "RATE");
@@ -108,7 +108,7 @@ describe.skipIf(loudly(missing("chronyd")))("chronyd", () => {
   });
 
   it("sees by how much the upstream is ahead", async () => {
-    const bridge = await bridgeTo(await feignedSynod({ wnam: -1500, enam: -1500, weur: -1500 }));
+    const bridge = await bridgeTo(await fakeSynod({ wnam: -1500, enam: -1500, weur: -1500 }));
     await bridge.says("synod: synchronised");
     const claimed = (await askBridge(bridge.port))?.claimedMs ?? 0;
     const { offsetMs } = await chronydOnce(bridge.port, 1, 5);
@@ -130,7 +130,7 @@ describe.skipIf(loudly(missing("chronyd")))("chronyd", () => {
   });
 
   it("does not use a bridge that is not synchronised", async () => {
-    const bridge = await bridgeTo(await feignedSynod({ wnam: null }));
+    const bridge = await bridgeTo(await fakeSynod({ wnam: null }));
     await bridge.says("not steered");
     const verdict = await chronydOnce(bridge.port, 1, 4);
     expect(verdict).toMatchObject({ code: 1, offsetMs: null });

@@ -8,7 +8,7 @@ import type { Served } from "../../support/served.ts";
 import { freeUdpPort } from "./tools.ts";
 
 /** @param ahead each region's offset from this machine's clock in ms, or null if its time is unknown. */
-export async function feignedSynod(ahead: Readonly<Record<string, number | null>>): Promise<Served> {
+export async function fakeSynod(ahead: Readonly<Record<string, number | null>>): Promise<Served> {
   const server = createServer(({ url = "" }, response) => {
     const { pathname, searchParams } = new URL(url, "http://synod.test");
     response.setHeader("content-type", "application/json");

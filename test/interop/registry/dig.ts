@@ -7,7 +7,7 @@ import type { Setting } from "./stage.ts";
 import { textsOf } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
-export interface Dug {
+export interface DigOutput {
   readonly code: number | null;
   readonly status: string;
   readonly flags: readonly string[];
@@ -21,7 +21,7 @@ export interface Dug {
 }
 
 /** Parses the output of dig or kdig, which is nearly the same. */
-export function parsed(code: number | null, text: string): Dug {
+export function parsed(code: number | null, text: string): DigOutput {
   const section = (name: string): readonly (readonly string[])[] => {
     const found = new RegExp(`^;; ${name}(?: SECTION)?:\\n((?:[^\\n;].*\\n)*)`, "m").exec(text)?.[1] ?? "";
     const lines = found.split("\n").filter((line) => line !== "");
@@ -45,7 +45,7 @@ const typesOf = (records: readonly (readonly string[])[]): readonly string[] =>
   textsOf([...new Set(records.map((one) => one[3]))]);
 
 export async function dig(tally: Tally, { stage, long }: Setting): Promise<void> {
-  const ask = async (...args: readonly string[]): Promise<Dug> =>
+  const ask = async (...args: readonly string[]): Promise<DigOutput> =>
     tally.does(async () => {
       const ran = await run("dig", ["@127.0.0.1", "-p", String(stage.dnsPort), "+tries=1", "+time=5", ...args]);
       return parsed(ran.code, ran.stdout);
@@ -56,7 +56,7 @@ export async function dig(tally: Tally, { stage, long }: Setting): Promise<void>
   if (long) await atOnce(tally, ask);
 }
 
-type Ask = (...args: readonly string[]) => Promise<Dug>;
+type Ask = (...args: readonly string[]) => Promise<DigOutput>;
 
 async function few(t: Tally, url: string, ask: Ask): Promise<void> {
   const one = {

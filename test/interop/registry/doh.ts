@@ -13,22 +13,22 @@ import type { Backend, Setting, Stage } from "./stage.ts";
 import { textsOf } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
-interface Front {
+interface TlsProxy {
   readonly port: number;
   /** A file with the CA's certificate. */
   readonly ca: string;
 }
 
 /** The clients of one Synod share a TLS proxy. */
-const fronts = new WeakMap<Stage, Promise<Front>>();
+const tlsProxies = new WeakMap<Stage, Promise<TlsProxy>>();
 
-async function frontOf(stage: Stage): Promise<Front> {
-  const known = fronts.get(stage) ?? startFront(stage);
-  fronts.set(stage, known);
+async function tlsProxyOf(stage: Stage): Promise<TlsProxy> {
+  const known = tlsProxies.get(stage) ?? startTlsProxy(stage);
+  tlsProxies.set(stage, known);
   return known;
 }
 
-async function startFront(stage: Stage): Promise<Front> {
+async function startTlsProxy(stage: Stage): Promise<TlsProxy> {
   const file = (name: string): string => join(stage.directory, name);
   const openssl = async (...args: readonly string[]): Promise<void> => {
     const { code, stderr } = await run("openssl", args);
@@ -95,7 +95,7 @@ listen doh
 const record = (data: string | RegExp): readonly unknown[] => [/./, /./, "IN", /./, data];
 
 export async function kdig(tally: Tally, { stage }: Setting): Promise<void> {
-  const { port, ca } = await frontOf(stage);
+  const { port, ca } = await tlsProxyOf(stage);
   await register(stage.url, "kdig-web", "kdig-1", { address: "10.7.0.1", port: 8080, tags: ["v1"] });
   await register(stage.url, "kdig-web", "kdig-2", { address: "10.7.0.2", port: 8080 });
   const ask = async (method: string, ...args: readonly string[]) =>
@@ -154,7 +154,7 @@ export async function kdig(tally: Tally, { stage }: Setting): Promise<void> {
 }
 
 export async function digHttps(tally: Tally, { stage }: Setting): Promise<void> {
-  const { port, ca } = await frontOf(stage);
+  const { port, ca } = await tlsProxyOf(stage);
   await register(stage.url, "doh-web", "doh-1", { address: "10.7.1.1", port: 8080 });
   for (const method of ["+https", "+https-get"]) {
     const ask = async (...args: readonly string[]) =>
@@ -185,7 +185,7 @@ export async function digHttps(tally: Tally, { stage }: Setting): Promise<void> 
 }
 
 export async function curl(tally: Tally, { stage }: Setting): Promise<void> {
-  const { port, ca } = await frontOf(stage);
+  const { port, ca } = await tlsProxyOf(stage);
   const [a, b] = (await stage.backendsAtOnePort(["curl-a", "curl-b"])) as unknown as [Backend, Backend];
   for (const { name, ...place } of [a, b])
     await register(stage.url, "curl-web", name, { address: place.address, port: place.port, tags: [name] });

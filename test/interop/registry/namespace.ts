@@ -16,7 +16,7 @@ const prepare = `${path}; ip link set lo up && mount --bind "$1" /etc/resolv.con
 let way: string | null | undefined;
 
 /** @returns the flags of `unshare` that work here, or null. */
-function wayIn(): string | null {
+function unshareFlags(): string | null {
   if (way !== undefined) return way;
   way = inDirectory((resolvers) => {
     const can = (flags: string): boolean =>
@@ -27,7 +27,7 @@ function wayIn(): string | null {
 }
 
 export const noNamespace = (): string | null =>
-  wayIn() === null ? "this kernel gives no network and mount namespace of our own (unshare -Urmn)" : null;
+  unshareFlags() === null ? "this kernel gives no network and mount namespace of our own (unshare -Urmn)" : null;
 
 /** @returns what the file printed on its last line. @throws {Error} when it failed. */
 export async function inNamespace(file: string, args: readonly string[], timeoutMs: number): Promise<string> {
@@ -35,7 +35,7 @@ export async function inNamespace(file: string, args: readonly string[], timeout
   try {
     const resolvers = resolversIn(directory);
     const inside = `${prepare} && shift && exec "$@"`;
-    const flags = [wayIn() ?? "", "sh", "-c", inside, "sh", resolvers, process.execPath, file, ...args];
+    const flags = [unshareFlags() ?? "", "sh", "-c", inside, "sh", resolvers, process.execPath, file, ...args];
     const { code, stdout, stderr } = await run("unshare", flags, timeoutMs);
     if (code !== 0) throw new Error(`it ended with ${code} inside of the namespace: ${stderr.slice(-4_000)}`);
     return stdout.trimEnd().split("\n").at(-1) ?? "";

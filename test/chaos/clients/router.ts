@@ -4,19 +4,23 @@ import type { Choice } from "./choice.ts";
 import { exchange, problemIn, type Answer, type Exchange, type Problem, type Sending } from "./http.ts";
 import { pause } from "./pause.ts";
 
-export interface Roads {
+export interface Router {
   readonly gateways: ReadonlyMap<string, string>;
   readonly choice: Choice;
   readonly recording: Recording;
 }
 
 /** A dead gateway refuses connections at once. Without a pause, clients would spend the run retrying it. */
-const afterClosedDoorMs = 150;
+const afterRefusalMs = 150;
 
 /** The problem codes that injected faults can cause. Any other code is a violation. */
 const explained: ReadonlySet<string> = new Set(["no-quorum", "overloaded", "catching-up", "deadline-passed"]);
 
-export async function send({ gateways, choice, recording }: Roads, path: string, sending?: Sending): Promise<Exchange> {
+export async function send(
+  { gateways, choice, recording }: Router,
+  path: string,
+  sending?: Sending,
+): Promise<Exchange> {
   const region = choice.next();
   const exchanged = await exchange(`${gateways.get(region)}${path}`, sending);
   const { reply, calledAt, returnedAt } = exchanged;
@@ -27,7 +31,7 @@ export async function send({ gateways, choice, recording }: Roads, path: string,
     case "not-sent":
       choice.failed(region);
       recording.trouble("nobody listened");
-      await pause(afterClosedDoorMs);
+      await pause(afterRefusalMs);
       break;
     case "no-answer":
       // An abandoned request is not a failure of the region.
@@ -40,7 +44,7 @@ export async function send({ gateways, choice, recording }: Roads, path: string,
 }
 
 /** Reads a problem, and notes it if no fault explains it. */
-export function troubleIn({ recording }: Pick<Roads, "recording">, what: string, answer: Answer): Problem {
+export function troubleIn({ recording }: Pick<Router, "recording">, what: string, answer: Answer): Problem {
   const problem = problemIn(answer);
   recording.trouble(problem.code);
   if (!explained.has(problem.code)) {

@@ -5,7 +5,7 @@ import { inTurn, keysFrom } from "../cost/client.ts";
 import type { Counted } from "../cost/counted.ts";
 import { median } from "../report.ts";
 
-export interface Ground {
+export interface Fixture {
   /** Starts a counted Synod on a directory of that name; the same name finds the same data again. */
   readonly start: (name: string) => Promise<Counted>;
   /** Uses small sizes, so that the run takes seconds. */
@@ -20,7 +20,7 @@ export async function timed(work: () => Promise<unknown>): Promise<number> {
 }
 
 /** The median ms of each kind of work. Every round runs each kind once, so background work affects all alike. */
-export async function turnAbout(
+export async function interleaved(
   rounds: number,
   kinds: readonly ((round: number) => Promise<unknown>)[],
 ): Promise<readonly number[]> {

@@ -5,7 +5,7 @@ import type { Twin } from "../twins.ts";
 import type { KeyPool } from "./key-pool.ts";
 import { pause } from "./pause.ts";
 
-export interface Surroundings {
+export interface ClientContext {
   /** Each region's gateway. A restarted region comes back on the same port. */
   readonly gateways: ReadonlyMap<string, string>;
   readonly recording: Recording;
@@ -20,7 +20,7 @@ export interface Surroundings {
 const thinkMs = 40;
 
 export async function keepGoing(
-  { ending }: Surroundings,
+  { ending }: ClientContext,
   random: Random,
   act: () => Promise<void>,
   meanPauseMs = thinkMs,
