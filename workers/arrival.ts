@@ -8,6 +8,7 @@ import type { Bindings } from "./bindings.ts";
 import { configOf } from "./config.ts";
 import type { Config } from "./config.ts";
 import { isolateMemory } from "./replicas/memory.ts";
+import { clientOf } from "./http/fair-queue.ts";
 import { namespaceOf } from "./http/paths.ts";
 import { Problem } from "./http/problems.ts";
 import { nearestFirst } from "./replicas/regions.ts";
@@ -32,6 +33,12 @@ export function contextOf(
   const config = configured(env);
   const place = { namespace: namespaceOf(request.url), home: config.home, origin: () => request.cf };
   return contextAt(env, config, place, execution);
+}
+
+/** @returns null if the request may start now, or a promise of its turn. */
+export function turnOf({ headers }: Request, execution: Pick<ExecutionContext, "waitUntil">): Promise<void> | null {
+  const afterwards = (work: Promise<unknown>): void => execution.waitUntil(work);
+  return isolateMemory.clients.admit(clientOf(headers), time.read(instant(Date.now())), { after, afterwards });
 }
 
 /** The context of an object that asks replicas itself. Its own region is the nearest. */

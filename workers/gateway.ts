@@ -1,6 +1,6 @@
 /** The main module of the Worker: the gateway, which handles all requests, and the classes of the Durable Objects. */
 import { answering } from "./app.ts";
-import { contextOf } from "./arrival.ts";
+import { contextOf, turnOf } from "./arrival.ts";
 import { isConsulPath } from "./compat/consul/agent-path.ts";
 import { consulToken } from "./compat/consul/token.ts";
 import { etcdToken, isBeforeLogin } from "./compat/etcd/auth.ts";
@@ -27,12 +27,17 @@ const answer = answering((request, env, execution) => {
 
 export default {
   fetch(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> | Response {
-    const answered = request.headers.has("origin")
-      ? answerPage(request, env, () => answer(request, env, execution))
-      : answer(request, env, execution);
-    return afterBody(request, answered, isEtcdStream);
+    const turn = turnOf(request, execution);
+    return turn === null ? respond(request, env, execution) : turn.then(async () => respond(request, env, execution));
   },
 };
+
+function respond(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> {
+  const answered = request.headers.has("origin")
+    ? answerPage(request, env, () => answer(request, env, execution))
+    : answer(request, env, execution);
+  return afterBody(request, answered, isEtcdStream);
+}
 
 /** The token in the form that Consul or etcd clients send. */
 function carriedBy(request: Request, path: string): string | null {

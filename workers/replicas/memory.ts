@@ -13,6 +13,7 @@ import type { SharedRequest } from "./shared-requests.ts";
 import type { EventPage } from "./watching.ts";
 import type { Bucket } from "../http/budget.ts";
 import { ConnectionLimit } from "../http/connection-limit.ts";
+import { FairQueue } from "../http/fair-queue.ts";
 
 /** An initialized set of acceptors, with the highest counter seen from each (SPEC F5). */
 export interface KnownSet {
@@ -60,6 +61,8 @@ export class Memory {
   /** The time until which this gateway's own clock is considered wrong, and the open time sockets. */
   readonly time = { doubtedSince: 0, doubtedUntil: 0, sockets: new ConnectionLimit() };
   readonly pipelines = new ConnectionLimit();
+  /** The clients that take turns. */
+  readonly clients = new FairQueue();
   /** Counters of this isolate since its start. */
   readonly counters = {
     decisionCacheHits: 0,

@@ -65,6 +65,23 @@ export const gatewayLimits = {
   /** The client's own time stamp, which is echoed, in characters. */
   stampCharacters: 64,
 
+  // --- fairness ---
+  /** A client counts as active for this long after a request, in ms: one that sends once a second is always active. */
+  activeClientMs: 2_000,
+  /** The requests that one of several clients may start in a turn of the event loop. Others wait for so many at each step. */
+  requestsPerTurn: 6,
+  /** A request starts after this time in any case, in ms: well below the timeouts of clients. */
+  turnWaitMs: 1_000,
+  /** The part of address and `User-Agent` that names a client. It bounds the memory for names. */
+  clientNameCharacters: 200,
+  /**
+   * A pipeline while other clients are active: the requests of one batch, which take about as long as a call itself; the
+   * round trip for each concurrent batch, in ms; and the most concurrent batches.
+   */
+  sharedPipelineTogether: 100,
+  sharedPipelineGapMs: 20,
+  sharedPipelineCalls: 10,
+
   // --- pipelines ---
   /** Pipelines in one isolate; and for each, its unanswered requests and the bytes of their values. */
   pipelines: 1000,

@@ -46,9 +46,8 @@ export const pipeline: readonly Twin[] = [
     rule: "U1",
     wrong: "What waits leaves in two calls, and each of them says what came of all.",
     file,
-    find: "const together = lane.waiting.splice(0, limits.pipelineTogether);",
-    replace:
-      "const together = lane.underWay === 0 ? lane.waiting.slice() : lane.waiting.splice(0, limits.pipelineTogether);",
+    find: "const together = lane.waiting.splice(0, room);",
+    replace: "const together = this.#calls === 0 ? lane.waiting.slice() : lane.waiting.splice(0, room);",
     check: unit,
     expected: /\[(X1|U1)\]/,
   },

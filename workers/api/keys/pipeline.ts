@@ -23,6 +23,7 @@ import { strictJson } from "../../http/strict-json.ts";
 import { isSpent } from "../../context.ts";
 import type { RequestContext } from "../../context.ts";
 import { writeRequest } from "../../replicas/writes.ts";
+import { PipelineWindow } from "./pipeline-window.ts";
 
 /** Close codes of RFC 6455, section 7.4.1. */
 const unsupportedData = 1003;
@@ -45,7 +46,7 @@ interface Waiting {
 }
 interface Lane {
   readonly waiting: Waiting[];
-  underWay: number;
+  readonly window: PipelineWindow;
 }
 
 const frameSchema = v.strictObject({ requests: v.custom<readonly unknown[]>(isList, "must be a list") });
@@ -75,11 +76,7 @@ export class Pipeline implements Conversation {
   readonly #context: RequestContext;
   readonly #outlet: Outlet;
   readonly #unanswered = new Set<number>();
-  readonly #lanes: Readonly<Record<Kind, Lane>> = {
-    write: { waiting: [], underWay: 0 },
-    read: { waiting: [], underWay: 0 },
-    local: { waiting: [], underWay: 0 },
-  };
+  readonly #lanes: Readonly<Record<Kind, Lane>>;
   #calls = 0;
   #bytes = 0;
   /** True while the client has too many unread answers. */
@@ -89,6 +86,8 @@ export class Pipeline implements Conversation {
   constructor(context: RequestContext, outlet: Outlet) {
     this.#context = context;
     this.#outlet = outlet;
+    const lane = (): Lane => ({ waiting: [], window: new PipelineWindow(context) });
+    this.#lanes = { write: lane(), read: lane(), local: lane() };
   }
 
   /** The client has disconnected. Calls in progress continue, and their answers are dropped. */
@@ -191,29 +190,29 @@ export class Pipeline implements Conversation {
 
   #drive(lane: Lane): void {
     if (lane.waiting.length === 0 || this.#isHeldUp()) return;
-    while (lane.waiting.length > 0 && lane.underWay < limits.pipelineCalls) {
-      const together = lane.waiting.splice(0, limits.pipelineTogether);
-      lane.underWay += 1;
+    for (let { room } = lane.window; lane.waiting.length > 0 && room > 0; { room } = lane.window) {
+      const together = lane.waiting.splice(0, room);
       this.#context.afterwards(
-        this.#carry(together).finally(() => {
-          lane.underWay -= 1;
+        this.#carry(together, lane.window.begin(together.length)).finally(() => {
           if (!this.#closed) this.#drive(lane);
         }),
       );
     }
   }
 
-  async #carry(together: readonly Waiting[]): Promise<void> {
+  async #carry(together: readonly Waiting[], ended: (parts: readonly Part[]) => void): Promise<void> {
     this.#calls += 1;
+    let parts: readonly Part[] = [];
     let results: readonly object[];
     try {
-      const parts = await askBatch(this.#context, await this.#requestsOf(together));
+      parts = await askBatch(this.#context, await this.#requestsOf(together));
       results = together.map((one, index) => answerOf(one, parts[index]));
     } catch (error) {
       // The outcome of every request in the batch is unknown.
       const problem = problemOf(error);
       results = together.map((one) => answerOf(one, { type: "problem", problem }));
     }
+    ended(parts);
     for (const { id, size } of together) {
       this.#unanswered.delete(id);
       this.#bytes -= size;

@@ -1,0 +1,67 @@
+/**
+ * How many requests a pipeline sends at once. A large batch is cheaper, but every other client waits until it is applied. So
+ * batches are small while others are active: while this gateway gets other requests, or the store has revisions that the
+ * pipeline did not make. Used by `pipeline.ts`, for each kind of request. No safety rule depends on it.
+ */
+import { limits } from "../../../src/support/limits.ts";
+import type { RequestContext } from "../../context.ts";
+import type { Part } from "../../replicas/batches.ts";
+
+export class PipelineWindow {
+  readonly #context: RequestContext;
+  readonly #openedAt: number;
+  /** The calls without an answer, and their requests. */
+  #calls = 0;
+  #requests = 0;
+  #sent = 0;
+  /** The number of the last answered call, and its last revision. */
+  #last: { readonly call: number; readonly revision: number } | null = null;
+  #othersWroteAt = -Infinity;
+  #quickestMs = Infinity;
+
+  constructor(context: RequestContext) {
+    this.#context = context;
+    this.#openedAt = context.now();
+  }
+
+  /** How many requests the next call may carry. 0 if it must wait for an answer. */
+  get room(): number {
+    if (!this.#isShared()) return this.#calls < limits.pipelineCalls ? limits.pipelineTogether : 0;
+    // Calls to a distant leader spend most of their time on the way, so several of them may overlap.
+    const fitting = this.#quickestMs === Infinity ? 1 : Math.floor(this.#quickestMs / limits.sharedPipelineGapMs);
+    const calls = Math.min(limits.sharedPipelineCalls, Math.max(1, fitting));
+    const isFull =
+      this.#requests >= calls * limits.sharedPipelineTogether || this.#calls >= Math.max(calls, limits.pipelineCalls);
+    return isFull ? 0 : limits.sharedPipelineTogether;
+  }
+
+  #isShared(): boolean {
+    const { lastAt } = this.#context.memory.clients;
+    const seenAt = Math.max(lastAt, this.#othersWroteAt);
+    return seenAt > this.#openedAt && this.#context.now() < seenAt + limits.activeClientMs;
+  }
+
+  /** @returns a function to call when the call has ended, with its answers. A failed call has none. */
+  begin(requests: number): (parts: readonly Part[]) => void {
+    const beganAt = this.#context.now();
+    this.#sent += 1;
+    this.#calls += 1;
+    this.#requests += requests;
+    const call = this.#sent;
+    return (parts) => {
+      this.#calls -= 1;
+      this.#requests -= requests;
+      const now = this.#context.now();
+      const revisions = parts.flatMap((part) =>
+        part.type !== "problem" && part.reply.type === "outcome" ? [part.reply.revision] : [],
+      );
+      if (parts.length > 0 && requests <= limits.sharedPipelineTogether) {
+        this.#quickestMs = Math.min(this.#quickestMs, now - beganAt);
+      }
+      if (revisions.length === 0) return;
+      const revision = Math.max(...revisions);
+      if (this.#last?.call === call - 1 && revision - this.#last.revision > requests) this.#othersWroteAt = now;
+      this.#last = { call, revision };
+    };
+  }
+}
