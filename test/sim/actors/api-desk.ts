@@ -314,7 +314,9 @@ export class ApiDesk {
   #interruption(path: string): Interruption | null {
     const { dice } = this;
     // A decision needs up to four rounds of calls to the acceptors, and fails differently after each.
-    const [chance, steps] = path.startsWith("/decisions/") ? [3 * this.#interrupted, 12] : [this.#interrupted, 5];
+    const steps = path.startsWith("/decisions/") ? 12 : 5;
+    // Requests for etcd's locks are rare, and must clean up after a failure.
+    const chance = this.#interrupted * (/^\/(decisions\/|v3\/lock\/lock|v3\/election\/campaign)/.test(path) ? 3 : 1);
     if (this.desk.cluster.network.isCalm || !dice.chance(chance)) return null;
     // Short failures let the request's cleanup succeed. The longest one outlasts every request.
     const forMs = dice.pick([100, 1_000, 8_000]);

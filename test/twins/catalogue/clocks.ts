@@ -37,7 +37,7 @@ export const clocks: readonly Twin[] = [
     find: 'if (!("clock" in reply.body))',
     replace: 'if (!("clock" in reply.body) && clock === null)',
     check: clockTests,
-    expected: /\[T4\] \[E2\] ahead when it took over/,
+    expected: /\[T4\] \[E2\] ahead when it took over|\[E2\] set to and fro/,
   },
   {
     name: "keeps-the-stamp-of-a-wild-moment",

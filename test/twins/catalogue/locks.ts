@@ -76,7 +76,7 @@ export const locks: readonly Twin[] = [
     find: "const mine = places.find((token) => token !== null) ?? null;",
     replace: "const mine = places.length < 0 ? (places[0] ?? null) : null;",
     check: "simulation",
-    expected: /\[(K1|X1|R1)\]/,
+    expected: /\[(K1|X1|R1|liveness)\]/,
   },
   {
     name: "confirms-a-place-without-its-guard",
