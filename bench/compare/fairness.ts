@@ -35,11 +35,13 @@ export async function printFairness(
     return ((await once(thread, "message")) as [Latencies])[0];
   };
   const [gateway = ""] = gateways;
-  const rows = [["one client sends", "another's read, ms", "ratio", "its write, ms", "ratio", `at most ${goal}`]];
+  const rows = [
+    ["one client sends", "its requests/s", "another's read, ms", "ratio", "its write, ms", "ratio", `at most ${goal}`],
+  ];
   try {
     await measure(4);
     for (const [title, load, connections] of greedy) {
-      const turns: { readonly usual: Latencies; readonly beside: Latencies }[] = [];
+      const turns: { readonly usual: Latencies; readonly beside: Latencies; readonly rate: number }[] = [];
       for (let turn = 0; turn < rounds; turn += 1) {
         const usual = await measure(4);
         const flood =
@@ -52,15 +54,20 @@ export async function printFairness(
                 seconds,
                 turn,
               });
-        const [beside] = await Promise.all([measure(1), flood]);
-        turns.push({ usual, beside });
+        const [beside, sent] = await Promise.all([measure(1), flood]);
+        turns.push({ usual, beside, rate: sent.requests / sent.seconds });
       }
       const kinds = (["readMs", "writeMs"] as const).map((kind) => ({
         ms: median(turns.map(({ beside }) => beside[kind])),
         ratio: median(turns.map(({ usual, beside }) => beside[kind] / usual[kind])),
       }));
       const verdict = kinds.every(({ ratio }) => ratio <= goal) ? "met" : "missed";
-      rows.push([title, ...kinds.flatMap(({ ms, ratio }) => [ms.toFixed(1), ratio.toFixed(1)]), verdict]);
+      rows.push([
+        title,
+        median(turns.map(({ rate }) => rate)).toFixed(0),
+        ...kinds.flatMap(({ ms, ratio }) => [ms.toFixed(1), ratio.toFixed(1)]),
+        verdict,
+      ]);
     }
   } finally {
     await thread.terminate();

@@ -3,6 +3,8 @@ import { assertNever } from "../support/assert.ts";
 import type { Instant } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import * as registry from "../registry/lookup.ts";
+import { isStart } from "../store/ranges.ts";
+import { prefixRange } from "../store/transaction.ts";
 import { endOf } from "../store/rules.ts";
 import type { Store } from "../store/store.ts";
 import type { Lease } from "../store/leases.ts";
@@ -13,7 +15,10 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
   switch (query.type) {
     case "range": {
       const bounds = { limit: limits.pageKeys, maxBytes: limits.pageBytes };
-      const range = store.range(query.range, query.place, bounds);
+      const wanted = isStart(query.place) ? Infinity : 0;
+      const count = store.countWithin(query.range.range, query.range.revision, wanted, limits.rangeKeys);
+      if (count === null) return tooManyKeys(store);
+      const range = store.range(query.range, query.place, bounds, count);
       if ("type" in range) return range.type === "future" ? { type: "future" } : range;
       return { type: "range", range, revision: query.range.revision ?? store.revision };
     }
@@ -35,6 +40,11 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
     case "get":
       return { type: "entry", entry: store.get(query.key) };
     case "list": {
+      const all = prefixRange(query.prefix);
+      const rest = query.after !== null && query.after > all.key ? { ...all, key: query.after } : all;
+      // The key before the page and the one after it are read, too.
+      if (store.countWithin(rest, query.revision, query.limit + 2, limits.rangeKeys) === null)
+        return tooManyKeys(store);
       const page = store.list({
         prefix: query.prefix,
         limit: query.limit,
@@ -71,9 +81,15 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
   }
 }
 
+const tooManyKeys = ({ compactedRevision }: Store): QueryResult => ({
+  type: "refused",
+  why: "too-many-keys",
+  compactedRevision,
+});
+
 /** True for queries whose work is not limited to one page. */
 export const mayExamineMany = (query: Query): boolean =>
-  query.type === "transaction" || (query.type === "range" && query.range.range.end !== null);
+  query.type === "transaction" || query.type === "list" || (query.type === "range" && query.range.range.end !== null);
 
 function stateOf(lease: Lease, store: Store, clock: Instant): LeaseState {
   const { id, ttlMs, granted } = lease;

@@ -98,6 +98,7 @@ export class Replica {
     const step = new Step(this.#time.read(clock), clock);
     step.logNow = this.#group.clock.readOr(step);
     this.#applier.forgetBefore(this.#time.setBackAt);
+    this.#shelf.closeIfUnused(step.now);
     // Repairs enter the queue before the command that this event may bring.
     this.#upkeep.migrate(step);
     this.#take(step, event);
@@ -183,7 +184,9 @@ export class Replica {
     if (command === null) return;
     const cost = this.#store.costOf(command.operation);
     if (cost === "too-large") {
-      return step.reply(handle, failed("too-large", "not-applied", "its comparisons would read too many values"));
+      const detail =
+        "it would read too many values or deleted keys: use fewer or smaller ranges, or compact the history";
+      return step.reply(handle, failed("too-large", "not-applied", detail));
     }
     const encoded = command === asked && request.encoded !== undefined ? request.encoded : encodeCommand(command);
     if (!fitsBatch(encoded)) {

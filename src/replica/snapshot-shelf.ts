@@ -12,22 +12,38 @@ import type { PeerReply } from "./messages.ts";
 
 /** How long an open snapshot is shared with further peers, in ms. */
 const shareMs = 60_000;
+/** How long a snapshot stays open without a request, in ms: several times the timeout of a page. */
+const unreadMs = 120_000;
 
 export class SnapshotShelf {
   readonly #store: Store;
   #open: { readonly id: string; readonly snapshot: Snapshot; readonly openedAt: Instant } | null = null;
+  #readAt = 0;
 
   constructor(store: Store) {
     this.#store = store;
   }
 
+  /** An open snapshot makes writes slower, and its memory grows with them. */
+  closeIfUnused(now: Instant): void {
+    if (this.#open === null) return;
+    if (now - this.#open.openedAt > limits.snapshotLifeMs || now - this.#readAt > unreadMs) this.#close();
+  }
+
+  #close(): void {
+    this.#open?.snapshot.close();
+    this.#open = null;
+  }
+
   /** @param id null: opens a new snapshot or shares a recent one. */
   page(id: string | null, cursor: string | null, now: Instant, random: Random): PeerReply {
-    if (this.#open !== null && now - this.#open.openedAt > limits.snapshotLifeMs) this.#open = null;
+    this.closeIfUnused(now);
+    this.#readAt = now;
     const earlier = this.#open;
     if (id === null) {
       if (this.#store.appliedSlot === 0 || this.#store.loading) return { type: "no-snapshot" };
       if (this.#open === null || now - this.#open.openedAt > shareMs) {
+        this.#close();
         this.#open = { id: randomIdentity(random), snapshot: this.#store.openSnapshot(), openedAt: now };
       }
     } else if (id !== this.#open?.id) return { type: "no-snapshot" };
@@ -35,7 +51,7 @@ export class SnapshotShelf {
     const page = this.#open.snapshot.page(cursor);
     if (page.type !== "page") {
       const wasShared = id === null && this.#open === earlier;
-      this.#open = null;
+      this.#close();
       // The shared snapshot has lost rows to a compaction. A new one has all.
       return wasShared ? this.page(null, cursor, now, random) : { type: "no-snapshot" };
     }

@@ -13,7 +13,7 @@ export function statusOf(
   wantsDigest: boolean,
 ): Status {
   const { appliedSlot: applied, revision, logTime, firstKeptSlot: firstKept } = store;
-  const digest = wantsDigest ? store.digest() : null;
+  const digest = wantsDigest && store.isDigestible ? store.digest() : null;
   return { region, applied, revision, logTime, firstKept, leading, leader, waiting, halted, digest };
 }
 

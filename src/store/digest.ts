@@ -4,15 +4,33 @@
  * that loaded a snapshot may have less of it.
  */
 import { byteString } from "../support/bytes.ts";
-import type { ByteString } from "../support/brand.ts";
+import type { ByteString, LogTime, Revision } from "../support/brand.ts";
 import { Hash } from "../support/hash.ts";
+import { limits } from "../support/limits.ts";
+import { numberIn } from "../support/sql.ts";
 import { oldestSemantics } from "./command.ts";
-import type { Span } from "./keys.ts";
+import type { Span } from "./key-spans.ts";
 import type { Tie } from "./leases.ts";
 import { encodeOutcome } from "./outcome-codec.ts";
+import type { DurableOutcome, Outcomes } from "./outcomes.ts";
 import type { StoreTables } from "./tables.ts";
 
 const pageBounds = { limit: 1000, maxBytes: 1024 * 1024 };
+const allKeys: Span = { from: "\0" as ByteString, exclusive: false, until: null };
+
+/** Whether the store is small enough to be hashed in one event. */
+export function isDigestible({ sql, keys }: StoreTables, at: Revision): boolean {
+  const most = limits.digestRows;
+  let { keys: rows, bytes } = keys.measure(allKeys, at, most + 1);
+  for (const table of ["leases", "lease_keys", "job_order", "sessions", "outcomes"]) {
+    const sizes = `SELECT ${table === "outcomes" ? "length(outcome)" : "0"} AS size FROM ${table} LIMIT ? + 0`;
+    for (const row of sql.all(`SELECT count(*) AS n, total(size) AS bytes FROM (${sizes})`, most + 1)) {
+      rows += numberIn(row, "n");
+      bytes += numberIn(row, "bytes");
+    }
+  }
+  return rows <= most && bytes <= limits.digestBytes;
+}
 
 /** @returns 64 bits as 16 hexadecimal digits. */
 export function digestOf(tables: StoreTables): string {
@@ -26,17 +44,43 @@ export function digestOf(tables: StoreTables): string {
   addKeys(hash, tables);
   addLeases(hash, tables);
   for (const row of tables.jobOrder.all()) hash.add("job order", row);
-  for (const { id, next, expires } of sessions.all(newest.stamp)) hash.add("session", id, next, expires);
-  for (const { id, deadline, fingerprint, outcome } of outcomes.all(newest.stamp)) {
+  for (const { id, next, expires } of rowsOf(sessions))
+    if (expires >= newest.stamp) hash.add("session", id, next, expires);
+  for (const { id, deadline, fingerprint, outcome } of validOutcomes(outcomes, newest.stamp)) {
     hash.add("outcome", id, deadline, fingerprint ?? 0, encodeOutcome(outcome));
   }
   return hash.hex();
 }
 
+function* rowsOf<Row extends { readonly id: string }>(table: {
+  after(id: string, limit: number): readonly Row[];
+}): Generator<Row, void> {
+  // An outcome may have 16 KiB.
+  const limit = 128;
+  for (let rows = table.after("", limit); rows.length > 0; rows = table.after(rows.at(-1)?.id ?? "", limit))
+    yield* rows;
+}
+
+/** Ordered by id. Whether an outcome is in memory or in a row makes no difference. */
+function* validOutcomes(outcomes: Outcomes, now: LogTime): Generator<DurableOutcome, void> {
+  const brief = outcomes.brief(now).toSorted((a, b) => (a.id < b.id ? -1 : 1));
+  let next = 0;
+  for (const row of rowsOf(outcomes)) {
+    let latest = row;
+    for (let one = brief[next]; one !== undefined && one.id <= row.id; one = brief[next]) {
+      next += 1;
+      if (one.id < row.id) yield one;
+      else if (one.deadline >= row.deadline) latest = one;
+    }
+    if (latest.deadline >= now) yield latest;
+  }
+  yield* brief.slice(next);
+}
+
 function addKeys(hash: Hash, { keys, history }: StoreTables): void {
   const at = history.newest?.revision;
   if (at === undefined) return;
-  let span: Span | null = { from: "\0" as ByteString, exclusive: false, until: null };
+  let span: Span | null = allKeys;
   while (span !== null) {
     const { rows, more } = keys.page(span, at, pageBounds);
     for (const row of rows) {
@@ -48,11 +92,8 @@ function addKeys(hash: Hash, { keys, history }: StoreTables): void {
 }
 
 function addLeases(hash: Hash, { leases }: StoreTables): void {
-  for (let rows = leases.after("", pageBounds.limit); rows.length > 0;) {
-    for (const { id, ttlMs, renewal, renewedAt, granted, group, heldUntil } of rows) {
-      hash.add("lease", id, ttlMs, renewal, renewedAt, granted ? 1 : 0, group ?? 0, heldUntil ?? 0);
-    }
-    rows = leases.after(rows.at(-1)?.id ?? "", pageBounds.limit);
+  for (const { id, ttlMs, renewal, renewedAt, granted, group, heldUntil } of rowsOf(leases)) {
+    hash.add("lease", id, ttlMs, renewal, renewedAt, granted ? 1 : 0, group ?? 0, heldUntil ?? 0);
   }
   let at: Tie | undefined = { lease: "", key: "\0" as ByteString };
   while (at !== undefined) {

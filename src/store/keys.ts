@@ -11,8 +11,9 @@ import type { BytesOrText } from "../support/bytes.ts";
 import { bytesIn, numberIn } from "../support/sql.ts";
 import type { Sql, SqlRow, SqlValue } from "../support/sql.ts";
 import type { Entry } from "./command.ts";
+import { atRevision, clausesOf, columnOf, namesIn, spanBindings } from "./key-spans.ts";
+import type { Selection, Span } from "./key-spans.ts";
 import { largeValueBytes, LargeValues } from "./large-values.ts";
-import type { SortTarget } from "./transaction.ts";
 import { WaitingRow, WriteBehind } from "./write-behind.ts";
 import type { StorePosition } from "./write-behind.ts";
 
@@ -30,32 +31,15 @@ export interface StoredRow extends KeyRow {
   readonly value: Uint8Array | null;
 }
 
-/** A span of keys in order: from `from` (included, or not if `exclusive`) up to `until` (not included). */
-export interface Span {
-  readonly from: ByteString;
-  readonly exclusive: boolean;
-  /** Null: up to the last key. */
-  readonly until: ByteString | null;
-}
-
 export interface PageBounds {
   readonly limit: number;
   /** Of keys and values. The first entry is returned whatever its size. */
   readonly maxBytes: number;
 }
 
-/** A selection from the entries of a span, and their order. */
-export interface Selection {
-  readonly sort: { readonly target: SortTarget; readonly descending: boolean };
-  /** The number of entries to skip, in that order. */
-  readonly skip: number;
-  /** Returns entries without values. */
-  readonly keysOnly: boolean;
-  /** Bounds of the mod and create revisions. 0: no bound. */
-  readonly minMod: number;
-  readonly maxMod: number;
-  readonly minCreate: number;
-  readonly maxCreate: number;
+export interface Scanned {
+  readonly keys: number;
+  readonly deleted: number;
 }
 
 export type ValueOrder = "=" | "<>" | "<" | ">";
@@ -81,6 +65,7 @@ export interface Rows<Row> {
  */
 const inlineBytes = largeValueBytes;
 const noBytes = new Uint8Array(0);
+const scannedAtOnce = 10_000;
 const columnsOfRow = 6;
 /** The platform allows at most 100 bound values per statement. */
 const rowsAtOnce = 16;
@@ -95,44 +80,6 @@ const rememberedBytes = 256;
 interface Newest {
   readonly row: KeyRow;
   readonly value: BytesOrText | null | undefined;
-}
-
-/**
- * Selects the distinct keys of a span, each with one index lookup, so a key with a long history costs no more than
- * others. The recursion yields one key at a time, in order, and stops with the reader.
- */
-function namesIn(span: Span): string {
-  const below = span.until === null ? "" : " AND key < ?";
-  return `WITH RECURSIVE names (name) AS (
-    SELECT min(key) FROM entries WHERE key ${span.exclusive ? ">" : ">="} ?${below}
-    UNION ALL
-    SELECT (SELECT min(key) FROM entries WHERE key > name${below}) FROM names WHERE name IS NOT NULL)`;
-}
-
-const atRevision = `FROM names CROSS JOIN entries ON entries.key = name
-    AND entries.mod = (SELECT max(mod) FROM entries AS one WHERE one.key = name AND one.mod <= ?) WHERE entries.version > 0`;
-
-const columnOf: Readonly<Record<SortTarget, string>> = {
-  key: "entries.key",
-  version: "entries.version",
-  create: "entries.create_revision",
-  mod: "entries.mod",
-  value: "coalesce(entries.value, (SELECT value FROM large_values WHERE id = entries.apart), x'')",
-};
-
-function clausesOf({ sort, minMod, maxMod, minCreate, maxCreate }: Selection): string {
-  // These are validated integers, so they can be part of the SQL text.
-  const bounds = [
-    minMod > 0 ? ` AND entries.mod >= ${minMod}` : "",
-    maxMod > 0 ? ` AND entries.mod <= ${maxMod}` : "",
-    minCreate > 0 ? ` AND entries.create_revision >= ${minCreate}` : "",
-    maxCreate > 0 ? ` AND entries.create_revision <= ${maxCreate}` : "",
-  ];
-  const direction = sort.descending ? "DESC" : "ASC";
-  // Keys are already read in this order. An ORDER BY would read the whole span first.
-  const order =
-    sort.target === "key" && !sort.descending ? "" : ` ORDER BY ${columnOf[sort.target]} ${direction}, entries.key`;
-  return `${bounds.join("")}${order}`;
 }
 
 const columns = `key, mod, create_revision, version, lease, coalesce(size, length(value)) AS size,
@@ -430,15 +377,34 @@ export class Keys {
   }
 
   count(span: Span, at: Revision, atMost: number): number {
+    return this.scan(span, at, atMost).keys;
+  }
+
+  /**
+   * Counts the keys of a span up to `atMost`, and the keys that are passed over because they do not exist at the revision.
+   * @param deletedAtMost counting ends once more of those were found.
+   */
+  scan(span: Span, at: Revision, atMost: number, deletedAtMost = Infinity): Scanned {
     this.flush(span);
-    const [row] = this.#sql.all(
-      `${namesIn(span)} SELECT count(*) AS n FROM (SELECT 1 FROM names
-         WHERE (SELECT version FROM entries WHERE key = name AND mod <= ? ORDER BY mod DESC LIMIT 1) > 0 LIMIT ? + 0)`,
-      ...spanBindings(span),
-      at,
-      atMost,
-    );
-    return row === undefined ? 0 : numberIn(row, "n");
+    let [keys, deleted] = [0, 0];
+    for (let rest = span; keys < atMost && deleted <= deletedAtMost;) {
+      // The steps grow with the deleted keys, so few statements are needed.
+      const step = Math.max(atMost - keys, Math.min(deleted, scannedAtOnce));
+      const [row] = this.#sql.all(
+        `${namesIn(rest)} SELECT count(*) AS n, max(name) AS last,
+           total((SELECT version FROM entries WHERE key = name AND mod <= ? ORDER BY mod DESC LIMIT 1) > 0) AS living
+         FROM (SELECT name FROM names WHERE name IS NOT NULL LIMIT ? + 0)`,
+        ...spanBindings(rest),
+        at,
+        step,
+      );
+      assert(row !== undefined, "a count has a row");
+      keys += numberIn(row, "living");
+      deleted += numberIn(row, "n") - numberIn(row, "living");
+      if (numberIn(row, "n") < step) break;
+      rest = { ...span, from: byteString(bytesIn(row, "last")), exclusive: true };
+    }
+    return { keys: Math.min(keys, atMost), deleted };
   }
 
   /** The newest change of any key in a span, deletions included, as far as its rows are kept. 0 if there is none. */
@@ -507,13 +473,6 @@ const rowOf = ({ modRevision, createRevision, version, lease }: StoredRow): KeyR
 
 const entryOf = (key: ByteString, row: KeyRow, value: BytesOrText | null): Entry | null =>
   value === null ? null : { key, ...row, value: asBytes(value) };
-
-function spanBindings(span: Span): Uint8Array[] {
-  const from = bytesOf(span.from);
-  if (span.until === null) return [from];
-  const until = bytesOf(span.until);
-  return [from, until, until];
-}
 
 function keyRow(row: SqlRow): KeyRow {
   const lease = row["lease"];

@@ -8,6 +8,7 @@ import type { ByteString, Instant, LeaseId, LogTime, Slot } from "../support/bra
 import { byteString, bytesOf, isAscii } from "../support/bytes.ts";
 import { bytesIn, numberIn, textIn } from "../support/sql.ts";
 import type { Sql, SqlRow, SqlValue } from "../support/sql.ts";
+import type { BeforeChange } from "./earlier-rows.ts";
 import { LeaseGroups } from "./lease-groups.ts";
 import type { LeaseGroup } from "./lease-groups.ts";
 import { endOf, isEnding, missingFrom } from "./rules.ts";
@@ -51,6 +52,7 @@ const missing = "renewed_at + (ttl_ms + 1) / 2";
 
 export class Leases {
   readonly #sql: Sql;
+  readonly #beforeChange: BeforeChange;
   readonly #maxSkewMs: number;
   /** Changes of the current batch that are not in the table yet. Null for a lease that has ended. */
   readonly #touched = new Map<LeaseId, Lease | null>();
@@ -61,8 +63,9 @@ export class Leases {
   /** The last result of `nextMissing`, lowered by later renewals. */
   #nextMissing = { after: -1, at: Infinity };
 
-  constructor(sql: Sql, maxSkewMs: number) {
+  constructor(sql: Sql, maxSkewMs: number, beforeChange: BeforeChange) {
     this.#sql = sql;
+    this.#beforeChange = beforeChange;
     this.#maxSkewMs = maxSkewMs;
   }
 
@@ -75,10 +78,11 @@ export class Leases {
   /** The lease even if it has ended and has keys left. */
   find(id: LeaseId): Lease | null {
     const touched = this.#touched.get(id);
-    return touched === undefined ? this.#stored(id) : touched;
+    return touched === undefined ? this.stored(id) : touched;
   }
 
-  #stored(id: LeaseId): Lease | null {
+  /** The row of a lease, without the changes of the current batch. */
+  stored(id: LeaseId): Lease | null {
     const [row] = this.#sql.all(`${select} WHERE id = ?`, id);
     return row === undefined ? null : leaseIn(row);
   }
@@ -121,7 +125,7 @@ export class Leases {
     ]);
     const groups = new LeaseGroups(now, counted);
     // Adds the earlier changes of this batch.
-    for (const [id, lease] of this.#touched) groups.changed(this.#stored(id), lease);
+    for (const [id, lease] of this.#touched) groups.changed(this.stored(id), lease);
     return groups;
   }
 
@@ -201,6 +205,7 @@ export class Leases {
   /** Ends every batch. Writes one row per changed lease. */
   flush(): void {
     for (const [id, lease] of this.#touched) {
+      this.#beforeChange("lease", id);
       if (lease === null) this.#sql.all("DELETE FROM leases WHERE id = ?", id);
       else this.write(lease);
     }
@@ -264,10 +269,6 @@ export class Leases {
   /** All leases after one, ordered by id. */
   after(id: string, limit: number): readonly Lease[] {
     return this.#sql.all(`${select} WHERE id > ? ORDER BY id LIMIT ? + 0`, id, limit).map(leaseIn);
-  }
-
-  all(): readonly Lease[] {
-    return this.#sql.all(`${select} ORDER BY id`).map(leaseIn);
   }
 
   /** Pairs of leases and keys after one of them, ordered by lease and key. */

@@ -10,6 +10,7 @@ import { limits } from "../support/limits.ts";
 import { numberIn, textIn } from "../support/sql.ts";
 import type { Sql, SqlRow } from "../support/sql.ts";
 import type { Command, Outcome } from "./command.ts";
+import type { BeforeChange } from "./earlier-rows.ts";
 import { decodeOutcome, encodeOutcome, packOutcome, readOutcome } from "./outcome-codec.ts";
 import { isName } from "./stored-names.ts";
 import { isList, isTime, isTuple, parseJson } from "./json-shape.ts";
@@ -51,6 +52,7 @@ function kept(outcome: Outcome): Outcome {
 
 export class Outcomes {
   readonly #sql: Sql;
+  readonly #beforeChange: BeforeChange;
   readonly #limits: StoreLimits;
   readonly #sweeper: Sweeper;
   /** In the order of application. Deadlines rise nearly in the same order. */
@@ -63,16 +65,19 @@ export class Outcomes {
   /** False while the table is empty. Then a lookup needs no statement. */
   #durable: boolean;
 
-  constructor(sql: Sql, limits: StoreLimits, exists: boolean) {
+  constructor(sql: Sql, limits: StoreLimits, exists: boolean, beforeChange: BeforeChange) {
     this.#sql = sql;
+    this.#beforeChange = beforeChange;
     this.#limits = limits;
-    this.#sweeper = new Sweeper(sql, "outcomes", "deadline", limits.clearedOutcomesPerApply);
+    this.#sweeper = new Sweeper(sql, "outcomes", "deadline", limits.clearedOutcomesPerApply, (id) =>
+      beforeChange("outcome", id),
+    );
     this.#durable = exists && sql.all("SELECT 1 AS one FROM outcomes LIMIT 1").length > 0;
   }
 
   find(id: RequestId, now: LogTime): Remembered | null {
     const brief = this.#brief.get(id);
-    const row = this.#durable ? this.#row(id) : null;
+    const row = this.#durable ? this.stored(id) : null;
     // Both exist if the outcome was prolonged. They are equal, and the later deadline counts.
     const lasting = brief === undefined || (row !== null && row.deadline > brief.deadline) ? row : withoutKey(brief);
     return lasting === null || lasting.deadline < now ? null : lasting;
@@ -133,6 +138,7 @@ export class Outcomes {
   }
 
   write(durable: DurableOutcome): void {
+    this.#beforeChange("outcome", durable.id);
     this.#sql.all(
       "INSERT OR REPLACE INTO outcomes (id, deadline, fingerprint, outcome) VALUES (?, ?, ?, ?)",
       durable.id,
@@ -162,18 +168,19 @@ export class Outcomes {
     this.#durableAdded = 0;
   }
 
-  /** All stored outcomes, ordered by id. Whether one is in memory or in a row makes no difference. */
-  all(now: LogTime): readonly DurableOutcome[] {
-    const lasting = new Map<RequestId, DurableOutcome>();
-    for (const one of this.#brief.values()) if (one.deadline >= now) lasting.set(one.id, withoutKey(one));
-    const rows = this.#sql.all("SELECT id, deadline, fingerprint, outcome FROM outcomes WHERE deadline >= ?", now);
-    for (const one of rows.map(durableIn)) {
-      if (one.deadline > (lasting.get(one.id)?.deadline ?? -1)) lasting.set(one.id, one);
-    }
-    return [...lasting.values()].toSorted((a, b) => (a.id < b.id ? -1 : 1));
+  /** The valid outcomes of the brief memory. */
+  brief(now: LogTime): readonly DurableOutcome[] {
+    return [...this.#brief.values()].filter(({ deadline }) => deadline >= now).map(withoutKey);
   }
 
-  #row(id: RequestId): DurableOutcome | null {
+  /** The rows after an id in their order, expired ones included. */
+  after(id: string, limit: number): readonly DurableOutcome[] {
+    const statement = "SELECT id, deadline, fingerprint, outcome FROM outcomes WHERE id > ? ORDER BY id LIMIT ? + 0";
+    return this.#sql.all(statement, id, limit).map(durableIn);
+  }
+
+  /** The row of an outcome, even if it has expired. */
+  stored(id: RequestId): DurableOutcome | null {
     const [row] = this.#sql.all("SELECT id, deadline, fingerprint, outcome FROM outcomes WHERE id = ?", id);
     return row === undefined ? null : durableIn(row);
   }

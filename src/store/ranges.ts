@@ -6,7 +6,8 @@ import { revision } from "../support/brand.ts";
 import type { ByteString, Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import type { Entry } from "./command.ts";
-import type { Keys, PageBounds, Span, ValueOrder } from "./keys.ts";
+import type { Span } from "./key-spans.ts";
+import type { Keys, PageBounds, Scanned, ValueOrder } from "./keys.ts";
 import type { KeyRange, RangeQuery, RangeResult } from "./transaction.ts";
 
 /** The position at which a page continues. In key order it is a key, which stays correct if earlier keys change. */
@@ -17,6 +18,8 @@ export interface RangePlace {
 }
 
 export const rangeStart: RangePlace = { after: null, skip: 0 };
+
+export const isStart = ({ after, skip }: RangePlace): boolean => after === null && skip === 0;
 
 const asSpan = ({ key, end }: KeyRange, after: ByteString | null): Span => ({
   from: after ?? key,
@@ -38,15 +41,20 @@ export class Ranges {
     this.#exists = exists;
   }
 
-  /** A measure of the work so far: the keys that were counted, and as many as the compared values are worth. */
+  /** A measure of the work so far: the keys that were counted or passed over, and as many as the compared values are worth. */
   get examined(): number {
     return this.#examined;
   }
 
-  /** `more` is also true if `bounds` left no space for the rest. Counts only on the first page. */
-  read(query: RangeQuery, at: Revision, bounds: PageBounds, place: RangePlace = rangeStart): RangeResult {
-    const first = place.after === null && place.skip === 0;
-    const count = first ? this.count(query.range, at) : 0;
+  /** `more` is also true if `bounds` left no space for the rest. Counts on the first page, unless the caller has. */
+  read(
+    query: RangeQuery,
+    at: Revision,
+    bounds: PageBounds,
+    place: RangePlace = rangeStart,
+    counted?: number,
+  ): RangeResult {
+    const count = counted ?? (isStart(place) ? this.count(query.range, at) : 0);
     if (query.countOnly || this.#isEmpty(query.range)) return { entries: [], more: false, count };
     const limit = query.limit === 0 ? bounds.limit : Math.min(query.limit, bounds.limit);
     const span = asSpan(query.range, place.after);
@@ -55,9 +63,15 @@ export class Ranges {
   }
 
   count(range: KeyRange, at: Revision, atMost: number = Number.MAX_SAFE_INTEGER): number {
-    const count = this.#isEmpty(range) ? 0 : this.#keys.count(asSpan(range, null), at, atMost);
-    this.#examined += count;
-    return count;
+    return this.scan(range, at, atMost).keys;
+  }
+
+  /** As in `Keys`. */
+  scan(range: KeyRange, at: Revision, atMost: number, deletedAtMost = Infinity): Scanned {
+    if (this.#isEmpty(range)) return { keys: 0, deleted: 0 };
+    const scanned = this.#keys.scan(asSpan(range, null), at, atMost, deletedAtMost);
+    this.#examined += scanned.keys + scanned.deleted;
+    return scanned;
   }
 
   /** True if the values of all keys in a range have this order relative to `value`. Also true for an empty range. */

@@ -4,7 +4,8 @@
  */
 import { numberIn, textIn } from "../support/sql.ts";
 import type { LogTime } from "../support/brand.ts";
-import type { Sql } from "../support/sql.ts";
+import type { Sql, SqlRow } from "../support/sql.ts";
+import type { BeforeChange } from "./earlier-rows.ts";
 import type { StoreLimits } from "./store-limits.ts";
 import { Sweeper } from "./sweeper.ts";
 
@@ -18,6 +19,7 @@ export interface Session {
 
 export class Sessions {
   readonly #sql: Sql;
+  readonly #beforeChange: BeforeChange;
   readonly #lifeMs: number;
   readonly #sweeper: Sweeper;
   /** Changes of the current batch that are not in the table yet. */
@@ -25,10 +27,13 @@ export class Sessions {
   /** False while the table is empty. Then no rows need to be cleared. */
   #any: boolean;
 
-  constructor(sql: Sql, limits: StoreLimits, exists: boolean) {
+  constructor(sql: Sql, limits: StoreLimits, exists: boolean, beforeChange: BeforeChange) {
     this.#sql = sql;
+    this.#beforeChange = beforeChange;
     this.#lifeMs = limits.sessionLifeMs;
-    this.#sweeper = new Sweeper(sql, "sessions", "expires", limits.clearedOutcomesPerApply);
+    this.#sweeper = new Sweeper(sql, "sessions", "expires", limits.clearedOutcomesPerApply, (id) =>
+      beforeChange("session", id),
+    );
     this.#any = exists && sql.all("SELECT 1 AS one FROM sessions LIMIT 1").length > 0;
   }
 
@@ -36,8 +41,8 @@ export class Sessions {
   expected(id: string, now: LogTime): number {
     const touched = this.#touched.get(id);
     if (touched !== undefined) return touched.next;
-    const [row] = this.#sql.all("SELECT next, expires FROM sessions WHERE id = ?", id);
-    return row === undefined || numberIn(row, "expires") < now ? 1 : numberIn(row, "next");
+    const stored = this.stored(id);
+    return stored === null || stored.expires < now ? 1 : stored.next;
   }
 
   passed(id: string, sequence: number, now: LogTime): void {
@@ -52,6 +57,7 @@ export class Sessions {
   }
 
   write(session: Session): void {
+    this.#beforeChange("session", session.id);
     this.#sql.all(
       "INSERT OR REPLACE INTO sessions (id, next, expires) VALUES (?, ?, ?)",
       session.id,
@@ -61,11 +67,22 @@ export class Sessions {
     this.#any = true;
   }
 
-  all(now: LogTime): readonly Session[] {
-    return this.#sql.all("SELECT id, next, expires FROM sessions WHERE expires >= ? ORDER BY id", now).map((row) => ({
-      id: textIn(row, "id"),
-      next: numberIn(row, "next"),
-      expires: numberIn(row, "expires"),
-    }));
+  /** The row of a session, even if it has expired. */
+  stored(id: string): Session | null {
+    const [row] = this.#sql.all("SELECT id, next, expires FROM sessions WHERE id = ?", id);
+    return row === undefined ? null : sessionIn(row);
+  }
+
+  /** The rows after an id in their order, expired ones included. */
+  after(id: string, limit: number): readonly Session[] {
+    return this.#sql
+      .all("SELECT id, next, expires FROM sessions WHERE id > ? ORDER BY id LIMIT ? + 0", id, limit)
+      .map(sessionIn);
   }
 }
+
+const sessionIn = (row: SqlRow): Session => ({
+  id: textIn(row, "id"),
+  next: numberIn(row, "next"),
+  expires: numberIn(row, "expires"),
+});

@@ -1,13 +1,14 @@
 /**
  * The state of a store at one slot. A peer that is too far behind for batches reads it page by page, while the store
  * continues to apply. Batch rows never change, and keys are read from their history at one revision. Data without
- * history (leases, sessions, valid outcomes) is copied when the snapshot is opened. A snapshot writes nothing, so it
+ * history (leases, sessions, valid outcomes) is copied before it changes. A snapshot writes nothing, so it
  * can be dropped at any time (SPEC L7).
  */
 import { assert, assertNever } from "../support/assert.ts";
 import { slot } from "../support/brand.ts";
 import type { ByteString, LogTime, Revision, Slot } from "../support/brand.ts";
-import { oldestSemantics } from "./command.ts";
+import { limits } from "../support/limits.ts";
+import type { RowKind } from "./earlier-rows.ts";
 import type { BatchRow } from "./history.ts";
 import type { Milestone } from "./milestone.ts";
 import { isStoredKey } from "./stored-names.ts";
@@ -15,6 +16,7 @@ import type { Malformed } from "./json-shape.ts";
 import { isTuple, isWhole, malformed, parseJson } from "./json-shape.ts";
 import { SnapshotPageText } from "./snapshot-page.ts";
 import { encodeRow } from "./snapshot-rows.ts";
+import { SnapshotTables } from "./snapshot-tables.ts";
 import type { StoreTables } from "./tables.ts";
 
 export interface SnapshotPage {
@@ -31,7 +33,8 @@ export interface SnapshotGone {
 }
 
 /**
- * A position in the order of all rows: batches, further parts of their changes, keys, the copied data, the end. The
+ * A position in the order of all rows: batches, further parts of their changes, keys, data from memory, the tables
+ * without history, their rows that have changed since, the end. A row that changes after it was sent is sent twice. The
  * rows from it on are still to be sent.
  *
  * If the source clears a batch before its row is read, the superseded key rows are cleared with it, before any key is
@@ -42,9 +45,13 @@ type Place =
   | { readonly type: "batch"; readonly slot: number }
   | { readonly type: "changes"; readonly slot: number; readonly part: number }
   | { readonly type: "key"; readonly key: ByteString; readonly mod: number }
-  | { readonly type: "captured"; readonly index: number };
+  | { readonly type: "captured" | "earlier"; readonly index: number }
+  | { readonly type: "table"; readonly kind: RowKind; readonly after: string };
 
-type Placed = readonly [place: Place, encoded: string];
+/** `encoded` is null for a row that is left out. */
+type Placed = readonly [place: Place, encoded: string | null];
+
+const rowKinds: readonly RowKind[] = ["lease", "session", "outcome"];
 
 const firstBatch = { type: "batch", slot: 1 } as const;
 const firstPart = { type: "changes", slot: 1, part: 0 } as const;
@@ -63,7 +70,7 @@ export class Snapshot {
   readonly #tables: StoreTables;
   readonly #newest: Milestone;
   readonly #isCurrent: () => boolean;
-  readonly #captured: readonly string[];
+  readonly #others: SnapshotTables;
 
   /** @param isCurrent false once the store's tables were replaced and `tables` is outdated. */
   constructor(tables: StoreTables, isCurrent: () => boolean) {
@@ -74,14 +81,19 @@ export class Snapshot {
     this.#tables = tables;
     this.#newest = newest;
     this.#isCurrent = isCurrent;
-    this.#captured = [...captured(tables)];
+    this.#others = new SnapshotTables(tables, newest.stamp);
+  }
+
+  /** Ends the copying of changed rows. No page can be read afterwards. */
+  close(): void {
+    this.#others.close();
   }
 
   /** @param cursor `next` of the previous page, or null for the first page. A page may be requested again. */
   page(cursor: string | null): SnapshotPage | SnapshotGone | Malformed {
     const at = cursor === null ? firstBatch : readCursor(cursor);
-    if (at === null || (at.type === "captured" && at.index > this.#captured.length))
-      return malformed("snapshot cursor");
+    if (at === null || ("index" in at && at.index > this.#listed(at.type).length)) return malformed("snapshot cursor");
+    if (!this.#others.isOpen) return { type: "gone" };
     const { history, compaction } = this.#tables;
     const { oldest } = history;
     // Batches up to the slot may be cleared in the meantime. If a later batch was cleared, rows of this state were
@@ -89,12 +101,15 @@ export class Snapshot {
     const needed = at.type === "batch" ? this.slot : this.slot + 1;
     // A compaction beyond the slot deletes rows that were current at it. Another compaction may delete the deletion of
     // a key that was already read. The peer repeats it, so the key does not reappear.
-    const isSwept = at.type !== "captured" && compaction.swept > this.slot;
+    const isSwept = needsKeys(at) && compaction.swept > this.slot;
     if (oldest === null || oldest.slot > needed || isSwept || !this.#isCurrent()) return { type: "gone" };
     history.keepAfter(this.slot);
     const page = new SnapshotPageText(this.#tables.limits);
+    let skipped = 0;
     for (const [place, encoded] of this.#from(at, oldest.slot)) {
-      if (!page.add(encoded)) return { type: "page", rows: page.toString(), next: writeCursor(place) };
+      if (encoded === null) skipped += 1;
+      const isFull = encoded === null ? skipped > limits.snapshotSkippedRows : !page.add(encoded);
+      if (isFull) return { type: "page", rows: page.toString(), next: writeCursor(place) };
     }
     return { type: "page", rows: page.toString(), next: null };
   }
@@ -112,7 +127,15 @@ export class Snapshot {
         yield* this.#keys(at);
         return yield* this.#from({ type: "captured", index: 0 }, oldest);
       case "captured":
-        return yield* this.#rest(at.index, oldest);
+        yield* this.#list(at);
+        return yield* this.#from({ type: "table", kind: "lease", after: "" }, oldest);
+      case "table":
+        yield* this.#tableRows(at);
+        return yield* this.#from({ type: "earlier", index: 0 }, oldest);
+      case "earlier":
+        yield* this.#list(at);
+        yield this.#end(oldest);
+        return;
       default:
         return assertNever(at, "place in a snapshot");
     }
@@ -158,32 +181,31 @@ export class Snapshot {
     }
   }
 
-  *#rest(from: number, oldest: Slot): Generator<Placed, void> {
-    for (let index = from; ; index += 1) {
-      const encoded = this.#captured[index];
-      if (encoded === undefined) break;
-      yield [{ type: "captured", index }, encoded];
+  /** The keys of leases are not included, because the key rows name their lease. */
+  *#tableRows(from: Extract<Place, { type: "table" }>): Generator<Placed, void> {
+    for (const kind of rowKinds.slice(rowKinds.indexOf(from.kind))) {
+      const rows = this.#others.after(kind, kind === from.kind ? from.after : "");
+      for (const [after, encoded] of rows) yield [{ type: "table", kind, after }, encoded];
     }
+  }
+
+  #listed(type: "captured" | "earlier"): readonly string[] {
+    return type === "captured" ? this.#others.captured : this.#others.earlier.rows;
+  }
+
+  *#list({ type, index: from }: Extract<Place, { index: number }>): Generator<Placed, void> {
+    const rows = this.#listed(type);
+    for (let index = from; index < rows.length; index += 1) yield [{ type, index }, rows[index] ?? null];
+  }
+
+  #end(oldest: Slot): Placed {
     const { floor, swept } = this.#tables.compaction;
     const end = encodeRow({ type: "end", row: { slot: this.slot, firstBatch: oldest, floor, swept } });
-    yield [{ type: "captured", index: this.#captured.length }, end];
+    return [{ type: "earlier", index: this.#listed("earlier").length }, end];
   }
 }
 
-/**
- * Copies the data without history. The keys of leases are not included, because the key rows name their lease and there
- * may be very many. Outcomes of the brief memory are included as separate rows. The batch rows that contain them may be
- * cleared before they are read, and contain many expired ones (SPEC X1).
- */
-function* captured({ history, leases, sessions, outcomes, compaction, semantics }: StoreTables): Generator<string> {
-  const now = history.newest?.stamp;
-  if (now === undefined) return;
-  if (compaction.compacted > 0) yield encodeRow({ type: "compacted", row: { revision: compaction.compacted } });
-  if (semantics.newest > oldestSemantics) yield encodeRow({ type: "semantics", row: { newest: semantics.newest } });
-  for (const row of leases.all()) yield encodeRow({ type: "lease", row });
-  for (const row of sessions.all(now)) yield encodeRow({ type: "session", row });
-  for (const row of outcomes.all(now)) yield encodeRow({ type: "outcome", row });
-}
+const needsKeys = ({ type }: Place): boolean => type === "batch" || type === "changes" || type === "key";
 
 function writeCursor(place: Place): string {
   switch (place.type) {
@@ -195,6 +217,10 @@ function writeCursor(place: Place): string {
       return JSON.stringify(["k", place.key, place.mod]);
     case "captured":
       return JSON.stringify(["c", place.index]);
+    case "table":
+      return JSON.stringify(["t", place.after, rowKinds.indexOf(place.kind)]);
+    case "earlier":
+      return JSON.stringify(["e", place.index]);
     default:
       return assertNever(place, "place in a snapshot");
   }
@@ -208,12 +234,15 @@ function readCursor(text: string): Place | null {
     const [kind, at] = parts;
     if (!whole(at)) return null;
     if (kind === "b") return { type: "batch", slot: at };
+    if (kind === "e") return { type: "earlier", index: at };
     return kind === "c" ? { type: "captured", index: at } : null;
   }
   if (!isTuple(parts, 3)) return null;
   const [kind, first, second] = parts;
   if (!whole(second)) return null;
   if (kind === "h") return whole(first) ? { type: "changes", slot: first, part: second } : null;
+  const table = kind === "t" ? rowKinds[second] : undefined;
+  if (table !== undefined && typeof first === "string") return { type: "table", kind: table, after: first };
   return kind === "k" && isStoredKey(first) ? { type: "key", key: first, mod: second } : null;
 }
 

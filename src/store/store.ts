@@ -10,37 +10,31 @@ import type { ByteString, Instant, LeaseId, LogTime, RequestId, Revision, Slot }
 import { prefixEnd } from "../support/bytes.ts";
 import { migrate } from "../support/formats.ts";
 import type { Sql } from "../support/sql.ts";
-import { AppliedSemantics } from "./applied-semantics.ts";
 import { oldestSemantics, SEMANTICS } from "./command.ts";
 import type { Batch, Command, Entry, Operation, Outcome, Refusal } from "./command.ts";
 import { ChangeLog, mostTouched } from "./change-log.ts";
 import type { Touched } from "./change-log.ts";
-import { digestOf } from "./digest.ts";
-import { History } from "./history.ts";
+import { digestOf, isDigestible } from "./digest.ts";
 import type { KeptBatch } from "./latest-batches.ts";
 import type { Malformed } from "./json-shape.ts";
 import { claimable, namedJobs, nothingClaimable } from "./jobs/claim-reads.ts";
 import type { Claimable } from "./jobs/claim-reads.ts";
 import { findJobs } from "./jobs/listing.ts";
 import type { JobsFound, JobsWanted } from "./jobs/listing.ts";
-import { JobOrder, wholeNamespace } from "./jobs/order.ts";
+import { wholeNamespace } from "./jobs/order.ts";
 import type { TimerList } from "./jobs/order.ts";
-import { Keys } from "./keys.ts";
-import type { PageBounds, Span } from "./keys.ts";
-import { Leases } from "./leases.ts";
+import type { Span } from "./key-spans.ts";
+import type { PageBounds } from "./keys.ts";
 import type { Lease } from "./leases.ts";
-import { LocalNotes } from "./local-notes.ts";
+import type { LocalNotes } from "./local-notes.ts";
 import { EventReader } from "./events.ts";
 import type { EventBounds, EventQuery, Events } from "./events.ts";
 import type { BatchContext } from "./key-changes.ts";
 import { Operations } from "./operations.ts";
-import { Outcomes } from "./outcomes.ts";
 import type { Remembered } from "./outcomes.ts";
+import { openTables } from "./tables.ts";
 import type { StoreTables } from "./tables.ts";
 import type { RemoveRow } from "./changes.ts";
-import { Compaction } from "./compaction.ts";
-import { ClearedDeletions } from "./cleared-deletions.ts";
-import { Ranges } from "./ranges.ts";
 import type { RangePlace } from "./ranges.ts";
 import { isJudgedAnew, isNext } from "./rules.ts";
 import {
@@ -54,14 +48,12 @@ import {
   storeKind,
   unmarkLoading,
 } from "./schema.ts";
-import { Sessions } from "./sessions.ts";
 import { Snapshot } from "./snapshot.ts";
 import { SnapshotLoad } from "./snapshot-load.ts";
-import { restoreRows } from "./recovery.ts";
 import { storeLimits } from "./store-limits.ts";
 import type { StoreLimits } from "./store-limits.ts";
 import type { KeyRange, RangeQuery, RangeResult, Transaction, TxnResponse } from "./transaction.ts";
-import { comparesTooMuch, costOf, looksAtTooMuch } from "./transaction-cost.ts";
+import { costOf, readsTooMuch } from "./transaction-cost.ts";
 import { execute, check, choose } from "./transactions.ts";
 import type { StoreView } from "./transactions.ts";
 
@@ -116,7 +108,7 @@ export class Store {
     // An incomplete snapshot is not a store (L7). The previous tables are restored.
     if (findTables(sql) === "half-loaded") putTablesBack(sql);
     this.#exists = findTables(sql) === "store";
-    this.#tables = this.#open();
+    this.#tables = openTables(this.#sql, this.#limits, this.#exists);
     this.#operations = new Operations(this.#tables);
   }
 
@@ -262,12 +254,20 @@ export class Store {
     return this.#exists ? this.#tables.keys.count(spanOf(prefix), this.revision, atMost) : 0;
   }
 
+  /** Counts up to `atMost` keys. @returns null if that passes over more than `limit` keys, deleted ones included. */
+  countWithin(range: KeyRange, at: Revision | null, atMost: number, limit: number): number | null {
+    const { keys, deleted } = this.#tables.ranges.scan(range, at ?? this.revision, Math.min(atMost, limit + 1), limit);
+    return keys + deleted > limit ? null : keys;
+  }
+
   /** One page of a range. @returns `more` also if `bounds` left no space for the rest. */
-  range(query: RangeQuery, place: RangePlace, bounds: PageBounds): RangeResult | Unreadable {
+  range(query: RangeQuery, place: RangePlace, bounds: PageBounds, counted?: number): RangeResult | Unreadable {
     const at = query.revision ?? this.revision;
     const unreadable = this.#unreadable(at);
     if (unreadable !== null) return unreadable;
-    return this.#exists ? this.#tables.ranges.read(query, at, bounds, place) : { entries: [], more: false, count: 0 };
+    return this.#exists
+      ? this.#tables.ranges.read(query, at, bounds, place, counted)
+      : { entries: [], more: false, count: 0 };
   }
 
   /**
@@ -304,8 +304,7 @@ export class Store {
     const at = this.revision;
     assert(this.#exists || this.loading === false, "L7 half a snapshot is not read");
     const view = this.#readingView();
-    if (looksAtTooMuch(view.ranges, at, transaction) || comparesTooMuch(view.ranges, at, transaction))
-      return "too-many-keys";
+    if (readsTooMuch(view.ranges, at, transaction)) return "too-many-keys";
     const chosen = choose(view, at, transaction);
     const refused = check(view, at, chosen);
     if (typeof refused === "string") return refused;
@@ -403,6 +402,11 @@ export class Store {
   /** A hash of the logical rows. It reads all of them, so it is for checks and tests only. */
   digest(): string {
     return this.#exists ? digestOf(this.#tables) : "0".repeat(16);
+  }
+
+  /** False if the digest would take longer than one event may. */
+  get isDigestible(): boolean {
+    return !this.#exists || isDigestible(this.#tables, this.revision);
   }
 
   openSnapshot(): Snapshot {
@@ -504,33 +508,8 @@ export class Store {
 
   #reopen(): void {
     this.#touched = null;
-    this.#tables = this.#open();
+    this.#tables = openTables(this.#sql, this.#limits, this.#exists);
     this.#operations = new Operations(this.#tables);
-  }
-
-  #open(): StoreTables {
-    const [sql, limits, exists] = [this.#sql, this.#limits, this.#exists];
-    const history = new History(sql, limits, exists);
-    const outcomes = new Outcomes(sql, limits, exists);
-    if (history.newest !== null) history.recentOutcomes(history.newest.stamp).forEach((one) => outcomes.restore(one));
-    const leases = new Leases(sql, limits.maxSkewMs);
-    const keys = new Keys(sql, exists);
-    restoreRows(keys, history);
-    return {
-      sql,
-      limits,
-      keys,
-      ranges: new Ranges(keys, exists),
-      leases,
-      jobOrder: new JobOrder(sql),
-      sessions: new Sessions(sql, limits, exists),
-      outcomes,
-      history,
-      compaction: new Compaction(sql, exists, limits.clearedBatchesPerApply),
-      clearedDeletions: new ClearedDeletions(sql, exists),
-      semantics: new AppliedSemantics(sql, exists),
-      notes: new LocalNotes(sql, exists),
-    };
   }
 }
 

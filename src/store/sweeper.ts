@@ -14,6 +14,7 @@ export class Sweeper {
   readonly #select: string;
   readonly #delete: string;
   readonly #limit: number;
+  readonly #beforeDelete: (id: string) => void;
   /** The last id that was checked. Null between two rounds. */
   #at: string | null = "";
   #nextRound = 0;
@@ -21,7 +22,8 @@ export class Sweeper {
   #earliest = Infinity;
 
   /** @param expiry the column with the last log time at which a row of `table` is valid. */
-  constructor(sql: Sql, table: string, expiry: string, limit: number) {
+  constructor(sql: Sql, table: string, expiry: string, limit: number, beforeDelete: (id: string) => void) {
+    this.#beforeDelete = beforeDelete;
     this.#sql = sql;
     this.#select = `SELECT id, ${expiry} AS expiry FROM ${table} WHERE id > ? ORDER BY id LIMIT ? + 0`;
     this.#delete = `DELETE FROM ${table} WHERE id = ?`;
@@ -40,8 +42,10 @@ export class Sweeper {
     for (const row of rows) {
       const id = textIn(row, "id");
       const expiry = numberIn(row, "expiry");
-      if (expiry < now) this.#sql.all(this.#delete, id);
-      else this.#earliest = Math.min(this.#earliest, expiry);
+      if (expiry < now) {
+        this.#beforeDelete(id);
+        this.#sql.all(this.#delete, id);
+      } else this.#earliest = Math.min(this.#earliest, expiry);
       this.#at = id;
     }
     if (rows.length === looked) return;

@@ -1,16 +1,18 @@
-/** The objects that manage the store's tables, for the digest and the snapshots. */
+/** The objects that manage the store's tables. The store opens them, and shares them with operations, digest and snapshots. */
 import type { Sql } from "../support/sql.ts";
-import type { History } from "./history.ts";
-import type { AppliedSemantics } from "./applied-semantics.ts";
-import type { Compaction } from "./compaction.ts";
-import type { ClearedDeletions } from "./cleared-deletions.ts";
-import type { JobOrder } from "./jobs/order.ts";
-import type { Keys } from "./keys.ts";
-import type { Leases } from "./leases.ts";
-import type { LocalNotes } from "./local-notes.ts";
-import type { Outcomes } from "./outcomes.ts";
-import type { Ranges } from "./ranges.ts";
-import type { Sessions } from "./sessions.ts";
+import { History } from "./history.ts";
+import { AppliedSemantics } from "./applied-semantics.ts";
+import { Compaction } from "./compaction.ts";
+import { ClearedDeletions } from "./cleared-deletions.ts";
+import type { BeforeChange } from "./earlier-rows.ts";
+import { JobOrder } from "./jobs/order.ts";
+import { Keys } from "./keys.ts";
+import { Leases } from "./leases.ts";
+import { LocalNotes } from "./local-notes.ts";
+import { Outcomes } from "./outcomes.ts";
+import { Ranges } from "./ranges.ts";
+import { restoreRows } from "./recovery.ts";
+import { Sessions } from "./sessions.ts";
 import type { StoreLimits } from "./store-limits.ts";
 
 export interface StoreTables {
@@ -27,4 +29,34 @@ export interface StoreTables {
   readonly clearedDeletions: ClearedDeletions;
   readonly semantics: AppliedSemantics;
   readonly notes: LocalNotes;
+  /** One listener for each open snapshot. */
+  readonly snapshots: Set<BeforeChange>;
+}
+
+/** @param exists false for a store without tables, which was never written. */
+export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): StoreTables {
+  const history = new History(sql, limits, exists);
+  const snapshots = new Set<BeforeChange>();
+  const beforeChange: BeforeChange = (kind, id) => snapshots.forEach((keep) => keep(kind, id));
+  const outcomes = new Outcomes(sql, limits, exists, beforeChange);
+  if (history.newest !== null) history.recentOutcomes(history.newest.stamp).forEach((one) => outcomes.restore(one));
+  const leases = new Leases(sql, limits.maxSkewMs, beforeChange);
+  const keys = new Keys(sql, exists);
+  restoreRows(keys, history);
+  return {
+    sql,
+    limits,
+    keys,
+    ranges: new Ranges(keys, exists),
+    leases,
+    jobOrder: new JobOrder(sql),
+    sessions: new Sessions(sql, limits, exists, beforeChange),
+    outcomes,
+    history,
+    compaction: new Compaction(sql, exists, limits.clearedBatchesPerApply),
+    clearedDeletions: new ClearedDeletions(sql, exists),
+    semantics: new AppliedSemantics(sql, exists),
+    notes: new LocalNotes(sql, exists),
+    snapshots,
+  };
 }

@@ -2,17 +2,21 @@
 import type { Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import type { Operation } from "./command.ts";
+import type { Scanned } from "./keys.ts";
 import { allOf } from "./ranges.ts";
 import type { Ranges } from "./ranges.ts";
 import type { Compare, KeyRange, Transaction } from "./transaction.ts";
 
 /** True if comparisons and counts would examine more keys than one command may. This bounds the time to apply it. */
 export const looksAtTooMuch = (ranges: Ranges, at: Revision, transaction: Transaction): boolean =>
-  keysIn(ranges, at, transaction) > limits.transactionKeys;
+  scan(ranges, at, rangesIn(transaction), Infinity).keys > limits.transactionKeys;
 
-/** True if comparisons of values would read more bytes than one command may. */
-export const comparesTooMuch = (ranges: Ranges, at: Revision, transaction: Transaction): boolean =>
-  bytesIn(ranges, at, transaction) > limits.comparedBytes;
+/** True if a transaction that only reads would examine too many keys, deleted keys or bytes. */
+export function readsTooMuch(ranges: Ranges, at: Revision, transaction: Transaction): boolean {
+  const { keys, deleted } = scan(ranges, at, rangesIn(transaction), limits.transactionDeletedKeys);
+  if (keys > limits.transactionKeys || deleted > limits.transactionDeletedKeys) return true;
+  return bytesIn(ranges, at, transaction) > limits.comparedBytes;
+}
 
 /**
  * The cost of an operation in examined keys. The replica that receives a command checks it before the log, because the
@@ -22,21 +26,32 @@ export function costOf(ranges: Ranges, at: Revision, operation: Operation): numb
   let cost = 0;
   for (const part of operation.type === "together" ? [...operation.required, ...operation.optional] : [operation]) {
     if (part.type !== "txn") continue;
+    const { keys, deleted } = scan(ranges, at, rangesIn(part.transaction), limits.transactionDeletedKeys);
+    let passed = deleted;
+    // Only the registry deletes ranges in a `together`, and these have a few keys.
+    for (const range of operation.type === "txn" ? deletionsIn(part.transaction) : []) {
+      const found = ranges.scan(range, at, limits.deletedKeys + 1, limits.transactionDeletedKeys - passed);
+      passed += found.keys + found.deleted;
+    }
+    if (passed > limits.transactionDeletedKeys) return "too-large";
     const bytes = bytesIn(ranges, at, part.transaction);
     if (bytes > limits.comparedBytes) return "too-large";
-    cost += keysIn(ranges, at, part.transaction) + Math.floor(bytes / limits.bytesPerExaminedKey);
+    cost += keys + passed + Math.floor(bytes / limits.bytesPerExaminedKey);
   }
   return cost;
 }
 
-/** The keys in all ranges. Counting ends above the limit. */
-function keysIn(ranges: Ranges, at: Revision, transaction: Transaction): number {
-  let keys = 0;
-  for (const range of rangesIn(transaction)) {
-    if (range.end !== null) keys += ranges.count(range, at, limits.transactionKeys + 1 - keys);
-    if (keys > limits.transactionKeys) break;
+/** The keys in all ranges. Counting ends above the limits. */
+function scan(ranges: Ranges, at: Revision, all: Iterable<KeyRange>, deletedAtMost: number): Scanned {
+  let [keys, deleted] = [0, 0];
+  for (const range of all) {
+    if (range.end === null) continue;
+    const found = ranges.scan(range, at, limits.transactionKeys + 1 - keys, deletedAtMost - deleted);
+    keys += found.keys;
+    deleted += found.deleted;
+    if (keys > limits.transactionKeys || deleted > deletedAtMost) break;
   }
-  return keys;
+  return { keys, deleted };
 }
 
 /** The bytes of the compared values, with their keys. Counting ends above the limit. */
@@ -63,5 +78,12 @@ function* rangesIn({ compares, success, failure }: Transaction): Generator<KeyRa
   for (const operation of [...success, ...failure]) {
     if (operation.type === "txn") yield* rangesIn(operation.transaction);
     else if (operation.type === "range") yield operation.query.range;
+  }
+}
+
+function* deletionsIn({ success, failure }: Transaction): Generator<KeyRange> {
+  for (const operation of [...success, ...failure]) {
+    if (operation.type === "txn") yield* deletionsIn(operation.transaction);
+    else if (operation.type === "delete" && operation.range.end !== null) yield operation.range;
   }
 }

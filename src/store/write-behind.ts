@@ -11,7 +11,8 @@ import { asBytes, textOf } from "../support/bytes.ts";
 import type { BytesOrText } from "../support/bytes.ts";
 import { textIn } from "../support/sql.ts";
 import type { Sql } from "../support/sql.ts";
-import type { KeyRow, Span, StoredRow } from "./keys.ts";
+import type { Span } from "./key-spans.ts";
+import type { KeyRow, StoredRow } from "./keys.ts";
 
 /** A delayed row. There are many of them, so a value that is text is kept as text. */
 export class WaitingRow implements StoredRow {

@@ -184,7 +184,11 @@ export function refusedProblem(
         headers,
       });
     case "too-many-keys":
-      return new Problem(why, `one request may delete at most ${limits.deletedKeys} keys`, { headers });
+      return new Problem(
+        why,
+        `one request may delete at most ${limits.deletedKeys} keys, a transaction may examine ${limits.transactionKeys}, and a read ${limits.rangeKeys} with the deleted ones`,
+        { headers },
+      );
     case "busy":
       return new Problem("overloaded", "too many transactions with large answers at the same time", {
         headers,

@@ -79,7 +79,7 @@ export const compaction: readonly Twin[] = [
     rule: "L7",
     wrong: "A row that was current in the snapshot is overwritten and swept before it is read: the key is lost.",
     file: "src/store/snapshot.ts",
-    find: `const isSwept = at.type !== "captured" && compaction.swept > this.slot;`,
+    find: `const isSwept = needsKeys(at) && compaction.swept > this.slot;`,
     replace: "const isSwept = false;",
     check: "test/unit/store/snapshot-compaction.test.ts",
     expected: /\[L7\]/,

@@ -280,4 +280,15 @@ export const greedyClients: readonly Twin[] = [
     check: "test/unit/workers/pipeline-window.test.ts",
     expected: /after a revision of another/,
   },
+  {
+    name: "does-not-count-deleted-keys",
+    area,
+    rule: "L11",
+    wrong: "A transaction over many deleted keys blocks every replica.",
+    file: "src/store/transaction-cost.ts",
+    find: 'if (passed > limits.transactionDeletedKeys) return "too-large";',
+    replace: "",
+    check: "test/unit/replica/examined-keys.test.ts",
+    expected: /\[L11\] deleted keys/,
+  },
 ];

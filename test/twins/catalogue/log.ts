@@ -40,7 +40,7 @@ export const log: readonly Twin[] = [
     area,
     rule: "L2",
     wrong: "What a replica holds depends on whether it was restarted within the batch's brief memory.",
-    file: "src/store/store.ts",
+    file: "src/store/tables.ts",
     find: "if (history.newest !== null) history.recentOutcomes(history.newest.stamp).forEach((one) => outcomes.restore(one));",
     replace: "",
     check: "simulation",

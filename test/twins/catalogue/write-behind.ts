@@ -11,7 +11,7 @@ export const writeBehind: readonly Twin[] = [
     area,
     rule,
     wrong: "Rows that were not written when the process died are gone, although their puts were acknowledged.",
-    file: "src/store/store.ts",
+    file: "src/store/tables.ts",
     find: "restoreRows(keys, history);",
     replace: "void restoreRows;",
     check: "simulation",

@@ -1,6 +1,7 @@
 /** Many transactions over large ranges, each within its own limit: together they cannot fill one event. */
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { requestId } from "../../../src/support/brand.ts";
+import { allOf, rangeStart } from "../../../src/store/ranges.ts";
 import { prefixRange } from "../../../src/store/transaction.ts";
 import type { Transaction } from "../../../src/store/transaction.ts";
 import { lower } from "../../sim/small-pages.ts";
@@ -52,4 +53,45 @@ it("[L11] one event answers only so many large reads, and all small ones", () =>
   expect(bench.answer(1)).toMatchObject({ replies: [answered, answered, { failure: "overloaded" }, answered] });
   bench.ask(2, large);
   expect(bench.answer(2)).toMatchObject(answered);
+});
+
+const range = prefixRange(key("k"));
+const deleting: Transaction = { compares: [], success: [{ type: "delete", range, previous: false }], failure: [] };
+
+it.each([
+  [200, null],
+  [199, expect.objectContaining({ failure: "too-large", outcome: "not-applied" })],
+])("[L11] deleted keys count for a transaction (limit %i)", (transactionDeletedKeys, expected) => {
+  bench.learn(source.batch([source.command(txn(deleting))]));
+  onTestFinished(lower({ transactionDeletedKeys }));
+  for (const [handle, transaction] of [
+    [1, comparing("k")],
+    [2, deleting],
+  ] as const) {
+    bench.ask(handle, { ...write, id: requestId(`t${handle}`), operation: txn(transaction) });
+    expect(bench.answer(handle)).toEqual(expected);
+  }
+});
+
+it.each([
+  ["transaction", { type: "transaction", transaction: comparing("k") }],
+  ["range", { type: "range", range: allOf(range), place: rangeStart }],
+  ["page", { type: "list", prefix: key("k"), limit: 1, after: null, revision: null }],
+] as const)("[L11] a read of a %s passes over only so many deleted keys", (type, query) => {
+  bench.learn(source.batch([source.command(txn(deleting))]));
+  const answers = [200, 199].map((limit) => {
+    onTestFinished(lower({ transactionDeletedKeys: limit, rangeKeys: limit }));
+    bench.ask(limit, { ...read, consistency: { type: "local", maxAgeMs: null }, query });
+    return bench.answer(limit);
+  });
+  expect(answers).toMatchObject([{ result: { type } }, { result: { why: "too-many-keys" } }]);
+});
+
+it("a store that is too large for one event reports no digest", () => {
+  const answers = [200, 199].map((digestRows) => {
+    onTestFinished(lower({ digestRows }));
+    bench.ask(digestRows, { type: "status", digest: true });
+    return bench.answer(digestRows);
+  });
+  expect(answers).toMatchObject([{ status: { digest: bench.store.digest() } }, { status: { digest: null } }]);
 });
