@@ -3,12 +3,13 @@
  * time instead of the seeds. `--stop` ends at the first failure. `--seed S --trace` prints every event of one run.
  * `--registry`, `--api` and `--crowds` add registry clients, clients of the public API and bursts of readers. `--clocks
  * MODE` overrides the seed's clock mode (`swarm.ts`). `--services` and `--jobs` select the simulations of service
- * discovery (`services/run.ts`) and of jobs (`jobs/run.ts`).
+ * discovery (`services/run.ts`) and of jobs (`jobs/run.ts`). `--fault NAME` injects only that fault.
  */
 import { parseArgs } from "node:util";
+import { faultNames } from "./faults/all.ts";
 import { run } from "./run.ts";
 import { runServices } from "./services/run.ts";
-import { clockModes } from "./swarm.ts";
+import { clockModes, fairWeather } from "./swarm.ts";
 import type { ClockMode } from "./swarm.ts";
 
 interface Plan {
@@ -24,6 +25,7 @@ interface Plan {
   readonly api: boolean;
   readonly jobs: boolean;
   readonly clocks: ClockMode | undefined;
+  readonly fault: string | undefined;
 }
 
 function planOf(args: readonly string[]): Plan {
@@ -42,6 +44,7 @@ function planOf(args: readonly string[]): Plan {
       api: { type: "boolean", default: false },
       jobs: { type: "boolean", default: false },
       clocks: { type: "string" },
+      fault: { type: "string" },
     },
   });
   const { seed, from, seeds, minutes, trace, stop, registry, crowds, api, jobs } = values;
@@ -66,7 +69,15 @@ function planOf(args: readonly string[]): Plan {
     api,
     jobs,
     clocks,
+    fault: faultIn(values.fault, values.services || clocks !== undefined),
   };
+}
+
+function faultIn(name: string | undefined, hasOwnFaults: boolean): string | undefined {
+  if (name === undefined) return name;
+  if (hasOwnFaults) throw new Error("--fault cannot be combined with --services or --clocks");
+  if (!faultNames.includes(name)) throw new Error(`--fault is one of ${faultNames.join(", ")}`);
+  return name;
 }
 
 function whole(text: string, name: string): number {
@@ -100,6 +111,7 @@ async function main(plan: Plan): Promise<number> {
         api: plan.api,
         jobs: plan.jobs,
         ...(plan.clocks === undefined ? {} : { clocks: plan.clocks }),
+        ...(plan.fault === undefined ? {} : { swarm: { ...fairWeather, faults: new Set([plan.fault]) } }),
         ...(plan.trace ? { trace: say } : {}),
       });
       const { counts, events, simulatedMs, slots, operations, answered } = result;

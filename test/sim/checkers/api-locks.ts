@@ -4,6 +4,7 @@
  * held it. A request that failed leaves no place behind, which would keep everybody else waiting.
  */
 import { bytesOfBase64, textOf } from "../../../src/support/bytes.ts";
+import { oldestSemantics } from "../../../src/store/command.ts";
 import type { Entry } from "../../../src/store/command.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -15,15 +16,16 @@ import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";
 
-export const apiLocks: CheckerOf = ({ cluster, chosen, api, healthyFrom }) => ({
+export const apiLocks: CheckerOf = ({ cluster, chosen, api }) => ({
   end() {
     const { model } = replayOf(chosen);
-    /** X6: whoever is told that a queue is full asks again, and is told how it is then. */
+    // The exceptions of X6: a clock that jumps, and a replica that is not known to support later attempts.
+    const retriedFrom = ["true", "skewed"].includes(cluster.swarm.clocks) ? upgradedAt(chosen) : Infinity;
+    /** X6: a retry is told that a queue is full only if it is full during that attempt. */
     const judgeFullness = ({ call, queue }: Held): void => {
       if (json(call.body)["code"] !== "queue-full") return;
       cluster.world.count("api-queue-full");
-      // During faults a retry may get the refusal of an earlier attempt: see the exceptions of X6.
-      const present = presentOf(chosen, call.calledAt < healthyFrom() ? call : { ...call, calledAt: call.askedAt });
+      const present = presentOf(chosen, call.calledAt <= retriedFrom ? call : { ...call, calledAt: call.askedAt });
       const places = present.map((at) => placesIn(queue, model.past[at] ?? new Map()).length);
       if (Math.max(...places) < limits.queuePlaces)
         violated(
@@ -47,6 +49,14 @@ export const apiLocks: CheckerOf = ({ cluster, chosen, api, healthyFrom }) => ({
     }
   },
 });
+
+/** When the first batch in a newer form was chosen. It proves to every replica that all are upgraded (L10). */
+function upgradedAt(chosen: Parameters<CheckerOf>[0]["chosen"]): number {
+  for (let slot = 1; slot <= chosen.slots; slot += 1) {
+    if (chosen.at(slot)?.startsWith(`[${oldestSemantics},`) === false) return chosen.chosenAt(slot);
+  }
+  return Infinity;
+}
 
 /** A gateway that died leaves places behind, and so does a client that did not hear of its success. */
 function judgePlace({ call, how, queue, by }: Held, keys: Keys): void {

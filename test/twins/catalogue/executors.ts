@@ -24,7 +24,7 @@ export const executors: readonly Twin[] = [
     file: replica,
     find: "      this.#platform.stop(event, error);\n      throw error;",
     replace: `      if (event === "write") return undefined as Result;\n      throw error;`,
-    check: "simulation",
+    check: "disk simulation",
     expected: /\b[A-Z]\d\b|liveness/,
   },
   {
@@ -35,8 +35,8 @@ export const executors: readonly Twin[] = [
     file: "workers/objects/acceptor-executor.ts",
     find: "this.#storage = new AcceptorStorage(sql);\n      throw error;",
     replace: "void sql;\n      throw error;",
-    check: "simulation",
-    expected: /\b[A-Z]\d\b|liveness/,
+    check: "test/unit/adapters/acceptor-storage.test.ts",
+    expected: /\[D3\] an acceptor forgets/,
   },
   {
     name: "sets-no-alarm-after-the-first",

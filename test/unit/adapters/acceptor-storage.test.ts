@@ -2,12 +2,14 @@
 import { describe, expect, it } from "vitest";
 import { slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
+import { seededRandom } from "../../../src/support/random.ts";
 import { ballot } from "../../../src/paxos/ballot.ts";
 import { membersOf, setDigest } from "../../../src/paxos/membership.ts";
 import { decisionSubject, LOG } from "../../../src/paxos/messages.ts";
 import type { AcceptorReply, ProtocolRequest } from "../../../src/paxos/messages.ts";
 import { handleAcceptorMessage, statusOf } from "../../../workers/adapters/acceptor-handler.ts";
 import { AcceptorStorage } from "../../../workers/adapters/acceptor-storage.ts";
+import { AcceptorExecutor } from "../../../workers/objects/acceptor-executor.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 
 const incarnation = "i".repeat(26);
@@ -180,4 +182,23 @@ describe("an acceptor's storage", () => {
     expect(node.ask(wild)).toMatchObject({ body: { type: "stamp-ahead", clock: now } });
     expect(node.ask(prepare(low))).toMatchObject({ body: { votes: [] } });
   });
+});
+
+it("[D3] an acceptor forgets a promise whose transaction was rolled back", () => {
+  const { sql, object } = new Node().found();
+  let fails = true;
+  const transaction = <Result>(work: () => Result): Result => {
+    sql.all("BEGIN");
+    const result = work();
+    sql.all(fails ? "ROLLBACK" : "COMMIT");
+    if (fails) throw new Error("disk full");
+    return result;
+  };
+  const executor = new AcceptorExecutor({ sql, object, random: seededRandom(1), now: () => now, transaction });
+  const address = { namespace: "n", region: "wnam", set: setDigest(members), incarnation, seen: 0 };
+  expect(() => executor.receive({ type: "protocol", address, body: prepare(high) })).toThrow("disk full");
+  fails = false;
+  expect(executor.receive({ type: "protocol", address, body: prepare(low) })).toEqual(
+    new Node().found().ask(prepare(low)),
+  );
 });
