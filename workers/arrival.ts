@@ -1,5 +1,6 @@
 /** Creates the context of each request from the platform's bindings. Called once per request. */
 import { instant } from "../src/support/brand.ts";
+import { limits } from "../src/support/limits.ts";
 import { SteadyTime } from "../src/support/steady-time.ts";
 import { platformRandom } from "./adapters/random.ts";
 import type { ObjectAddress } from "./adapters/port.ts";
@@ -38,7 +39,14 @@ export function contextOf(
 /** @returns null if the request may start now, or a promise of its turn. */
 export function turnOf({ headers }: Request, execution: Pick<ExecutionContext, "waitUntil">): Promise<void> | null {
   const afterwards = (work: Promise<unknown>): void => execution.waitUntil(work);
-  return isolateMemory.clients.admit(clientOf(headers), time.read(instant(Date.now())), { after, afterwards });
+  const { clients } = isolateMemory;
+  const [name, now] = [clientOf(headers), time.read(instant(Date.now()))];
+  const turn = clients.admit(name, now, { after, afterwards });
+  if (!clients.isShared(now)) return turn;
+  // Larger bodies are refused.
+  const bytes = Math.min(Number(headers.get("content-length")), limits.operationsBodyBytes);
+  const delayMs = clients.delayOf(name, now, bytes / limits.sharedBytesPerMs);
+  return delayMs === 0 ? turn : new Promise((resolve) => void after(delayMs, resolve));
 }
 
 /** The context of an object that asks replicas itself. Its own region is the nearest. */

@@ -3,10 +3,11 @@
  * among four normal clients. The measured client has a thread of its own. Used by `bench/main.ts`.
  */
 import { once } from "node:events";
+import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
+import { limits } from "../../src/support/limits.ts";
 import { median, printTable } from "../report.ts";
-import { requestsOf } from "./loads.ts";
-import type { Load } from "./loads.ts";
+import { http, requestsOf } from "./loads.ts";
 import type { Latencies, NormalClients } from "./normal-clients.ts";
 import type { Options } from "./options.ts";
 import { pipeline, pipelinedPuts } from "./pipeline.ts";
@@ -16,11 +17,13 @@ import { shoot } from "./wrk.ts";
 
 const goal = 3;
 
-const greedy: readonly (readonly [title: string, load: Load, connections: number])[] = [
-  ["puts over 16 connections", "puts", 16],
-  ["puts over 256 connections", "puts", 256],
-  ["linearizable gets over 256 connections", "linearizable", 256],
-  ["`/batch` of 100 puts", "batch", 1],
+const largest = [http("PUT", "/kv/largest", "x".repeat(limits.valueBytes))];
+
+const greedy: readonly (readonly [title: string, requests: readonly string[] | "pipeline", connections: number])[] = [
+  ["puts over 256 connections", requestsOf("puts", "synod"), 256],
+  ["linearizable gets over 256 connections", requestsOf("linearizable", "synod"), 256],
+  ["`/batch` of 100 puts over 16 connections", requestsOf("batch", "synod"), 16],
+  ["puts of 512 KiB over 8 connections", largest, 8],
   [`a pipeline with ${pipelinedPuts} puts unanswered`, "pipeline", 1],
 ];
 
@@ -40,21 +43,23 @@ export async function printFairness(
   ];
   try {
     await measure(4);
-    for (const [title, load, connections] of greedy) {
+    for (const [title, requests, connections] of greedy) {
       const turns: { readonly usual: Latencies; readonly beside: Latencies; readonly rate: number }[] = [];
       for (let turn = 0; turn < rounds; turn += 1) {
         const usual = await measure(4);
         const flood =
-          load === "pipeline"
+          requests === "pipeline"
             ? pipeline(gateway, seconds)
             : shoot(resources, {
                 gateways: [gateway],
-                requests: requestsOf(load, "synod"),
+                requests,
                 connections,
                 seconds,
                 turn,
               });
         const [beside, sent] = await Promise.all([measure(1), flood]);
+        // Requests that wait for their turn must not slow down the next measurement of normal clients.
+        await setTimeout(1_000);
         turns.push({ usual, beside, rate: sent.requests / sent.seconds });
       }
       const kinds = (["readMs", "writeMs"] as const).map((kind) => ({

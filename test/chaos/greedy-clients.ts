@@ -27,8 +27,9 @@ const flood =
     );
   };
 
+/** All clients have the same address here, so only the `User-Agent` distinguishes this one. */
 const put = async (gateway: string, name: string, body: string) =>
-  exchange(`${gateway}/kv/${name}`, { method: "PUT", body });
+  exchange(`${gateway}/kv/${name}`, { method: "PUT", body, headers: { "user-agent": "greedy" } });
 
 const largest = "x".repeat(limits.valueBytes);
 

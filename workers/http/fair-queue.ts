@@ -1,7 +1,8 @@
 /**
  * Shares the gateway's thread among clients. While several clients are active, each may start only a few requests in one
- * turn of the event loop. So a client with many connections waits behind its own requests, and the others do not. Called
- * by `gateway.ts` for each request. Never refuses a request, and never delays a client that is alone.
+ * turn of the event loop. So a client with many connections waits behind its own requests, and the others do not. Large
+ * bodies and batches are also spread over time. Called for each request. Never refuses a request, and never delays a
+ * client that is alone.
  */
 import { limits } from "../../src/support/limits.ts";
 import { Lru } from "../../src/support/lru.ts";
@@ -26,6 +27,8 @@ export const clientOf = (headers: Headers): string =>
 
 export class FairQueue {
   readonly #clients = new Lru<Client>(limits.rememberedObjects);
+  /** For each client, when its next large request may start. */
+  readonly #largeAt = new Lru<number>(limits.rememberedObjects);
   #lastClient = "";
   #lastAt = -Infinity;
   #sharedUntil = -Infinity;
@@ -35,12 +38,17 @@ export class FairQueue {
     return this.#lastAt;
   }
 
+  /** Whether several clients are active. */
+  isShared(now: number): boolean {
+    return now < this.#sharedUntil;
+  }
+
   /** @returns null if the request may start now. Otherwise it may start when the promise is resolved. */
   admit(name: string, now: number, timers: Timers): Promise<void> | null {
     if (name !== this.#lastClient) this.#sharedUntil = this.#lastAt + limits.activeClientMs;
     this.#lastClient = name;
     this.#lastAt = now;
-    if (now >= this.#sharedUntil) return null;
+    if (!this.isShared(now)) return null;
     const client = this.#clients.get(name) ?? { started: 0, waiting: new Set() };
     if (client.started >= limits.requestsPerTurn) {
       const turn = waitForTurn(client, timers);
@@ -52,6 +60,17 @@ export class FairQueue {
     client.started += 1;
     if (client.started === limits.requestsPerTurn) scheduleTurn(client, timers);
     return null;
+  }
+
+  /**
+   * @param gapMs the time between this request and the client's next large one. Below 1 ms a request is not large.
+   * @returns how long this request must wait, in ms.
+   */
+  delayOf(name: string, now: number, gapMs: number): number {
+    if (!(gapMs >= 1) || !this.isShared(now)) return 0;
+    const delayMs = Math.min(limits.largeRequestWaitMs, Math.max(0, (this.#largeAt.get(name) ?? now) - now));
+    this.#largeAt.set(name, now + delayMs + gapMs);
+    return delayMs;
   }
 }
 

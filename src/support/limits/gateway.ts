@@ -72,6 +72,13 @@ export const gatewayLimits = {
   requestsPerTurn: 6,
   /** A request starts after this time in any case, in ms: well below the timeouts of clients. */
   turnWaitMs: 1_000,
+  /**
+   * The bytes of bodies, and the operations of `/batch`, that one of several clients may send per ms: about half of what a
+   * local cluster on two slow cores can apply. A request waits for at most the given time, in ms.
+   */
+  sharedBytesPerMs: 6 * KiB,
+  sharedOperationsPerMs: 5,
+  largeRequestWaitMs: 2_000,
   /** The part of address and `User-Agent` that names a client. It bounds the memory for names. */
   clientNameCharacters: 200,
   /**

@@ -65,6 +65,15 @@ it("continues if the platform has cancelled the timer of a turn", async () => {
   expect(admit("greedy")).toBeNull();
 });
 
+it("spreads large requests over time, but only beside another client", () => {
+  const delays = (...gaps: number[]) => gaps.map((gapMs) => queue.delayOf("greedy", 0, gapMs));
+  flood(1);
+  expect(delays(100, 100)).toEqual([0, 0]);
+  expect(admit("other")).toBeNull();
+  expect(delays(100, 0.5, Number.NaN, 9_000, 1)).toEqual([0, 0, 0, 100, limits.largeRequestWaitMs]);
+  expect(queue.delayOf("other", 0, 100)).toBe(0);
+});
+
 it("distinguishes clients by address and program", () => {
   const sent = [{}, { "cf-connecting-ip": "192.0.2.1" }, { "cf-connecting-ip": "192.0.2.1", "user-agent": "curl" }];
   expect(new Set(sent.map((headers) => clientOf(new Headers(headers)))).size).toBe(3);

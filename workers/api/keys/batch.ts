@@ -5,6 +5,8 @@ import type { Consistency, ReadRequest, WriteRequest } from "../../../src/replic
 import { askBatch } from "../../replicas/batches.ts";
 import { jsonAnswer } from "../../http/answers.ts";
 import { json, jsonBodyOf } from "../../http/bodies.ts";
+import { pause } from "../../context.ts";
+import { clientOf } from "../../http/fair-queue.ts";
 import { guardIn } from "../../http/guards.ts";
 import { idempotencyKey, partIdentity } from "../../http/identity.ts";
 import { askedIn, fingerprinted, operationSchema, shown } from "../../operations/operations.ts";
@@ -35,21 +37,24 @@ const batchRoute = route({
 
 export const batchRoutes: readonly Served[] = [served(batchRoute, carryOut)];
 
-async function carryOut({ req, var: variables }: RouteContext, query: Query): Promise<Response> {
+async function carryOut({ req, var: { context } }: RouteContext, query: Query): Promise<Response> {
   const { headers } = req.raw;
   const guard = guardIn(headers);
   const key = idempotencyKey(headers);
   const { value } = await jsonBodyOf(req.raw, batchRoute.body);
   const operations = value.operations.map((one, index) => askedIn(one, `operations.${index}`));
   const consistency = consistencyFor(query, operations);
+  const gapMs = operations.length / limits.sharedOperationsPerMs;
+  const delayMs = context.memory.clients.delayOf(`batch ${clientOf(headers)}`, context.now(), gapMs);
+  if (delayMs > 0) await pause(context, delayMs);
   const requests = await Promise.all(
     operations.map(async (one, index): Promise<WriteRequest | ReadRequest> => {
       if (one.type === "get") return { type: "read", consistency, query: { type: "get", key: one.key.stored } };
-      const identity = await partIdentity(key, variables.context.random, index, fingerprinted(one.operation, guard));
-      return writeRequest(variables.context, { identity, guard, operation: one.operation });
+      const identity = await partIdentity(key, context.random, index, fingerprinted(one.operation, guard));
+      return writeRequest(context, { identity, guard, operation: one.operation });
     }),
   );
-  const parts = await askBatch(variables.context, requests);
+  const parts = await askBatch(context, requests);
   const results = parts.map((part, index) => shown(part, operations[index], consistency));
   return jsonAnswer({ results }, 200, { "cache-control": "no-store" });
 }
