@@ -27,7 +27,8 @@ const answer = answering((request, env, execution) => {
 
 export default {
   fetch(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> | Response {
-    const turn = turnOf(request, execution);
+    // Like shared calls, turns need requests that resume each other.
+    const turn = env.SYNOD_GATHER === "false" ? null : turnOf(request, execution);
     return turn === null ? respond(request, env, execution) : turn.then(async () => respond(request, env, execution));
   },
 };

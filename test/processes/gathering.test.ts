@@ -25,7 +25,9 @@ interface Answer {
 async function send(method: string, path: string, body?: string, hangsUpAfterMs?: number): Promise<Answer | null> {
   return new Promise((resolve, reject) => {
     const agent = new Agent();
-    const outgoing = request(`${synod.url}${path}`, { method, agent }, (response) => {
+    // Readers and writers are two programs, so their requests also take turns.
+    const headers = { "user-agent": method };
+    const outgoing = request(`${synod.url}${path}`, { method, agent, headers }, (response) => {
       let text = "";
       response.on("data", (bytes: Buffer) => (text += bytes.toString()));
       response.on("end", () => {
