@@ -5,6 +5,7 @@
  */
 import { assert } from "../../src/support/assert.ts";
 import { requestId, revision } from "../../src/support/brand.ts";
+import type { ByteString, Revision } from "../../src/support/brand.ts";
 import { limits } from "../../src/support/limits.ts";
 import type { BatchRequest, ClientReply, ClientRequest, WriteRequest } from "../../src/replica/messages.ts";
 import { oldestSemantics, semanticsOf } from "../../src/store/command.ts";
@@ -41,10 +42,15 @@ async function askInNewForm(
   if (known === oldestSemantics) return askOneByOne(context, region, request, until);
   const reply = await askTogether(context, region, request, until - context.now());
   if (reply?.type !== "batch" || request.type !== "batch") {
-    return needsParts(request, reply) ? askOneByOne(context, region, request, until) : reply;
+    const isOpen = await needsParts(context, region, request, reply, until);
+    if (isOpen === null) return null;
+    return isOpen ? askOneByOne(context, region, request, until) : reply;
   }
-  const isOpen = request.requests.map((one, index) => needsParts(one, reply.replies[index] ?? null));
-  const open = request.requests.filter((_, index) => isOpen[index]);
+  const isOpen = await Promise.all(
+    request.requests.map(async (one, index) => needsParts(context, region, one, reply.replies[index] ?? null, until)),
+  );
+  if (isOpen.includes(null)) return null;
+  const open = request.requests.filter((_, index) => isOpen[index] === true);
   if (open.length === 0) return reply;
   const again = await askOneByOne(context, region, { type: "batch", requests: open }, until);
   if (again?.type !== "batch") return null;
@@ -60,18 +66,38 @@ function needsNewForm(request: ClientRequest): boolean {
   return request.type === "write" && semanticsOf(request) > oldestSemantics;
 }
 
-const needsParts = (request: ClientRequest, reply: ClientReply | null): boolean =>
-  isNotKnown(reply) || isOfFirstPart(request, reply);
+/** Whether the request must be sent in parts after this reply. Null if the replica does not answer. */
+async function needsParts(
+  context: RequestContext,
+  region: string,
+  request: ClientRequest,
+  reply: ClientReply | null,
+  until: number,
+): Promise<boolean | null> {
+  const first = firstPartOf(request, reply);
+  if (first === null) return isNotKnown(reply);
+  const read = { type: "read", consistency: { type: "linearizable" }, query: { type: "get", key: first.key } } as const;
+  const found = await askTogether(context, region, read, until - context.now());
+  if (found?.type !== "result" || found.result.type !== "entry") return null;
+  // X1: the other parts must not change a newer registration.
+  return found.result.entry?.modRevision === first.revision;
+}
 
 /**
- * True if an earlier attempt was sent in parts. The outcome is then that of the first part, and the others may be lost.
- * Parts that only delete are no proof: a retry can have them although the first attempt was a single put.
+ * If an earlier attempt was sent in parts, the outcome is that of the first part, and the others may be lost. Parts that
+ * only delete are no proof: a retry can have them although the first attempt was a single put.
+ * @returns what the first part wrote, or null if the reply is for the whole request.
  */
-function isOfFirstPart(request: ClientRequest, reply: ClientReply | null): boolean {
-  if (request.type !== "write" || request.operation.type !== "together") return false;
-  if (reply?.type !== "outcome" || reply.outcome.type !== "put" || reply.outcome.others !== undefined) return false;
+function firstPartOf(
+  request: ClientRequest,
+  reply: ClientReply | null,
+): { readonly key: ByteString; readonly revision: Revision } | null {
+  if (request.type !== "write" || request.operation.type !== "together") return null;
+  if (reply?.type !== "outcome" || reply.outcome.type !== "put" || reply.outcome.others !== undefined) return null;
   const { required, optional } = request.operation.older ?? request.operation;
-  return [...required.slice(1), ...optional].some(({ type }) => type === "put");
+  const [first, ...others] = [...required, ...optional];
+  if (first?.type !== "put" || others.every(({ type }) => type !== "put")) return null;
+  return { key: first.key, revision: reply.outcome.revision };
 }
 
 /** True if the replica refused the command because another replica may not support it. */

@@ -153,7 +153,7 @@ export const api: readonly Twin[] = [
     check: "API simulation",
     expected: /\[U1\] apiValues/,
   },
-  noticed(outcomes, "remembers-a-moment-for-a-day", /\[L3\] oracle/),
+  noticed(outcomes, "remembers-a-moment-for-a-day", /\[(L3|V3)\] oracle/),
   noticed(outcomes, "answers-a-later-attempt-by-the-refusal-of-the-first", /\[X6\] apiLocks/),
   noticed(log, "fills-a-hole-in-the-newest-form", /\[L10\] holes/),
   noticed(gateway, "registers-a-node-in-parts", /\[X1\] apiChanges/),

@@ -129,10 +129,10 @@ export const log: readonly Twin[] = [
     rule: "L10",
     wrong: "A retry reports a registration as complete, although the parts with its checks were lost.",
     file: "workers/replicas/forms.ts",
-    find: "isNotKnown(reply) || isOfFirstPart(request, reply)",
-    replace: "isNotKnown(reply)",
+    find: "const first = firstPartOf(request, reply);",
+    replace: "const first = null;",
     check: "test/unit/workers/forms.test.ts",
-    expected: /\[L10\] are completed by a retry/,
+    expected: /\[L10\] that were sent in parts are completed/,
   },
   {
     name: "names-parts-as-clients-can-name-requests",

@@ -104,10 +104,23 @@ describe("several operations in one write", () => {
     expect(asked.map(({ type }) => type)).toEqual(["status", "write", "batch"]);
   });
 
-  it("[L10] are completed by a retry if an earlier attempt was sent in parts", async () => {
-    const { asked, ask } = replica(false, each(outcome(told(2), 2), outcome(told(8), 8), outcome(told(9), 9)));
-    expect(await ask(request)).toEqual(outcome(told(2), 9));
-    expect(asked.map(({ type }) => type)).toEqual(["status", "write", "batch"]);
+  it.each([
+    ["are completed by a retry", 2, 9, ["status", "write", "read", "batch"]],
+    ["leave a newer write alone", 7, 2, ["status", "write", "read"]],
+  ])("[L10] that were sent in parts %s", async (_, mod, last, calls) => {
+    const answers = each(outcome(told(2), 2), outcome(told(8), 8), outcome(told(9), 9));
+    const entry = {
+      key: key("a"),
+      value: new Uint8Array(),
+      modRevision: revision(mod),
+      createRevision: revision(2),
+      version: 1,
+      lease: null,
+    };
+    const found: ClientReply = { type: "result", result: { type: "entry", entry }, revision: revision(7), ageMs: 0 };
+    const { asked, ask } = replica(false, (one) => (one.type === "read" ? found : answers(one)));
+    expect(await ask(request)).toEqual(outcome(told(2), last));
+    expect(asked.map(({ type }) => type)).toEqual(calls);
   });
 
   it("[X1] delete nothing in a retry of a single put", async () => {
