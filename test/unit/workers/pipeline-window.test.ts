@@ -61,3 +61,10 @@ it("overlap on the way to a distant leader", () => {
   request();
   expect(fill()).toEqual([100, 100, 100]);
 });
+
+it("overlap again after one quick answer", () => {
+  call(3, 100);
+  for (let at = 1; at <= 10; at += 1) call(65, 100 + at);
+  request();
+  expect(fill()).toEqual([100, 100, 100]);
+});

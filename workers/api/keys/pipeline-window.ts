@@ -48,6 +48,7 @@ export class PipelineWindow {
     this.#calls += 1;
     this.#requests += requests;
     const call = this.#sent;
+    const isAlone = this.#calls === 1;
     return (parts) => {
       this.#calls -= 1;
       this.#requests -= requests;
@@ -56,7 +57,10 @@ export class PipelineWindow {
         part.type !== "problem" && part.reply.type === "outcome" ? [part.reply.revision] : [],
       );
       if (parts.length > 0 && requests <= limits.sharedPipelineTogether) {
-        this.#quickestMs = Math.min(this.#quickestMs, now - beganAt);
+        const tookMs = now - beganAt;
+        this.#quickestMs = Math.min(this.#quickestMs, tookMs);
+        // An earlier answer may have come without the leader. Only a call that waited for no other one corrects that.
+        if (isAlone) this.#quickestMs += (tookMs - this.#quickestMs) / 4;
       }
       if (revisions.length === 0) return;
       const revision = Math.max(...revisions);
