@@ -3,7 +3,7 @@ import { assertNever } from "../support/assert.ts";
 import type { Instant } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import * as registry from "../registry/lookup.ts";
-import { isStart } from "../store/ranges.ts";
+import { inKeyOrder, isStart } from "../store/ranges.ts";
 import { prefixRange } from "../store/transaction.ts";
 import { endOf } from "../store/rules.ts";
 import type { Store } from "../store/store.ts";
@@ -15,10 +15,11 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
   switch (query.type) {
     case "range": {
       const bounds = { limit: limits.pageKeys, maxBytes: limits.pageBytes };
-      const wanted = isStart(query.place) ? Infinity : 0;
+      // In another order, each page reads the whole range.
+      const wanted = isStart(query.place) || !inKeyOrder(query.range) ? Infinity : 0;
       const count = store.countWithin(query.range.range, query.range.revision, wanted, limits.rangeKeys);
       if (count === null) return tooManyKeys(store);
-      const range = store.range(query.range, query.place, bounds, count);
+      const range = store.range(query.range, query.place, bounds, isStart(query.place) ? count : 0);
       if ("type" in range) return range.type === "future" ? { type: "future" } : range;
       return { type: "range", range, revision: query.range.revision ?? store.revision };
     }
@@ -54,8 +55,11 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       });
       return page.type === "future" ? { type: "future" } : page;
     }
-    case "last-changes":
-      return { type: "last-changes", revisions: query.ranges.map((range) => store.lastChange(range)) };
+    case "last-changes": {
+      const until = store.examined + limits.rangeKeys;
+      const revisions = query.ranges.map((range) => store.lastChange(range, Math.max(0, until - store.examined)));
+      return { type: "last-changes", revisions };
+    }
     case "jobs":
       return { type: "jobs", ...store.jobs(query) };
     case "named-jobs":
@@ -89,7 +93,17 @@ const tooManyKeys = ({ compactedRevision }: Store): QueryResult => ({
 
 /** True for queries whose work is not limited to one page. */
 export const mayExamineMany = (query: Query): boolean =>
-  query.type === "transaction" || query.type === "list" || (query.type === "range" && query.range.range.end !== null);
+  query.type === "range" ? query.range.range.end !== null : scanning.has(query.type);
+
+const scanning: ReadonlySet<Query["type"]> = new Set([
+  "transaction",
+  "list",
+  "last-changes",
+  "instances",
+  "services",
+  "nodes",
+  "checks",
+]);
 
 function stateOf(lease: Lease, store: Store, clock: Instant): LeaseState {
   const { id, ttlMs, granted } = lease;

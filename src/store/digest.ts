@@ -21,6 +21,7 @@ const allKeys: Span = { from: "\0" as ByteString, exclusive: false, until: null 
 /** Whether the store is small enough to be hashed in one event. */
 export function isDigestible({ sql, keys }: StoreTables, at: Revision): boolean {
   const most = limits.digestRows;
+  if (keys.scan(allKeys, at, most, most).deleted > most) return false;
   let { keys: rows, bytes } = keys.measure(allKeys, at, most + 1);
   for (const table of ["leases", "lease_keys", "job_order", "sessions", "outcomes"]) {
     const sizes = `SELECT ${table === "outcomes" ? "length(outcome)" : "0"} AS size FROM ${table} LIMIT ? + 0`;

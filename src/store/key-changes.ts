@@ -8,6 +8,7 @@ import type { BytesOrText } from "../support/bytes.ts";
 import type { ChangeLog } from "./change-log.ts";
 import type { KeyRow, Keys } from "./keys.ts";
 import type { Leases } from "./leases.ts";
+import type { QueueEntries } from "./queue-entries.ts";
 
 /** The state of one batch while it is applied. */
 export interface BatchContext {
@@ -28,12 +29,14 @@ export interface BatchContext {
 export class KeyChanges {
   readonly #keys: Keys;
   readonly #leases: Leases;
+  readonly #queues: QueueEntries;
   /** Leases that lost a key in the current operation. */
   readonly #untied = new Set<LeaseId>();
   /** During `combining`: the keys that join and leave each lease. */
   #moves: Map<LeaseId, Record<"attach" | "detach", ByteString[]>> | null = null;
 
-  constructor(keys: Keys, leases: Leases) {
+  constructor(keys: Keys, leases: Leases, queues: QueueEntries) {
+    this.#queues = queues;
     this.#keys = keys;
     this.#leases = leases;
   }
@@ -61,6 +64,7 @@ export class KeyChanges {
       lease,
     };
     this.#keys.append(key, row, value, waits);
+    if (current === null) this.#queues.changed(key, true);
     context.changes.push({ key, mod: at, previous: current?.modRevision ?? null, deleted: false });
     this.#tie(key, current?.lease ?? null, lease);
     return row;
@@ -71,6 +75,7 @@ export class KeyChanges {
    */
   remove(key: ByteString, current: Pick<KeyRow, "modRevision" | "lease">, at: Revision, context: BatchContext): void {
     this.#keys.append(key, { modRevision: at, createRevision: revision(0), version: 0, lease: null }, null);
+    this.#queues.changed(key, false);
     context.changes.push({ key, mod: at, previous: current.modRevision, deleted: true });
     this.#tie(key, current.lease, null);
   }

@@ -407,12 +407,17 @@ export class Keys {
     return { keys: Math.min(keys, atMost), deleted };
   }
 
-  /** The newest change of any key in a span, deletions included, as far as its rows are kept. 0 if there is none. */
-  lastChange(span: Span): Revision {
+  /** The newest change among the first keys of a span, deletions included, as far as its rows are kept. 0 if there is none. */
+  lastChange(span: Span, atMost: number): { readonly mod: Revision; readonly keys: number } {
     this.flush(span);
     const newest = "SELECT mod FROM entries WHERE key = name ORDER BY mod DESC LIMIT 1";
-    const [row] = this.#sql.all(`${namesIn(span)} SELECT max((${newest})) AS mod FROM names`, ...spanBindings(span));
-    return revision(row === undefined || row["mod"] === null ? 0 : numberIn(row, "mod"));
+    const [row] = this.#sql.all(
+      `${namesIn(span)} SELECT coalesce(max((${newest})), 0) AS mod, count(name) AS n FROM (SELECT name FROM names LIMIT ? + 0)`,
+      ...spanBindings(span),
+      atMost,
+    );
+    assert(row !== undefined, "a count has a row");
+    return { mod: revision(numberIn(row, "mod")), keys: numberIn(row, "n") };
   }
 
   /** All rows up to one revision, history included, ordered by key and revision, from a position on. */

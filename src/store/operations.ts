@@ -15,6 +15,7 @@ import type { BatchContext } from "./key-changes.ts";
 import type { KeyRow } from "./keys.ts";
 import type { Lease, Renewal } from "./leases.ts";
 import type { StoreTables } from "./tables.ts";
+import { QueueEntries } from "./queue-entries.ts";
 import { placeKey, tokenOf } from "./queues.ts";
 import { mayWait } from "./recovery.ts";
 import { conditionHolds, holdEnd, isEnding, isMassExpiry, mayEnd } from "./rules.ts";
@@ -50,13 +51,15 @@ const noLeases: ReadonlySet<LeaseId> = new Set();
 
 export class Operations {
   readonly #tables: StoreTables;
+  readonly #queues: QueueEntries;
   readonly #changes: KeyChanges;
   readonly #compaction: Compaction;
   readonly #jobs: JobOperations;
 
   constructor(tables: StoreTables) {
     this.#tables = tables;
-    this.#changes = new KeyChanges(tables.keys, tables.leases);
+    this.#queues = new QueueEntries(tables.ranges);
+    this.#changes = new KeyChanges(tables.keys, tables.leases, this.#queues);
     this.#compaction = tables.compaction;
     this.#jobs = new JobOperations(tables, this.#changes, {
       choose: (transaction, context) => this.#choose(transaction, context, noLeases),
@@ -102,7 +105,8 @@ export class Operations {
   /** K1, J1: null if the guard's token is that of the first entry of the queue, or of the attempt that runs. */
   guardRefuses({ queue, token, attempt }: Guard, context: BatchContext): Outcome | null {
     if (attempt === true) return this.#jobs.isRunning(queue, token) ? null : this.#refused("attempt-lost", context);
-    const first = this.#tables.ranges.first(prefixRange(queue), context.revision);
+    const [key] = this.#queues.of(queue, context.revision);
+    const first = key === undefined ? null : this.#changes.existing(key);
     return first?.createRevision === token ? null : this.#refused("lock-lost", context);
   }
 
@@ -410,12 +414,12 @@ export class Operations {
   // --- queues, history ---
 
   #enqueue({ queue, value, lease }: Of<"enqueue">, context: BatchContext): Outcome {
-    const { leases, ranges } = this.#tables;
+    const { leases } = this.#tables;
     if (this.#isEnding(lease.id)) return this.#refused("busy", context);
     // A lease may also have other keys, and entries in other queues.
     const places = leases.keysWithin(lease.id, prefixRange(queue)).map((key) => tokenOf(queue, key));
     const mine = places.find((token) => token !== null) ?? null;
-    if (mine === null && ranges.count(prefixRange(queue), context.revision, limits.queuePlaces) >= limits.queuePlaces) {
+    if (mine === null && this.#queues.of(queue, context.revision).length >= limits.queuePlaces) {
       return this.#refused("queue-full", context);
     }
     const cleared = leases.renew(lease.id, { ttlMs: lease.ttlMs }, context) ? [lease.id] : [];

@@ -86,17 +86,12 @@ export class Ranges {
     return this.#keys.measure(asSpan(query.range, null), at, atMost, { ...query, skip: 0 });
   }
 
-  /** The first entry of a range without its value, or null. */
-  first(range: KeyRange, at: Revision): Entry | null {
-    if (this.#isEmpty(range)) return null;
-    const bounds = { limit: 1, maxBytes: limits.pageBytes };
-    const { rows } = this.#keys.page(asSpan(range, null), at, bounds, { ...allOf(range), skip: 0, keysOnly: true });
-    return rows[0] ?? null;
-  }
-
-  /** The newest change in a range, deletions included, as far as its rows are kept. */
-  lastChange(range: KeyRange): Revision {
-    return this.#isEmpty(range) ? revision(0) : this.#keys.lastChange(asSpan(range, null));
+  /** The newest change in a range, deletions included, as far as its rows are kept. Null for more than `atMost` keys. */
+  lastChange(range: KeyRange, atMost: number): Revision | null {
+    if (this.#isEmpty(range)) return revision(0);
+    const { mod, keys } = this.#keys.lastChange(asSpan(range, null), atMost + 1);
+    this.#examined += keys;
+    return keys > atMost ? null : mod;
   }
 
   /** All entries of a range in key order, read page by page. */

@@ -9,6 +9,7 @@ import { logTime, nextSlot, revision, slot } from "../support/brand.ts";
 import type { ByteString, Instant, LeaseId, LogTime, RequestId, Revision, Slot } from "../support/brand.ts";
 import { prefixEnd } from "../support/bytes.ts";
 import { migrate } from "../support/formats.ts";
+import { limits } from "../support/limits.ts";
 import type { Sql } from "../support/sql.ts";
 import { oldestSemantics, SEMANTICS } from "./command.ts";
 import type { Batch, Command, Entry, Operation, Outcome, Refusal } from "./command.ts";
@@ -273,10 +274,16 @@ export class Store {
   /**
    * The newest change in a range, deletions included. It is the index of the range. If history was deleted it may be
    * later than the actual change, but never earlier (SPEC S5). 0 if nothing has changed. Reads no values.
+   * @param atMost with more keys than this, the result is the current revision.
    */
-  lastChange(range: KeyRange): Revision {
+  lastChange(range: KeyRange, atMost: number = limits.rangeKeys): Revision {
     const { ranges, clearedDeletions } = this.#tables;
-    return revision(Math.max(ranges.lastChange(range), Math.min(clearedDeletions.lastDeletion(range), this.revision)));
+    return revision(
+      Math.max(
+        ranges.lastChange(range, atMost) ?? this.revision,
+        Math.min(clearedDeletions.lastDeletion(range), this.revision),
+      ),
+    );
   }
 
   /** The keys that the operation would examine now. */

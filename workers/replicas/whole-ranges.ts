@@ -5,6 +5,7 @@
  */
 import { revision } from "../../src/support/brand.ts";
 import type { Revision } from "../../src/support/brand.ts";
+import { byteString } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
 import type { Consistency } from "../../src/replica/messages.ts";
 import type { Entry } from "../../src/store/command.ts";
@@ -71,7 +72,8 @@ async function readOnce(
   const ranges: RangeResult[] = [];
   let first: Read<"range"> | null = null;
   let bytes = 0;
-  for (const query of queries) {
+  for (const wanted of queries) {
+    const query = isSortedHere(wanted) ? { ...wanted, sort: byKey } : wanted;
     const entries: Entry[] = [];
     let [count, place, more] = [0, rangeStart, true];
     while (more && (query.limit === 0 || entries.length < query.limit)) {
@@ -92,10 +94,27 @@ async function readOnce(
       if (atMost !== null && bytes > atMost.bytes) throw atMost.tooLarge();
       place = placeAfter(query, entries);
     }
-    ranges.push({ entries, more, count });
+    ranges.push({ entries: query === wanted ? entries : sorted(entries, wanted.sort), more, count });
   }
   if (first === null) throw new Error("there is something to read");
   return { ranges, revision: first.revision, headers: first.headers };
+}
+
+const byKey = { target: "key", descending: false } as const;
+
+/** A replica would sort the whole range again for each page. The gateway can sort if it reads all entries with what they are sorted by. */
+const isSortedHere = (query: RangeQuery): boolean =>
+  !inKeyOrder(query) && query.limit === 0 && !(query.keysOnly && query.sort.target === "value");
+
+const members = { key: "key", version: "version", create: "createRevision", mod: "modRevision" } as const;
+
+/** @param entries in the order of keys, which equal entries keep. */
+function sorted(entries: readonly Entry[], { target, descending }: RangeQuery["sort"]): readonly Entry[] {
+  const sign = descending ? -1 : 1;
+  return entries
+    .map((entry) => ({ entry, by: target === "value" ? byteString(entry.value) : entry[members[target]] }))
+    .toSorted((a, b) => (a.by === b.by ? 0 : a.by < b.by ? -sign : sign))
+    .map(({ entry }) => entry);
 }
 
 function placeAfter(query: RangeQuery, entries: readonly Entry[]): RangePlace {

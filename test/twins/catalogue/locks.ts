@@ -222,4 +222,15 @@ export const locks: readonly Twin[] = [
     check: "test/unit/workers/queues.test.ts",
     expected: /its value was published/,
   },
+  {
+    name: "remembers-a-deleted-queue-entry",
+    area,
+    rule: "K1",
+    wrong: "The next holder of a lock cannot write.",
+    file: "src/store/key-changes.ts",
+    find: "this.#queues.changed(key, false);",
+    replace: "",
+    check: "test/unit/store/queue-entries.test.ts",
+    expected: /\[K1\]/,
+  },
 ];

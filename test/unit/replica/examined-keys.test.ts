@@ -95,3 +95,11 @@ it("a store that is too large for one event reports no digest", () => {
   });
   expect(answers).toMatchObject([{ status: { digest: bench.store.digest() } }, { status: { digest: null } }]);
 });
+
+it("[S5] ranges beyond the limit of one read get the current revision as their index", () => {
+  bench.learn(source.batch([source.command(put("other", "v"))]));
+  onTestFinished(lower({ rangeKeys: 300 }));
+  const query = { type: "last-changes", ranges: [range, range] } as const;
+  bench.ask(1, { ...read, consistency: { type: "local", maxAgeMs: null }, query });
+  expect(bench.answer(1)).toMatchObject({ result: { revisions: [201, 202] } });
+});

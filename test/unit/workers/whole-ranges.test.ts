@@ -101,3 +101,18 @@ it("counts what an entry costs besides its key and value", async () => {
   await expect(read(50 * many.length)).rejects.toThrow("too large");
   expect((await read(200 * many.length)).ranges[0]?.entries).toHaveLength(many.length);
 });
+
+it.each(["key", "version", "create", "mod", "value"] as const)(
+  "a whole range is sorted by %s at the gateway, as a replica would",
+  async (target) => {
+    const store = new OneStore();
+    for (const [at, name] of ["c", "a", "e", "b", "a", "d", "c"].entries())
+      store.do(put(name, ["é", "", "z"][at % 3] ?? ""));
+    for (const descending of [false, true]) {
+      const query = { ...allOf(userRange), sort: { target, descending } };
+      const { ranges } = await readWhole(store.context, linearizable, [{ ...query, limit: 100 }, query]);
+      expect(ranges[1]).toEqual(ranges[0]);
+      expect(store.asked.at(-1)).toMatchObject({ query: { range: { sort: { target: "key", descending: false } } } });
+    }
+  },
+);

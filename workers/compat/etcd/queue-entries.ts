@@ -95,7 +95,7 @@ export async function addEntry(
     return await take([put, all]);
   } catch (error) {
     // Other keys may have the same prefix. If there are too many for one command, the queue is read afterwards.
-    if (error instanceof Problem && error.code === "too-many-keys") return take([put]);
+    if (error instanceof Problem && ["too-many-keys", "too-large"].includes(error.code)) return take([put]);
     throw error;
   }
 }
