@@ -138,7 +138,7 @@ export class AcceptorNode {
     if (dies === "before") return this.restart();
     gate.end(() => {
       // The acceptor's retirement is now durable.
-      if (turn.reply.type !== "protocol") this.#unnoticed = false;
+      if (turn.reply.type === "not-member") this.#unnoticed = false;
       this.#watch(turn);
       if (dies === null) say(turn.reply);
     });

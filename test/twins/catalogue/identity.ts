@@ -131,7 +131,7 @@ export const identity: readonly Twin[] = [
     file,
     find: "if (address.seen > counter) {",
     replace: "if (false) {",
-    check: "simulation",
+    check: "test/unit/adapters/acceptor-storage.test.ts",
     expected: /\[F5\]/,
   },
   {
@@ -153,7 +153,7 @@ export const identity: readonly Twin[] = [
     file: "workers/adapters/acceptor-handler.ts",
     find: "if (admission.persist !== null) storage.enrol(admission.persist, object);",
     replace: "if (admission.persist !== null && admission.admitted) storage.enrol(admission.persist, object);",
-    check: "simulation",
+    check: "test/unit/adapters/acceptor-storage.test.ts",
     expected: /\[F5\]/,
   },
   {
