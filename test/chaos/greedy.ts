@@ -33,7 +33,8 @@ interface Memory {
 
 /** @returns true if every request of a normal client was answered, except during a takeover. */
 export async function runGreedy(minutes: number, stopped: Promise<unknown>): Promise<boolean> {
-  const site = await openSite();
+  // The largest values add about 0.6 GB of history per minute.
+  const site = await openSite(false);
   const regions = site.cluster.regions;
   const watch = new LeaderWatch(regions.map(({ url }) => url));
   const [samples, memory, takeovers]: [Sample[], Memory[], number[]] = [[], [], []];
@@ -84,6 +85,7 @@ export async function runGreedy(minutes: number, stopped: Promise<unknown>): Pro
   await site.close();
   const failed = calm.filter(({ failure }) => failure !== null);
   process.stdout.write(`${failed.length} of ${calm.length} requests failed\n`);
+  if (site.heard.diskFull > 0) process.stdout.write("a disk was full: the run needs 0.6 GB per minute\n");
   for (const { beside: others, failure, tookMs } of failed.slice(0, 20)) {
     process.stdout.write(`  beside "${others}": ${failure} after ${tookMs.toFixed(0)} ms\n`);
   }

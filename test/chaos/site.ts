@@ -23,7 +23,8 @@ export interface RegionOutput {
   readonly stops: string[];
 }
 
-export async function openSite(): Promise<Site> {
+/** @param mounts false keeps the data on the machine's disk, for runs that write more than a mounted one holds. */
+export async function openSite(mounts = true): Promise<Site> {
   const dataDir = mkdtempSync(join(tmpdir(), "synod-chaos-"));
   const heard: RegionOutput = { diskFull: 0, stops: [] };
   const listen = (line: string): void => {
@@ -40,7 +41,7 @@ export async function openSite(): Promise<Site> {
     const first = await startCluster({ dataDir });
     const regions = first.regions.map(({ region }) => region);
     await first.stop();
-    disks = Disks.mount(dataDir, regions);
+    if (mounts) disks = Disks.mount(dataDir, regions);
     const cluster = await startCluster({ dataDir, log: listen });
     const close = async (): Promise<void> => {
       await cluster.stop();
