@@ -19,6 +19,7 @@ interface PlainJob {
   token: number;
 }
 
+const beyondEveryLeaseMs = 120_000;
 const groups = ["", "a", "b", "c"];
 const saids: readonly Said[] = [
   { type: "beat", progress: null, checkpoint: null },
@@ -45,7 +46,7 @@ const step = fc.oneof(
     isOld: fc.boolean(),
   }),
   fc.record({ type: fc.constantFrom("cancel" as const, "retry" as const), which: fc.nat(50) }),
-  fc.record({ type: fc.constant("wait" as const), ms: fc.constantFrom(1, 600, 11_000) }),
+  fc.record({ type: fc.constant("wait" as const), ms: fc.constantFrom(1, 600, 11_000, beyondEveryLeaseMs) }),
   fc.record({
     type: fc.constant("settings" as const),
     concurrency: fc.constantFrom(null, 2, 5),
@@ -85,7 +86,9 @@ class Judge {
       }
       case "wait":
         this.jobs.now += one.ms;
-        return this.jobs.expire();
+        this.jobs.expire();
+        if (one.ms === beyondEveryLeaseMs) expect(this.jobs.state.running).toBe(0);
+        return;
       case "settings":
         this.concurrency = one.concurrency;
         this.perGroup = one.perGroup;
@@ -187,13 +190,14 @@ const first = (jobs: readonly PlainJob[]): PlainJob | undefined =>
 
 test("[J1] [J2] [J3] [J4] whatever happens, each job has one valid attempt at most, and none is lost", () => {
   fc.assert(
-    fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) => {
+    fc.property(fc.array(step, { minLength: 10, maxLength: 60, size: "max" }), (steps) => {
       const judge = new Judge();
       for (const one of steps) {
         judge.do(one);
         judge.look();
       }
     }),
-    { numRuns: 100 },
+    // The twins of jobs rely on these runs, so they are the same each time.
+    { numRuns: 100, seed: 1 },
   );
 });

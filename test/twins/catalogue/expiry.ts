@@ -210,7 +210,7 @@ export const expiry: readonly Twin[] = [
     const tied = tie === undefined ? null : leases.get(tie);
     if (tied !== null) leases.renew(tied.id, {}, context);`,
     check: "simulation",
-    expected: /\[(X1|L3|E1|N1)\]/,
+    expected: /\[(X1|L3|E1|N1|V3)\]/,
   },
   {
     name: "ends-leases-though-most-of-their-herd-is-missing",

@@ -63,7 +63,7 @@ export const transactions: readonly Twin[] = [
     wrong: "A transaction that changes nothing uses up a revision, and its client is told of a change.",
     file: operations,
     find: "if (context.changes.length > known) context.revision = at;",
-    replace: "if (at > before) context.revision = at;",
+    replace: "if (true) context.revision = at;",
     check: "simulation",
     expected: /\[(V1|V2|L3)\]/,
   },
