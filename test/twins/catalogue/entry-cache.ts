@@ -25,8 +25,8 @@ export const entryCache: readonly Twin[] = [
     file: "workers/replicas/coalescing.ts",
     find: "const unanswered = toInfer.filter(",
     replace: "const unanswered = [...toInfer, ...(toInfer.length > 0 ? lane.take() : [])].filter(",
-    check,
-    expected: /\[(R1|R3|V2)\]/,
+    check: "test/unit/workers/coalescing.test.ts",
+    expected: /\[R5\] do not share/,
   },
   {
     name: "infers-from-whatever-was-said",

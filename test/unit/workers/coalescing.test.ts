@@ -147,6 +147,15 @@ describe("requests to one replica", () => {
     expect((await Promise.all(crowd)).map((reply) => reply?.type)).toEqual(["failed", "failed"]);
   });
 
+  it("[R5] do not share the answer to a call that was sent before they arrived", async () => {
+    const { stage } = await waiting();
+    const late = stage.ask(get("a"));
+    await stage.reply(1, found("b", 7));
+    await stage.pass(limits.coalescingWaitMs);
+    await stage.reply(2, found("a", 8));
+    expect(await late).toMatchObject({ revision: 8 });
+  });
+
   it("hear nothing when the call fails, and ask elsewhere", async () => {
     const stage = await busy();
     const asked = [stage.ask(put("b")), stage.ask(put("bb"))];
