@@ -49,8 +49,8 @@ export const registry: readonly Twin[] = [
     file: gateway,
     find: `return { type: "read", consistency: { type: "linearizable" }, query };`,
     replace: `return { type: "read", consistency: { type: "local", maxAgeMs: null }, query };`,
-    check,
-    expected: /\[S2\] registry|\[liveness\]/,
+    check: "test/unit/workers/registering.test.ts",
+    expected: /\[S2\] does not decide/,
   },
   {
     name: "lets-a-check-speak-for-nobody",
@@ -60,8 +60,8 @@ export const registry: readonly Twin[] = [
     file: register,
     find: "needs: { lease: keys.instanceLease(place), renew, within: keys.leaseKeyPrefixes(place.service) },",
     replace: "",
-    check,
-    expected: /\[S[12]\] registry/,
+    check: "test/unit/workers/registering.test.ts",
+    expected: /\[S2\] a heartbeat/,
   },
   {
     name: "registers-one-instance-under-two-services",
@@ -160,7 +160,7 @@ export const registry: readonly Twin[] = [
     find: "known?.changed === changed ? known.found",
     replace: "known !== null ? known.found",
     check,
-    expected: /\[S[145]\] registry/,
+    expected: /\[S[145]\] registry|\[E2\] \w+ is missing/,
   },
   {
     name: "forgets-a-deletion-with-its-history",

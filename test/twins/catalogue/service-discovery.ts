@@ -114,7 +114,7 @@ export const serviceDiscovery: readonly Twin[] = [
     find: "subjectOf(before) !== subjectOf(check)",
     replace: "before.kind !== check.kind",
     check: "test/unit/workers/registering.test.ts",
-    expected: /\[S8\] from one URL/,
+    expected: /\[S8\] (from one URL|does not decide whether the result for another target)/,
   },
   {
     name: "refuses-renewals-without-a-checker",

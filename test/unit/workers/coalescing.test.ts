@@ -147,15 +147,6 @@ describe("requests to one replica", () => {
     expect((await Promise.all(crowd)).map((reply) => reply?.type)).toEqual(["failed", "failed"]);
   });
 
-  it("[R5] do not share the answer to a call that was sent before they arrived", async () => {
-    const { stage } = await waiting();
-    const late = stage.ask(get("a"));
-    await stage.reply(1, found("b", 7));
-    await stage.pass(limits.coalescingWaitMs);
-    await stage.reply(2, found("a", 8));
-    expect(await late).toMatchObject({ revision: 8 });
-  });
-
   it("hear nothing when the call fails, and ask elsewhere", async () => {
     const stage = await busy();
     const asked = [stage.ask(put("b")), stage.ask(put("bb"))];
@@ -266,6 +257,15 @@ describe("linearizable reads of a quiet store", () => {
     expect(stage.sizes).toEqual([1, 1, 1]);
     await stage.reply(2, found("a", 9));
     expect(await Promise.all(asked)).toMatchObject([{ revision: 9 }, { revision: 8 }]);
+  });
+
+  it("[R5] do not share the answer to a call that was sent before they arrived", async () => {
+    const { stage } = await waiting();
+    const late = stage.ask(get("a"));
+    await stage.reply(1, found("b", 7));
+    await stage.pass(limits.coalescingWaitMs);
+    await stage.reply(2, found("a", 8));
+    expect(await late).toMatchObject({ revision: 8 });
   });
 
   it("hear nothing when the one who asks hears nothing", async () => {

@@ -1,13 +1,13 @@
 /** Registrations and heartbeats while a Checker or a replica has a problem. */
 import { describe, expect, it } from "vitest";
-import { checkLease, instanceLease } from "../../../src/registry/keys.ts";
+import { checkIndexKey, checkLease, instanceLease, stateKey } from "../../../src/registry/keys.ts";
 import { findInstance } from "../../../src/registry/lookup.ts";
 import type { CheckDefinition, Registration } from "../../../src/registry/model.ts";
-import { register } from "../../../src/registry/register.ts";
+import { register, setState } from "../../../src/registry/register.ts";
 import { requestId } from "../../../src/support/brand.ts";
 import { freshIdentity } from "../../../workers/http/identity.ts";
 import { setCheck } from "../../../workers/operations/check-states.ts";
-import { registerAll } from "../../../workers/operations/registry.ts";
+import { carryOutAll, registerAll } from "../../../workers/operations/registry.ts";
 import type { ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { checkOf, checks, placeOf, recordOf } from "../registry/examples.ts";
@@ -122,6 +122,19 @@ describe("a replica that is behind", () => {
     expect((await send())[1]).toEqual(results[1]);
   });
 
+  it("[S2] does not decide which index entries are removed with an instance", async () => {
+    const [store, old] = [new OneStore(), new OneStore()];
+    const { place } = web("web-1", []);
+    const indexKey = checkIndexKey(place.node, ttl.check);
+    store.do(register({ ...web("web-1", [ttl]), indexed: true }));
+    expect(store.driver.store.get(indexKey)).not.toBeNull();
+    const { context } = store;
+    const call: typeof context.transport.call = async (port, to, payload, timeoutMs) =>
+      (payload.includes('"local"') ? old : store).context.transport.call(port, to, payload, timeoutMs);
+    await carryOutAll({ ...context, transport: { ...context.transport, call } }, [{ type: "deregister", place }]);
+    expect(store.driver.store.get(indexKey)).toBeNull();
+  });
+
   it("does not decide that a check cannot be set", async () => {
     const [store, old] = [new OneStore(), new OneStore()];
     const same = checkOf("same");
@@ -233,4 +246,11 @@ describe("a registration that changes the checks of an instance", () => {
     await registerAll(context, [web("web-1", [plain])]);
     expect(statusIn(store)).toBe("critical");
   });
+});
+
+it("[S2] a heartbeat for an instance that is gone stores nothing", () => {
+  const store = new OneStore();
+  const { place, record } = web("web-1", [ttl]);
+  store.do(setState(place, record, ttl, { status: "passing", output: "" }));
+  expect(store.driver.store.get(stateKey(place, ttl.check))).toBeNull();
 });
