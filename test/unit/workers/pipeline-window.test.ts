@@ -23,7 +23,7 @@ beforeEach(() => {
 function call(tookMs: number, revision: number): void {
   const ended = window.begin(10);
   now += tookMs;
-  ended([{ type: "reply", reply: { type: "outcome", revision } } as unknown as Part]);
+  ended([{ type: "answer", reply: { type: "outcome", revision } } as unknown as Part]);
 }
 
 /** The batches that may be sent without an answer. */

@@ -53,17 +53,17 @@ export class PipelineWindow {
       this.#calls -= 1;
       this.#requests -= requests;
       const now = this.#context.now();
-      const revisions = parts.flatMap((part) =>
-        part.type !== "problem" && part.reply.type === "outcome" ? [part.reply.revision] : [],
-      );
       if (parts.length > 0 && requests <= limits.sharedPipelineTogether) {
         const tookMs = now - beganAt;
         this.#quickestMs = Math.min(this.#quickestMs, tookMs);
         // An earlier answer may have come without the leader. Only a call that waited for no other one corrects that.
         if (isAlone) this.#quickestMs += (tookMs - this.#quickestMs) / 4;
       }
-      if (revisions.length === 0) return;
-      const revision = Math.max(...revisions);
+      let revision = 0;
+      for (const part of parts) {
+        if (part.type === "answer" && part.reply.type === "outcome") revision = Math.max(revision, part.reply.revision);
+      }
+      if (revision === 0) return;
       if (this.#last?.call === call - 1 && revision - this.#last.revision > requests) this.#othersWroteAt = now;
       this.#last = { call, revision };
     };

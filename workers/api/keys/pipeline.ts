@@ -147,9 +147,11 @@ export class Pipeline implements Conversation {
   }
 
   #read(id: number, operation: object, givenKey: unknown, givenConsistency: unknown, at: string): Waiting {
-    const asked = askedIn(parsedBy(operationSchema, operation, at), at);
-    const idempotencyKey = parsedBy(keySchema, givenKey, `${at}.idempotencyKey`) ?? null;
-    const consistency = parsedBy(consistencySchema, givenConsistency, `${at}.consistency`);
+    const asked = askedIn(isPlainPut(operation) ? operation : parsedBy(operationSchema, operation, at), at);
+    const idempotencyKey =
+      givenKey === undefined ? null : (parsedBy(keySchema, givenKey, `${at}.idempotencyKey`) ?? null);
+    const consistency =
+      givenConsistency === undefined ? undefined : parsedBy(consistencySchema, givenConsistency, `${at}.consistency`);
     if (asked.type === "get" ? idempotencyKey !== null : consistency !== undefined) {
       throw new Problem("invalid-body", `${at}: a consistency applies to reads, an idempotency key to writes`);
     }
@@ -262,6 +264,14 @@ const unreadBytes = ({ memory }: RequestContext): number =>
 
 function answerOf({ id, asked, consistency }: Waiting, part: Part | undefined): object {
   return { id, ...shown(part ?? { type: "problem", problem: new Problem("internal", "no part") }, asked, consistency) };
+}
+
+/** True for a put with only a key and a value. Most requests are such puts, and this is faster than the schema. */
+function isPlainPut(operation: object): operation is { put: { key: string; value: string } } {
+  if (!("put" in operation) || Object.keys(operation).length !== 1) return false;
+  const { put } = operation;
+  if (typeof put !== "object" || put === null || !("key" in put && "value" in put)) return false;
+  return typeof put.key === "string" && typeof put.value === "string" && Object.keys(put).length === 2;
 }
 
 /** @throws {Problem} */
