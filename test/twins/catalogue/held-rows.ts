@@ -23,8 +23,8 @@ export const heldRows: readonly Twin[] = [
     file: "src/support/buffered-sql.ts",
     find: "for (const table of this.#tables) if (statement.includes(table)) return false;",
     replace: "",
-    check: "simulation",
-    expected: /\b[A-Z]\d\b/,
+    check: "test/unit/support/buffered-sql.test.ts",
+    expected: /are flushed by a read of their table/,
   },
   {
     name: "says-how-far-it-is-before-it-is-written",
