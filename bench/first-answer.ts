@@ -12,7 +12,7 @@ import { printHead, printTable } from "./report.ts";
 const root = resolve(import.meta.dirname, "..");
 const directory = mkdtempSync(join(tmpdir(), "synod-first-"));
 const clone = join(directory, "synod");
-const startPatienceMs = 60_000;
+const startTimeoutMs = 60_000;
 
 /** A terminal's environment, without what `npm run` adds for this program. */
 function environment(): NodeJS.ProcessEnv {
@@ -39,7 +39,7 @@ async function start(): Promise<readonly [up: number, answered: number]> {
     detached: true,
   });
   const exit = once(child, "exit");
-  const timer = setTimeout(() => child.kill(), startPatienceMs);
+  const timer = setTimeout(() => child.kill(), startTimeoutMs);
   try {
     let url: string | undefined;
     let printed = "";

@@ -66,8 +66,8 @@ class Results {
       const systems = [synod, etcd, also, ...beside.map((step) => ceilings[step])].filter(
         (system) => system !== undefined,
       );
-      const contest = { load, connections, systems: systems.map((system) => ({ system })) };
-      const series = await compare(resources, options, contest);
+      const comparison = { load, connections, systems: systems.map((system) => ({ system })) };
+      const series = await compare(resources, options, comparison);
       this.all.push(...series);
       const of = (system: System | undefined): Series | undefined => series.find((one) => one.system === system?.name);
       const rival = of(etcd);

@@ -7,7 +7,7 @@ import { resolve } from "node:path";
 import { loads } from "./compare/loads.ts";
 import type { Load } from "./compare/loads.ts";
 import { compare } from "./compare/measure.ts";
-import type { Turn } from "./compare/measure.ts";
+import type { Trial } from "./compare/measure.ts";
 import { prepare, warmUp } from "./compare/prepare.ts";
 import { Resources } from "./compare/resources.ts";
 import { startSynodCluster } from "./compare/synod.ts";
@@ -44,14 +44,14 @@ async function run(resources: Resources, root: string): Promise<void> {
   for (const [load, connections] of contests) {
     const [before, after] = await compare(resources, turns, { load, connections, systems });
     if (before === undefined || after === undefined) throw new Error("somebody had no turn");
-    const of = (read: (turn: Turn) => number, digits = 0): readonly string[] =>
+    const of = (read: (turn: Trial) => number, digits = 0): readonly string[] =>
       [before, after].map((series) => median(series.turns.map(read)).toFixed(digits));
-    const ratio = (read: (turn: Turn) => number): string => {
+    const ratio = (read: (turn: Trial) => number): string => {
       const others = before.turns.map(read);
       return median(after.turns.map((turn, round) => read(turn) / (others[round] ?? Number.NaN))).toFixed(2);
     };
     const ms = of(({ p50Ms }) => p50Ms, 1).join(" -> ");
-    const cpu = ({ cpuUs = Number.NaN }: Turn): number => cpuUs;
+    const cpu = ({ cpuUs = Number.NaN }: Trial): number => cpuUs;
     rows.push([
       loads[load],
       String(connections),

@@ -13,7 +13,7 @@ import type { Options } from "./options.ts";
 import { pipeline, pipelinedPuts } from "./pipeline.ts";
 import type { Resources } from "./resources.ts";
 import type { System } from "./system.ts";
-import { shoot } from "./wrk.ts";
+import { runWrk } from "./wrk.ts";
 
 const goal = 3;
 
@@ -50,7 +50,7 @@ export async function printFairness(
         const flood =
           requests === "pipeline"
             ? pipeline(gateway, seconds)
-            : shoot(resources, {
+            : runWrk(resources, {
                 gateways: [gateway],
                 requests,
                 connections,

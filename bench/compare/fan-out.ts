@@ -11,7 +11,7 @@ import type { Api, System } from "./system.ts";
 const key = "fan-out";
 /** How many streams are opened at once. */
 const opening = 50;
-const patienceMs = 30_000;
+const timeLimitMs = 30_000;
 
 const languages: Readonly<
   Record<Api, { readonly ready: string; readonly event: string; readonly watch: readonly string[] }>
@@ -96,7 +96,7 @@ export class Watchers {
     this.#told = 0;
     this.#awaited = writes * this.count;
     const reached = new Promise<void>((resolve) => (this.#reached = resolve));
-    const late = AbortSignal.timeout(patienceMs);
+    const late = AbortSignal.timeout(timeLimitMs);
     const failed = once(late, "abort").then(() => {
       if (this.#told < this.#awaited)
         throw new Error(`${this.#told} of ${this.#awaited} events; ${this.#broken ?? "late"}`);
@@ -136,7 +136,7 @@ export class Watchers {
   }
 
   async #until(reached: () => boolean): Promise<void> {
-    const end = performance.now() + patienceMs;
+    const end = performance.now() + timeLimitMs;
     while (!reached()) {
       if (performance.now() > end) throw new Error(`the watchers do not begin: ${this.#broken ?? "late"}`);
       await new Promise((resolve) => setTimeout(resolve, 5));

@@ -10,10 +10,10 @@ import { pipeline } from "./pipeline.ts";
 import type { Resources } from "./resources.ts";
 import { since, used } from "./system.ts";
 import type { System } from "./system.ts";
-import { shoot } from "./wrk.ts";
+import { runWrk } from "./wrk.ts";
 
 /** The result of one turn. Processor time is in microseconds per operation, where available. */
-export interface Turn {
+export interface Trial {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -26,10 +26,10 @@ export interface Series {
   readonly system: string;
   readonly load: string;
   readonly connections: number;
-  readonly turns: Turn[];
+  readonly turns: Trial[];
 }
 
-export interface Contest {
+export interface Comparison {
   readonly load: Load;
   readonly connections: number;
   /** The systems in the order of the first round. Each may override the load and the connections. */
@@ -39,19 +39,19 @@ export interface Contest {
 export async function compare(
   resources: Resources,
   options: Pick<Options, "rounds" | "seconds" | "warmUpSeconds">,
-  contest: Contest,
+  comparison: Comparison,
 ): Promise<readonly Series[]> {
-  const all = contest.systems.map(({ system, load = contest.load, connections = contest.connections }) => ({
+  const all = comparison.systems.map(({ system, load = comparison.load, connections = comparison.connections }) => ({
     system,
     load,
-    series: { system: system.name, load: loads[load], connections, turns: [] as Turn[] },
+    series: { system: system.name, load: loads[load], connections, turns: [] as Trial[] },
   }));
   const { rounds, seconds, warmUpSeconds } = options;
   for (let round = 0; round < rounds; round += 1) {
     for (const { system, load, series } of round % 2 === 0 ? all : all.toReversed()) {
-      const shot = { connections: series.connections, seconds, turn: round };
-      if (warmUpSeconds > 0) await take(resources, system, load, { ...shot, seconds: warmUpSeconds });
-      series.turns.push(await take(resources, system, load, shot));
+      const wrkRun = { connections: series.connections, seconds, turn: round };
+      if (warmUpSeconds > 0) await take(resources, system, load, { ...wrkRun, seconds: warmUpSeconds });
+      series.turns.push(await take(resources, system, load, wrkRun));
     }
   }
   return all.map(({ series }) => series);
@@ -61,14 +61,14 @@ async function take(
   resources: Resources,
   system: System,
   load: Load,
-  shot: { readonly connections: number; readonly seconds: number; readonly turn: number },
-): Promise<Turn> {
+  wrkRun: { readonly connections: number; readonly seconds: number; readonly turn: number },
+): Promise<Trial> {
   const before = used(system);
   const { gateways, language } = system;
   const answered =
     load === "pipeline"
-      ? await pipeline(gateways[shot.turn % gateways.length] ?? "", shot.seconds)
-      : await shoot(resources, { gateways, requests: requestsOf(load, language), ...shot });
+      ? await pipeline(gateways[wrkRun.turn % gateways.length] ?? "", wrkRun.seconds)
+      : await runWrk(resources, { gateways, requests: requestsOf(load, language), ...wrkRun });
   const { cpuMs, byRole } = since(before, used(system));
   const operations = answered.requests * operationsPerRequest(load);
   const each = (ms: number): number => (ms * 1e3) / operations;

@@ -6,7 +6,7 @@
 import { base64, keyCount, keyOf, putsPerRequest, requestsOf, defaultConnections, valueOf } from "./loads.ts";
 import type { Resources } from "./resources.ts";
 import type { System } from "./system.ts";
-import { shoot } from "./wrk.ts";
+import { runWrk } from "./wrk.ts";
 
 export async function prepare(system: System): Promise<void> {
   const { gateways } = system;
@@ -26,9 +26,15 @@ export async function warmUp(
   seconds: number,
   leastRequests = 0,
 ): Promise<void> {
-  const shot = { gateways, requests: requestsOf("mixed", language), connections: defaultConnections, seconds, turn: 0 };
+  const wrkRun = {
+    gateways,
+    requests: requestsOf("mixed", language),
+    connections: defaultConnections,
+    seconds,
+    turn: 0,
+  };
   let answered = 0;
-  do answered += (await shoot(resources, shot)).requests;
+  do answered += (await runWrk(resources, wrkRun)).requests;
   while (answered < leastRequests);
 }
 

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { Keeper } from "../../scripts/runtime/keeper-client.ts";
 
 /** How long a process may take to end by itself before it is killed. */
-const stopPatienceMs = 5_000;
+const stopTimeoutMs = 5_000;
 
 export class Resources {
   readonly directory: string;
@@ -55,7 +55,7 @@ export class Resources {
     const ended = once(child, "close").then(() => this.keeper.forget(pid));
     this.add(async () => {
       child.kill(signal);
-      const timer = setTimeout(() => child.kill("SIGKILL"), stopPatienceMs);
+      const timer = setTimeout(() => child.kill("SIGKILL"), stopTimeoutMs);
       await ended;
       clearTimeout(timer);
     });

@@ -1,6 +1,6 @@
 /** Formats the output of `npm run bench`: medians, ranges, and ratios of turns in the same round. Pure. */
 import { median } from "../report.ts";
-import type { Series, Turn } from "./measure.ts";
+import type { Series, Trial } from "./measure.ts";
 
 export interface Row {
   readonly title: string;
@@ -51,7 +51,7 @@ export function spread(values: readonly number[], digits: number): string {
   return values.length === 1 ? (middle ?? "") : `${middle} (${low}-${high})`;
 }
 
-const middle = (series: Series, of: (turn: Turn) => number | undefined): number =>
+const middle = (series: Series, of: (turn: Trial) => number | undefined): number =>
   median(series.turns.map((turn) => of(turn) ?? Number.NaN));
 
 const rates = (series: Series | undefined): string =>

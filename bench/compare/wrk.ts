@@ -7,7 +7,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Resources } from "./resources.ts";
 
-const patienceSeconds = 10;
+const timeLimitSeconds = 10;
 
 export interface Answered {
   readonly requests: number;
@@ -26,16 +26,16 @@ export interface WrkRun {
 }
 
 /** Fails unless all requests succeed, because fast errors would inflate the throughput. */
-export async function shoot(resources: Resources, shot: WrkRun): Promise<Answered> {
-  const { gateways, connections, seconds, turn } = shot;
+export async function runWrk(resources: Resources, wrkRun: WrkRun): Promise<Answered> {
+  const { gateways, connections, seconds, turn } = wrkRun;
   const threads = connections % gateways.length === 0 ? gateways.length : 1;
   if (threads === 1 && connections > 1 && gateways.length > 1) {
     throw new Error(`${connections} connections cannot be spread over ${gateways.length} gateways`);
   }
   const ports = gateways.map((_, index) => new URL(gateways[(index + turn) % gateways.length] ?? "").port);
   const script = join(resources.directory, "load.lua");
-  writeFileSync(script, lua(ports, shot.requests));
-  const args = [`-t${threads}`, `-c${connections}`, `-d${seconds}s`, `--timeout=${patienceSeconds}s`, "-s", script];
+  writeFileSync(script, lua(ports, wrkRun.requests));
+  const args = [`-t${threads}`, `-c${connections}`, `-d${seconds}s`, `--timeout=${timeLimitSeconds}s`, "-s", script];
   const child = resources.spawn("wrk", [...args, gateways[0] ?? ""], ["ignore", "pipe", "pipe"], "SIGKILL");
   let text = "";
   for (const stream of [child.stdout, child.stderr]) stream?.on("data", (bytes: Buffer) => (text += bytes.toString()));

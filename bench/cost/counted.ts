@@ -11,7 +11,7 @@ import type { Counts, Reading, ObjectState } from "./counts.ts";
 
 /** Longer than the pauses between gossip messages (`limits.gossipMs` and its first retries). */
 const defaultQuietMs = 1_200;
-const patienceMs = 60_000;
+const timeLimitMs = 60_000;
 
 export class Counted {
   readonly single: Single;
@@ -32,7 +32,7 @@ export class Counted {
 
   /** Waits until nothing has been called and nothing written for a while. */
   async quiet(): Promise<Counts> {
-    const end = performance.now() + patienceMs;
+    const end = performance.now() + timeLimitMs;
     let last = await this.reading();
     for (let since = performance.now(); performance.now() - since < this.#quietMs;) {
       if (performance.now() > end) throw new Error("the objects do not come to rest");

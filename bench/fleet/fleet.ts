@@ -10,7 +10,7 @@ import { regionName } from "../../src/support/brand.ts";
 import { wholeService, carryOutAll, lookUp } from "../../workers/operations/registry.ts";
 import type { Task } from "../../workers/operations/registry.ts";
 import { Cluster } from "../../test/sim/cluster.ts";
-import { fairWeather } from "../../test/sim/swarm.ts";
+import { faultFree } from "../../test/sim/swarm.ts";
 import { World } from "../../test/sim/world.ts";
 
 /** The defaults of a deployment. */
@@ -93,11 +93,11 @@ export class Fleet {
     this.#began = this.world.now;
     this.cluster = new Cluster(
       this.world,
-      fairWeather,
+      faultFree,
       { expiryGuard: guard },
       {
-        acceptorTurned: ({ acceptor: { region } }) => void this.#votes.set(region, (this.#votes.get(region) ?? 0) + 1),
-        replicaTurned: ({ replica: { region }, instance }) => void this.#rows.set(region, instance.sql.changes),
+        onAcceptorStep: ({ acceptor: { region } }) => void this.#votes.set(region, (this.#votes.get(region) ?? 0) + 1),
+        onReplicaStep: ({ replica: { region }, instance }) => void this.#rows.set(region, instance.sql.changes),
       },
     );
     this.services = Array.from({ length: services }, (_, n) => named(serviceName(`service-${n}`)));
@@ -157,12 +157,12 @@ export class Fleet {
     this.#requests += 1;
     this.cluster.gateway(region).serve(
       async (context) => carryOutAll(context, tasks),
-      (heard) => {
-        if (heard?.type !== "answer") {
+      (received) => {
+        if (received?.type !== "answer") {
           this.failed += living.length;
           return;
         }
-        for (const [index, result] of heard.answer.entries()) {
+        for (const [index, result] of received.answer.entries()) {
           const member = living[index];
           if (member === undefined || result.type !== "done") this.failed += 1;
           else {
@@ -203,8 +203,8 @@ export class Fleet {
     this.cluster.gateway(record.region).serve(
       async (context) =>
         carryOutAll(context, [{ type: "register", registration: { place, record, initial: {}, indexed: false } }]),
-      (heard) => {
-        if (heard?.type !== "answer" || heard.answer[0]?.type !== "done") this.failed += 1;
+      (received) => {
+        if (received?.type !== "answer" || received.answer[0]?.type !== "done") this.failed += 1;
       },
     );
   }
@@ -234,9 +234,11 @@ export class Fleet {
     for (const { region, service } of answers) {
       this.cluster.gateway(region).serve(
         async (context) => lookUp(context, { type: "local", maxAgeMs: null }, wholeService(service)),
-        (heard) => {
-          if (heard?.type !== "answer" || heard.answer.result.more) throw new Error("a look was not answered in full");
-          for (const { instance, suspect } of heard.answer.result.instances) found.get(region)?.set(instance, suspect);
+        (received) => {
+          if (received?.type !== "answer" || received.answer.result.more)
+            throw new Error("a look was not answered in full");
+          for (const { instance, suspect } of received.answer.result.instances)
+            found.get(region)?.set(instance, suspect);
           open -= 1;
           if (open > 0) return;
           this.#looking -= 1;

@@ -71,7 +71,7 @@ export async function lostLeader(fleet: Fleet, downMs: number): Promise<LostLead
   return { ...used, looks: looks.length + after.length, missing, failedMeanwhile, failedAfter, moved };
 }
 
-export interface Died extends Used {
+export interface ExpiryResult extends Used {
   readonly silenced: number;
   /** The times from the stop of renewals until the first and the last instance are gone from all regions. */
   readonly firstGoneMs: number | null;
@@ -82,7 +82,7 @@ export interface Died extends Used {
 }
 
 /** Stops `share` of the instances, too few to trigger the guard. */
-export async function fewDied(fleet: Fleet, share: number): Promise<Died> {
+export async function fewDied(fleet: Fleet, share: number): Promise<ExpiryResult> {
   const from = fleet.at;
   const silenced = fleet.silence(share);
   const [used, looks] = await counted(fleet, async () => fleet.watch(ttlMs + renewEveryMs, fleet.lookMs));
@@ -120,7 +120,7 @@ const suspectedIn = (from: number, silenced: number, looks: readonly LookupResul
 });
 
 /** Stops `share` of the instances, enough to trigger the guard. */
-export async function mostDied(fleet: Fleet, share: number): Promise<Suspected & Died> {
+export async function mostDied(fleet: Fleet, share: number): Promise<Suspected & ExpiryResult> {
   const from = fleet.at;
   const silenced = fleet.silence(share);
   fleet.graceMs = guard.holdTtls * ttlMs;
@@ -161,7 +161,7 @@ export async function mostReturned(fleet: Fleet, share: number): Promise<Returne
   };
 }
 
-export interface Woken {
+export interface WakeResult {
   readonly waiting: number;
   /** Wake-ups while the fleet only renewed. */
   readonly byRenewals: number;
@@ -174,7 +174,7 @@ export interface Woken {
 }
 
 /** Many clients wait at one replica, each for one service. */
-export async function woken(fleet: Fleet, waiting: number): Promise<Woken> {
+export async function woken(fleet: Fleet, waiting: number): Promise<WakeResult> {
   const waiters = new Waiters(fleet, waiting);
   await fleet.pass(60_000);
   const byRenewals = waiters.woken().times;

@@ -35,9 +35,9 @@ export class Waiters {
   #block(service: ServiceName): void {
     this.#fleet.cluster.gateway(this.#region).serve(
       async (context) => lookUp(context, { type: "linearizable" }, wholeService(service)),
-      (heard) => {
-        if (heard?.type !== "answer") throw new Error("a look was not answered");
-        const { ranges, index } = heard.answer.result;
+      (received) => {
+        if (received?.type !== "answer") throw new Error("a look was not answered");
+        const { ranges, index } = received.answer.result;
         for (const waiter of this.#waiters) if (waiter.service === service) this.#wait(waiter, ranges, index);
       },
     );
@@ -46,11 +46,11 @@ export class Waiters {
   #wait(waiter: Waiter, ranges: readonly KeyRange[], since: Revision): void {
     this.#fleet.cluster.gateway(this.#region).serve(
       async (context) => waitForChange(context, ranges, since, 3_600_000),
-      (heard) => {
-        if (heard?.type !== "answer" || heard.answer === null) throw new Error("a wait ended without a change");
+      (received) => {
+        if (received?.type !== "answer" || received.answer === null) throw new Error("a wait ended without a change");
         waiter.woken += 1;
         waiter.wokenAt = this.#fleet.at;
-        if (!this.#stopped) this.#wait(waiter, ranges, heard.answer);
+        if (!this.#stopped) this.#wait(waiter, ranges, received.answer);
       },
     );
   }

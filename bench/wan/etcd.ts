@@ -70,19 +70,19 @@ export async function startEtcdCluster(regions: readonly string[], roundTrips: R
       const leader = (await status(member.url))?.leader;
       return members.find(({ region }) => ids.get(region) === leader)?.region ?? null;
     };
-    const everybodySees = async (region?: string): Promise<string> =>
+    const allMembersSee = async (region?: string): Promise<string> =>
       eventually(`one leader of etcd${region === undefined ? "" : ` in ${region}`}`, async () => {
         const seen = new Set(await Promise.all(members.map(leaderSeenBy)));
         const [leader = null] = seen;
         return seen.size === 1 && leader !== null && (region ?? leader) === leader ? leader : null;
       });
     const lead = async (region: string): Promise<void> => {
-      const leader = await everybodySees();
+      const leader = await allMembersSee();
       if (leader === region) return;
       await post(`${url(leader)}/v3/maintenance/transfer-leadership`, { targetID: ids.get(region) });
-      await everybodySees(region);
+      await allMembersSee(region);
     };
-    return { proxies, url, leader: () => everybodySees(), lead, stop };
+    return { proxies, url, leader: () => allMembersSee(), lead, stop };
   } catch (error) {
     await stop();
     throw error;

@@ -13,7 +13,7 @@ export interface Question {
 }
 
 /** Longer than the timeouts of both servers. */
-const patienceMs = 10_000;
+const timeLimitMs = 10_000;
 
 export class Probe {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
@@ -21,7 +21,7 @@ export class Probe {
   /** @returns the ms from the request to the last byte of its answer. Fails unless the request succeeds. */
   async time({ method, url, body }: Question): Promise<number> {
     const begin = performance.now();
-    const outgoing = request(url, { method, agent: this.#agent, signal: AbortSignal.timeout(patienceMs) });
+    const outgoing = request(url, { method, agent: this.#agent, signal: AbortSignal.timeout(timeLimitMs) });
     outgoing.end(body);
     const [response] = (await once(outgoing, "response")) as [NodeJS.ReadableStream & { readonly statusCode: number }];
     const said = await text(response);

@@ -4,7 +4,7 @@
  */
 import { connect, type Socket } from "node:net";
 import type { Direction } from "./direction.ts";
-import { Pipe, type Parcel } from "./pipe.ts";
+import { Pipe, type Packet } from "./pipe.ts";
 
 export interface Route {
   /** From the region that opens connections to the one that accepts them. */
@@ -27,11 +27,11 @@ export class Connection {
     this.#route = route;
     this.#onClose = onClose;
     this.#towards = new Pipe(route.there, {
-      deliver: (parcel) => (parcel.type === "open" ? this.#dial() : hand(parcel, this.#receiver)),
+      deliver: (packet) => (packet.type === "open" ? this.#dial() : hand(packet, this.#receiver)),
       pauseSender: (pause) => pauseIf(pause, opener),
     });
     this.#returning = new Pipe(route.back, {
-      deliver: (parcel) => hand(parcel, opener),
+      deliver: (packet) => hand(packet, opener),
       pauseSender: (pause) => pauseIf(pause, this.#receiver),
     });
     this.#towards.push({ type: "open" });
@@ -73,12 +73,12 @@ export class Connection {
   }
 }
 
-/** Writes a parcel to a socket. @returns false if the socket is full. A closed socket ignores everything. */
-function hand(parcel: Parcel, socket: Socket | undefined): boolean {
+/** Writes a packet to a socket. @returns false if the socket is full. A closed socket ignores everything. */
+function hand(packet: Packet, socket: Socket | undefined): boolean {
   if (socket === undefined || socket.destroyed) return true;
-  if (parcel.type === "bytes") return socket.write(parcel.bytes);
-  if (parcel.type === "end") socket.end();
-  if (parcel.type === "broken") socket.destroy();
+  if (packet.type === "bytes") return socket.write(packet.bytes);
+  if (packet.type === "end") socket.end();
+  if (packet.type === "broken") socket.destroy();
   return true;
 }
 

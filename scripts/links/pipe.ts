@@ -1,20 +1,20 @@
 /**
- * Everything that one connection sends in one direction, in order. Each parcel leaves after the delay, and none while
- * the direction is cut. Many parcels can be on their way, so the delay does not limit the throughput until the buffer
+ * Everything that one connection sends in one direction, in order. Each packet leaves after the delay, and none while
+ * the direction is cut. Many packets can be on their way, so the delay does not limit the throughput until the buffer
  * is full. Then the sender is paused.
  */
 import type { Direction } from "./direction.ts";
 
 /** What is sent: the opening of the connection, bytes, the end of one side's data, or a failure. */
-export type Parcel =
+export type Packet =
   | { readonly type: "open" }
   | { readonly type: "bytes"; readonly bytes: Buffer }
   | { readonly type: "end" }
   | { readonly type: "broken" };
 
 export interface PipeEnds {
-  /** Passes a parcel on. @returns false if no more should follow before `resume()`. */
-  readonly deliver: (parcel: Parcel) => boolean;
+  /** Passes a packet on. @returns false if no more should follow before `resume()`. */
+  readonly deliver: (packet: Packet) => boolean;
   /** Pauses or resumes the sender. */
   readonly pauseSender: (pause: boolean) => void;
 }
@@ -26,7 +26,7 @@ export class Pipe {
   readonly #direction: Direction;
   readonly #ends: PipeEnds;
   readonly #unwatch: () => void;
-  #queue: { readonly parcel: Parcel; readonly dueAt: number }[] = [];
+  #queue: { readonly packet: Packet; readonly dueAt: number }[] = [];
   #queuedBytes = 0;
   #senderPaused = false;
   #receiverFull = false;
@@ -38,12 +38,12 @@ export class Pipe {
     this.#unwatch = direction.watch(() => this.#pump());
   }
 
-  push(parcel: Parcel): void {
+  push(packet: Packet): void {
     const now = performance.now();
     const lastDueAt = this.#queue.at(-1)?.dueAt ?? 0;
-    // Never before the previous parcel: a shorter delay must not change the order.
-    this.#queue.push({ parcel, dueAt: Math.max(now + this.#direction.conditions.delayMs, lastDueAt) });
-    this.#queuedBytes += size(parcel);
+    // Never before the previous packet: a shorter delay must not change the order.
+    this.#queue.push({ packet, dueAt: Math.max(now + this.#direction.conditions.delayMs, lastDueAt) });
+    this.#queuedBytes += size(packet);
     this.#pump();
   }
 
@@ -71,8 +71,8 @@ export class Pipe {
         break;
       }
       this.#queue.shift();
-      this.#queuedBytes -= size(head.parcel);
-      this.#receiverFull = !this.#ends.deliver(head.parcel);
+      this.#queuedBytes -= size(head.packet);
+      this.#receiverFull = !this.#ends.deliver(head.packet);
     }
     this.#pauseSenderIf(this.#queuedBytes >= pipeLimitBytes);
   }
@@ -84,4 +84,4 @@ export class Pipe {
   }
 }
 
-const size = (parcel: Parcel): number => (parcel.type === "bytes" ? parcel.bytes.length : 0);
+const size = (packet: Packet): number => (packet.type === "bytes" ? packet.bytes.length : 0);

@@ -15,14 +15,14 @@ export interface Pinned {
   readonly compatibilityDate: string;
 }
 
-interface Surroundings {
+interface SearchContext {
   readonly project: string;
   readonly environment: NodeJS.ProcessEnv;
   readonly log: (line: string) => void;
 }
 
 /** @returns the path of the binary. @throws {LauncherError} */
-export function findRuntime(pinned: Pinned, { project, environment, log }: Surroundings): string {
+export function findRuntime(pinned: Pinned, { project, environment, log }: SearchContext): string {
   const { SYNOD_WORKERD: named = "", XDG_CACHE_HOME: caches = "" } = environment;
   if (named !== "") {
     if (existsSync(named)) return resolve(named);

@@ -15,7 +15,7 @@ const flushMs = 1_000;
 interface Stream {
   readonly writableLength: number;
   write(text: string | Uint8Array): unknown;
-  on(event: "error", heard: (error: Error) => void): unknown;
+  on(event: "error", listener: (error: Error) => void): unknown;
 }
 
 class Output {

@@ -19,7 +19,7 @@ export interface TooFarAhead {
 }
 
 /** CockroachDB's default. */
-const usualOffsetMs = 500;
+const defaultOffsetMs = 500;
 
 export interface HybridClockOptions {
   /** The time in ms since 1970. It may go back. */
@@ -37,7 +37,7 @@ export class HybridClock {
   readonly #maxOffsetMs: number;
   #last: HybridStamp;
 
-  constructor({ physical, maxOffsetMs = usualOffsetMs, above = 0 }: HybridClockOptions) {
+  constructor({ physical, maxOffsetMs = defaultOffsetMs, above = 0 }: HybridClockOptions) {
     this.#physical = physical;
     this.#maxOffsetMs = maxOffsetMs;
     this.#last = { wall: above, logical: 0 };
@@ -52,11 +52,11 @@ export class HybridClock {
   /**
    * Handles the stamp of a received message. @returns the stamp of its arrival, greater than all others, or a refusal.
    */
-  update(heard: HybridStamp): HybridStamp | TooFarAhead {
+  update(received: HybridStamp): HybridStamp | TooFarAhead {
     const wall = Math.floor(this.#physical());
-    const aheadMs = heard.wall - wall;
+    const aheadMs = received.wall - wall;
     if (aheadMs > this.#maxOffsetMs) return { refusal: "too-far-ahead", aheadMs };
-    const greatest = compareStamps(heard, this.#last) > 0 ? heard : this.#last;
+    const greatest = compareStamps(received, this.#last) > 0 ? received : this.#last;
     return this.#set(wall > greatest.wall ? { wall, logical: 0 } : this.#after(greatest));
   }
 

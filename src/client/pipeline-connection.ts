@@ -39,17 +39,17 @@ export class Connection {
   #isOpen = false;
   #isLast = false;
   /** When the last message arrived, by `performance.now()`. Before the first one, when the connection was opened. */
-  #heardAt = performance.now();
+  #receivedAt = performance.now();
 
   constructor(socket: PipelineSocket, { opened, answered, lost }: ConnectionEvents) {
     this.#socket = socket;
     socket.onopen = () => {
       this.#isOpen = true;
-      this.#heardAt = performance.now();
+      this.#receivedAt = performance.now();
       opened(this);
     };
     socket.onmessage = ({ data }) => {
-      this.#heardAt = performance.now();
+      this.#receivedAt = performance.now();
       this.#receive(data);
       answered(this);
     };
@@ -62,8 +62,8 @@ export class Connection {
     return this.#unanswered.size;
   }
 
-  get heardAt(): number {
-    return this.#heardAt;
+  get receivedAt(): number {
+    return this.#receivedAt;
   }
 
   /** The gateway accepts no more requests on this connection. */

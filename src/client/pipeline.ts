@@ -210,7 +210,7 @@ export class Pipeline {
     for (const connection of this.#connections) over.push(...connection.remove(isOver));
     // A broken connection may stay open for a long time, for example after a change of the client's network.
     const silentSince = now - this.#options.timeoutMs;
-    const silent = over.length === 0 ? [] : this.#connections.filter(({ heardAt }) => heardAt <= silentSince);
+    const silent = over.length === 0 ? [] : this.#connections.filter(({ receivedAt }) => receivedAt <= silentSince);
     for (const call of over) fail(call, "timed-out", `no answer within ${this.#options.timeoutMs} ms`);
     for (const connection of silent) {
       connection.abandon();

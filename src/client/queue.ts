@@ -29,7 +29,7 @@ export interface StandOptions extends HoldOptions {
 }
 
 const longestWait = 60;
-const usualTtl = 15;
+const defaultTtl = 15;
 
 /** A lock that this client holds. */
 export class Lock extends Tenure {}
@@ -64,7 +64,7 @@ async function acquire(
   kind: Held["kind"],
   name: string,
   members: object,
-  { ttl = usualTtl, wait, signal }: HoldOptions & { readonly wait: number },
+  { ttl = defaultTtl, wait, signal }: HoldOptions & { readonly wait: number },
 ): Promise<Held> {
   if (!Number.isSafeInteger(ttl) || ttl < 1) throw invalid(`ttl must be a whole number of seconds from 1, not ${ttl}`);
   if (!(wait >= 0)) throw invalid(`wait must be a number of seconds from 0, not ${wait}`);

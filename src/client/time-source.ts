@@ -8,12 +8,12 @@ import type { Random } from "../support/random.ts";
 import type { Answer, Failure } from "../time/answer.ts";
 import { leapUnsynchronised } from "../time/leap.ts";
 
-export type Asked = { readonly type: "answer"; readonly answer: Answer } | Failure;
+export type PollResult = { readonly type: "answer"; readonly answer: Answer } | Failure;
 
 export interface TimeSource {
   readonly name: string;
   /** Never rejects. @param base the monotonic clock for t1 and t4. */
-  readonly ask: (base: () => number, signal: AbortSignal) => Promise<Asked>;
+  readonly ask: (base: () => number, signal: AbortSignal) => Promise<PollResult>;
 }
 
 /** The parts of `fetch` that are used. */

@@ -49,8 +49,8 @@ export class AcceptorLatency {
   }
 
   /** The time in ms to wait for these acceptors before the others are asked. */
-  patienceMs(regions: readonly string[]): number {
-    return limits.nearestPatienceMs + 2 * Math.max(...regions.map((region) => this.#tookOf(region)));
+  hedgeDelayMs(regions: readonly string[]): number {
+    return limits.nearestTimeoutMs + 2 * Math.max(...regions.map((region) => this.#tookOf(region)));
   }
 
   #tookOf(region: string): number {

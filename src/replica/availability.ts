@@ -74,7 +74,7 @@ export class Availability {
   }
 
   /** An acceptor has answered a call, or has failed to. */
-  heard(region: string, isAnswered: boolean, sentAt: number): void {
+  observe(region: string, isAnswered: boolean, sentAt: number): void {
     const { silent } = this.#observed;
     if (silent.includes(region) !== isAnswered) return;
     if (isAnswered) this.#keep({ silent: silent.filter((other) => other !== region) });

@@ -92,7 +92,7 @@ export class Barriers<Reader> {
       answers: new Map(),
       failed: new Set(),
       asked: new Set(nearest),
-      othersAt: asksAll ? Infinity : step.now + this.#acceptorLatency.patienceMs(nearest),
+      othersAt: asksAll ? Infinity : step.now + this.#acceptorLatency.hedgeDelayMs(nearest),
       target: null,
     };
     this.#nextId += 1;

@@ -91,7 +91,7 @@ export class CatchUp {
     if (reply?.type === "entries" && reply.entries.length > 0) {
       this.#source = null;
       this.#succeeded();
-      this.#peers.heard(purpose.region, reply.applied, null);
+      this.#peers.observe(purpose.region, reply.applied, null);
       for (const entry of reply.entries) this.#log.learn(entry, this.#store.appliedSlot);
     } else if (reply?.type === "gone") this.#page(step, purpose.region, null, null);
     else this.#failed(purpose.region);

@@ -68,7 +68,7 @@ export class Leadership {
   #suspect: string | null = null;
   #patience = 1;
   /** When the leader last answered. */
-  #heardAt = 0;
+  #lastContactAt = 0;
   /** The leader that this replica cannot reach. The replicas in `tried` could not relay either. */
   #unreachable: string | null = null;
   readonly #tried = new Set<string>();
@@ -286,7 +286,7 @@ export class Leadership {
    * A peer cannot reach the leader. This replica checks at once whether it can, unless the leader has just answered.
    */
   doubted(step: Step): void {
-    if (this.#leader !== null && step.now - this.#heardAt > limits.silenceMinMs)
+    if (this.#leader !== null && step.now - this.#lastContactAt > limits.silenceMinMs)
       this.#suspectLeader(step, this.#leader);
   }
 
@@ -336,7 +336,7 @@ export class Leadership {
   #arrived(step: Step, region: string, relay: boolean, leader: string | null): void {
     this.#refusals = 0;
     this.#patience = 1;
-    this.#heardAt = step.now;
+    this.#lastContactAt = step.now;
     this.#tried.clear();
     if (relay && leader !== null && leader !== region && leader !== this.#place.region) {
       this.#detour = { leader, via: region, until: step.now + detourMs };

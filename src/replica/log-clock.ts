@@ -15,7 +15,7 @@ interface Reading {
   /** The last time that it showed. */
   readonly shown: number;
   /** When that was received, in steady time. */
-  readonly heardAt: Instant;
+  readonly lastContactAt: Instant;
 }
 
 /** When a request was sent and answered. */
@@ -40,7 +40,7 @@ export class LogClock {
   /** Every event needs these values, and only answers of acceptors change them. */
   #known: Reached | null = null;
   /** The time that a leader reported, minus this machine's steady time, and when it was received. */
-  #told: { readonly lead: number; readonly heardAt: Instant } | null = null;
+  #told: { readonly lead: number; readonly lastContactAt: Instant } | null = null;
 
   constructor(majority: () => number) {
     this.#majority = majority;
@@ -51,30 +51,30 @@ export class LogClock {
    * @param clock null if its version does not report it. Its clock is then assumed to run on, or to equal this
    * machine's clock.
    */
-  heard(region: string, clock: number | null, { sentAt, now, clock: own }: Exchange): void {
+  observe(region: string, clock: number | null, { sentAt, now, clock: own }: Exchange): void {
     const known = this.#readings.get(region);
     this.#measuredAt = Math.max(this.#measuredAt, now);
     this.#known = null;
     if (clock === null) {
       const lead = known?.low ?? own - now;
-      this.#readings.set(region, { low: lead, high: lead, ...known, shown: now + lead, heardAt: now });
+      this.#readings.set(region, { low: lead, high: lead, ...known, shown: now + lead, lastContactAt: now });
       return;
     }
     // The acceptor read this time between the request and the answer.
     const [low, high] = [clock - now, clock - sentAt];
-    const slack = known === undefined ? Infinity : limits.clockSlewShare * (now - known.heardAt);
+    const slack = known === undefined ? Infinity : limits.clockSlewShare * (now - known.lastContactAt);
     const closer = {
       low: Math.max(low, (known?.low ?? low) - slack),
       high: Math.min(high, (known?.high ?? high) + slack),
     };
     // If the bounds contradict each other, one of the clocks was set.
     const bounds = closer.low <= closer.high ? closer : { low, high };
-    this.#readings.set(region, { ...bounds, shown: clock, heardAt: now });
+    this.#readings.set(region, { ...bounds, shown: clock, lastContactAt: now });
   }
 
   /** A leader has reported the log's time. */
   told(clock: number, now: Instant): void {
-    this.#told = { lead: clock - now, heardAt: now };
+    this.#told = { lead: clock - now, lastContactAt: now };
   }
 
   /** The log's time is known to be past this stamp. */
@@ -95,7 +95,9 @@ export class LogClock {
 
   /** True if a majority of acceptors has answered since then. */
   hasMajoritySince(since: number): boolean {
-    return [...this.#readings.values()].filter(({ heardAt }) => heardAt >= since).length >= this.#majority();
+    return (
+      [...this.#readings.values()].filter(({ lastContactAt }) => lastContactAt >= since).length >= this.#majority()
+    );
   }
 
   /**
@@ -128,7 +130,7 @@ export class LogClock {
   read(now: Instant): number | null {
     const told = this.#told;
     const bounds = this.#bounds(now);
-    if (told !== null && (bounds === null || told.heardAt > this.#measuredAt)) return Math.floor(now + told.lead);
+    if (told !== null && (bounds === null || told.lastContactAt > this.#measuredAt)) return Math.floor(now + told.lead);
     return bounds === null ? null : this.stamp(now);
   }
 

@@ -131,7 +131,7 @@ export class Log {
   answered(step: Step, call: LogCall, reply: ProtocolReply | null, applied: Slot): LogEvent {
     const { purpose, sentAt } = call;
     if (reply !== null && "clock" in reply)
-      this.#group.clock.heard(purpose.region, reply.clock, { sentAt, now: step.now, clock: step.clock });
+      this.#group.clock.observe(purpose.region, reply.clock, { sentAt, now: step.now, clock: step.clock });
     const current = this.#proposer.phase !== "idle" && sameBallot(purpose.ballot, this.#proposer.ballot);
     switch (reply?.type) {
       case "promise":
@@ -184,7 +184,7 @@ export class Log {
         return nothing;
       case "waiting":
         this.#proposer = outcome.state;
-        return this.#allHeard(members) ? this.#lose(null) : nothing;
+        return this.#allReplied(members) ? this.#lose(null) : nothing;
       case "next-page":
         this.#proposer = outcome.state;
         this.#askPromise(step, purpose.region, mine, outcome.from);
@@ -206,7 +206,7 @@ export class Log {
   }
 
   /** True if every acceptor has promised or refused, and there is no majority. */
-  #allHeard(members: Members): boolean {
+  #allReplied(members: Members): boolean {
     if (this.#proposer.phase !== "preparing") return false;
     const complete = [...this.#proposer.answers].filter(([, answer]) => answer.complete).length;
     return complete + this.#refusing.size >= members.length;
@@ -223,7 +223,7 @@ export class Log {
     this.#refusing.add(purpose.region);
     if (this.#proposer.phase !== "preparing") return nothing;
     const hopeless = members.length - this.#refusing.size < majorityOf(members.length);
-    return hopeless || this.#allHeard(members) ? this.#lose(null) : nothing;
+    return hopeless || this.#allReplied(members) ? this.#lose(null) : nothing;
   }
 
   /**
@@ -252,7 +252,7 @@ export class Log {
 
   /** True if a majority of acceptors has answered recently. A region without connection to them cannot lead. */
   hearsMajority(now: Instant): boolean {
-    return this.#group.clock.hasMajoritySince(now - limits.majorityHeardMs);
+    return this.#group.clock.hasMajoritySince(now - limits.majorityContactMs);
   }
 
   /** Asks all acceptors, to find out which of them answer. */

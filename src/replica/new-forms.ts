@@ -83,10 +83,10 @@ export class NewForms {
 
   /** @returns false if waiting would not help. */
   #hold(step: Step, source: Source, held: Held): boolean {
-    if (!this.#peers.someAreUnheard || this.#held.length >= limits.waitingCommands) return false;
+    if (!this.#peers.someAreUnknown || this.#held.length >= limits.waitingCommands) return false;
     if (this.#askedAt === null || step.now >= this.#askedAt + limits.askSemanticsAgainMs) {
       this.#askedAt = step.now;
-      this.#peers.askUnheard(step, source);
+      this.#peers.askUnknown(step, source);
     }
     const until = this.#askedAt + limits.semanticsMs;
     if (step.now >= until) return false;
@@ -99,7 +99,7 @@ export class NewForms {
   take(step: Step): readonly Held[] {
     if (this.#held.length === 0) return [];
     const until = (this.#askedAt ?? 0) + limits.semanticsMs;
-    if (this.#peers.someAreUnheard && step.now < until) {
+    if (this.#peers.someAreUnknown && step.now < until) {
       step.wakeBy(until);
       return [];
     }

@@ -63,12 +63,12 @@ export class Peers {
   }
 
   /** True if a peer has not reported its semantics yet. */
-  get someAreUnheard(): boolean {
+  get someAreUnknown(): boolean {
     return [...this.#peers.values()].some(({ knows }) => knows === null);
   }
 
   /** Asks these peers. */
-  askUnheard(step: Step, source: Source): void {
+  askUnknown(step: Step, source: Source): void {
     for (const [region, peer] of this.#peers) {
       if (peer.knows === null && !peer.busy) this.#digest(step, region, peer, source);
     }
@@ -88,7 +88,7 @@ export class Peers {
   }
 
   /** Stores what a message from a peer reveals about its state. */
-  heard(region: string, applied: Slot | null, knows: number | null): void {
+  observe(region: string, applied: Slot | null, knows: number | null): void {
     const peer = this.#peers.get(region);
     if (peer === undefined) return;
     if (applied !== null) peer.applied = applied;
@@ -169,7 +169,7 @@ export class Peers {
       return false;
     }
     const moved = peer.applied === null || reply.applied > peer.applied;
-    this.heard(region, reply.applied, reply.knows);
+    this.observe(region, reply.applied, reply.knows);
     if (reply.applied > source.applied) return true;
     // A peer that made progress gets more values. One that did not is still fetching older ones, and gets time.
     if (reply.applied < source.applied) {

@@ -228,7 +228,7 @@ export class Replica {
         return entries === null ? { type: "gone", applied } : { type: "entries", entries, applied };
       }
       case "digest":
-        this.#peers.heard(from, request.applied, request.knows);
+        this.#peers.observe(from, request.applied, request.knows);
         if (request.applied > this.#store.appliedSlot) this.#catchUp.want(step, from);
         return this.#progress();
       case "snapshot":
@@ -274,12 +274,12 @@ export class Replica {
     if (purpose.type === "founding") return this.#searched(step, this.#group.answered(step, purpose, reply));
     if (purpose.type !== "prepare" && purpose.type !== "accept" && purpose.type !== "inquire") return;
     const body = reply?.type === "protocol" ? reply.body : null;
-    this.#upkeep.availability.heard(purpose.region, body !== null, sentAt);
+    this.#upkeep.availability.observe(purpose.region, body !== null, sentAt);
     if (reply?.type === "protocol") {
       this.#group.note(purpose.region, reply.counter);
       // Older versions report their clock only in some answers. `log.ts` reads those.
       if (!("clock" in reply.body))
-        this.#group.clock.heard(purpose.region, clock ?? null, { sentAt, now: step.now, clock: step.clock });
+        this.#group.clock.observe(purpose.region, clock ?? null, { sentAt, now: step.now, clock: step.clock });
     }
     const applied = this.#store.appliedSlot;
     if (purpose.type === "inquire") {

@@ -13,7 +13,7 @@ export interface LeaseGroup {
   readonly missing: number;
 }
 
-const nobody: LeaseGroup = { leases: 0, missing: 0 };
+const emptyGroup: LeaseGroup = { leases: 0, missing: 0 };
 
 export class LeaseGroups {
   readonly #now: LogTime;
@@ -26,7 +26,7 @@ export class LeaseGroups {
   }
 
   of(name: string): LeaseGroup {
-    return this.#groups.get(name) ?? nobody;
+    return this.#groups.get(name) ?? emptyGroup;
   }
 
   /** A lease has changed. Null: it did not exist before, or does not exist any more. */

@@ -15,10 +15,10 @@ const stretch = 8;
 const longestGaps = 8;
 
 /** The next call waits for returning clients at most this many gaps. */
-const patienceGaps = 1;
+const maxWaitGaps = 1;
 
 export class CallPacing {
-  readonly #usualGapMs: number;
+  readonly #defaultGapMs: number;
   /** How late timers were, as a moving average, and whether any timer has rung in the current period. */
   #lateMs = 0;
   #timerRangInPeriod = false;
@@ -38,7 +38,7 @@ export class CallPacing {
 
   /** @param gapMs the usual time between two calls, in ms. */
   constructor(gapMs: number) {
-    this.#usualGapMs = gapMs;
+    this.#defaultGapMs = gapMs;
     this.#returnMs = gapMs / 2;
   }
 
@@ -49,7 +49,7 @@ export class CallPacing {
   nextAt(underWay: number, waiting: number): number {
     if (underWay === 0) {
       if (waiting >= this.#expected) return -Infinity;
-      return Math.max(this.#leftAt + this.#gapMs, this.#endedAt + this.#patienceMs);
+      return Math.max(this.#leftAt + this.#gapMs, this.#endedAt + this.#maxWaitMs);
     }
     const quickest = Math.min(this.#quickest, this.#quickestBefore);
     return quickest <= underWay * this.#gapMs ? Infinity : this.#leftAt + this.#gapMs;
@@ -57,18 +57,18 @@ export class CallPacing {
 
   get #gapMs(): number {
     const busyMs = stretch * Math.max(0, this.#lateMs - toleratedLateMs);
-    return Math.min(longestGaps * this.#usualGapMs, this.#usualGapMs + busyMs);
+    return Math.min(longestGaps * this.#defaultGapMs, this.#defaultGapMs + busyMs);
   }
 
-  get #patienceMs(): number {
-    const longest = patienceGaps * this.#gapMs;
+  get #maxWaitMs(): number {
+    const longest = maxWaitGaps * this.#gapMs;
     return this.#returnMs > longest ? 0 : Math.min(longest, Math.ceil(1.25 * this.#returnMs));
   }
 
   /** A timer of this process has rung. @param lateMs how late it was. */
   timerRang(lateMs: number): void {
     // Limited to the lateness that gives the longest gap, so that one long sleep has no lasting effect.
-    const most = toleratedLateMs + (longestGaps * this.#usualGapMs) / stretch;
+    const most = toleratedLateMs + (longestGaps * this.#defaultGapMs) / stretch;
     this.#lateMs += (Math.min(most, Math.max(0, lateMs)) - this.#lateMs) / 8;
     this.#timerRangInPeriod = true;
   }
@@ -81,7 +81,7 @@ export class CallPacing {
   }
 
   #learnReturn(ms: number): void {
-    this.#returnMs += (Math.min(ms, 2 * patienceGaps * this.#gapMs) - this.#returnMs) / 4;
+    this.#returnMs += (Math.min(ms, 2 * maxWaitGaps * this.#gapMs) - this.#returnMs) / 4;
   }
 
   /** A call was sent. @param carried the number of its requests. */

@@ -85,7 +85,7 @@ export async function runGreedy(minutes: number, stopped: Promise<unknown>): Pro
   await site.close();
   const failed = calm.filter(({ failure }) => failure !== null);
   process.stdout.write(`${failed.length} of ${calm.length} requests failed\n`);
-  if (site.heard.diskFull > 0) process.stdout.write("a disk was full: the run needs 0.6 GB per minute\n");
+  if (site.received.diskFull > 0) process.stdout.write("a disk was full: the run needs 0.6 GB per minute\n");
   for (const { beside: others, failure, tookMs } of failed.slice(0, 20)) {
     process.stdout.write(`  beside "${others}": ${failure} after ${tookMs.toFixed(0)} ms\n`);
   }

@@ -2,7 +2,7 @@
 import { pause } from "./clients/pause.ts";
 
 const everyMs = 400;
-const patienceMs = 1_000;
+const timeLimitMs = 1_000;
 
 export class LeaderWatch {
   /** Null until a leader is known. */
@@ -35,7 +35,7 @@ export class LeaderWatch {
 
 async function leaderSeenBy(gateway: string): Promise<string | null> {
   try {
-    const response = await fetch(`${gateway}/status`, { signal: AbortSignal.timeout(patienceMs) });
+    const response = await fetch(`${gateway}/status`, { signal: AbortSignal.timeout(timeLimitMs) });
     return ((await response.json()) as { readonly leader: string | null }).leader;
   } catch {
     return null;

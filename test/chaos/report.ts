@@ -5,7 +5,8 @@ import type { Finding } from "./judge/finding.ts";
 import type { Options, Result } from "./run.ts";
 
 export function printReport(result: Result): void {
-  const { options, planDigest, stormMs, ledger, skipped, heard, takeovers, recording, availability, findings } = result;
+  const { options, planDigest, stormMs, ledger, skipped, received, takeovers, recording, availability, findings } =
+    result;
   const { leaderKillsUnderLock } = result;
   printHead(
     commandOf(options),
@@ -20,7 +21,7 @@ are at when a fault comes is this machine's own.`,
     ...sorted(faults).map(([kind, times]) => [kind, String(times)]),
     ["**together**", String(total(faults))],
   ]);
-  print(`Writes that failed because a disk was full: ${heard.diskFull} (lines printed by the regions).`);
+  print(`Writes that failed because a disk was full: ${received.diskFull} (lines printed by the regions).`);
   print(
     `Takeovers seen: ${takeovers}. The leader was killed while somebody held the lock: ${leaderKillsUnderLock} times.`,
   );
@@ -72,12 +73,12 @@ export function timesOf({ faults }: Ledger): ReadonlyMap<string, number> {
 
 /** Everything but the calls themselves. */
 export function reportOf(result: Result): unknown {
-  const { recording, heard, ledger, skipped, ...rest } = result;
+  const { recording, received, ledger, skipped, ...rest } = result;
   return {
     ...rest,
     faults: Object.fromEntries(timesOf(ledger)),
     skipped: Object.fromEntries(skipped),
-    diskFullLines: heard.diskFull,
+    diskFullLines: received.diskFull,
     troubles: Object.fromEntries(recording.troubles),
     operations: Object.fromEntries(
       [...recording.counts].map(([kind, outcomes]) => [kind, Object.fromEntries(outcomes)]),

@@ -12,7 +12,7 @@ import type { ClientContext } from "./clients/context.ts";
 import { Disks } from "./faults/disks.ts";
 import type { Ledger } from "./faults/ledger.ts";
 import { drawPlan, type Plan } from "./faults/plan.ts";
-import { injectFaults } from "./faults/storm.ts";
+import { injectFaults } from "./faults/injection.ts";
 import { judgeAvailability, measureAvailability, type Availability } from "./judge/availability.ts";
 import { judgeDecisions } from "./judge/decisions.ts";
 import { finding, type Finding } from "./judge/finding.ts";
@@ -47,7 +47,7 @@ export interface Result {
   readonly ledger: Ledger;
   /** Kinds of faults that could not be injected, with the reason. */
   readonly skipped: ReadonlyMap<string, string>;
-  readonly heard: RegionOutput;
+  readonly received: RegionOutput;
   readonly takeovers: number;
   /** How often the leader was killed while a client held the lock. */
   readonly leaderKillsUnderLock: number;
@@ -74,7 +74,7 @@ export async function run(options: Options, asked: Promise<unknown>): Promise<Re
   }
 }
 
-async function runAt({ cluster, disks, heard }: Site, options: Options, asked: Promise<unknown>): Promise<Result> {
+async function runAt({ cluster, disks, received }: Site, options: Options, asked: Promise<unknown>): Promise<Result> {
   const names = cluster.regions.map(({ region }) => region);
   const gateways = new Map(cluster.regions.map(({ region, url }) => [region, url]));
   const totalMs = options.minutes * 60_000;
@@ -120,7 +120,7 @@ async function runAt({ cluster, disks, heard }: Site, options: Options, asked: P
       answers.reduce((sum, count) => sum + count, 0),
       surprises,
     ),
-    finding("no region stopped over a broken invariant", names.length, heard.stops),
+    finding("no region stopped over a broken invariant", names.length, received.stops),
     finding("every fault could be done and undone", ledger.faults.length, undone),
     judgeSilences(
       recording,
@@ -137,7 +137,7 @@ async function runAt({ cluster, disks, heard }: Site, options: Options, asked: P
     stormMs: end - begin,
     ledger,
     skipped,
-    heard,
+    received,
     takeovers: watch.changes,
     leaderKillsUnderLock: leaderKillsUnderLock(recording, ledger.leaderKills),
     recording,

@@ -26,7 +26,7 @@ export async function settle(
   const [answered, equal, gone] = await Promise.all([
     Promise.all(regions.map(async ({ region, url }) => complaint(region, async () => answers(url)))),
     complaint("", async () => converged(cluster, regions[0]?.region ?? "", boundMs)),
-    Promise.all(regions.map(async ({ region, url }) => complaint(region, async () => nobodyLives(url)))),
+    Promise.all(regions.map(async ({ region, url }) => complaint(region, async () => untilNoInstances(url)))),
   ]);
   const readings = regions.map(async ({ region }) => {
     const router = { gateways, choice: new Choice(seededRandom(0), [region]), recording };
@@ -71,7 +71,7 @@ async function answers(url: string): Promise<void> {
   );
 }
 
-async function nobodyLives(url: string): Promise<void> {
+async function untilNoInstances(url: string): Promise<void> {
   await eventually(
     `a service without instances at ${url}`,
     async () => {

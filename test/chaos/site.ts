@@ -11,7 +11,7 @@ export interface Site {
   readonly cluster: Cluster;
   /** The disks, or the reason why they could not be mounted. */
   readonly disks: Disks | string;
-  readonly heard: RegionOutput;
+  readonly received: RegionOutput;
   readonly close: () => Promise<void>;
 }
 
@@ -26,10 +26,10 @@ export interface RegionOutput {
 /** @param mounts false keeps the data on the machine's disk, for runs that write more than a mounted one holds. */
 export async function openSite(mounts = true): Promise<Site> {
   const dataDir = mkdtempSync(join(tmpdir(), "synod-chaos-"));
-  const heard: RegionOutput = { diskFull: 0, stops: [] };
+  const received: RegionOutput = { diskFull: 0, stops: [] };
   const listen = (line: string): void => {
-    if (line.includes("SQLITE_FULL")) heard.diskFull += 1;
-    else if (/replica stops|unexpected error in the gateway/.test(line)) heard.stops.push(line.slice(0, 500));
+    if (line.includes("SQLITE_FULL")) received.diskFull += 1;
+    else if (/replica stops|unexpected error in the gateway/.test(line)) received.stops.push(line.slice(0, 500));
   };
   let disks: Disks | string = "not tried";
   const clear = (): void => {
@@ -47,7 +47,7 @@ export async function openSite(mounts = true): Promise<Site> {
       await cluster.stop();
       clear();
     };
-    return { cluster, disks, heard, close };
+    return { cluster, disks, received, close };
   } catch (error) {
     clear();
     throw error;

@@ -6,27 +6,27 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { endLaunched } from "../processes/launched.ts";
 import { endPrograms } from "./registry/programs.ts";
 import { outcomeOf, parts } from "./registry/run.ts";
-import { Stage } from "./registry/stage.ts";
+import { Fixture } from "./registry/fixture.ts";
 import { Tally } from "./registry/tally.ts";
 
 /** All at once take half a minute, most of it spent waiting for caches; on a busy machine much more. */
-const patienceMs = 150_000;
+const timeLimitMs = 150_000;
 
 const tried = parts.map((part) => ({ ...part, why: part.skipped() }));
 for (const { client, why } of tried) if (why !== null) console.warn(`SKIPPED: the registry under ${client}: ${why}`);
 
 describe("the registry", () => {
-  const stage = new Stage();
+  const fixture = new Fixture();
   /** Two clients of Consul would share one agent, and change each other's indexes. */
-  const apart = new Stage();
+  const apart = new Fixture();
 
   beforeAll(async () => {
-    await Promise.all([stage.begin(), apart.begin()]);
+    await Promise.all([fixture.begin(), apart.begin()]);
   });
 
   afterAll(async () => {
     await endPrograms();
-    await Promise.all([stage.end(), apart.end()]);
+    await Promise.all([fixture.end(), apart.end()]);
     endLaunched();
   });
 
@@ -43,14 +43,16 @@ describe("the registry", () => {
       "an answer",
     ]);
     const throws = { client: "another", skipped: () => null, run: async () => Promise.reject(new Error("it broke")) };
-    expect((await outcomeOf(throws, { stage, long: false })).mismatches).toEqual([expect.stringContaining("it broke")]);
+    expect((await outcomeOf(throws, { fixture, long: false })).mismatches).toEqual([
+      expect.stringContaining("it broke"),
+    ]);
   });
 
   describe.concurrent("under", () => {
     for (const part of tried) {
-      it.skipIf(part.why !== null)(part.client, { timeout: patienceMs }, async () => {
-        const own = part.client === "python3-consul" ? apart : stage;
-        const { mismatches, assertions } = await outcomeOf(part, { stage: own, long: false });
+      it.skipIf(part.why !== null)(part.client, { timeout: timeLimitMs }, async () => {
+        const own = part.client === "python3-consul" ? apart : fixture;
+        const { mismatches, assertions } = await outcomeOf(part, { fixture: own, long: false });
         expect(mismatches).toEqual([]);
         expect(assertions).toBeGreaterThan(0);
       });

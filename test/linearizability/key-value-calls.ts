@@ -40,7 +40,7 @@ export type Step =
   | { readonly type: "delete"; readonly key: string };
 
 /** The result of a get in a transaction. An absent key has null and 0. */
-export interface Got {
+export interface GetResult {
   readonly value: string | null;
   readonly modRevision: number;
 }
@@ -61,7 +61,12 @@ export type KeyValueOutput =
   | { readonly type: "condition-failed"; readonly modRevision: number | null }
   | { readonly type: "entries"; readonly entries: readonly ListedEntry[]; readonly revision: number }
   /** `revision` is the store revision after the transaction, even if it changed nothing. */
-  | { readonly type: "txn"; readonly succeeded: boolean; readonly got: readonly Got[]; readonly revision: number };
+  | {
+      readonly type: "txn";
+      readonly succeeded: boolean;
+      readonly got: readonly GetResult[];
+      readonly revision: number;
+    };
 
 export type KeyValueCall = Call<KeyValueInput, KeyValueOutput>;
 

@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { checkLinearizable } from "./check.ts";
 import { keysOf } from "./key-value-calls.ts";
-import type { Condition, Got, KeyValueCall, KeyValueInput, KeyValueOutput, Step } from "./key-value-calls.ts";
+import type { Condition, GetResult, KeyValueCall, KeyValueInput, KeyValueOutput, Step } from "./key-value-calls.ts";
 import { checkRegisters, checkStore, storeModel } from "./key-value-model.ts";
 import { apply, emptyStore, isLinearizable } from "./oracle.ts";
 import { checkTransactions, named, transactionModel } from "./transaction-model.ts";
@@ -284,7 +284,13 @@ test("a failed comparison excludes a revision for an unknown write", () => {
     success,
     failure,
   });
-  const done = (at: number, input: KeyValueInput, succeeded: boolean, revision: number, got: readonly Got[] = []) => ({
+  const done = (
+    at: number,
+    input: KeyValueInput,
+    succeeded: boolean,
+    revision: number,
+    got: readonly GetResult[] = [],
+  ) => ({
     client: `c${at}`,
     input,
     output: { type: "txn" as const, succeeded, got, revision },

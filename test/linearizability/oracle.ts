@@ -2,7 +2,7 @@
  * Naive counterparts of the model and the search, for the checker's tests: a store that computes responses, and a
  * search over every order and every revision. They share no code or reasoning with the checker.
  */
-import type { Condition, Got, KeyValueCall, KeyValueInput, KeyValueOutput } from "./key-value-calls.ts";
+import type { Condition, GetResult, KeyValueCall, KeyValueInput, KeyValueOutput } from "./key-value-calls.ts";
 
 export interface NaiveStore {
   readonly revision: number;
@@ -55,7 +55,7 @@ function transact(
     ({ key, modRevision }) => (store.entries.get(key)?.modRevision ?? 0) === modRevision,
   );
   const entries = new Map(store.entries);
-  const got: Got[] = [];
+  const got: GetResult[] = [];
   let changes = 0;
   for (const step of succeeded ? success : failure) {
     const entry = entries.get(step.key);

@@ -6,7 +6,7 @@
 import { checkLinearizable } from "./check.ts";
 import type { Budget } from "./check.ts";
 import type { Call, SequentialModel, Verdict } from "./history.ts";
-import type { Condition, Got, KeyValueCall, KeyValueInput, KeyValueOutput, Step } from "./key-value-calls.ts";
+import type { Condition, GetResult, KeyValueCall, KeyValueInput, KeyValueOutput, Step } from "./key-value-calls.ts";
 
 /** `modRevision` null: a revision that the history does not mention. */
 interface Held {
@@ -103,7 +103,7 @@ function carryOut(keys: Keys, input: KeyValueInput, revision: number | null): Do
         modRevision === 0 ? !keys.has(key) : keys.get(key)?.modRevision === modRevision,
       );
       let after = keys;
-      const got: Got[] = [];
+      const got: GetResult[] = [];
       for (const step of succeeded ? input.success : input.failure) {
         if (step.type === "get") got.push(shown(after, step.key));
         else after = changed(after, step, revision);
@@ -121,7 +121,7 @@ function changed(keys: Keys, step: Exclude<Step, { readonly type: "get" }>, modR
   return after;
 }
 
-function shown(keys: Keys, key: string): Got {
+function shown(keys: Keys, key: string): GetResult {
   const held = keys.get(key);
   return held === undefined
     ? { value: null, modRevision: 0 }

@@ -9,7 +9,7 @@ import { checkModels, checkTwins } from "./log/checks.ts";
 import type { Pinned } from "./log/checks.ts";
 
 const served = ["a read is served", "a read must find an acknowledged slot, and does"];
-const contest = ["two ballots lead at once", "two ballots send different values", "votes differ in one slot"];
+const comparison = ["two ballots lead at once", "two ballots send different values", "votes differ in one slot"];
 const holes = ["a no-op is chosen", "a slot is learned while a hole is open", "a takeover adopts above a hole"];
 
 const models: readonly Pinned[] = [
@@ -17,13 +17,13 @@ const models: readonly Pinned[] = [
     title: "a read during a takeover",
     budgets: { slots: 1, ballots: [1, 1], reads: 1 },
     states: 5_842,
-    reached: [...served, ...contest],
+    reached: [...served, ...comparison],
   },
   {
     title: "a read that counts votes during a takeover, and the age of leaders",
     budgets: { slots: 1, ballots: [1, 1], reads: 1, readerCounts: true, clocks: true },
     states: 7_347,
-    reached: [...served, ...contest],
+    reached: [...served, ...comparison],
   },
   {
     title: "an acceptor is emptied during a read",
@@ -38,7 +38,7 @@ const largeModels: readonly Pinned[] = [
     title: "a read while two slots at once are taken over",
     budgets: { ballots: [1, 1], reads: 1 },
     states: 1_029_616,
-    reached: [...served, ...contest, ...holes, "two slots are chosen"],
+    reached: [...served, ...comparison, ...holes, "two slots are chosen"],
   },
   {
     title: "two reads that overlap",
@@ -50,15 +50,15 @@ const largeModels: readonly Pinned[] = [
     title: "a read during a takeover, answers late",
     budgets: { slots: 1, ballots: [1, 1], reads: 1, lateAnswers: true },
     states: 112_864,
-    reached: [...served, ...contest],
+    reached: [...served, ...comparison],
   },
   {
     title: "a read while slots are trimmed and taken over",
-    budgets: { ballots: [1, 1], oneAtATime: true, refusalsHeard: true, reads: 1 },
+    budgets: { ballots: [1, 1], oneAtATime: true, refusalsDelivered: true, reads: 1 },
     states: 697_454,
     reached: [
       ...served,
-      ...contest,
+      ...comparison,
       "a proposer finds itself behind the floor",
       "two slots are chosen",
       "votes are trimmed",

@@ -12,8 +12,8 @@ import { noBudgets } from "./log/state.ts";
 import type { Budgets } from "./log/state.ts";
 import { logTwins } from "./log/twins.ts";
 
-const contest = ["two ballots send different values", "votes differ in one slot"];
-const duel = ["two ballots lead at once", ...contest];
+const comparison = ["two ballots send different values", "votes differ in one slot"];
+const duel = ["two ballots lead at once", ...comparison];
 const holes = ["a no-op is chosen", "a slot is learned while a hole is open", "a takeover adopts above a hole"];
 const pipelined = [...holes, "two slots are chosen"];
 const trimmed = [...duel, "a proposer finds itself behind the floor", "two slots are chosen", "votes are trimmed"];
@@ -29,7 +29,7 @@ const models: readonly Pinned[] = [
     title: "a proposer crashes and meets its own past",
     budgets: { ballots: [2, 0], proposerCrashes: 1 },
     states: 5_330,
-    reached: [...contest, ...pipelined],
+    reached: [...comparison, ...pipelined],
   },
   {
     title: "an acceptor is emptied",
@@ -45,7 +45,7 @@ const models: readonly Pinned[] = [
   },
   {
     title: "three slots one at a time, trimmed as they are applied",
-    budgets: { slots: 3, ballots: [1, 1], oneAtATime: true, refusalsHeard: true },
+    budgets: { slots: 3, ballots: [1, 1], oneAtATime: true, refusalsDelivered: true },
     states: 3_632,
     reached: trimmed,
   },
@@ -95,14 +95,14 @@ const largeModels: readonly Pinned[] = [
     reached: [...duel, ...pipelined],
   },
   {
-    title: "two ballots each in one slot, refusals heard",
-    budgets: { slots: 1, ballots: [2, 2], refusalsHeard: true },
+    title: "two ballots each in one slot, refusals delivered",
+    budgets: { slots: 1, ballots: [2, 2], refusalsDelivered: true },
     states: 78_145,
     reached: duel,
   },
   {
     title: "one slot at a time, trimmed, and the second proposer insists",
-    budgets: { ballots: [1, 2], oneAtATime: true, refusalsHeard: true },
+    budgets: { ballots: [1, 2], oneAtATime: true, refusalsDelivered: true },
     states: 15_158,
     reached: trimmed,
   },
@@ -110,7 +110,7 @@ const largeModels: readonly Pinned[] = [
     title: "an acceptor is set back to a copy, and its proposer tries again",
     budgets: { slots: 1, ballots: [2, 0], restoredAcceptors: 1, requestsOnce: true },
     states: 73_644,
-    reached: [...contest, "a restored acceptor retires"],
+    reached: [...comparison, "a restored acceptor retires"],
   },
   {
     // Takes 15 minutes and needs a larger heap: `NODE_OPTIONS=--max-old-space-size=14000`.

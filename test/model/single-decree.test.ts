@@ -23,7 +23,7 @@ const oneProposer = ["both proposers learn it", "two ballots lead at once"];
 const models: readonly Pinned[] = [
   {
     title: "two ballots each",
-    budgets: { ...atOnce, ballots: [2, 2], refusalsHeard: false },
+    budgets: { ...atOnce, ballots: [2, 2], refusalsDelivered: false },
     states: 75_064,
   },
   {
@@ -63,7 +63,7 @@ const models: readonly Pinned[] = [
 
 const largeModels: readonly Pinned[] = [
   {
-    title: "two ballots each, refusals heard",
+    title: "two ballots each, refusals delivered",
     budgets: { ...atOnce, ballots: [2, 2] },
     states: 1_122_675,
   },

@@ -97,17 +97,17 @@ for (const { name, program, start, connect, ...expected } of systems) {
     });
 
     it("watch broken: a key changes twice while the connection is down", async () => {
-      const heard: string[] = [];
-      const untilHeard = async (value: string) =>
-        eventually(async () => other.put("watched", value).then(() => expect(heard).toContain(value)));
-      void client.watch("watched", (value) => heard.push(value));
-      await untilHeard("before");
+      const received: string[] = [];
+      const untilReceived = async (value: string) =>
+        eventually(async () => other.put("watched", value).then(() => expect(received).toContain(value)));
+      void client.watch("watched", (value) => received.push(value));
+      await untilReceived("before");
       link.cut("refusing");
       for (const value of ["first", "second"]) await other.put("watched", value);
       link.state = "open";
-      await untilHeard("after");
-      if (expected.missed) expect(heard).not.toContain("first");
-      else expect(heard.filter((value) => value === "first" || value === "second")).toEqual(["first", "second"]);
+      await untilReceived("after");
+      if (expected.missed) expect(received).not.toContain("first");
+      else expect(received.filter((value) => value === "first" || value === "second")).toEqual(["first", "second"]);
     });
 
     it("answer lost: the connection breaks after a key was created", async () => {

@@ -8,7 +8,7 @@ import { Synod } from "../../src/client/index.ts";
 import { servedSynod } from "../support/served.ts";
 import { browse } from "./browser.ts";
 import { installedProject, root, run, tool } from "./project.ts";
-import { startStage } from "./stage.ts";
+import { startFaultControl } from "./fault-control.ts";
 
 const { project } = await installedProject();
 await build({
@@ -26,11 +26,11 @@ await build({
 /** Browsers and Workers do not say why a connection failed. */
 const withoutCauses = ["a wrong port"];
 
-/** @returns an expression that runs the suite against a new stage. */
+/** @returns an expression that runs the suite against a new fault control server. */
 async function suiteCall(omitted: readonly string[] = []): Promise<string> {
-  const stage = await startStage(mkdtempSync(join(project, "data-")));
-  onTestFinished(stage.stop);
-  return `runSuite(...${JSON.stringify([stage.url, omitted])})`;
+  const control = await startFaultControl(mkdtempSync(join(project, "data-")));
+  onTestFinished(control.stop);
+  return `runSuite(...${JSON.stringify([control.url, omitted])})`;
 }
 
 function expectPassed(results: unknown): void {

@@ -37,7 +37,7 @@ import { claimed } from "../chaos/twins.ts";
 const never = new Promise<never>(() => undefined);
 const names = ["wnam", "enam", "weur"];
 
-const patienceMs = 900_000;
+const timeLimitMs = 900_000;
 
 /** One chaos run. If a busy machine lets too little happen, a longer run follows. */
 async function storm(options: Omit<Options, "clients">, shows: (result: Result) => boolean): Promise<Result> {
@@ -62,10 +62,10 @@ describe("a short chaos run", () => {
         (acknowledgedIn(recording).length > 100 &&
           judgeLinearizability(withLocalReadsAsOthers(recording)).verdict === "violated"),
     );
-  }, patienceMs);
+  }, timeLimitMs);
 
   it("breaks no promise, though it kills, stops, cuts and delays", () => {
-    const { findings, skipped, heard, recording, availability } = result;
+    const { findings, skipped, received, recording, availability } = result;
     const faults = timesOf(result.ledger);
     const gap = (availability.longestWithMajority.ms / 1_000).toFixed(1);
     console.log(`chaos: ${[...faults].map(([kind, times]) => `${times} ${kind}`).join(", ")}; longest gap ${gap} s`);
@@ -75,7 +75,7 @@ describe("a short chaos run", () => {
 
     // The run must have injected enough faults. A full disk may have no effect, because SQLite reuses pages.
     expect(faults.size).toBeGreaterThanOrEqual(8);
-    if (faults.has("disk full")) console.log(`chaos: a full disk was noticed ${heard.diskFull} times`);
+    if (faults.has("disk full")) console.log(`chaos: a full disk was noticed ${received.diskFull} times`);
     expect(acknowledgedIn(recording).length).toBeGreaterThan(100);
     expect(recording.writes.some(({ told }) => told.type === "unknown")).toBe(true);
     for (const { judged } of findings) expect(judged).toBeGreaterThan(0);
@@ -98,7 +98,7 @@ describe("a short chaos run", () => {
 });
 
 describe("a chaos run with a twin", () => {
-  it("ends in a violation", { timeout: patienceMs }, async () => {
+  it("ends in a violation", { timeout: timeLimitMs }, async () => {
     const { verdict, findings } = await storm(
       { seed: 2, minutes: 0.06, twin: "stale-reads" },
       (result) => result.findings[0]?.verdict === "violated",

@@ -30,13 +30,13 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-interface Ran {
+interface ProcessResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-async function run(args: readonly string[], environment: NodeJS.ProcessEnv = {}, input = ""): Promise<Ran> {
+async function run(args: readonly string[], environment: NodeJS.ProcessEnv = {}, input = ""): Promise<ProcessResult> {
   const child = spawn(process.execPath, [command, ...args], {
     env: { ...process.env, ...environment },
   });

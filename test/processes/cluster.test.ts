@@ -216,11 +216,11 @@ describe("npm run cluster", () => {
     mkdirSync(tmpdir());
     const cluster = await up("--data", data);
     expect(processesNaming(data).length).toBeGreaterThan(3);
-    const [, door = ""] = /"unix:([^"]+)"/.exec(readFileSync(join(data, "wnam", "synod.capnp"), "utf8")) ?? [];
-    expect(existsSync(door)).toBe(true);
+    const [, socketPath = ""] = /"unix:([^"]+)"/.exec(readFileSync(join(data, "wnam", "synod.capnp"), "utf8")) ?? [];
+    expect(existsSync(socketPath)).toBe(true);
     cluster.process.kill("SIGKILL");
     await expect.poll(() => processesNaming(data)).toEqual([]);
-    expect(existsSync(dirname(door))).toBe(false);
+    expect(existsSync(dirname(socketPath))).toBe(false);
   });
 
   it("refuses data made by npm start, and the other way round", async () => {

@@ -69,7 +69,7 @@ describe.concurrent.each([
   { language: "JavaScript", command: process.execPath, ending: "mjs" },
   { language: "Python", command: "python3", ending: "py" },
 ])("the programs in $language", { timeout: 180_000 }, ({ command, ending }) => {
-  const patiently = { timeout: 60_000, interval: 50 };
+  const pollOptions = { timeout: 60_000, interval: 50 };
 
   function run(program: string, url: string, ...words: string[]): Running {
     const child = spawn(command, [`${program}.${ending}`, ...words], { cwd: directory, env: environment(url) });
@@ -84,10 +84,10 @@ describe.concurrent.each([
 
   /** A proxy to a separate store. It drops the first answer to each request with one of these methods. */
   async function losing(store: string, methods: readonly string[]): Promise<LossyProxy> {
-    const heard = new Set<string>();
+    const received = new Set<string>();
     const proxy = await lossyProxy(namespace(`${store}-${ending}`), (method, asked) => {
-      const first = !heard.has(method + asked);
-      heard.add(method + asked);
+      const first = !received.has(method + asked);
+      received.add(method + asked);
       return first && methods.includes(method);
     });
     proxies.add(proxy);
@@ -97,13 +97,13 @@ describe.concurrent.each([
   it("let one copy lead, and the next one after it died", async ({ expect }) => {
     const { url } = await losing("leader", ["POST", "PUT"]);
     const first = run("leader", url, "a");
-    await expect.poll(first.printed, patiently).toContain("a leads");
+    await expect.poll(first.printed, pollOptions).toContain("a leads");
     const second = run("leader", url, "b");
     await expect
-      .poll(async () => (await fetch(`${url}/elections/reports`)).json(), patiently)
+      .poll(async () => (await fetch(`${url}/elections/reports`)).json(), pollOptions)
       .toMatchObject({ value: "a" });
     first.process.kill("SIGKILL");
-    await expect.poll(second.printed, patiently).toContain("b leads");
+    await expect.poll(second.printed, pollOptions).toContain("b leads");
   });
 
   it("make each report once", async ({ expect }) => {
@@ -142,7 +142,7 @@ describe.concurrent.each([
     const instances = async (): Promise<unknown[]> =>
       ((await (await fetch(hello)).json()) as { instances: unknown[] }).instances;
     const service = run("service", url);
-    await expect.poll(instances, patiently).toHaveLength(2);
+    await expect.poll(instances, pollOptions).toHaveLength(2);
     const client = run("client", url);
     await client.ended;
     expect(client.printed()).toMatch(/does not answer\n*hello from \d+$/m);
@@ -158,11 +158,11 @@ describe.concurrent.each([
     await put("blue");
     const follower = run("config", proxy.url);
     const values = (): readonly string[] => follower.printed().match(/^(blue|green|red)$/gm) ?? [];
-    await expect.poll(values, patiently).toEqual(["blue"]);
+    await expect.poll(values, pollOptions).toEqual(["blue"]);
     await put("green");
-    await expect.poll(values, patiently).toEqual(["blue", "green"]);
+    await expect.poll(values, pollOptions).toEqual(["blue", "green"]);
     proxy.cut();
     await put("red");
-    await expect.poll(values, patiently).toEqual(["blue", "green", "red"]);
+    await expect.poll(values, pollOptions).toEqual(["blue", "green", "red"]);
   });
 });

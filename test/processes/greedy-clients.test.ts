@@ -23,9 +23,9 @@ const residentMiB = (): number =>
 it("closes a pipeline whose client does not read, and holds little for it meanwhile", async () => {
   await put("large", "x".repeat(500_000));
   const client = await RawSocket.open(synod.url, "/pipeline");
-  await expect.poll(() => client.heard).toContain("101 Switching Protocols");
+  await expect.poll(() => client.received).toContain("101 Switching Protocols");
   // A compressed message would be unpacked before its size is checked.
-  expect(client.heard).not.toContain("permessage-deflate");
+  expect(client.received).not.toContain("permessage-deflate");
   client.stopReading();
   const before = residentMiB();
   for (let id = 0; id < 1_000; id += 10) {
@@ -37,7 +37,7 @@ it("closes a pipeline whose client does not read, and holds little for it meanwh
   // All answers together have 500 MB.
   expect(residentMiB() - before).toBeLessThan(250);
   client.readOn();
-  await expect.poll(() => client.heard.slice(-200)).toContain("answers were not read");
+  await expect.poll(() => client.received.slice(-200)).toContain("answers were not read");
   client.reset();
 }, 90_000);
 
@@ -46,15 +46,15 @@ it("opens a pipeline when all places are taken: the client that was silent longe
   for (let count = 0; count < limits.pipelines; count += 1) {
     clients.push(await RawSocket.open(synod.url, "/pipeline"));
   }
-  await expect.poll(() => clients.every(({ heard }) => heard.includes("101 Switching"))).toBe(true);
+  await expect.poll(() => clients.every(({ received }) => received.includes("101 Switching"))).toBe(true);
   const [first, second] = clients;
   first?.send('{"requests":[{"id":1,"get":{"key":"small"}}]}');
-  await expect.poll(() => first?.heard).toContain('"id":1');
+  await expect.poll(() => first?.received).toContain('"id":1');
   const another = await RawSocket.open(synod.url, "/pipeline");
-  await expect.poll(() => another.heard).toContain("101 Switching Protocols");
-  await expect.poll(() => second?.heard).toContain("silent longest");
+  await expect.poll(() => another.received).toContain("101 Switching Protocols");
+  await expect.poll(() => second?.received).toContain("silent longest");
   another.send('{"requests":[{"id":2,"get":{"key":"small"}}]}');
-  await expect.poll(() => another.heard).toContain('"id":2');
-  expect(first?.heard).not.toContain("silent longest");
+  await expect.poll(() => another.received).toContain('"id":2');
+  expect(first?.received).not.toContain("silent longest");
   for (const client of [...clients, another]) client.reset();
 }, 90_000);

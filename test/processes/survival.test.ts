@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { startCluster, type Cluster } from "../../scripts/runtime/cluster.ts";
-import { strangerAt, type Stranger } from "./support/door.ts";
+import { startRegionCaller, type RegionCaller } from "./support/region-caller.ts";
 import { ask, highestRound, leaderAt, eventually, pause, put, putKey, statusOf, urlOf } from "./support/gateway.ts";
 import { converged, nothingLost } from "./support/survivors.ts";
 import { Writers } from "./support/writers.ts";
@@ -311,23 +311,26 @@ describe("a decision", () => {
 describe("the internal entrypoint", () => {
   const here = { namespace: "default", region: "wnam" };
   const files = mkdtempSync(join(tmpdir(), "synod-stranger-"));
-  let stranger: Stranger;
+  let regionCaller: RegionCaller;
 
   beforeAll(async () => {
-    stranger = await strangerAt(cluster.regions.find(({ region }) => region === "wnam")?.socketPath ?? "", files);
+    regionCaller = await startRegionCaller(
+      cluster.regions.find(({ region }) => region === "wnam")?.socketPath ?? "",
+      files,
+    );
   });
   afterAll(async () => {
-    await stranger.stop();
+    await regionCaller.stop();
     rmSync(files, { recursive: true, force: true });
   });
 
   it("opens to the secret alone", async () => {
-    const told = await stranger.say("call", cluster.secret, "acceptor-status", here, "");
+    const told = await regionCaller.say("call", cluster.secret, "acceptor-status", here, "");
     expect(JSON.parse(String(told.answer))).toMatchObject({ region: "wnam" });
     const changed = cluster.secret.replace(/^./, (first) => (first === "0" ? "1" : "0"));
     for (const secret of [null, "", "wrong", changed, `${cluster.secret}0`, [cluster.secret]]) {
       for (const method of ["call", "open"]) {
-        const answer = await stranger.say(method, secret, "acceptor", here, "");
+        const answer = await regionCaller.say(method, secret, "acceptor", here, "");
         expect([method, secret, answer]).toEqual([method, secret, { refused: "wrong secret" }]);
       }
     }
@@ -336,16 +339,16 @@ describe("the internal entrypoint", () => {
   it("leads to no region but its own", async () => {
     const elsewhere = { namespace: "default", region: "enam" };
     const answer = { refused: "no such port" };
-    expect(await stranger.say("call", cluster.secret, "acceptor-status", elsewhere, "")).toEqual(answer);
-    expect(await stranger.say("open", cluster.secret, "acceptor", elsewhere)).toEqual(answer);
+    expect(await regionCaller.say("call", cluster.secret, "acceptor-status", elsewhere, "")).toEqual(answer);
+    expect(await regionCaller.say("open", cluster.secret, "acceptor", elsewhere)).toEqual(answer);
   });
 
   it("has nothing else to offer", async () => {
     for (const method of ["env", "ctx", "constructor", "alarm"]) {
-      expect(await stranger.say(method, cluster.secret)).toHaveProperty("refused");
+      expect(await regionCaller.say(method, cluster.secret)).toHaveProperty("refused");
     }
     for (const path of ["/", "/kv/founded", "/acceptor-status/default/wnam"]) {
-      expect(await stranger.say("fetch", `http://door${path}`)).toEqual({ answer: {} });
+      expect(await regionCaller.say("fetch", `http://door${path}`)).toEqual({ answer: {} });
     }
   });
 

@@ -62,7 +62,7 @@ async function follow(
   gateway: string,
   query: string,
   lastId: string | null,
-  heard: (shown: readonly Shown[]) => "enough" | "more",
+  received: (shown: readonly Shown[]) => "enough" | "more",
 ): Promise<string | null> {
   let last = lastId;
   const gone = new AbortController();
@@ -80,7 +80,7 @@ async function follow(
         const [, id = "", kind, data = ""] = event;
         last = id;
         if (kind !== "changes") continue;
-        if (heard((JSON.parse(data) as { readonly events: readonly Shown[] }).events) === "enough") return last;
+        if (received((JSON.parse(data) as { readonly events: readonly Shown[] }).events) === "enough") return last;
       }
     }
     return last;

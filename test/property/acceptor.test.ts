@@ -43,7 +43,7 @@ const requests: fc.Arbitrary<ProtocolRequest> = fc.oneof(
 );
 
 /** The promises and votes in this acceptor's replies for one subject. */
-interface Said {
+interface ReplyHistory {
   promised: Ballot | null;
   readonly votes: Map<number, Vote>;
   floor: number;
@@ -53,11 +53,11 @@ test("[A1] [A2] [A3] [A4] for any messages, the promise never decreases, no lowe
   fc.assert(
     fc.property(fc.array(requests, { maxLength: 40 }), fc.array(fc.nat(), { maxLength: 10 }), (sequence, again) => {
       const acceptor = new MemoryAcceptor("a", enrolledStorage(members, "a"));
-      const said = new Map<Subject, Said>();
+      const said = new Map<Subject, ReplyHistory>();
       // Some messages arrive a second time, later.
       const repeated = again.flatMap((index) => sequence[index % Math.max(1, sequence.length)] ?? []);
       for (const request of [...sequence, ...repeated]) {
-        const before: Said = said.get(request.subject) ?? { promised: null, votes: new Map(), floor: 0 };
+        const before: ReplyHistory = said.get(request.subject) ?? { promised: null, votes: new Map(), floor: 0 };
         said.set(request.subject, judge(before, request, acceptor.ask(members, request)));
         expect(acceptor.storage.subjectStates[request.subject]?.promised ?? null).toEqual(before.promised);
         const votes = [...before.votes.values()].toSorted((x, y) => x.slot - y.slot);
@@ -69,7 +69,7 @@ test("[A1] [A2] [A3] [A4] for any messages, the promise never decreases, no lowe
 });
 
 /** An independent reference model of an acceptor. */
-function judge(said: Said, request: ProtocolRequest, reply: ProtocolReply): Said {
+function judge(said: ReplyHistory, request: ProtocolRequest, reply: ProtocolReply): ReplyHistory {
   const from = request.type === "inquire" ? Math.max(request.above, said.floor) + 1 : 0;
   const reported = (first: number): readonly Vote[] =>
     [...said.votes.values()].filter((v) => v.slot >= first).toSorted((x, y) => x.slot - y.slot);
@@ -164,8 +164,8 @@ test("[P3] the value sent is that of the highest ballot among the first majority
           ...extent,
         });
       }
-      const heard = order.slice(0, 2).flatMap((region) => past[region] ?? []);
-      const highest = heard.find((b) => heard.every((other) => outranks(b, other) || sameBallot(b, other)));
+      const received = order.slice(0, 2).flatMap((region) => past[region] ?? []);
+      const highest = received.find((b) => received.every((other) => outranks(b, other) || sameBallot(b, other)));
       const expected = highest === undefined ? "mine" : valueOf(highest, 1);
       expect(step.send.map(({ body }) => (body.type === "accept" ? body.value : null))).toEqual([
         expected,

@@ -4,7 +4,7 @@
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { Said } from "../../src/store/jobs/commands.ts";
+import type { AttemptUpdate } from "../../src/store/jobs/commands.ts";
 import type { JobRecord } from "../../src/store/jobs/record.ts";
 import { slot } from "../../src/support/brand.ts";
 import { loadFrom, smallLimits } from "../unit/store/driver.ts";
@@ -21,7 +21,7 @@ interface PlainJob {
 
 const beyondEveryLeaseMs = 120_000;
 const groups = ["", "a", "b", "c"];
-const saids: readonly Said[] = [
+const saids: readonly AttemptUpdate[] = [
   { type: "beat", progress: null, checkpoint: null },
   { type: "beat", progress: 0.5, checkpoint: '"x"' },
   { type: "done", result: "1" },
@@ -139,7 +139,7 @@ class Judge {
     return this.#mayRun().filter(({ group }) => this.perGroup === null || this.#running(group) < this.perGroup);
   }
 
-  #report(which: number, said: Said, isOld: boolean): void {
+  #report(which: number, said: AttemptUpdate, isOld: boolean): void {
     const found = this.#pick(which);
     if (found === undefined || found.token === 0) return;
     const before = this.jobs.job(found.name);

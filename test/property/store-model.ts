@@ -11,7 +11,7 @@ import { revision } from "../../src/support/brand.ts";
 import type { ByteString, Revision } from "../../src/support/brand.ts";
 import { failed, holds, putOutcome } from "./conditions-model.ts";
 import { decide, entryOf, inOrder, refusalOf, run, within } from "./transaction-model.ts";
-import type { Decided, Draft, Kept, Keys } from "./transaction-model.ts";
+import type { Decided, Draft, ModelEntry, Keys } from "./transaction-model.ts";
 
 interface ModelLease {
   readonly ttlMs: number;
@@ -27,8 +27,8 @@ interface Changed {
   readonly at: number;
   readonly key: ByteString;
   /** null: deleted. */
-  readonly after: Kept | null;
-  readonly before: Kept | null;
+  readonly after: ModelEntry | null;
+  readonly before: ModelEntry | null;
 }
 
 export interface ModelLimits {
@@ -364,9 +364,9 @@ export class StoreModel {
   }
 
   #isMassExpiry({ group }: ModelLease, { percent, atLeast }: ExpiryGuard): boolean {
-    const herded = [...this.leases.values()].filter((one) => group !== null && one.group === group);
-    const missing = herded.filter((one) => one.heldUntil !== null || this.#now - one.renewedAt >= one.ttlMs / 2);
-    return herded.length >= atLeast && missing.length / herded.length > percent / 100;
+    const groupLeases = [...this.leases.values()].filter((one) => group !== null && one.group === group);
+    const missing = groupLeases.filter((one) => one.heldUntil !== null || this.#now - one.renewedAt >= one.ttlMs / 2);
+    return groupLeases.length >= atLeast && missing.length / groupLeases.length > percent / 100;
   }
 
   #end(id: string, atMost = Infinity): number {
@@ -434,7 +434,7 @@ function touch(draft: Draft, keys: Keys, key: ByteString): void {
 /** What the next revision changes. */
 class Changes implements Draft {
   readonly made: Changed[] = [];
-  readonly keys: Map<ByteString, Kept>;
+  readonly keys: Map<ByteString, ModelEntry>;
   readonly #mod: number;
   readonly #model: StoreModel;
 

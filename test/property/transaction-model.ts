@@ -13,22 +13,22 @@ import { leaseId, revision } from "../../src/support/brand.ts";
 import type { ByteString } from "../../src/support/brand.ts";
 
 /** A key as the oracle keeps it. */
-export interface Kept {
+export interface ModelEntry {
   readonly value: Uint8Array;
   readonly mod: number;
   readonly created: number;
   readonly version: number;
   readonly lease: string | null;
 }
-export type Keys = ReadonlyMap<ByteString, Kept>;
+export type Keys = ReadonlyMap<ByteString, ModelEntry>;
 
 export const within = ({ key, end }: KeyRange, one: ByteString): boolean =>
   end === null ? one === key : key <= one && one < end;
 
-export const inOrder = (keys: Keys, range: KeyRange): readonly (readonly [ByteString, Kept])[] =>
+export const inOrder = (keys: Keys, range: KeyRange): readonly (readonly [ByteString, ModelEntry])[] =>
   [...keys].filter(([key]) => within(range, key)).toSorted(([a], [b]) => (a < b ? -1 : 1));
 
-export const entryOf = (key: ByteString, kept: Kept): Entry => ({
+export const entryOf = (key: ByteString, kept: ModelEntry): Entry => ({
   key,
   value: kept.value,
   createRevision: revision(kept.created),
@@ -59,7 +59,7 @@ function compareLeases(a: string, b: string): number {
 }
 
 /** @returns the order of `found` relative to the operand, or null if they are not comparable. */
-function difference(found: Kept | undefined, operand: Compare["operand"]): number | null {
+function difference(found: ModelEntry | undefined, operand: Compare["operand"]): number | null {
   switch (operand.type) {
     case "version":
       return (found?.version ?? 0) - operand.number;
@@ -88,7 +88,11 @@ function holds(keys: Keys, { range, result, operand }: Compare): boolean {
 
 // --- ranges ---
 
-function bySort({ sort }: RangeQuery, [a, one]: readonly [ByteString, Kept], [b, other]: readonly [ByteString, Kept]) {
+function bySort(
+  { sort }: RangeQuery,
+  [a, one]: readonly [ByteString, ModelEntry],
+  [b, other]: readonly [ByteString, ModelEntry],
+) {
   const byKey = a < b ? -1 : 1;
   const direction = sort.descending ? -1 : 1;
   switch (sort.target) {

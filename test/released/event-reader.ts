@@ -5,7 +5,7 @@ import type { IncomingMessage } from "node:http";
 import type { Json } from "./json.ts";
 
 /** Far above what any event takes, also on a busy machine. */
-const patienceMs = 20_000;
+const timeLimitMs = 20_000;
 
 export class EventReader {
   readonly #response: IncomingMessage;
@@ -42,7 +42,7 @@ export class EventReader {
     const timer = setTimeout(() => {
       this.#ended = true;
       this.#wake();
-    }, patienceMs);
+    }, timeLimitMs);
     while (this.#events.length < count && !this.#ended) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;

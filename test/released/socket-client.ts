@@ -2,7 +2,7 @@
 import type { Json } from "./json.ts";
 
 /** Far above what any message takes, also on a busy machine. */
-const patienceMs = 20_000;
+const timeLimitMs = 20_000;
 
 export class SocketClient {
   readonly #socket: WebSocket;
@@ -61,7 +61,7 @@ export class SocketClient {
     const timer = setTimeout(() => {
       isLate = true;
       this.#wake();
-    }, patienceMs);
+    }, timeLimitMs);
     while (!holds() && !isLate) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;

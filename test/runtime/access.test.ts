@@ -87,22 +87,22 @@ describe("a deployment that makes no sense", () => {
 });
 
 describe("the internal entrypoint", () => {
-  const door = (bindings: Partial<Bindings> = {}): RegionEntrypoint =>
+  const entrypoint = (bindings: Partial<Bindings> = {}): RegionEntrypoint =>
     new RegionEntrypoint(createExecutionContext(), { ...env, SYNOD_SECRET: "s3", ...bindings });
   const here = { namespace: "default", region: "wnam" };
 
   it("calls the objects of this process", async () => {
-    const told = await door().call("s3", "clock", here, "");
+    const told = await entrypoint().call("s3", "clock", here, "");
     expect(JSON.parse(told)).toMatchObject({ region: "wnam", dataCentre: "local" });
   });
 
   it.each([undefined, null, "", "wrong", 3, ["s3"]])("stays shut to %j", async (secret) => {
-    await expect(door().call(secret, "clock", here, "")).rejects.toThrow("wrong secret");
-    await expect(door().open(secret, "nowhere", here)).rejects.toThrow("wrong secret");
+    await expect(entrypoint().call(secret, "clock", here, "")).rejects.toThrow("wrong secret");
+    await expect(entrypoint().open(secret, "nowhere", here)).rejects.toThrow("wrong secret");
   });
 
   it("is not there without a secret", async () => {
-    await expect(door({ SYNOD_SECRET: "" }).call("", "clock", here, "")).rejects.toThrow(
+    await expect(entrypoint({ SYNOD_SECRET: "" }).call("", "clock", here, "")).rejects.toThrow(
       "accepts no calls of other processes",
     );
   });
@@ -117,27 +117,27 @@ describe("the internal entrypoint", () => {
     ["clock", { namespace: "default", region: "mars" }],
     ["clock", { namespace: "BAD", region: "wnam" }],
   ])("has no port %j at %j", async (port, address) => {
-    await expect(door().call("s3", port, address, "")).rejects.toThrow("no such port");
+    await expect(entrypoint().call("s3", port, address, "")).rejects.toThrow("no such port");
   });
 
   it("calls no object that another process holds", async () => {
-    await expect(door({ SYNOD_HOME: "enam" }).call("s3", "clock", here, "")).rejects.toThrow("no such port");
-    expect(await door({ SYNOD_HOME: "wnam" }).call("s3", "clock", here, "")).toContain("wnam");
+    await expect(entrypoint({ SYNOD_HOME: "enam" }).call("s3", "clock", here, "")).rejects.toThrow("no such port");
+    expect(await entrypoint({ SYNOD_HOME: "wnam" }).call("s3", "clock", here, "")).toContain("wnam");
   });
 
   it("takes no more than a message", async () => {
     for (const message of [undefined, 3, "x".repeat(8 * 1024 * 1024 + 1)]) {
-      await expect(door().call("s3", "acceptor", here, message)).rejects.toThrow("no such message");
+      await expect(entrypoint().call("s3", "acceptor", here, message)).rejects.toThrow("no such message");
     }
   });
 
   it("opens connections only between replicas, and from replicas to acceptors", async () => {
-    await expect(door().open("s3", "clock", here)).rejects.toThrow("no connections to clock");
-    await expect(door().open("s3", "client", here)).rejects.toThrow("no connections to client");
+    await expect(entrypoint().open("s3", "clock", here)).rejects.toThrow("no connections to clock");
+    await expect(entrypoint().open("s3", "client", here)).rejects.toThrow("no connections to client");
   });
 
   it("knows no HTTP", async () => {
-    expect(door().fetch().status).toBe(404);
+    expect(entrypoint().fetch().status).toBe(404);
   });
 });
 

@@ -52,7 +52,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
   const { method = "", url = "" } = request;
   const body = await textOf(request);
   const [, first = "", name = ""] = url.split("/");
-  if (first === "ports") return portsDoor(method, Number(name), response);
+  if (first === "ports") return portsRoute(method, Number(name), response);
   if (first === "control") {
     if (method === "PUT") behaviours.set(name, JSON.parse(body) as Behaviour);
     response.end(JSON.stringify(requests.get(name) ?? []));
@@ -74,7 +74,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
   response.end(says);
 }
 
-async function portsDoor(method: string, port: number, response: ServerResponse): Promise<void> {
+async function portsRoute(method: string, port: number, response: ServerResponse): Promise<void> {
   if (method === "DELETE") {
     listeners.get(port)?.close();
     listeners.delete(port);

@@ -27,7 +27,7 @@ const asked = async (
   (await fetch(`${server}/control/${target}`)).json();
 const listen = async (port = 0): Promise<number> =>
   ((await (await fetch(`${server}/ports/${port}`, { method: "PUT" })).json()) as { port: number }).port;
-const deafen = async (port: number): Promise<void> => {
+const stopListening = async (port: number): Promise<void> => {
   await fetch(`${server}/ports/${port}`, { method: "DELETE" });
 };
 
@@ -67,7 +67,7 @@ const leftOf = async (ns: string, region = "wnam"): Promise<Left> =>
   }));
 
 /** Ends the time for which the Checker waits for announced checks. */
-async function endPatience(ns: string): Promise<void> {
+async function endGracePeriod(ns: string): Promise<void> {
   await runInDurableObject(checkerOf(ns), (_, { storage }) => {
     storage.sql.exec("UPDATE checker SET armed_until = ?", Date.now() - 1);
   });
@@ -140,7 +140,7 @@ describe.concurrent("an HTTP check", () => {
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [http(target)] });
     await untilStatus(ns, "passing");
     await send("DELETE", `${ns}/services/web/i1`);
-    if (!inject("checkerLong")) await endPatience(ns);
+    if (!inject("checkerLong")) await endGracePeriod(ns);
     const left = await until(
       "nothing is left",
       async () => {
@@ -190,11 +190,11 @@ describe.concurrent("a TCP check", () => {
     const check = { kind: "tcp", host: "127.0.0.1", port, interval: 1 };
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [check] });
     expect(await untilStatus(ns, "passing")).toBe(`TCP connect 127.0.0.1:${port}: Success`);
-    await deafen(port);
+    await stopListening(port);
     await untilStatus(ns, "critical");
     await listen(port);
     await untilStatus(ns, "passing");
-    await deafen(port);
+    await stopListening(port);
   });
 });
 
@@ -227,7 +227,7 @@ async function costsOf(ns: string): Promise<Costs> {
   const cursors: SqlStorageCursor<Record<string, SqlStorageValue>>[] = [];
   const rows = () => cursors.reduce((sum, { rowsWritten }) => sum + rowsWritten, 0);
   const costs: Costs = { rows, alarms: 0, asked: [] };
-  await endPatience(ns);
+  await endGracePeriod(ns);
   await runInDurableObject(checkerOf(ns), (object) => {
     const checker = object as unknown as { ctx: DurableObjectState; env: Record<string, unknown> };
     const { storage } = checker.ctx;

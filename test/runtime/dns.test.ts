@@ -40,7 +40,7 @@ const base64url = (bytes: Uint8Array): string =>
 const post = async (bytes: Uint8Array<ArrayBuffer>, path = `${ns}/dns-query`, headers = type): Promise<Response> =>
   send("POST", path, { headers, body: bytes });
 
-interface Told {
+interface DnsJson {
   readonly Status: number;
   readonly Answer?: readonly {
     readonly name: string;
@@ -48,15 +48,15 @@ interface Told {
     readonly TTL: number;
     readonly data: string;
   }[];
-  readonly Authority?: Told["Answer"];
-  readonly Additional?: Told["Answer"];
+  readonly Authority?: DnsJson["Answer"];
+  readonly Additional?: DnsJson["Answer"];
 }
 
-const told = async (name: string, kind = "A", where = ns): Promise<Told> => {
+const told = async (name: string, kind = "A", where = ns): Promise<DnsJson> => {
   const response = await get(`${where}/dns-query?name=${name}&type=${kind}`, { accept: "application/dns-json" });
   expect(response.status).toBe(200);
   expect(response.headers.get("content-type")).toBe("application/dns-json");
-  return (await jsonIn(response)) as unknown as Told;
+  return (await jsonIn(response)) as unknown as DnsJson;
 };
 const data = async (name: string, kind = "A"): Promise<readonly string[]> =>
   ((await told(name, kind)).Answer ?? []).map((one) => one.data);

@@ -14,7 +14,7 @@ const valuesIn = ({ events }: Message): readonly unknown[] => (events as readonl
 /** Opens one socket more than a step notifies. */
 async function crowd(ns: string): Promise<readonly Socket[]> {
   const sockets: Socket[] = [];
-  for (let n = 0; n <= limits.watchSocketsToldAtOnce; n += 1) sockets.push(await Socket.open(ns, "?key=a"));
+  for (let n = 0; n <= limits.watchSocketsNotifiedAtOnce; n += 1) sockets.push(await Socket.open(ns, "?key=a"));
   return sockets;
 }
 

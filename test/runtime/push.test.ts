@@ -6,7 +6,7 @@ import { freshNamespace, get, jsonIn, postJson, problemIn, putJson, until } from
 
 const server = inject("checkedServer");
 
-interface Seen {
+interface ReceivedRequest {
   readonly method: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -14,7 +14,8 @@ interface Seen {
 
 async function target(behaviour: object) {
   const name = crypto.randomUUID();
-  const control = async (init: RequestInit = {}) => (await fetch(`${server}/control/${name}`, init)).json<Seen[]>();
+  const control = async (init: RequestInit = {}) =>
+    (await fetch(`${server}/control/${name}`, init)).json<ReceivedRequest[]>();
   await control({ method: "PUT", body: JSON.stringify({ status: 200, body: "", ...behaviour }) });
   return { url: `${server}/${name}`, seen: async () => control() };
 }

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { expectProblem, freshNamespace, get, putJson, send } from "./api.ts";
 import { Stream } from "./watching.ts";
-import type { Told } from "./watching.ts";
+import type { ServerEvent } from "./watching.ts";
 
 const instance = { address: "10.0.0.1", port: 8080, ttl: 600 };
 
@@ -13,7 +13,7 @@ async function open(path: string, lastId: string | null = null): Promise<Stream>
 }
 
 /** The next event with content. */
-async function next(stream: Stream): Promise<Told> {
+async function next(stream: Stream): Promise<ServerEvent> {
   for (;;) {
     const told = await stream.next();
     if (told === null) throw new Error("the stream has ended");

@@ -9,7 +9,7 @@ export class ClientEnd {
   readonly socket: WebSocket;
   /** Settles with the code and the reason. */
   readonly closed: Promise<readonly [number, string]>;
-  readonly #heard: unknown[] = [];
+  readonly #received: unknown[] = [];
   #isClosed = false;
   #wake: () => void = () => undefined;
 
@@ -19,7 +19,7 @@ export class ClientEnd {
     this.socket = webSocket;
     webSocket.binaryType = "arraybuffer";
     webSocket.addEventListener("message", ({ data }) => {
-      this.#heard.push(data);
+      this.#received.push(data);
       this.#wake();
     });
     this.closed = new Promise((resolve) => {
@@ -39,8 +39,8 @@ export class ClientEnd {
   /** The first unread message that matches. @throws {Error} if none can arrive any more. */
   async first(fits: (data: unknown) => boolean): Promise<unknown> {
     for (;;) {
-      const at = this.#heard.findIndex(fits);
-      if (at >= 0) return this.#heard.splice(at, 1)[0];
+      const at = this.#received.findIndex(fits);
+      if (at >= 0) return this.#received.splice(at, 1)[0];
       if (this.#isClosed) throw new Error("the socket is closed");
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -50,6 +50,6 @@ export class ClientEnd {
 
   /** The number of unread messages that match. */
   count(fits: (data: unknown) => boolean): number {
-    return this.#heard.filter(fits).length;
+    return this.#received.filter(fits).length;
   }
 }

@@ -127,7 +127,7 @@ describe("a WebSocket at /watch", () => {
   it("tells many sockets, each all of it, and before it says that it has", async () => {
     const ns = freshNamespace();
     const sockets: Socket[] = [];
-    for (let n = 0; n <= limits.watchSocketsToldAtOnce; n += 1) sockets.push(await Socket.open(ns, "?key=a"));
+    for (let n = 0; n <= limits.watchSocketsNotifiedAtOnce; n += 1) sockets.push(await Socket.open(ns, "?key=a"));
     for (const value of ["1", "2", "3"]) await put(`${ns}/kv/a`, value);
     const last = sockets.at(-1) as Socket;
     last.send({ type: "progress" });

@@ -6,12 +6,12 @@ import { eventStream } from "../../workers/http/event-stream.ts";
 import { told } from "../../workers/api/watch/watch-events.ts";
 import { expectProblem, freshNamespace, get, jsonIn, put, send } from "./api.ts";
 import { compact, removeRange, Stream, transact } from "./watching.ts";
-import type { Told } from "./watching.ts";
+import type { ServerEvent } from "./watching.ts";
 import { contextWith } from "./contexts.ts";
 
 const remove = async (ns: string, key: string): Promise<Response> => send("DELETE", `${ns}/kv/${key}`);
-const eventsIn = ({ data }: Told) => data["events"] as readonly Readonly<Record<string, unknown>>[];
-const keysIn = (told: Told): readonly string[] => eventsIn(told).map(({ key }) => String(key));
+const eventsIn = ({ data }: ServerEvent) => data["events"] as readonly Readonly<Record<string, unknown>>[];
+const keysIn = (told: ServerEvent): readonly string[] => eventsIn(told).map(({ key }) => String(key));
 
 afterEach(async () => {
   // This also ends the requests that still wait at replicas.
@@ -97,9 +97,9 @@ describe("GET /watch", () => {
     const ns = freshNamespace();
     for (const key of ["c", "b/2", "b", "b/1", "a"]) await put(`${ns}/kv/${key}`, "x");
     const stream = await Stream.open(ns, `?revision=1&${query}`);
-    const heard: string[] = [];
-    while (heard.length < keys.length) heard.push(...keysIn(await stream.changes()));
-    expect(heard.toSorted()).toEqual(keys);
+    const received: string[] = [];
+    while (received.length < keys.length) received.push(...keysIn(await stream.changes()));
+    expect(received.toSorted()).toEqual(keys);
     // No other event may arrive before this one.
     await put(`${ns}/kv/${keys[0]}`, "last");
     expect(eventsIn(await stream.changes())).toMatchObject([{ key: keys[0], value: "last" }]);

@@ -9,7 +9,7 @@ import { askReplicas } from "../../workers/replicas/replicas.ts";
 import { ClientEnd, upgrade } from "./sockets.ts";
 import { contextWith } from "./contexts.ts";
 
-export interface Told {
+export interface ServerEvent {
   readonly event: string;
   readonly id: string | null;
   readonly data: Readonly<Record<string, unknown>>;
@@ -36,7 +36,7 @@ export class Stream {
   }
 
   /** The next event; comments are skipped. Null: the stream has ended. */
-  async next(): Promise<Told | null> {
+  async next(): Promise<ServerEvent | null> {
     for (;;) {
       const end = this.#text.indexOf("\n\n");
       if (end < 0) {
@@ -52,12 +52,12 @@ export class Stream {
       const [event, id, data] = [field("event"), field("id"), field("data")];
       if (event === null || data === null) continue;
       this.lastId = id ?? this.lastId;
-      return { event, id, data: JSON.parse(data) as Told["data"] };
+      return { event, id, data: JSON.parse(data) as ServerEvent["data"] };
     }
   }
 
   /** The next `changes`. */
-  async changes(): Promise<Told> {
+  async changes(): Promise<ServerEvent> {
     for (;;) {
       const told = await this.next();
       if (told === null) throw new Error("the stream has ended");

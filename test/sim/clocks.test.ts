@@ -7,10 +7,10 @@ import { leaseId } from "../../src/support/brand.ts";
 import { utf8 } from "../../src/support/bytes.ts";
 import { userKey } from "../../src/store/key-space.ts";
 import type { Outcome } from "../../src/store/command.ts";
-import { Desk } from "./actors/desk.ts";
+import { Driver } from "./actors/driver.ts";
 import { Cluster } from "./cluster.ts";
 import type { Tuning } from "./nodes/replica-instance.ts";
-import { fairWeather } from "./swarm.ts";
+import { faultFree } from "./swarm.ts";
 import { World } from "./world.ts";
 
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
@@ -19,13 +19,13 @@ const lease = leaseId("7");
 class Town {
   readonly world = new World(1);
   readonly cluster: Cluster;
-  readonly desk: Desk;
+  readonly driver: Driver;
   #keys = 0;
 
-  constructor(regions: readonly string[] = fairWeather.regions, tuning: Tuning = {}) {
-    const nobody = { acceptorTurned: () => undefined, replicaTurned: () => undefined };
-    this.cluster = new Cluster(this.world, { ...fairWeather, regions }, tuning, nobody);
-    this.desk = new Desk(this.cluster);
+  constructor(regions: readonly string[] = faultFree.regions, tuning: Tuning = {}) {
+    const noObserver = { onAcceptorStep: () => undefined, onReplicaStep: () => undefined };
+    this.cluster = new Cluster(this.world, { ...faultFree, regions }, tuning, noObserver);
+    this.driver = new Driver(this.cluster);
   }
 
   /** Lets time pass until this is done. */
@@ -49,17 +49,17 @@ class Town {
     const since = this.world.now;
     const key = userKey(utf8(`k${this.#keys}`));
     const operation = { type: "put", key, value: utf8("v"), condition: { type: "always" } } as const;
-    const outcome = await this.wait(this.desk.write("c", operation, { region }));
+    const outcome = await this.wait(this.driver.write("c", operation, { region }));
     return { type: outcome?.type ?? null, tookMs: this.world.now - since };
   }
 
   async grant(region: string, ttlMs: number): Promise<void> {
-    const outcome = await this.wait(this.desk.write("c", { type: "grant", lease, ttlMs }, { region }));
+    const outcome = await this.wait(this.driver.write("c", { type: "grant", lease, ttlMs }, { region }));
     expect(outcome?.type).toBe("granted");
   }
 
   async renew(region: string): Promise<Outcome["type"] | null> {
-    return (await this.wait(this.desk.write("c", { type: "renew", lease }, { region })))?.type ?? null;
+    return (await this.wait(this.driver.write("c", { type: "renew", lease }, { region })))?.type ?? null;
   }
 
   /** Commands in the log that were to end leases. */
@@ -123,7 +123,7 @@ describe("a leader whose clock is wrong", () => {
     const { clock } = town.cluster.replica("wnam");
     clock.step(ms);
     town.world.after(100, () => clock.step(-ms));
-    for (const region of ["wnam", "wnam", "wnam", ...fairWeather.regions]) {
+    for (const region of ["wnam", "wnam", "wnam", ...faultFree.regions]) {
       const { type, tookMs } = await town.put(region);
       expect(type).toBe("put");
       expect(tookMs).toBeLessThan(500);

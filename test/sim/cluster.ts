@@ -1,20 +1,20 @@
 /** A simulated cluster: acceptors, replicas and gateways of some regions, wired through the simulated network. */
 import { Network } from "./network.ts";
 import { AcceptorNode } from "./nodes/acceptor-node.ts";
-import type { AcceptorTurn } from "./nodes/acceptor-node.ts";
+import type { AcceptorStepRecord } from "./nodes/acceptor-node.ts";
 import { GatewayNode } from "./nodes/gateway-node.ts";
 import type { Tuning } from "./nodes/replica-instance.ts";
 import { ReplicaNode } from "./nodes/replica-node.ts";
-import type { ReplicaTurn } from "./nodes/replica-node.ts";
+import type { ReplicaStepRecord } from "./nodes/replica-node.ts";
 import type { Swarm } from "./swarm.ts";
 import type { World } from "./world.ts";
 
 /** Hooks through which the checkers observe the nodes. */
 export interface Watchers {
   /** An acceptor has handled a message, and its writes are durable. Also called for a zombie's answer. */
-  acceptorTurned(turn: AcceptorTurn): void;
+  onAcceptorStep(turn: AcceptorStepRecord): void;
   /** The writes of a replica's step are durable. */
-  replicaTurned(turn: ReplicaTurn): void;
+  onReplicaStep(turn: ReplicaStepRecord): void;
 }
 
 export class Cluster {
@@ -33,7 +33,7 @@ export class Cluster {
     this.swarm = swarm;
     this.regions = regions;
     this.#watchers = watchers;
-    this.network = new Network(world, regions, swarm.weather);
+    this.network = new Network(world, regions, swarm.networkConditions);
     const each = <T>(make: (region: string) => T): ReadonlyMap<string, T> =>
       new Map(regions.map((region) => [region, make(region)]));
     const wires = {
@@ -41,10 +41,10 @@ export class Cluster {
       peer: this.#toReplica.bind(this),
     };
     this.acceptors = each(
-      (region) => new AcceptorNode(world, region, swarm.confirmMs, (turn) => this.#watchers.acceptorTurned(turn)),
+      (region) => new AcceptorNode(world, region, swarm.confirmMs, (turn) => this.#watchers.onAcceptorStep(turn)),
     );
     this.replicas = each(
-      (region) => new ReplicaNode(world, region, swarm, wires, tuning, (turn) => this.#watchers.replicaTurned(turn)),
+      (region) => new ReplicaNode(world, region, swarm, wires, tuning, (turn) => this.#watchers.onReplicaStep(turn)),
     );
     this.gateways = each(
       (region) =>

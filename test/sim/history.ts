@@ -4,7 +4,7 @@ import type { Condition, Outcome } from "../../src/store/command.ts";
 import type { Decided } from "../../src/wire/decision-value.ts";
 
 /** A request of a client to the store. */
-export type Asked =
+export type StoreRequest =
   | { readonly type: "get"; readonly key: string }
   | { readonly type: "list" }
   | { readonly type: "put"; readonly key: string; readonly value: string; readonly condition: Condition }
@@ -12,7 +12,7 @@ export type Asked =
 
 export interface Operation {
   readonly client: string;
-  readonly asked: Asked;
+  readonly asked: StoreRequest;
   /** Null for writes. */
   readonly consistency: Consistency | null;
   /** The command's id with its fingerprint. Null for reads. */

@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { faultNames } from "./faults/all.ts";
 import { run } from "./run.ts";
 import { runServices } from "./services/run.ts";
-import { clockModes, fairWeather } from "./swarm.ts";
+import { clockModes, faultFree } from "./swarm.ts";
 import type { ClockMode } from "./swarm.ts";
 
 interface Plan {
@@ -111,7 +111,7 @@ async function main(plan: Plan): Promise<number> {
         api: plan.api,
         jobs: plan.jobs,
         ...(plan.clocks === undefined ? {} : { clocks: plan.clocks }),
-        ...(plan.fault === undefined ? {} : { swarm: { ...fairWeather, faults: new Set([plan.fault]) } }),
+        ...(plan.fault === undefined ? {} : { swarm: { ...faultFree, faults: new Set([plan.fault]) } }),
         ...(plan.trace ? { trace: say } : {}),
       });
       const { counts, events, simulatedMs, slots, operations, answered } = result;

@@ -7,21 +7,22 @@ import type { World } from "./world.ts";
 
 export class Network {
   readonly #world: World;
-  readonly #weather: NetworkConditions;
+  readonly #networkConditions: NetworkConditions;
   /** One-way delay in ms, by `from>to`. */
   readonly #delays = new Map<string, number>();
   readonly #cuts = new Set<string>();
   readonly #slow = new Map<string, number>();
   #calm = false;
 
-  constructor(world: World, regions: readonly string[], weather: NetworkConditions) {
+  constructor(world: World, regions: readonly string[], networkConditions: NetworkConditions) {
     this.#world = world;
-    this.#weather = weather;
+    this.#networkConditions = networkConditions;
     for (const from of regions) {
       for (const to of regions) {
         const back = this.#delays.get(`${to}>${from}`);
         // The two directions of a link have similar delays.
-        const ms = back === undefined ? weather.delayMs * world.between(0.3, 1.7) : back * world.between(0.8, 1.2);
+        const ms =
+          back === undefined ? networkConditions.delayMs * world.between(0.3, 1.7) : back * world.between(0.8, 1.2);
         this.#delays.set(`${from}>${to}`, from === to ? 0 : ms);
       }
     }
@@ -61,9 +62,9 @@ export class Network {
   carry(from: string, to: string, deliver: () => void, once = false): void {
     const world = this.#world;
     if (this.#cuts.has(`${from}>${to}`)) return world.count("blocked");
-    if (!this.#calm && world.chance(this.#weather.loss)) return world.count("lost");
+    if (!this.#calm && world.chance(this.#networkConditions.loss)) return world.count("lost");
     world.after(this.#travelMs(from, to), deliver);
-    if (!once && !this.#calm && world.chance(this.#weather.duplication)) {
+    if (!once && !this.#calm && world.chance(this.#networkConditions.duplication)) {
       world.count("duplicated");
       world.after(this.#travelMs(from, to), deliver);
     }
@@ -71,7 +72,7 @@ export class Network {
 
   #travelMs(from: string, to: string): number {
     const factor = Math.max(this.#slow.get(from) ?? 1, this.#slow.get(to) ?? 1);
-    const jitter = this.#world.random.next() * (this.#calm ? 1 : this.#weather.jitterMs);
+    const jitter = this.#world.random.next() * (this.#calm ? 1 : this.#networkConditions.jitterMs);
     return ((this.#delays.get(`${from}>${to}`) ?? 0) + jitter) * factor;
   }
 }

@@ -7,7 +7,7 @@ import type { PlacementRule } from "../../src/replica/leader-placement.ts";
 import { utf8 } from "../../src/support/bytes.ts";
 import { userKey } from "../../src/store/key-space.ts";
 import { Accounts } from "./actors/accounts.ts";
-import { ApiDesk } from "./actors/api-desk.ts";
+import { ApiDriver } from "./actors/api-driver.ts";
 import { ApiLeaseHolders } from "./actors/api-lease-holders.ts";
 import { ApiLockers } from "./actors/api-lockers.ts";
 import { ApiOperators } from "./actors/api-operators.ts";
@@ -19,23 +19,23 @@ import { ApiWriters } from "./actors/api-writers.ts";
 import { Compactor } from "./actors/compactor.ts";
 import { Crowds } from "./actors/crowds.ts";
 import { Deciders } from "./actors/deciders.ts";
-import { Desk } from "./actors/desk.ts";
+import { Driver } from "./actors/driver.ts";
 import { Instances } from "./actors/instances.ts";
 import { KeyClients } from "./actors/key-clients.ts";
 import { LeaseHolders } from "./actors/lease-holders.ts";
 import { LockHolders } from "./actors/lock-holders.ts";
 import { Pipelines } from "./actors/pipelines.ts";
 import { Registrants } from "./actors/registrants.ts";
-import { RegistryAskers } from "./actors/registry-askers.ts";
-import { RegistryDesk } from "./actors/registry-desk.ts";
-import { Tinkerers } from "./actors/tinkerers.ts";
+import { RegistryReaders } from "./actors/registry-readers.ts";
+import { RegistryDriver } from "./actors/registry-driver.ts";
+import { TransactionClients } from "./actors/transaction-clients.ts";
 import { Watchers } from "./actors/watchers.ts";
 import { checkers } from "./checkers/all.ts";
-import type { Checker, Scene } from "./checkers/checker.ts";
+import type { Checker, RunState } from "./checkers/checker.ts";
 import { violated } from "./checkers/checker.ts";
 import { ChosenLog } from "./checkers/chosen-log.ts";
 import { Cluster } from "./cluster.ts";
-import { brew, faultNames, heal, strike } from "./faults/all.ts";
+import { enableFaults, faultNames, heal, injectFault } from "./faults/all.ts";
 import { setClocks } from "./faults/clocks.ts";
 import { digestAtOnce, drawUuids } from "./http.ts";
 import { simulateJobs } from "./jobs/run.ts";
@@ -66,7 +66,7 @@ const soon: Tuning = {
 
 /** Initialization needs all acceptors, so the run starts without faults. */
 const quietMs = 500;
-const stormMs = 20_000;
+const faultPhaseMs = 20_000;
 /** The time after the fault phase until requests must succeed again. */
 const recoveryMs = 8_000;
 /** How long clients send requests after that. */
@@ -75,7 +75,7 @@ const healthyMs = 7_000;
 const restMs = 10_000;
 
 /** Moves leadership as often as possible: after any four commands of which three came from one other region. */
-const restless: PlacementRule = { windowMs: 200, commands: 4, share: 0.75, restMs: 0 };
+const eagerPlacement: PlacementRule = { windowMs: 200, commands: 4, share: 0.75, restMs: 0 };
 
 export interface RunOptions {
   readonly seed: number;
@@ -123,19 +123,19 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   const world = new World(options.seed, options.trace ?? null);
   const swarm = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
   const judges = new Judges();
-  const tuning = options.placement === true ? { ...soon, placement: restless } : soon;
+  const tuning = options.placement === true ? { ...soon, placement: eagerPlacement } : soon;
   const cluster = new Cluster(world, swarm, tuning, {
-    acceptorTurned: (turn) => judges.each((checker) => checker.acceptorTurned?.(turn)),
-    replicaTurned: (turn) => judges.each((checker) => checker.replicaTurned?.(turn)),
+    onAcceptorStep: (turn) => judges.each((checker) => checker.onAcceptorStep?.(turn)),
+    onReplicaStep: (turn) => judges.each((checker) => checker.onReplicaStep?.(turn)),
   });
   setClocks(cluster);
   let healthyFrom = Infinity;
-  const desk = new Desk(cluster);
-  const registry = new RegistryDesk(desk, options.seed);
-  const api = new ApiDesk(desk, options.seed);
+  const driver = new Driver(cluster);
+  const registry = new RegistryDriver(driver, options.seed);
+  const api = new ApiDriver(driver, options.seed);
   // Clients of the public API replace most other clients, because they do the same through the routes.
   const others = (count: number): number => (options.api === true ? 0 : count);
-  const scene: Scene = {
+  const runState: RunState = {
     cluster,
     chosen: new ChosenLog(world, swarm.regions.length),
     keys: new KeyClients(cluster, others(swarm.clients)),
@@ -143,10 +143,10 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     decisions: new Deciders(cluster),
     instances: new Instances(cluster, others(3)),
     pipelines: new Pipelines(cluster, others(2)),
-    desk,
-    leaseHolders: new LeaseHolders(desk, others(2)),
-    lockHolders: new LockHolders(desk, others(3)),
-    watchers: new Watchers(desk, others(2), 2),
+    driver,
+    leaseHolders: new LeaseHolders(driver, others(2)),
+    lockHolders: new LockHolders(driver, others(3)),
+    watchers: new Watchers(driver, others(2), 2),
     registry,
     api,
     history: keptHistory,
@@ -154,10 +154,10 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     keptSlots,
     healthyFrom: () => healthyFrom,
   };
-  new Accounts(desk, others(2));
-  new Tinkerers(desk, others(1));
-  new Compactor(desk);
-  const askers = options.registry === true ? new RegistryAskers(registry, 2, 3) : null;
+  new Accounts(driver, others(2));
+  new TransactionClients(driver, others(1));
+  new Compactor(driver);
+  const readers = options.registry === true ? new RegistryReaders(registry, 2, 3) : null;
   if (options.registry === true) new Registrants(registry, 3);
   if (options.api === true) {
     new ApiWriters(api, 3);
@@ -169,8 +169,8 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     new ApiWatchers(api, 1);
     new ApiPipeliners(api, 1);
   }
-  if (options.crowds === true) scene.crowds.start();
-  judges.take(scene);
+  if (options.crowds === true) runState.crowds.start();
+  judges.take(runState);
   let events = 0;
   const pass = async (ms: number): Promise<void> => {
     events += await world.run(ms);
@@ -178,37 +178,37 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   };
 
   await pass(quietMs);
-  brew(cluster);
-  for (const end = world.now + stormMs; world.now < end;) {
+  enableFaults(cluster);
+  for (const end = world.now + faultPhaseMs; world.now < end;) {
     await pass(world.between(50, 1_500));
-    strike(cluster);
+    injectFault(cluster);
   }
   heal(cluster);
   healthyFrom = world.now + recoveryMs;
   await pass(recoveryMs + healthyMs);
-  scene.keys.stop();
-  scene.crowds.stop();
-  scene.decisions.stop();
-  scene.pipelines.stop();
-  desk.stop();
+  runState.keys.stop();
+  runState.crowds.stop();
+  runState.decisions.stop();
+  runState.pipelines.stop();
+  driver.stop();
   await pass(restMs);
-  scene.instances.stop();
-  scene.watchers.stop();
-  askers?.stop();
-  await wakeAll(scene, pass);
+  runState.instances.stop();
+  runState.watchers.stop();
+  readers?.stop();
+  await wakeAll(runState, pass);
   // Unrevoked leases may still expire. The run ends when the log has stopped growing.
-  for (let slots = -1; slots !== scene.chosen.slots;) {
-    ({ slots } = scene.chosen);
+  for (let slots = -1; slots !== runState.chosen.slots;) {
+    ({ slots } = runState.chosen);
     await pass(2_000);
   }
   judges.each((checker) => checker.end?.());
-  const { history } = scene.keys;
+  const { history } = runState.keys;
   return {
     traceHash: world.traceHash,
     events,
     simulatedMs: world.now - world.began,
     counts: { ...world.counts },
-    slots: scene.chosen.slots,
+    slots: runState.chosen.slots,
     operations: history.length,
     answered: history.filter((op) => op.reply !== null).length,
   };
@@ -218,8 +218,8 @@ async function simulate(options: RunOptions): Promise<RunResult> {
 class Judges {
   readonly #checkers: (readonly [string, Checker])[] = [];
 
-  take(scene: Scene): void {
-    for (const [name, checkerOf] of Object.entries(checkers)) this.#checkers.push([name, checkerOf(scene)]);
+  take(runState: RunState): void {
+    for (const [name, checkerOf] of Object.entries(checkers)) this.#checkers.push([name, checkerOf(runState)]);
   }
 
   /** @throws {Error} the checker's error, with the checker's name inserted after the rule id. */
@@ -239,7 +239,7 @@ class Judges {
 }
 
 /** Sends a read to every replica, so that idle replicas must catch up. */
-async function wakeAll({ cluster }: Scene, pass: (ms: number) => Promise<void>): Promise<void> {
+async function wakeAll({ cluster }: RunState, pass: (ms: number) => Promise<void>): Promise<void> {
   const silent = new Set(cluster.regions);
   const query = { type: "get", key: userKey(utf8("k0")) } as const;
   for (const node of cluster.replicas.values()) {

@@ -28,7 +28,7 @@ export type ClockMode = (typeof clockModes)[number];
 
 export interface Swarm {
   readonly regions: readonly string[];
-  readonly weather: NetworkConditions;
+  readonly networkConditions: NetworkConditions;
   readonly clocks: ClockMode;
   /** Names of the enabled faults. */
   readonly faults: ReadonlySet<string>;
@@ -45,7 +45,7 @@ export interface Swarm {
 
 /** @param given overrides the seed's clock mode. */
 export function drawSwarm(world: World, faultNames: readonly string[], given?: ClockMode): Swarm {
-  const weather = {
+  const networkConditions = {
     loss: world.pick([0, 0, 0.02, 0.1, 0.2]),
     duplication: world.pick([0, 0.05, 0.3]),
     delayMs: world.pick([1, 10, 40, 100]),
@@ -62,7 +62,7 @@ export function drawSwarm(world: World, faultNames: readonly string[], given?: C
   }
   return {
     regions: world.chance(0.8) ? ["wnam", "enam", "weur"] : ["wnam", "enam", "weur", "eeur", "oc"],
-    weather,
+    networkConditions,
     clocks,
     faults,
     confirmMs: world.pick([0, 0, 5, 40]),
@@ -74,9 +74,9 @@ export function drawSwarm(world: World, faultNames: readonly string[], given?: C
 }
 
 /** A run without faults. */
-export const fairWeather: Swarm = {
+export const faultFree: Swarm = {
   regions: ["wnam", "enam", "weur"],
-  weather: { loss: 0, duplication: 0, delayMs: 10, jitterMs: 1 },
+  networkConditions: { loss: 0, duplication: 0, delayMs: 10, jitterMs: 1 },
   clocks: "true",
   faults: new Set(),
   confirmMs: 0,
@@ -88,7 +88,7 @@ export const fairWeather: Swarm = {
 
 /** A run without faults, with distant regions. */
 export const farRegions: Swarm = {
-  ...fairWeather,
+  ...faultFree,
   regions: ["wnam", "enam", "weur", "eeur", "oc"],
-  weather: { ...fairWeather.weather, delayMs: 100, jitterMs: 50 },
+  networkConditions: { ...faultFree.networkConditions, delayMs: 100, jitterMs: 50 },
 };

@@ -1,17 +1,17 @@
 /**
  * A rolling upgrade in simulated clusters, while regions, links and disks fail. Replicas of the previous version are the
- * current code behind a `Dialect` that reports the oldest semantics. The votes show which forms the log contains.
+ * current code behind a `WireVersion` that reports the oldest semantics. The votes show which forms the log contains.
  */
 import { expect, it } from "vitest";
 import { oldestSemantics } from "../../src/store/command.ts";
-import { ApiDesk } from "./actors/api-desk.ts";
-import { Desk } from "./actors/desk.ts";
+import { ApiDriver } from "./actors/api-driver.ts";
+import { Driver } from "./actors/driver.ts";
 import { violated } from "./checkers/checker.ts";
 import { Cluster } from "./cluster.ts";
-import { brew, heal, strike } from "./faults/all.ts";
+import { enableFaults, heal, injectFault } from "./faults/all.ts";
 import { digestAtOnce } from "./http.ts";
-import type { AcceptorTurn } from "./nodes/acceptor-node.ts";
-import { fairWeather } from "./swarm.ts";
+import type { AcceptorStepRecord } from "./nodes/acceptor-node.ts";
+import { faultFree } from "./swarm.ts";
 import { World } from "./world.ts";
 
 const faults = ["cut-link", "isolate", "region-down", "evict-replica", "restart-gateway", "failing-disk"];
@@ -26,7 +26,7 @@ const registration = {
 it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade (seed %i)", async (seed, test) => {
   test.onTestFinished(digestAtOnce());
   const world = new World(seed);
-  const acceptorTurned = ({ request }: AcceptorTurn): void => {
+  const onAcceptorStep = ({ request }: AcceptorStepRecord): void => {
     if (request.type !== "protocol" || request.body.type !== "accept") return;
     if (request.body.value.startsWith(`[${oldestSemantics},`)) return;
     if (old.length > 0) violated("L10", `slot ${request.body.slot} has a form that ${old[0]?.region} cannot apply`);
@@ -34,19 +34,19 @@ it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade 
   };
   const cluster = new Cluster(
     world,
-    { ...fairWeather, faults: new Set(faults) },
+    { ...faultFree, faults: new Set(faults) },
     {},
-    { acceptorTurned, replicaTurned() {} },
+    { onAcceptorStep, onReplicaStep() {} },
   );
   const old = [...cluster.replicas.values()];
-  for (const { dialect } of old) dialect.previous = true;
+  for (const { wireVersion } of old) wireVersion.previous = true;
 
-  const desk = new Desk(cluster);
-  const api = new ApiDesk(desk, seed);
+  const driver = new Driver(cluster);
+  const api = new ApiDriver(driver, seed);
   const registered: string[] = [];
   for (const client of ["a", "b", "c"]) {
-    desk.begin(async () => {
-      for (let count = 0; desk.running; count += 1) {
+    driver.begin(async () => {
+      for (let count = 0; driver.running; count += 1) {
         const key = `${client}${count}`;
         const { status } = await api.call(client, {
           method: "PUT",
@@ -55,36 +55,36 @@ it.for([1, 2, 3])("[L4] [L10] new forms are written only after the last upgrade 
           key,
         });
         if (status === 201) registered.push(key);
-        await desk.pause(700);
+        await driver.pause(700);
       }
     });
   }
 
   await world.run(3_000);
-  brew(cluster);
+  enableFaults(cluster);
   let beforeLastUpgrade = 0;
   while (old.length > 0) {
     for (let second = 0; second < 5; second += 1) {
-      strike(cluster);
+      injectFault(cluster);
       await world.run(1_000);
     }
     beforeLastUpgrade = registered.length;
     const next = world.pick(old);
     old.splice(old.indexOf(next), 1);
-    next.dialect.previous = false;
+    next.wireVersion.previous = false;
     if (next.up) next.restart();
   }
   heal(cluster);
   await world.run(10_000);
-  desk.stop();
+  driver.stop();
   await world.run(20_000);
 
   expect(beforeLastUpgrade).toBeGreaterThan(0);
   expect(world.counts["new-form"]).toBeGreaterThan(0);
   const lookups: string[] = [];
   for (const gateway of cluster.gateways.values()) {
-    gateway.fetch(new Request("http://synod/services/web"), (heard) =>
-      lookups.push(heard?.type === "answer" ? heard.answer.text : "{}"),
+    gateway.fetch(new Request("http://synod/services/web"), (received) =>
+      lookups.push(received?.type === "answer" ? received.answer.text : "{}"),
     );
   }
   await world.run(10_000);

@@ -10,7 +10,7 @@ const theirs = '{"v":2,';
 const withOldestSemantics = (message: string): string =>
   message.replace(/"knows":\d+/, '"knows":1').replace(/"semantics":\d+,/, "");
 
-export class Dialect {
+export class WireVersion {
   /** Runs the next version. */
   next = false;
   /** Runs the previous version: it reports the oldest semantics, and learns of no newer ones. */

@@ -1,5 +1,5 @@
 /** Preloaded (`node --import ./test/time/twin-hook.ts`): puts the mistake of the twin named in the environment into its file. */
-import { byUrl, requireApplied, putIn } from "../twins/put-in.ts";
+import { byUrl, requireApplied, putIn } from "../twins/apply-edits.ts";
 import { twins } from "./twins.ts";
 
 const twin = twins.find(({ name }) => name === process.env["SYNOD_TIME_TWIN"]);

@@ -1,6 +1,6 @@
 /** The twin that this process is to run with: named by an environment variable, looked up in the catalogue. */
 import { catalogue, harmless } from "./catalogue/all.ts";
-import { byUrl } from "./put-in.ts";
+import { byUrl } from "./apply-edits.ts";
 import { editsOf } from "./twin.ts";
 import type { Edit, Twin } from "./twin.ts";
 

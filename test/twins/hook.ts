@@ -3,6 +3,6 @@
  * with an error when the text to replace is not there exactly once, or when the file was never loaded.
  */
 import { editsByUrl } from "./chosen.ts";
-import { requireApplied, putIn } from "./put-in.ts";
+import { requireApplied, putIn } from "./apply-edits.ts";
 
 requireApplied(putIn(editsByUrl()));

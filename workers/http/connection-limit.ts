@@ -5,7 +5,7 @@
  */
 export interface CountedConnection {
   /** The client has sent something. */
-  readonly heard: () => void;
+  readonly markActive: () => void;
   readonly leave: () => void;
 }
 
@@ -25,7 +25,7 @@ export class ConnectionLimit {
       end();
     }
     const place: CountedConnection = {
-      heard: () => {
+      markActive: () => {
         if (this.#taken.delete(place)) this.#taken.set(place, giveWay);
       },
       leave: () => void this.#taken.delete(place),

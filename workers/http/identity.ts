@@ -12,7 +12,7 @@ import type { Random } from "../../src/support/random.ts";
 import { Problem } from "./problems.ts";
 
 /** The parts of a request that distinguish it from others. */
-export interface Asked {
+export interface RequestParts {
   readonly method: string;
   /** The resource's path in its canonical form. */
   readonly path: string;
@@ -52,7 +52,7 @@ export interface WriteIdentity {
 }
 
 /** @throws {Problem} if one of the headers is invalid. */
-export async function identityOf(headers: Headers, random: Random, asked: Asked): Promise<WriteIdentity> {
+export async function identityOf(headers: Headers, random: Random, asked: RequestParts): Promise<WriteIdentity> {
   const key = idempotencyKey(headers);
   const order = orderOf(headers);
   const ordered = order === null ? {} : { order };
@@ -67,7 +67,7 @@ export const freshIdentity = (random: Random): WriteIdentity => ({ id: idOf.fres
 /**
  * The identity of one of several operations in a request. With an idempotency key, a retry finds the outcome of each.
  */
-export async function partIdentity(key: string | null, random: Random, index: number, asked: Asked) {
+export async function partIdentity(key: string | null, random: Random, index: number, asked: RequestParts) {
   if (key === null) return freshIdentity(random);
   return { id: idOf.part(key, index), fingerprint: await fingerprintOf(asked) };
 }
@@ -107,7 +107,7 @@ function orderOf(headers: Headers): Order | null {
 }
 
 /** The lengths are included, so two different requests never give the same bytes. */
-async function fingerprintOf({ method, path, condition, guard, body }: Asked): Promise<string> {
+async function fingerprintOf({ method, path, condition, guard, body }: RequestParts): Promise<string> {
   const held = guard === undefined ? [] : [guard.queue, guard.token];
   const head = utf8(JSON.stringify([method, path, condition, body.length, ...held]));
   const all = new Uint8Array(head.length + body.length);

@@ -86,7 +86,7 @@ const kinds = {
 export type ProblemCode = keyof typeof kinds;
 export const problemCodes = Object.keys(kinds) as readonly ProblemCode[];
 
-interface Particulars {
+interface ProblemOptions {
   /** The outcome of a write. Left out if nothing has left the gateway. */
   readonly outcome?: WriteOutcome;
   readonly headers?: Readonly<Record<string, string>>;
@@ -97,10 +97,10 @@ interface Particulars {
 export class Problem extends Error {
   override readonly name = "Problem";
   readonly code: ProblemCode;
-  readonly particulars: Particulars;
+  readonly particulars: ProblemOptions;
 
   /** @param detail tells the user what is wrong with this request. */
-  constructor(code: ProblemCode, detail: string, particulars: Particulars = {}) {
+  constructor(code: ProblemCode, detail: string, particulars: ProblemOptions = {}) {
     super(detail);
     this.code = code;
     this.particulars = particulars;

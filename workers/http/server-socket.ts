@@ -47,7 +47,7 @@ export function answerSocket(
   server.addEventListener("message", ({ data }) => {
     // Called first, because the handler may need the time of arrival.
     if (!ended) conversation.take(data);
-    place.heard();
+    place.markActive();
   });
   // The runtime answers close frames by itself.
   server.addEventListener("close", leave);

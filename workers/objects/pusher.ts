@@ -6,7 +6,7 @@
 import { limits } from "../../src/support/limits.ts";
 import type { Random } from "../../src/support/random.ts";
 import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
-import type { JobAnswer, JobCommand, Report, Said } from "../../src/store/jobs/commands.ts";
+import type { JobAnswer, JobCommand, Report, AttemptUpdate } from "../../src/store/jobs/commands.ts";
 import { dataKey, recordKey, settingsKey } from "../../src/store/jobs/keys.ts";
 import { readJob, readSettings, storedText } from "../../src/store/jobs/record.ts";
 import type { Push } from "../../src/store/jobs/record.ts";
@@ -24,7 +24,7 @@ export interface PushPlatform {
   follows(): boolean;
   /** Asks this replica, after the current step. */
   ask(request: ClientRequest): Promise<ClientReply>;
-  deliver(push: Push, job: FoundJob, stop: AbortSignal): Promise<Said>;
+  deliver(push: Push, job: FoundJob, stop: AbortSignal): Promise<AttemptUpdate>;
   /** Calls `then` after `ms`. @returns a function that cancels the call. */
   after(ms: number, then: () => void): () => void;
   /** Sets the durable alarm, unless an earlier one is set. */
@@ -100,7 +100,7 @@ export class Pusher {
   }
 
   /** Releases the job if this replica has not applied the claim, or if the job or its queue has changed since. */
-  async #deliver({ queue, job, token }: Attempt, stop: AbortSignal): Promise<Said> {
+  async #deliver({ queue, job, token }: Attempt, stop: AbortSignal): Promise<AttemptUpdate> {
     const { store } = this.#platform;
     const [settings, entry, apart] = [settingsKey(queue), recordKey(queue, job), dataKey(queue, job)].map(
       (key) => store.get(key)?.value,

@@ -116,9 +116,9 @@ export class Replica extends DurableObject<Bindings> {
   /** Accepts a WebSocket from the gateway: `/watch/{namespace}/{region}?` and the encoded watch. */
   override fetch(request: Request): Response {
     const { pathname, search } = new URL(request.url);
-    const [, door, namespace = "", region = ""] = pathname.split("/");
+    const [, route, namespace = "", region = ""] = pathname.split("/");
     const decoded = decodeClientRequest(decodeURIComponent(search.slice(1)));
-    if (door !== "watch" || !isLocationHint(region) || !decoded.ok || decoded.body.type !== "watch") {
+    if (route !== "watch" || !isLocationHint(region) || !decoded.ok || decoded.body.type !== "watch") {
       return new Response("not understood", { status: 400 });
     }
     const address = { namespace, region };
@@ -209,7 +209,7 @@ export class Replica extends DurableObject<Bindings> {
     this.#executor.setAlarm(this.#nextCheckAt);
     if (this.#sentSlot === running.store.appliedSlot) return;
     // With many sockets the events are sent after the answers, because sending takes long.
-    if (this.#sockets.size > limits.watchSocketsToldAtOnce) this.#sendEventsSoon(running);
+    if (this.#sockets.size > limits.watchSocketsNotifiedAtOnce) this.#sendEventsSoon(running);
     else this.#sendEvents(running);
   }
 

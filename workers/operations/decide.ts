@@ -139,13 +139,13 @@ async function votes(context: RequestContext, set: KnownSet, id: string, until: 
   const { promise, resolve, reject } = Promise.withResolvers<Inquired>();
   const { members } = set;
   let tallies: Tallies = new Map();
-  let heard = 0;
+  let replies = 0;
   let without = 0;
   let silent = 0;
   const answered = (acceptor: string, reply: ProtocolReply | null): void => {
     if (reply?.type !== "standing") silent += 1;
     else {
-      heard += 1;
+      replies += 1;
       const [vote] = reply.votes;
       if (vote === undefined) without += 1;
       else {
@@ -156,9 +156,9 @@ async function votes(context: RequestContext, set: KnownSet, id: string, until: 
     }
     const majority = majorityOf(members.length);
     if (without >= majority) resolve({ type: "nothing" });
-    if (heard + silent === members.length) resolve({ type: "open" });
+    if (replies + silent === members.length) resolve({ type: "open" });
     // A proposer that is active now gets a moment to finish before phase 1 interrupts it.
-    else if (heard >= majority) void pause(context, limits.openSlotWaitMs).then(() => resolve({ type: "open" }));
+    else if (replies >= majority) void pause(context, limits.openSlotWaitMs).then(() => resolve({ type: "open" }));
   };
   for (const { region } of members) {
     const body = { type: "inquire", subject: decisionSubject(id), above: slot(0) } as const;

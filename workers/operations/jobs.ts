@@ -10,7 +10,7 @@ import type { JobName } from "../../src/store/jobs/keys.ts";
 import { readJob } from "../../src/store/jobs/record.ts";
 import type { JobRecord } from "../../src/store/jobs/record.ts";
 import type { RequestContext } from "../context.ts";
-import type { Asked } from "../http/identity.ts";
+import type { RequestParts } from "../http/identity.ts";
 import { Problem } from "../http/problems.ts";
 import { read } from "../replicas/reads.ts";
 import type { Read } from "../replicas/reads.ts";
@@ -38,7 +38,7 @@ interface Changed<Type extends JobAnswer["type"]> {
 export async function change<Type extends JobAnswer["type"]>(
   context: RequestContext,
   headers: Headers,
-  asked: Asked,
+  asked: RequestParts,
   command: JobCommand,
   type: Type,
 ): Promise<Changed<Type>> {

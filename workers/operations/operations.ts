@@ -37,13 +37,13 @@ export const operationSchema = v.pipe(
   v.check((one) => Object.keys(one).length === 1, `takes exactly one of ${kinds.join(", ")}`),
 );
 /** A parsed operation. */
-export type Asked =
+export type ParsedOperation =
   | { readonly type: "get"; readonly key: NamedKey }
   | { readonly type: "put" | "delete"; readonly key: NamedKey; readonly operation: PutOrDelete };
 type PutOrDelete = Extract<Operation, { readonly type: "put" | "delete" }>;
 
 /** @param at the operation's path in the body, for errors. @throws {Problem} if a member is invalid. */
-export function askedIn(body: v.InferOutput<typeof operationSchema>, at: string): Asked {
+export function askedIn(body: v.InferOutput<typeof operationSchema>, at: string): ParsedOperation {
   if (body.put !== undefined) {
     const { put } = body;
     const key = keyFrom(put.key, put.keyEncoding, `${at}.put.key`);
@@ -85,7 +85,7 @@ export function fingerprinted(operation: PutOrDelete, guard: Guard | null) {
 }
 
 /** The answer that the operation would get as its own request: a status, and its members or its problem. */
-export function shown(part: Part, asked: Asked | undefined, consistency: Consistency): object {
+export function shown(part: Part, asked: ParsedOperation | undefined, consistency: Consistency): object {
   const method = asked?.type === "get" ? "GET" : "POST";
   try {
     if (part.type === "problem" || asked === undefined)
@@ -97,7 +97,11 @@ export function shown(part: Part, asked: Asked | undefined, consistency: Consist
   }
 }
 
-function shownAnswer({ reply, region, inDoubt }: Extract<Part, { type: "answer" }>, asked: Asked, level: Consistency) {
+function shownAnswer(
+  { reply, region, inDoubt }: Extract<Part, { type: "answer" }>,
+  asked: ParsedOperation,
+  level: Consistency,
+) {
   if (reply.type === "result") {
     const { result, revision: at } = found(region, reply, level, "entry");
     if (result.entry === null)

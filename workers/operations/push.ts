@@ -7,7 +7,7 @@ import { limits } from "../../src/support/limits.ts";
 import { checkTarget } from "../../src/registry/check-target.ts";
 import type { Allowed } from "../../src/registry/check-target.ts";
 import type { CheckName } from "../../src/registry/model.ts";
-import type { Said } from "../../src/store/jobs/commands.ts";
+import type { AttemptUpdate } from "../../src/store/jobs/commands.ts";
 import { jobId } from "../../src/store/jobs/keys.ts";
 import type { Push } from "../../src/store/jobs/record.ts";
 import { chunksOf } from "../http/bodies.ts";
@@ -62,7 +62,7 @@ const whySilent = (error: unknown, timeout: AbortSignal, timeoutMs: number): str
     ? `no answer within ${timeoutMs / 1000} s`
     : `the connection failed (${error instanceof Error ? error.message : String(error)})`;
 
-const failure = (why: string, retry: boolean, afterMs: number | null = null): Said => ({
+const failure = (why: string, retry: boolean, afterMs: number | null = null): AttemptUpdate => ({
   type: "failed",
   message: `push: ${why}`.slice(0, limits.jobErrorCharacters).toWellFormed(),
   retry,
@@ -70,7 +70,7 @@ const failure = (why: string, retry: boolean, afterMs: number | null = null): Sa
 });
 
 /** Never throws. @param stop fires when the job was cancelled or the attempt is lost. */
-export async function deliver(push: Push, job: FoundJob, allowed: Allowed, stop: AbortSignal): Promise<Said> {
+export async function deliver(push: Push, job: FoundJob, allowed: Allowed, stop: AbortSignal): Promise<AttemptUpdate> {
   // The configuration may have changed since the URL was set.
   const fault = pushFault(push, allowed);
   if (fault !== null) return failure(fault, true);
@@ -90,7 +90,7 @@ export async function deliver(push: Push, job: FoundJob, allowed: Allowed, stop:
   }
 }
 
-async function reportOf(response: Response): Promise<Said> {
+async function reportOf(response: Response): Promise<AttemptUpdate> {
   const { ok, status, headers } = response;
   const text = await beginningOf(response, ok ? limits.jobDataBytes : limits.jobErrorCharacters);
   if (ok) return resultOf(text);
@@ -113,7 +113,7 @@ async function beginningOf({ body }: Response, bytes: number): Promise<string> {
 }
 
 /** A body that would not come back unchanged as JSON is kept as text. Another attempt would not make a large one smaller. */
-function resultOf(text: string): Said {
+function resultOf(text: string): AttemptUpdate {
   const tooLarge = failure(`the result has more than ${limits.jobDataBytes} bytes`, false);
   if (utf8Length(text) > limits.jobDataBytes) return tooLarge;
   const parsed = strictJson(text === "" ? "null" : text);

@@ -3,7 +3,7 @@ import type { LeaseId, Revision } from "../../src/support/brand.ts";
 import { placeKey } from "../../src/store/queues.ts";
 import type { RequestContext } from "../context.ts";
 import { identityOf } from "../http/identity.ts";
-import type { Asked, WriteIdentity } from "../http/identity.ts";
+import type { RequestParts, WriteIdentity } from "../http/identity.ts";
 import { Problem } from "../http/problems.ts";
 import { wasApplied } from "../replicas/earlier-attempts.ts";
 import { read } from "../replicas/reads.ts";
@@ -20,7 +20,7 @@ import type { Queue } from "./queues.ts";
 export async function renew(
   context: RequestContext,
   headers: Headers,
-  asked: Asked,
+  asked: RequestParts,
   queue: Queue,
   token: Revision,
 ): Promise<Written<"renewed">> {
@@ -34,7 +34,7 @@ export async function renew(
 export async function proclaim(
   context: RequestContext,
   headers: Headers,
-  asked: Asked,
+  asked: RequestParts,
   queue: Queue,
   token: Revision,
   value: Uint8Array,

@@ -19,7 +19,7 @@ import { prefixRange } from "../../src/store/transaction.ts";
 import type { RangeQuery } from "../../src/store/transaction.ts";
 import { guardIn } from "../http/guards.ts";
 import { freshIdentity, hexDigest, idempotencyKey, identityOf, stepIdentity } from "../http/identity.ts";
-import type { Asked, WriteIdentity } from "../http/identity.ts";
+import type { RequestParts, WriteIdentity } from "../http/identity.ts";
 import { decodeEntry, encodeEntry } from "./queue-entries.ts";
 import type { EntryValue } from "./queue-entries.ts";
 import { outcomeOf } from "../http/outcome.ts";
@@ -88,7 +88,7 @@ export interface Wanted {
   readonly value: EntryValue;
   readonly waitMs: number;
   /** The client's request, for its `Idempotency-Key`. */
-  readonly asked: Asked;
+  readonly asked: RequestParts;
   readonly headers: Headers;
   /** Fires when the client has disconnected. */
   readonly signal: AbortSignal;
@@ -237,11 +237,11 @@ class Waiter {
 
   async wait(): Promise<Acquired> {
     for (let seen = this.#token; ;) {
-      const found = await this.#look(seen).catch(askedInVain);
+      const found = await this.#look(seen).catch(ignoreUnavailable);
       if (found?.ahead === null) return this.#confirm();
       if (this.#context.now() >= this.#until) return this.#giveUp();
       this.#hasWaited = true;
-      const news = found === null ? null : this.#gone(found.ahead, found.revision).catch(askedInVain);
+      const news = found === null ? null : this.#gone(found.ahead, found.revision).catch(ignoreUnavailable);
       seen = found?.revision ?? seen;
       if ((await Promise.race([news ?? this.#pause(), this.#hungUp])) === "hung up") throw hungUp();
       if (news !== null && (await news) === null) await this.#pause();
@@ -301,7 +301,7 @@ class Waiter {
     this.#renewAt = this.#context.now() + this.#renewEvery;
     const operation = { type: "renew", lease: this.#lease } as const;
     // If the lease has ended, so has the entry. The next read finds that.
-    await this.#write({ guard: null, operation }, "renewed").catch(askedInVain);
+    await this.#write({ guard: null, operation }, "renewed").catch(ignoreUnavailable);
   }
 
   async #giveUp(): Promise<Acquired> {
@@ -356,7 +356,7 @@ const hangUp = async (signal: AbortSignal): Promise<"hung up"> =>
 const hungUp = (): Problem => new Problem("lock-held", "the client disconnected while it waited");
 
 /** No replica could answer, so the caller tries again while there is time. @throws all other errors. */
-function askedInVain(error: unknown): null {
+function ignoreUnavailable(error: unknown): null {
   if (error instanceof Problem && error.code !== "lock-lost") return null;
   throw error;
 }

@@ -68,7 +68,7 @@ export class Leaders {
   }
 
   /** The time in ms to wait for the leader before the nearest replica is asked, too. */
-  patienceMs(namespace: string): number {
+  hedgeDelayMs(namespace: string): number {
     const tookMs = this.#known.get(namespace)?.tookMs ?? usualMs;
     return Math.min(limits.leaderHedgeMostMs, Math.max(limits.leaderHedgeMs, 4 * tookMs));
   }

@@ -71,10 +71,10 @@ export async function askReplicas(context: RequestContext, request: ClientReques
   };
   askNext();
   // If the leader has failed, the nearest replica needs enough time to detect that and take over.
-  const patiences = [firstPatience(request)];
-  if (leader !== null) patiences.unshift(context.memory.leaders.patienceMs(context.namespace));
+  const hedgeDelays = [firstHedgeDelay(request)];
+  if (leader !== null) hedgeDelays.unshift(context.memory.leaders.hedgeDelayMs(context.namespace));
   while (asked.size > 0) {
-    const patience = waitMs + (patiences.shift() ?? limits.hedgeAgainMs);
+    const patience = waitMs + (hedgeDelays.shift() ?? limits.hedgeAgainMs);
     const left = until - context.now();
     const settled = await firstOf(context, asked.values(), waiting.length === 0 ? left : Math.min(patience, left));
     if (settled === null) {
@@ -136,17 +136,17 @@ async function ask(
   return { region, reply: await askInKnownForm(context, region, request, timeoutMs) };
 }
 
-const firstPatience = (request: ClientRequest): number =>
+const firstHedgeDelay = (request: ClientRequest): number =>
   request.type === "read" && request.consistency.type === "local" ? limits.localHedgeMs : limits.hedgeMs;
 
-/** The first answer, or null after `patienceMs`. */
+/** The first answer, or null after `hedgeDelayMs`. */
 const firstOf = async (
   context: RequestContext,
   asked: Iterable<Promise<Settled>>,
-  patienceMs: number,
+  hedgeDelayMs: number,
 ): Promise<Settled | null> =>
   new Promise((resolve, reject) => {
-    const cancel = context.after(patienceMs, () => resolve(null));
+    const cancel = context.after(hedgeDelayMs, () => resolve(null));
     const settle = (settled: Settled): void => {
       cancel();
       resolve(settled);

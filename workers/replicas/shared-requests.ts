@@ -29,7 +29,7 @@ export class SharedRequest {
   readonly dueAt: number;
   /** After this time no watcher waits for it, because the sender was cancelled. */
   readonly until: number;
-  readonly #waiting = new Set<(heard: SharedAnswer) => void>();
+  readonly #waiting = new Set<(result: SharedAnswer) => void>();
 
   constructor(from: EventPlace, now: number) {
     this.from = from;
@@ -38,7 +38,7 @@ export class SharedRequest {
   }
 
   /** @returns null after `ms`. Each watcher waits in its own request, and continues there. */
-  async heard(context: RequestContext, ms: number): Promise<SharedAnswer> {
+  async result(context: RequestContext, ms: number): Promise<SharedAnswer> {
     const { promise, resolve } = Promise.withResolvers<SharedAnswer>();
     this.#waiting.add(resolve);
     // This also keeps the request alive if its client has disconnected. Otherwise the platform would cancel it and log
@@ -48,9 +48,9 @@ export class SharedRequest {
       this.#waiting.delete(resolve);
       resolve(null);
     });
-    const heard = await promise;
+    const result = await promise;
     cancel();
-    return heard;
+    return result;
   }
 
   /** The number of waiting watchers. */
@@ -58,8 +58,8 @@ export class SharedRequest {
     return this.#waiting.size;
   }
 
-  settle(heard: SharedAnswer): void {
-    for (const settle of this.#waiting) settle(heard);
+  settle(result: SharedAnswer): void {
+    for (const settle of this.#waiting) settle(result);
     this.#waiting.clear();
   }
 }
@@ -85,14 +85,14 @@ export async function readEventsTogether(
     const isCovered = question !== null && !isBefore(place, question.from);
     if (isCovered && question.dueAt >= context.now()) {
       const patienceMs = question.until - context.now();
-      const heard = await question.heard(context, Math.min(leftMs, patienceMs));
+      const result = await question.result(context, Math.min(leftMs, patienceMs));
       // Even the position to continue from is unknown, because the answer may have been lost.
-      if (heard === null && leftMs <= patienceMs) return goneOn(caught, await ask(place, 0));
-      if (heard === null) lane.end(question);
-      else if (heard.type === "answer") {
-        const part = partFrom(place, question.from, heard.answer);
+      if (result === null && leftMs <= patienceMs) return goneOn(caught, await ask(place, 0));
+      if (result === null) lane.end(question);
+      else if (result.type === "answer") {
+        const part = partFrom(place, question.from, result.answer);
         if (part !== null) return goneOn(caught, part);
-      } else if (question === own || isGone(place, heard.error)) throw heard.error;
+      } else if (question === own || isGone(place, result.error)) throw result.error;
     } else if (question !== null && !caughtUp) {
       const answer = await ask(place, 0);
       if (answer.events.length > 0) return answer;
@@ -146,10 +146,10 @@ class Lane {
       },
       (error: unknown): SharedAnswer => ({ type: "failed", error }),
     );
-    const settled = work.then((heard) => {
+    const settled = work.then((result) => {
       this.end(question);
       this.#restAfter(question.size);
-      question.settle(heard);
+      question.settle(result);
     });
     // If the sender's client disconnects, the other watchers still need the answer.
     context.afterwards(settled);

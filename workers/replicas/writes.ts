@@ -10,29 +10,29 @@ import type { Guard, Operation, Outcome, Refusal } from "../../src/store/command
 import { tagOf } from "../http/conditions.ts";
 import { guardIn } from "../http/guards.ts";
 import { identityOf } from "../http/identity.ts";
-import type { Asked, WriteIdentity } from "../http/identity.ts";
+import type { RequestParts, WriteIdentity } from "../http/identity.ts";
 import { outcomeOf } from "../http/outcome.ts";
 import { Problem } from "../http/problems.ts";
 import { askInLogTime, deadlineOf } from "./deadlines.ts";
 import type { RequestContext } from "../context.ts";
 
 /** The outcomes of an operation that was applied. */
-export type Carried = Exclude<
+export type AppliedOutcome = Exclude<
   Outcome["type"],
   "condition-failed" | "past-deadline" | "deadline-too-far" | "out-of-order" | "id-reused" | "refused"
 >;
 
 /** An applied operation, with headers that state the region and the revision. */
-export interface Written<Type extends Carried> {
+export interface Written<Type extends AppliedOutcome> {
   readonly outcome: Extract<Outcome, { type: Type }>;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /** @throws {Problem} if the write was refused or its outcome is unknown. */
-export async function write<Type extends Carried>(
+export async function write<Type extends AppliedOutcome>(
   context: RequestContext,
   headers: Headers,
-  asked: Asked,
+  asked: RequestParts,
   operation: Operation,
   type: Type,
 ): Promise<Written<Type>> {
@@ -51,7 +51,7 @@ export interface Intent {
 }
 
 /** @throws {Problem} like `write`. */
-export async function writeAs<Type extends Carried>(
+export async function writeAs<Type extends AppliedOutcome>(
   context: RequestContext,
   intent: Intent,
   type: Type,
@@ -71,14 +71,14 @@ export function writeRequest(
   return { type: "write", ...identity, ...(guard === null ? {} : { guard }), deadline, operation };
 }
 
-const saidBy = (region: string, at: Revision): Written<Carried>["headers"] => ({
+const saidBy = (region: string, at: Revision): Written<AppliedOutcome>["headers"] => ({
   "synod-revision": String(at),
   "synod-region": region,
   "cache-control": "no-store",
 });
 
 /** @throws {Problem} if the operation was refused. */
-export function carried<Type extends Carried>(
+export function carried<Type extends AppliedOutcome>(
   outcome: Outcome,
   type: Type,
   inDoubt: boolean,

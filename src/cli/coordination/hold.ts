@@ -21,7 +21,7 @@ The exit code is the command's own, or 128 plus the number of the signal that en
 124: not acquired in time. 125: lost, or Synod cannot be reached. 126: the command cannot run. 127: it does not exist.`;
 
 const passedOn = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-const usualTtl = 15;
+const defaultTtl = 15;
 
 export const lock = command({
   name: "lock",
@@ -30,7 +30,7 @@ export const lock = command({
   words: [1, 1],
   programAfter: "--",
   flags: {
-    ttl: { value: "SECONDS", about: `until the lock ends if this machine fails (${usualTtl})` },
+    ttl: { value: "SECONDS", about: `until the lock ends if this machine fails (${defaultTtl})` },
     wait: { value: "SECONDS", about: "how long to wait for it (0)" },
     owner: { value: "TEXT", about: "what other clients see" },
     ...connectionFlags,
@@ -47,7 +47,7 @@ export const elect = command({
   programAfter: "--",
   flags: {
     value: { value: "VALUE", about: "what other clients read as the leader" },
-    ttl: { value: "SECONDS", about: `until the leadership ends if this machine fails (${usualTtl})` },
+    ttl: { value: "SECONDS", about: `until the leadership ends if this machine fails (${defaultTtl})` },
     wait: { value: "SECONDS", about: "how long to wait for it (for ever)" },
     ...connectionFlags,
   },
@@ -60,7 +60,7 @@ type Given = Invocation<"ttl" | "wait" | "owner" | "value" | keyof typeof connec
 async function hold(kind: "lock" | "elect", { values, words: [name = ""], program }: Given): Promise<number> {
   const [file = "", ...rest] = program;
   if (kind === "elect" && values.value === undefined) throw new UsageError("--value is needed (see --help)");
-  const ttl = readNumber("--ttl", values.ttl) ?? usualTtl;
+  const ttl = readNumber("--ttl", values.ttl) ?? defaultTtl;
   const waiting = new AbortController();
   const stop = (signal: NodeJS.Signals): void => waiting.abort(signal);
   for (const signal of passedOn) process.once(signal, stop);

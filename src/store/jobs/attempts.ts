@@ -7,7 +7,7 @@ import type { LeaseId } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { BatchContext } from "../key-changes.ts";
 import type { Leases } from "../leases.ts";
-import type { ChangedState, JobAnswer, JobCommand, Report, Reported, Said } from "./commands.ts";
+import type { ChangedState, JobAnswer, JobCommand, Report, Reported, AttemptUpdate } from "./commands.ts";
 import { leaseOfClaim, partsOf } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { revision } from "../../support/brand.ts";
@@ -59,7 +59,7 @@ function reportOne(
 }
 
 /** The answer to the first report was lost, and the worker sends it again. */
-function isRepeated({ state }: JobRecord, { type }: Said): boolean {
+function isRepeated({ state }: JobRecord, { type }: AttemptUpdate): boolean {
   if (type === "done") return state === "done";
   return type !== "beat" && state !== "done";
 }
@@ -69,7 +69,7 @@ function keepProgress(
   queue: OpenQueue,
   job: JobName,
   record: JobRecord,
-  { progress, checkpoint }: Extract<Said, { readonly type: "beat" }>,
+  { progress, checkpoint }: Extract<AttemptUpdate, { readonly type: "beat" }>,
   lease: LeaseId,
 ): void {
   const next = { progress: progress ?? record.progress, checkpoint: checkpoint ?? record.checkpoint };
@@ -95,7 +95,7 @@ function failed(
   queue: OpenQueue,
   job: JobName,
   record: JobRecord,
-  { message, retry, afterMs }: Omit<Extract<Said, { readonly type: "failed" }>, "type">,
+  { message, retry, afterMs }: Omit<Extract<AttemptUpdate, { readonly type: "failed" }>, "type">,
 ): void {
   const { now } = work;
   const errors = [...record.errors, { attempt: record.attempts, at: now, message }].slice(-limits.jobErrors);

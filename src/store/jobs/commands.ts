@@ -38,7 +38,7 @@ export interface NewJob {
 }
 
 /** What a worker says of its attempt. */
-export type Said =
+export type AttemptUpdate =
   /** It still works. `progress` and `checkpoint` null: unchanged. */
   | { readonly type: "beat"; readonly progress: number | null; readonly checkpoint: string | null }
   | { readonly type: "done"; readonly result: string | null }
@@ -51,7 +51,7 @@ export interface Report {
   readonly queue: string;
   readonly job: JobName;
   readonly token: number;
-  readonly said: Said;
+  readonly said: AttemptUpdate;
 }
 
 export type JobCommand =
@@ -115,7 +115,7 @@ export function packJobCommand(command: JobCommand): readonly unknown[] {
     case "report":
       return [
         "r",
-        command.reports.map(({ queue, job, token, said }) => [queue, job, token, ...packSaid(said)]),
+        command.reports.map(({ queue, job, token, said }) => [queue, job, token, ...packUpdate(said)]),
         ...(command.writes === undefined ? [] : [packTransaction(command.writes)]),
       ];
     case "cancel":
@@ -137,7 +137,7 @@ const packNew = ({ data, key, group, priority, delayMs, attemptsMax }: NewJob): 
   ...[data, key, group, priority, delayMs, attemptsMax],
 ];
 
-function packSaid(said: Said): readonly unknown[] {
+function packUpdate(said: AttemptUpdate): readonly unknown[] {
   switch (said.type) {
     case "beat":
       return ["b", said.progress, said.checkpoint];
@@ -248,12 +248,12 @@ function readReports(value: unknown, packed: unknown): JobCommand | Malformed {
 }
 
 function readReport([queue, job, token, ...rest]: readonly unknown[]): Report | null {
-  const said = readSaid(rest);
+  const said = readUpdate(rest);
   if (said === null || !isQueueName(queue) || !isJobName(job)) return null;
   return isWhole(token, 1, Number.MAX_SAFE_INTEGER) ? { queue, job, token, said } : null;
 }
 
-function readSaid(parts: readonly unknown[]): Said | null {
+function readUpdate(parts: readonly unknown[]): AttemptUpdate | null {
   const [kind, first, second, third] = parts;
   switch (kind) {
     case "b": {

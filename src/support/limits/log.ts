@@ -71,7 +71,7 @@ export const logLimits = {
   /** How long the nearest majority of acceptors is remembered, in ms. Then all acceptors are asked again. */
   nearestMs: 10_000,
   /** If one of them takes this much longer than twice its usual time, in ms, the other acceptors are asked too. */
-  nearestPatienceMs: 50,
+  nearestTimeoutMs: 50,
 
   // --- waiting ---
   /** A leader that is silent for four measured round trips counts as lost, within these bounds in ms. */
@@ -132,7 +132,7 @@ export const logLimits = {
   /** The shortest time between two moves, in ms. */
   driftRestMs: 20_000,
   /** The new leader must have heard from a majority of acceptors within this time, in ms. */
-  majorityHeardMs: 1_000,
+  majorityContactMs: 1_000,
   /** How often it may ask the acceptors for that, in ms. Each answer costs them a row. */
   majorityAskedMs: 5_000,
 } as const;

@@ -46,7 +46,7 @@ export const watchLimits = {
   /** A client that has not read a message for this long, in ms, may be disconnected to make room for another. */
   watchTakenMs: 10_000,
   /** With at most this many WebSockets, events are sent before the answer of a write, otherwise after it. */
-  watchSocketsToldAtOnce: 32,
+  watchSocketsNotifiedAtOnce: 32,
   /**
    * The events in one message to a WebSocket, and the bytes of their keys and values. Small, because sockets share the
    * memory.

@@ -29,15 +29,15 @@ export interface Sending {
   readonly method?: "GET" | "PUT" | "POST" | "DELETE";
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  readonly patienceMs?: number;
+  readonly timeLimitMs?: number;
   /** The client abandons the request after this time. */
   readonly walksAwayAfterMs?: number | undefined;
 }
 
 export async function exchange(url: string, sending: Sending = {}): Promise<Exchange> {
-  const { walksAwayAfterMs, patienceMs = defaultTimeoutMs, ...init } = sending;
+  const { walksAwayAfterMs, timeLimitMs = defaultTimeoutMs, ...init } = sending;
   const calledAt = performance.now();
-  const signal = AbortSignal.timeout(walksAwayAfterMs ?? patienceMs);
+  const signal = AbortSignal.timeout(walksAwayAfterMs ?? timeLimitMs);
   let reply: Reply;
   try {
     const response = await fetch(url, { ...init, signal });

@@ -14,7 +14,7 @@ const ttlMs = 5_000;
 /** The range of renewal intervals. The rest of the TTL is left for retries. */
 const renewSoonestMs = 800;
 const renewLatestMs = 3_000;
-const patienceMs = 1_500;
+const timeLimitMs = 1_500;
 const meanPauseMs = 250;
 const shortestLifeMs = 5_000;
 const longestLifeMs = 25_000;
@@ -55,7 +55,7 @@ export class InstanceClient {
       method: "PUT",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ address: "127.0.0.1", port: 80, ttl: ttlMs / 1_000, region: "wnam" }),
-      patienceMs,
+      timeLimitMs,
     });
     if (reply.type === "answered" && reply.answer.status < 300) {
       recording.count("PUT instance", "acknowledged");

@@ -22,7 +22,7 @@ const doubleShare = 0.25;
 /** The share of answered writes that are sent again. */
 const repeatShare = 0.2;
 /** The share of retried writes whose first attempt is abandoned, so that it overlaps with the second. */
-const impatientShare = 0.4;
+const shortTimeoutShare = 0.4;
 const longestStayMs = 25;
 
 export class KeyClient {
@@ -65,7 +65,7 @@ export class KeyClient {
       case "retried":
         return this.#put({
           idempotencyKey: randomIdentity(this.#random),
-          ...(this.#random.next() < impatientShare ? this.#impatience() : {}),
+          ...(this.#random.next() < shortTimeoutShare ? this.#impatience() : {}),
         });
       case "abandoned":
         return this.#put(this.#impatience());

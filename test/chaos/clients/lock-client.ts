@@ -58,7 +58,7 @@ export class LockClient {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ ttl: ttlMs / 1_000, wait: waitMs / 1_000, owner: this.#name }),
-      patienceMs: defaultTimeoutMs + waitMs,
+      timeLimitMs: defaultTimeoutMs + waitMs,
     });
     const told = this.#conclude("POST lock", reply, ["lock-held", ...isGone]);
     if (told !== "acknowledged" || reply.type !== "answered") return null;

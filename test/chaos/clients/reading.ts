@@ -9,7 +9,7 @@ export interface Level {
   readonly atLeast: number | null;
 }
 
-type Seen = Omit<ReadCall, "client" | "listing" | "shown">;
+type ReadObservation = Omit<ReadCall, "client" | "listing" | "shown">;
 
 export async function readKey(router: Router, client: string, key: string, level: Level): Promise<ReadCall | null> {
   const asked = await ask(router, `/kv/${key}?${parameters(level)}`, level);
@@ -53,7 +53,7 @@ async function ask(
   router: Router,
   path: string,
   { consistency, atLeast }: Level,
-): Promise<{ readonly answer: Answer; readonly seen: Seen } | null> {
+): Promise<{ readonly answer: Answer; readonly seen: ReadObservation } | null> {
   const { reply, calledAt, returnedAt } = await send(router, path);
   if (reply.type !== "answered") return null;
   const { answer } = reply;

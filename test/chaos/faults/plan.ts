@@ -114,13 +114,13 @@ const holds: Readonly<Record<string, readonly [number, number]>> = {
   "disk full": [3_000, 8_000],
   "all killed": [0, 1_500],
 };
-const usualHold: readonly [number, number] = [500, 6_000];
+const defaultHold: readonly [number, number] = [500, 6_000];
 
 /** No single fault fills more than this part of a run. */
 const largestShare = 0.12;
 
 function holding(random: Random, kind: string, totalMs: number): number {
-  const [shortest, longest] = holds[kind] ?? usualHold;
+  const [shortest, longest] = holds[kind] ?? defaultHold;
   const limit = Math.round(totalMs * largestShare);
   return integerBetween(random, Math.min(shortest, limit), Math.min(longest, limit));
 }

@@ -12,7 +12,7 @@ export interface Task {
 }
 
 /** A worker began an attempt, or the attempt wrote a key at this revision. */
-export interface Seen {
+export interface AttemptEvent {
   readonly id: string;
   readonly token: number;
   readonly wroteAt: number | null;
@@ -28,7 +28,7 @@ export interface Stored {
 
 export interface Evidence {
   readonly accepted: readonly { readonly id: string; readonly key: string }[];
-  readonly seen: readonly Seen[];
+  readonly seen: readonly AttemptEvent[];
   /** All jobs of all queues at the end. */
   readonly stored: readonly Stored[];
 }

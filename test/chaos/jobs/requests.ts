@@ -2,7 +2,7 @@
 import { eventually } from "../../processes/support/gateway.ts";
 
 /** Longer than held leases and the pauses between all attempts of a job. */
-const patienceMs = 300_000;
+const timeLimitMs = 300_000;
 
 const states = {
   jobs: ["waiting", "running", "done", "dead", "cancelled"],
@@ -18,7 +18,7 @@ export async function call<Answer>(method: string, url: string, body?: object): 
     if (!response.ok) throw new Error(await response.text());
     return (await response.json()) as Answer;
   };
-  return eventually(`${method} ${url}`, attempt, patienceMs);
+  return eventually(`${method} ${url}`, attempt, timeLimitMs);
 }
 
 /** Waits until a queue has no waiting or running job. After a timeout, the checks report the remaining jobs. */
@@ -27,7 +27,7 @@ export async function drained(url: string): Promise<void> {
     const { jobs } = await call<{ jobs: { waiting: number; running: number } }>("GET", url);
     return jobs.waiting + jobs.running === 0 ? true : null;
   };
-  await eventually("an empty queue", isEmpty, patienceMs).catch(() => undefined);
+  await eventually("an empty queue", isEmpty, timeLimitMs).catch(() => undefined);
 }
 
 /** The jobs of a queue or the runs of a workflow, in all states. */

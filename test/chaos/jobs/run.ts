@@ -11,7 +11,7 @@ import { converged } from "../../processes/support/survivors.ts";
 import { pause } from "../clients/pause.ts";
 import { Disks } from "../faults/disks.ts";
 import { drawPlan } from "../faults/plan.ts";
-import { injectFaults } from "../faults/storm.ts";
+import { injectFaults } from "../faults/injection.ts";
 import { finding } from "../judge/finding.ts";
 import type { Finding } from "../judge/finding.ts";
 import { LeaderWatch } from "../leader-watch.ts";
@@ -54,7 +54,7 @@ export async function runJobs(options: Options, asked: Promise<unknown>): Promis
 }
 
 async function runAt(
-  { cluster, disks, heard }: Site,
+  { cluster, disks, received }: Site,
   workers: Workers,
   { seed, minutes }: Options,
   asked: Promise<unknown>,
@@ -114,7 +114,7 @@ async function runAt(
     ...flows,
     finding("no worker ended with an error", workers.exitCodes.length, crashes),
     finding("all replicas hold the same (L2)", names.length, unequal),
-    finding("no region stopped over a broken invariant", names.length, heard.stops),
+    finding("no region stopped over a broken invariant", names.length, received.stops),
     finding("every fault could be done and undone", storm.ledger.faults.length, undone),
   ];
 }

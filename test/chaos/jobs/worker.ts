@@ -10,10 +10,10 @@ import type { Job } from "../../../src/client/index.ts";
 import { eventually } from "../../processes/support/gateway.ts";
 import { doStep, stepQueue } from "./flows.ts";
 import { pause } from "../clients/pause.ts";
-import type { Seen, Task } from "./judge.ts";
+import type { AttemptEvent, Task } from "./judge.ts";
 
 const [url = "", queue = ""] = process.argv.slice(2);
-const print = (seen: Seen): unknown => writeSync(1, `${JSON.stringify(seen)}\n`);
+const print = (seen: AttemptEvent): unknown => writeSync(1, `${JSON.stringify(seen)}\n`);
 
 // The standard input ends with the run, however that ends.
 process.stdin.resume().once("end", () => process.exit(0));

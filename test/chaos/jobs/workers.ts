@@ -6,13 +6,13 @@ import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
 import { integerBetween } from "../../../src/support/random.ts";
 import type { Random } from "../../../src/support/random.ts";
-import type { Seen } from "./judge.ts";
+import type { AttemptEvent } from "./judge.ts";
 
 const signals = ["SIGKILL", "SIGKILL", "SIGTERM", "SIGSTOP"] as const;
 const suspendedMs = 12_000;
 
 export class Workers {
-  readonly seen: Seen[] = [];
+  readonly seen: AttemptEvent[] = [];
   /** The signals that were sent as faults. */
   readonly faults: string[] = [];
   /** The exit codes of the processes that no signal killed. */
@@ -47,7 +47,7 @@ export class Workers {
     const closed = once(child, "close");
     const kill = (): unknown => child.kill("SIGKILL");
     this.#over.signal.addEventListener("abort", kill);
-    createInterface({ input: child.stdout }).on("line", (line) => this.seen.push(JSON.parse(line) as Seen));
+    createInterface({ input: child.stdout }).on("line", (line) => this.seen.push(JSON.parse(line) as AttemptEvent));
     while (await this.#stormsAfter(integerBetween(random, 3_000, 15_000))) {
       const signal = signals[integerBetween(random, 0, signals.length - 1)] ?? "SIGKILL";
       if (child.kill(signal)) this.faults.push(`worker: ${signal}`);

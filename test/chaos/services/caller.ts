@@ -7,7 +7,7 @@ import { service } from "./instances.ts";
 import type { Instance, Instances } from "./instances.ts";
 
 const everyMs = 200;
-const patienceMs = 1_000;
+const timeLimitMs = 1_000;
 
 export interface Measured {
   lookups: number;
@@ -109,7 +109,7 @@ export class Caller {
   async #namesIn(region: string): Promise<ReadonlySet<string> | null> {
     try {
       const url = `${this.#gateways.get(region)}/services/${service}?consistency=local&limit=1000`;
-      const response = await fetch(url, { signal: AbortSignal.timeout(patienceMs) });
+      const response = await fetch(url, { signal: AbortSignal.timeout(timeLimitMs) });
       const { instances } = (await response.json()) as {
         readonly instances?: readonly { readonly instance: string }[];
       };
@@ -122,7 +122,7 @@ export class Caller {
 
 async function isAnswered({ port }: Instance): Promise<boolean> {
   try {
-    return (await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(patienceMs) })).ok;
+    return (await fetch(`http://127.0.0.1:${port}/`, { signal: AbortSignal.timeout(timeLimitMs) })).ok;
   } catch {
     return false;
   }

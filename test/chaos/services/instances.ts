@@ -11,7 +11,7 @@ export const service = "shop";
 /** The ttl, and how often agents renew, in s. */
 const ttl = 10;
 const renewEveryMs = 2_500;
-const patienceMs = 2_000;
+const timeLimitMs = 2_000;
 
 export interface Instance {
   readonly name: string;
@@ -96,7 +96,7 @@ export class Instances {
         method: "POST",
         headers: { "content-type": "application/json" },
         body: JSON.stringify({ register }),
-        signal: AbortSignal.timeout(patienceMs),
+        signal: AbortSignal.timeout(timeLimitMs),
       });
       const said = (await response.json()) as { readonly register?: readonly { readonly status: number }[] };
       for (const [at, { status }] of (said.register ?? []).entries()) {

@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { startSingle } from "../../../scripts/runtime/single.ts";
 import type { Single } from "../../../scripts/runtime/single.ts";
 import type { Daemon } from "../registry/programs.ts";
-import { Stage } from "../registry/stage.ts";
+import { Fixture } from "../registry/fixture.ts";
 import { at, listOf } from "../registry/tally.ts";
 import type { Tally } from "../registry/tally.ts";
 
@@ -22,7 +22,7 @@ export default {
     gateway.fetch(request, (guarded ??= { ...env, SYNOD_OPEN: "false", SYNOD_TOKEN: "${token}" }), execution),
 };`;
 
-export class Site extends Stage {
+export class Site extends Fixture {
   readonly #tally: Tally;
   #synod: Single | null = null;
 

@@ -7,15 +7,15 @@ import { Endpoint } from "./endpoint.ts";
 import { memberOf } from "./run.ts";
 
 /** A status, and the gRPC code of an error. */
-type Told = readonly [status: number, code?: number];
+type StatusAndCode = readonly [status: number, code?: number];
 
 interface Known {
   readonly what: string;
   readonly path: string;
   readonly body: unknown;
   readonly method?: string;
-  readonly etcd: Told;
-  readonly synod: Told;
+  readonly etcd: StatusAndCode;
+  readonly synod: StatusAndCode;
 }
 
 const key = base64("known");

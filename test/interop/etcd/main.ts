@@ -3,7 +3,7 @@ import { isDeepStrictEqual, parseArgs } from "node:util";
 import { endLaunched } from "../../processes/launched.ts";
 import { etcdApplications } from "../applications/all.ts";
 import { outcomeOf } from "../registry/run.ts";
-import { Stage } from "../registry/stage.ts";
+import { Fixture } from "../registry/fixture.ts";
 import { etcd3gw, hasEtcd3gw } from "./clients.ts";
 import { differential } from "./differential.ts";
 import { knownDifferences } from "./known.ts";
@@ -55,7 +55,7 @@ async function clients(urls: { readonly etcd: string; readonly synod: string }):
 
 async function applications(): Promise<void> {
   for (const part of etcdApplications) {
-    const { client, skipped, assertions, mismatches } = await outcomeOf(part, { stage: new Stage(), long: true });
+    const { client, skipped, assertions, mismatches } = await outcomeOf(part, { fixture: new Fixture(), long: true });
     say(`${client}: ${skipped ?? `${assertions} assertions, ${mismatches.length} mismatches`}`);
     for (const mismatch of mismatches) say(`  MISMATCH ${mismatch}`);
     if (mismatches.length > 0) process.exitCode = 1;

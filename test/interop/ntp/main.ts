@@ -4,7 +4,7 @@
  */
 import { servedSynod } from "../../support/served.ts";
 import { inNamespace, noNamespace } from "./privileged.ts";
-import { fakeSynod, startBridge } from "./stage.ts";
+import { fakeSynod, startBridge } from "./fixture.ts";
 import { askBridge, chronydFor, chronydOnce, missing } from "./tools.ts";
 
 interface Row {
@@ -70,7 +70,7 @@ async function chronyJudges(): Promise<void> {
   }
 }
 
-async function diggers(): Promise<void> {
+async function oneShotClients(): Promise<void> {
   const { ntpdig, ntpdate, claimedMs } = await inNamespace();
   const more = `exit ${ntpdig.code}, its own "precision" ${ms(ntpdig.precisionMs)} ms`;
   rows.push({ judge: "ntpdig -p 3", truth: 0, seen: ntpdig.offsetMs, claimed: claimedMs, more });
@@ -87,7 +87,7 @@ const chronyMissing = missing("chronyd", "chronyc");
 if (chronyMissing === null) await chronyJudges();
 else skipped.push(chronyMissing);
 const digMissing = missing("ntpdig", "ntpdate") ?? noNamespace();
-if (digMissing === null) await diggers();
+if (digMissing === null) await oneShotClients();
 else skipped.push(digMissing);
 
 process.stdout.write("judge                                           truth ms    seen ms   error ms  claimed ms  \n");

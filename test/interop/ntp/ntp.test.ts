@@ -10,8 +10,8 @@ import { kissCode } from "../../../src/time/ntp-packet.ts";
 import { servedSynod } from "../../support/served.ts";
 import type { Served } from "../../support/served.ts";
 import { inNamespace, noNamespace } from "./privileged.ts";
-import { fakeSynod, startBridge } from "./stage.ts";
-import type { Bridge } from "./stage.ts";
+import { fakeSynod, startBridge } from "./fixture.ts";
+import type { Bridge } from "./fixture.ts";
 import { askBridge, chronydOnce, chronydParses, freeUdpPort, missing } from "./tools.ts";
 
 const undo: (() => Promise<unknown>)[] = [];
@@ -26,7 +26,7 @@ async function bridgeTo(upstream: Served): Promise<Bridge> {
   return bridge;
 }
 
-function loudly(why: string | null): boolean {
+function logSkip(why: string | null): boolean {
   if (why !== null) process.stderr.write(`SKIPPED: ${why}\n`);
   return why !== null;
 }
@@ -97,7 +97,7 @@ describe("the bridge", () => {
   });
 });
 
-describe.skipIf(loudly(missing("chronyd")))("chronyd", () => {
+describe.skipIf(logSkip(missing("chronyd")))("chronyd", () => {
   it("takes the bridge's time for what it is", async () => {
     const bridge = await bridgeTo(await servedSynod());
     await bridge.says("synod: synchronised");
@@ -137,7 +137,7 @@ describe.skipIf(loudly(missing("chronyd")))("chronyd", () => {
   });
 });
 
-describe.skipIf(loudly(missing("ntpdig", "ntpdate") ?? noNamespace()))("ntpdig and ntpdate", () => {
+describe.skipIf(logSkip(missing("ntpdig", "ntpdate") ?? noNamespace()))("ntpdig and ntpdate", () => {
   it("take the bridge's time for what it is", async () => {
     const { ntpdig, ntpdate, claimedMs } = await inNamespace();
     for (const { code, offsetMs } of [ntpdig, ntpdate]) {

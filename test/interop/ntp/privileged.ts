@@ -4,7 +4,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { servedSynod } from "../../support/served.ts";
-import { startBridge } from "./stage.ts";
+import { startBridge } from "./fixture.ts";
 import { askBridge, ntpdateQuery, ntpdig, run } from "./tools.ts";
 
 export interface Privileged {

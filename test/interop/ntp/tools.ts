@@ -13,7 +13,7 @@ import type { NtpPacket } from "../../../src/time/ntp-packet.ts";
 import { exchangeOfTimestamps } from "../../../src/time/exchange.ts";
 import { fromUnixMs, secondsFromShort } from "../../../src/time/timestamps.ts";
 
-export interface Ran {
+export interface ProcessResult {
   readonly code: number | null;
   readonly output: string;
 }
@@ -35,7 +35,7 @@ export function missing(...tools: readonly Tool[]): string | null {
 }
 
 /** Runs to the end, or to SIGKILL. */
-export async function run(command: string, args: readonly string[], timeoutMs: number): Promise<Ran> {
+export async function run(command: string, args: readonly string[], timeoutMs: number): Promise<ProcessResult> {
   const child = spawn(command, [...args], { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, PATH: path } });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (bytes: Buffer) => (output += bytes.toString()));
@@ -45,7 +45,7 @@ export async function run(command: string, args: readonly string[], timeoutMs: n
   return { code, output };
 }
 
-export interface ChronyVerdict extends Ran {
+export interface ChronyVerdict extends ProcessResult {
   /** Server minus local, in ms; null when it has none. */
   readonly offsetMs: number | null;
 }
@@ -112,7 +112,7 @@ export async function chronydFor(port: number, seconds: number): Promise<Trackin
 
 /** ntpdig and ntpdate need port 123, and so a network namespace. Without -S or -s, ntpdig sets no clock. */
 export async function ntpdig(): Promise<
-  Ran & { readonly offsetMs: number | null; readonly precisionMs: number | null }
+  ProcessResult & { readonly offsetMs: number | null; readonly precisionMs: number | null }
 > {
   const ran = await run("ntpdig", ["-j", "-p", "3", "-g", "100", "-t", "2", "127.0.0.1"], 20_000);
   const line = ran.output.split("\n").find((one) => one.startsWith("{"));
@@ -123,13 +123,13 @@ export async function ntpdig(): Promise<
 }
 
 /** `-q`: queries only. */
-export async function ntpdateQuery(): Promise<Ran & { readonly offsetMs: number | null }> {
+export async function ntpdateQuery(): Promise<ProcessResult & { readonly offsetMs: number | null }> {
   const ran = await run("ntpdate", ["-q", "127.0.0.1"], 20_000);
   const seconds = /([+-][\d.]+) \+\/-/.exec(ran.output)?.[1];
   return { ...ran, offsetMs: seconds === undefined ? null : Number(seconds) * 1000 };
 }
 
-export interface Asked {
+export interface NtpResponse {
   readonly packet: NtpPacket;
   /** The bridge's clock minus this machine's, and the uncertainty from the round trip. */
   readonly offsetMs: number;
@@ -155,7 +155,7 @@ const question: NtpPacket = {
 };
 
 /** One exchange of our own, to see what the tools do not print. Null when nothing came within a second. */
-export async function askBridge(port: number, change: Partial<NtpPacket> = {}): Promise<Asked | null> {
+export async function askBridge(port: number, change: Partial<NtpPacket> = {}): Promise<NtpResponse | null> {
   const socket = createSocket("udp4");
   const wall = (): number => performance.timeOrigin + performance.now();
   const t1 = fromUnixMs(wall());
@@ -174,7 +174,7 @@ export async function askBridge(port: number, change: Partial<NtpPacket> = {}): 
 }
 
 /** Whether chronyd understands a configuration; it prints it back, and does nothing else. */
-export const chronydParses = async (file: string): Promise<Ran> => run("chronyd", ["-p", "-f", file], 5_000);
+export const chronydParses = async (file: string): Promise<ProcessResult> => run("chronyd", ["-p", "-f", file], 5_000);
 
 /** Finds an unused UDP port. */
 export async function freeUdpPort(): Promise<number> {

@@ -2,8 +2,8 @@
  * Runs `dig` against the bridge over UDP and TCP, and checks its output. Includes truncation with the retry over TCP.
  */
 import { run } from "./programs.ts";
-import { deregister, maintain, register } from "./stage.ts";
-import type { Setting } from "./stage.ts";
+import { deregister, maintain, register } from "./fixture.ts";
+import type { Setting } from "./fixture.ts";
 import { textsOf } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
@@ -44,15 +44,15 @@ const dataOf = (records: readonly (readonly string[])[]): readonly string[] => t
 const typesOf = (records: readonly (readonly string[])[]): readonly string[] =>
   textsOf([...new Set(records.map((one) => one[3]))]);
 
-export async function dig(tally: Tally, { stage, long }: Setting): Promise<void> {
+export async function dig(tally: Tally, { fixture, long }: Setting): Promise<void> {
   const ask = async (...args: readonly string[]): Promise<DigOutput> =>
     tally.does(async () => {
-      const ran = await run("dig", ["@127.0.0.1", "-p", String(stage.dnsPort), "+tries=1", "+time=5", ...args]);
+      const ran = await run("dig", ["@127.0.0.1", "-p", String(fixture.dnsPort), "+tries=1", "+time=5", ...args]);
       return parsed(ran.code, ran.stdout);
     });
-  await few(tally, stage.url, ask);
+  await few(tally, fixture.url, ask);
   await otherwise(tally, ask);
-  await many(tally, stage.url, ask, long ? 300 : 60);
+  await many(tally, fixture.url, ask, long ? 300 : 60);
   if (long) await atOnce(tally, ask);
 }
 

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { freePort } from "../etcd/servers.ts";
 import { parsed } from "./dig.ts";
 import { run } from "./programs.ts";
-import { register } from "./stage.ts";
-import { proxyHost as host } from "./stage.ts";
-import type { Backend, Setting, Stage } from "./stage.ts";
+import { register } from "./fixture.ts";
+import { proxyHost as host } from "./fixture.ts";
+import type { Backend, Setting, Fixture } from "./fixture.ts";
 import { textsOf } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
@@ -20,16 +20,16 @@ interface TlsProxy {
 }
 
 /** The clients of one Synod share a TLS proxy. */
-const tlsProxies = new WeakMap<Stage, Promise<TlsProxy>>();
+const tlsProxies = new WeakMap<Fixture, Promise<TlsProxy>>();
 
-async function tlsProxyOf(stage: Stage): Promise<TlsProxy> {
-  const known = tlsProxies.get(stage) ?? startTlsProxy(stage);
-  tlsProxies.set(stage, known);
+async function tlsProxyOf(fixture: Fixture): Promise<TlsProxy> {
+  const known = tlsProxies.get(fixture) ?? startTlsProxy(fixture);
+  tlsProxies.set(fixture, known);
   return known;
 }
 
-async function startTlsProxy(stage: Stage): Promise<TlsProxy> {
-  const file = (name: string): string => join(stage.directory, name);
+async function startTlsProxy(fixture: Fixture): Promise<TlsProxy> {
+  const file = (name: string): string => join(fixture.directory, name);
   const openssl = async (...args: readonly string[]): Promise<void> => {
     const { code, stderr } = await run("openssl", args);
     if (code !== 0) throw new Error(`openssl ${args.join(" ")}: ${stderr}`);
@@ -74,10 +74,10 @@ async function startTlsProxy(stage: Stage): Promise<TlsProxy> {
   timeout server 10s
 listen doh
   bind 127.0.0.1:${port} ssl crt ${file("front.pem")} alpn h2,http/1.1
-  server synod ${new URL(stage.url).host}
+  server synod ${new URL(fixture.url).host}
 `,
   );
-  const front = stage.runs("haproxy", ["-db", "-f", file("front.cfg")]);
+  const front = fixture.runs("haproxy", ["-db", "-f", file("front.cfg")]);
   for (const end = Date.now() + 10_000; ;) {
     const { code } = await run("curl", [
       "-sS",
@@ -94,10 +94,10 @@ listen doh
 
 const record = (data: string | RegExp): readonly unknown[] => [/./, /./, "IN", /./, data];
 
-export async function kdig(tally: Tally, { stage }: Setting): Promise<void> {
-  const { port, ca } = await tlsProxyOf(stage);
-  await register(stage.url, "kdig-web", "kdig-1", { address: "10.7.0.1", port: 8080, tags: ["v1"] });
-  await register(stage.url, "kdig-web", "kdig-2", { address: "10.7.0.2", port: 8080 });
+export async function kdig(tally: Tally, { fixture }: Setting): Promise<void> {
+  const { port, ca } = await tlsProxyOf(fixture);
+  await register(fixture.url, "kdig-web", "kdig-1", { address: "10.7.0.1", port: 8080, tags: ["v1"] });
+  await register(fixture.url, "kdig-web", "kdig-2", { address: "10.7.0.2", port: 8080 });
   const ask = async (method: string, ...args: readonly string[]) =>
     tally.does(async () => {
       const tls = [`+tls-ca=${ca}`, `+tls-hostname=${host}`];
@@ -153,9 +153,9 @@ export async function kdig(tally: Tally, { stage }: Setting): Promise<void> {
   }
 }
 
-export async function digHttps(tally: Tally, { stage }: Setting): Promise<void> {
-  const { port, ca } = await tlsProxyOf(stage);
-  await register(stage.url, "doh-web", "doh-1", { address: "10.7.1.1", port: 8080 });
+export async function digHttps(tally: Tally, { fixture }: Setting): Promise<void> {
+  const { port, ca } = await tlsProxyOf(fixture);
+  await register(fixture.url, "doh-web", "doh-1", { address: "10.7.1.1", port: 8080 });
   for (const method of ["+https", "+https-get"]) {
     const ask = async (...args: readonly string[]) =>
       tally.does(async () => {
@@ -184,11 +184,11 @@ export async function digHttps(tally: Tally, { stage }: Setting): Promise<void> 
   }
 }
 
-export async function curl(tally: Tally, { stage }: Setting): Promise<void> {
-  const { port, ca } = await tlsProxyOf(stage);
-  const [a, b] = (await stage.backendsAtOnePort(["curl-a", "curl-b"])) as unknown as [Backend, Backend];
+export async function curl(tally: Tally, { fixture }: Setting): Promise<void> {
+  const { port, ca } = await tlsProxyOf(fixture);
+  const [a, b] = (await fixture.backendsAtOnePort(["curl-a", "curl-b"])) as unknown as [Backend, Backend];
   for (const { name, ...place } of [a, b])
-    await register(stage.url, "curl-web", name, { address: place.address, port: place.port, tags: [name] });
+    await register(fixture.url, "curl-web", name, { address: place.address, port: place.port, tags: [name] });
   const fetched = async (name: string, at: number, ...args: readonly string[]): Promise<readonly unknown[]> =>
     tally.does(async () => {
       const doh = ["--cacert", ca, "--doh-url", `https://127.0.0.1:${port}/dns-query`];

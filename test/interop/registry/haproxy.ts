@@ -6,8 +6,8 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { freePort } from "../etcd/servers.ts";
-import { deregister, maintain, register } from "./stage.ts";
-import type { Backend, Setting } from "./stage.ts";
+import { deregister, maintain, register } from "./fixture.ts";
+import type { Backend, Setting } from "./fixture.ts";
 import { textsOf } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
@@ -20,10 +20,10 @@ const server =
 /** haproxy divides an SRV weight by 256 and rounds up, for its range of 0 to 256. */
 const weightUnit = 256;
 
-export async function haproxy(tally: Tally, { stage, long }: Setting): Promise<void> {
-  const { url } = stage;
+export async function haproxy(tally: Tally, { fixture, long }: Setting): Promise<void> {
+  const { url } = fixture;
   const names = ["ha-a", "ha-b", "ha-c", "ha-d"];
-  const [a, b, c, d] = (await Promise.all(names.map(async (name) => stage.backend(name)))) as unknown as [
+  const [a, b, c, d] = (await Promise.all(names.map(async (name) => fixture.backend(name)))) as unknown as [
     Backend,
     Backend,
     Backend,
@@ -36,10 +36,10 @@ export async function haproxy(tally: Tally, { stage, long }: Setting): Promise<v
   await enrol(c, weightUnit);
 
   const port = await freePort();
-  const socket = join(stage.directory, "haproxy.sock");
-  const config = join(stage.directory, "haproxy.cfg");
-  writeFileSync(config, balancer({ port, socket, dnsPort: stage.dnsPort }));
-  stage.runs("haproxy", ["-db", "-f", config]);
+  const socket = join(fixture.directory, "haproxy.sock");
+  const config = join(fixture.directory, "haproxy.cfg");
+  writeFileSync(config, balancer({ port, socket, dnsPort: fixture.dnsPort }));
+  fixture.runs("haproxy", ["-db", "-f", config]);
 
   const servers = async (): Promise<readonly string[]> =>
     tally.does(async () => serversOf(await command(socket, "show stat")));

@@ -9,7 +9,7 @@ import { applications } from "../applications/all.ts";
 import { endPrograms } from "./programs.ts";
 import { outcomeOf, parts } from "./run.ts";
 import type { Outcome } from "./run.ts";
-import { Stage } from "./stage.ts";
+import { Fixture } from "./fixture.ts";
 import { twins } from "./twins.ts";
 
 const { values } = parseArgs({
@@ -31,11 +31,11 @@ function tell({ client, operations, assertions, mismatches, seconds, skipped, no
   for (const mismatch of mismatches) say(`  MISMATCH ${mismatch}`);
 }
 
-let stage = new Stage();
+let fixture = new Fixture();
 
 async function stopped(): Promise<void> {
   await endPrograms();
-  await stage.end();
+  await fixture.end();
   endLaunched();
   process.exit(130);
 }
@@ -44,11 +44,11 @@ async function clients(): Promise<void> {
   const all = values.short ? parts : [...parts, ...applications];
   const chosen = all.filter(({ client }) => client.includes(values.only));
   if (chosen.length === 0) throw new Error(`--only is part of one of: ${all.map(({ client }) => client).join(", ")}`);
-  await stage.begin();
+  await fixture.begin();
   say(columns(["client", "operations", "assertions", "mismatches", "seconds"]));
   const outcomes: Outcome[] = [];
   for (const part of chosen) {
-    const outcome = await outcomeOf(part, { stage, long: !values.short });
+    const outcome = await outcomeOf(part, { fixture, long: !values.short });
     outcomes.push(outcome);
     tell(outcome);
   }
@@ -62,10 +62,10 @@ async function mistakes(): Promise<void> {
   for (const twin of twins.filter(({ name }) => name.includes(values.only))) {
     const part = parts.find(({ client }) => client === twin.client);
     if (part === undefined) throw new Error(`${twin.name} names nobody who could notice`);
-    stage = new Stage();
-    await stage.begin(0, twin);
-    const { mismatches, skipped } = await outcomeOf(part, { stage, long: false, twin });
-    await stage.end();
+    fixture = new Fixture();
+    await fixture.begin(0, twin);
+    const { mismatches, skipped } = await outcomeOf(part, { fixture, long: false, twin });
+    await fixture.end();
     const verdict = skipped === null ? (mismatches.length > 0 ? "caught" : "SURVIVED") : "SKIPPED";
     say(
       `${twin.name.padEnd(30)} ${verdict.padEnd(9)} ${skipped ?? `by ${twin.client}: ${mismatches[0]?.slice(0, 120) ?? ""}`}`,
@@ -78,6 +78,6 @@ for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => void stopped(
 try {
   await (values.twins ? mistakes() : clients());
 } finally {
-  await stage.end();
+  await fixture.end();
   endLaunched();
 }

@@ -9,10 +9,10 @@ import { contention, isUuid, keys, sessions, transactions } from "./npm-consul-k
 import type { Client } from "./npm-consul-keys.ts";
 import { at, holds, isLike, listOf, textsOf } from "./tally.ts";
 import type { Tally } from "./tally.ts";
-import type { Setting } from "./stage.ts";
+import type { Setting } from "./fixture.ts";
 
-export async function npmConsul(tally: Tally, { stage, long }: Setting): Promise<void> {
-  const { hostname, port } = new URL(stage.url);
+export async function npmConsul(tally: Tally, { fixture, long }: Setting): Promise<void> {
+  const { hostname, port } = new URL(fixture.url);
   const of = (defaults: object): Client => new Consul({ host: hostname, port: Number(port), defaults });
   const client = of({});
   const counted = counting(tally, `${hostname}:${port}`);
@@ -21,8 +21,8 @@ export async function npmConsul(tally: Tally, { stage, long }: Setting): Promise
     await sessions(tally, client);
     await transactions(tally, client);
     await services(tally, client);
-    if (long) await maintenance(tally, stage.url);
-    await checks(tally, client, stage.url);
+    if (long) await maintenance(tally, fixture.url);
+    await checks(tally, client, fixture.url);
     await catalog(tally, client);
     const [consistent, stale] = [of({ consistent: true }), of({ stale: true })];
     await more(tally, client, consistent, stale);
@@ -40,12 +40,12 @@ export async function npmConsul(tally: Tally, { stage, long }: Setting): Promise
 /** Counts the requests that this package sends. */
 function counting(tally: Tally, host: string): { readonly end: () => void } {
   const channel = "http.client.request.start";
-  const heard = (message: unknown): void => {
+  const received = (message: unknown): void => {
     const { request } = message as { readonly request: ClientRequest };
     if (request.getHeader("host") === host && request.path.includes("/v1/")) tally.operations += 1;
   };
-  subscribe(channel, heard);
-  return { end: () => unsubscribe(channel, heard) };
+  subscribe(channel, received);
+  return { end: () => unsubscribe(channel, received) };
 }
 
 async function services(t: Tally, { agent, health, catalog }: Client): Promise<void> {

@@ -56,13 +56,13 @@ async function ended(child: ChildProcess): Promise<void> {
   clearTimeout(late);
 }
 
-export interface Ran {
+export interface ProcessResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-export async function run(command: string, args: readonly string[], timeoutMs = 20_000): Promise<Ran> {
+export async function run(command: string, args: readonly string[], timeoutMs = 20_000): Promise<ProcessResult> {
   const child = start(command, args);
   const printed = { stdout: "", stderr: "" };
   child.stdout.on("data", (bytes: Buffer) => (printed.stdout += bytes.toString()));

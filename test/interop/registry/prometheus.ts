@@ -9,11 +9,11 @@ import { endLaunched } from "../../processes/launched.ts";
 import { freePort } from "../etcd/servers.ts";
 import { inNamespace } from "./namespace.ts";
 import { run } from "./programs.ts";
-import { Stage, deregister, maintain, register } from "./stage.ts";
-import type { Backend } from "./stage.ts";
+import { Fixture, deregister, maintain, register } from "./fixture.ts";
+import type { Backend } from "./fixture.ts";
 import { at, listOf, Tally, textsOf } from "./tally.ts";
-import type { Told } from "./tally.ts";
-import type { Setting } from "./stage.ts";
+import type { CheckResult } from "./tally.ts";
+import type { Setting } from "./fixture.ts";
 import { twinNamed } from "./twins.ts";
 import type { Twin } from "./twins.ts";
 
@@ -24,38 +24,38 @@ const metricsPort = 9100;
 export async function prometheus(tally: Tally, { long, twin }: Setting): Promise<void> {
   const args = [marker, ...(long ? ["--long"] : []), ...(twin === undefined ? [] : [twin.name])];
   const said = await inNamespace(import.meta.filename, args, 300_000);
-  tally.add(JSON.parse(said) as Told);
+  tally.add(JSON.parse(said) as CheckResult);
 }
 
-async function inside(long: boolean, twin: Twin | undefined): Promise<Told> {
+async function inside(long: boolean, twin: Twin | undefined): Promise<CheckResult> {
   const tally = new Tally("prometheus", twin !== undefined);
-  const stage = new Stage();
+  const fixture = new Fixture();
   const stopped = async (): Promise<void> => {
-    await stage.end();
+    await fixture.end();
     endLaunched();
     process.exit(130);
   };
   for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => void stopped());
   try {
-    await stage.begin(53, twin);
-    await judged(tally, stage, long);
+    await fixture.begin(53, twin);
+    await judged(tally, fixture, long);
   } catch (error) {
     tally.failed(error);
   } finally {
-    await stage.end();
+    await fixture.end();
     endLaunched();
   }
   return tally;
 }
 
-async function judged(tally: Tally, stage: Stage, long: boolean): Promise<void> {
-  const { url } = stage;
+async function judged(tally: Tally, fixture: Fixture, long: boolean): Promise<void> {
+  const { url } = fixture;
   const names = ["prom-a", "prom-b", "prom-c", "prom-d"];
   const backends = await Promise.all(
-    names.map(async (name, i) => stage.backend(name, `127.0.0.${11 + i}`, metricsPort)),
+    names.map(async (name, i) => fixture.backend(name, `127.0.0.${11 + i}`, metricsPort)),
   );
   // The kernel may have no IPv6 at all.
-  const six = await stage.backend("prom-six", "::1", metricsPort).catch(() => null);
+  const six = await fixture.backend("prom-six", "::1", metricsPort).catch(() => null);
   const sixes = six === null ? [] : [six];
   if (six === null) tally.notes.push("no IPv6 here: only IPv4 was tried");
   const [a, b, c, d] = backends as unknown as [Backend, Backend, Backend, Backend];
@@ -67,12 +67,12 @@ async function judged(tally: Tally, stage: Stage, long: boolean): Promise<void> 
   for (const one of sixes) await enrol(one);
 
   const port = await freePort();
-  const data = join(stage.directory, "prometheus");
+  const data = join(fixture.directory, "prometheus");
   mkdirSync(data);
-  const config = join(stage.directory, "prometheus.yml");
+  const config = join(fixture.directory, "prometheus.yml");
   writeFileSync(config, configuration(url));
-  await noConsul(tally, stage.directory);
-  stage.runs("prometheus", [
+  await noConsul(tally, fixture.directory);
+  fixture.runs("prometheus", [
     `--config.file=${config}`,
     `--storage.tsdb.path=${data}`,
     `--web.listen-address=127.0.0.1:${port}`,

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { run } from "./programs.ts";
-import type { Setting } from "./stage.ts";
+import type { Setting } from "./fixture.ts";
 import type { Tally } from "./tally.ts";
 
 /** Debian's interpreter. Another one on the path would not find Debian's packages. */
@@ -21,8 +21,8 @@ interface Line {
   readonly requests?: number;
 }
 
-export async function pythonConsul(tally: Tally, { stage, long }: Setting): Promise<void> {
-  const { hostname, port } = new URL(stage.url);
+export async function pythonConsul(tally: Tally, { fixture, long }: Setting): Promise<void> {
+  const { hostname, port } = new URL(fixture.url);
   const script = join(import.meta.dirname, "uses_consul.py");
   const args = ["-B", script, hostname, port, ...(long ? ["--long"] : [])];
   const { code, stdout, stderr } = await run(python, args, 300_000);

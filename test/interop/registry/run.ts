@@ -10,9 +10,9 @@ import { npmConsul } from "./npm-consul.ts";
 import { missing } from "./programs.ts";
 import { prometheus } from "./prometheus.ts";
 import { noPythonConsul, pythonConsul } from "./python-consul.ts";
-import type { Setting } from "./stage.ts";
+import type { Setting } from "./fixture.ts";
 import { Tally } from "./tally.ts";
-import type { Told } from "./tally.ts";
+import type { CheckResult } from "./tally.ts";
 
 export interface Part {
   readonly client: string;
@@ -34,7 +34,7 @@ export const parts: readonly Part[] = [
   { client: "haproxy", skipped: () => missing("haproxy"), run: haproxy },
 ];
 
-export interface Outcome extends Told {
+export interface Outcome extends CheckResult {
   readonly skipped: string | null;
   readonly seconds: number;
 }

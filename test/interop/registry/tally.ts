@@ -8,7 +8,7 @@ import { setTimeout as pause } from "node:timers/promises";
 /** A value, a regular expression, a predicate, or an array or object of these. Extra members are allowed. */
 export type Expected = unknown;
 
-export interface Told {
+export interface CheckResult {
   readonly client: string;
   readonly operations: number;
   readonly assertions: number;
@@ -18,7 +18,7 @@ export interface Told {
 }
 
 /** The long timeout allows for slow machines. The short one only outlasts the caches, for expected failures. */
-const [patienceMs, shortPatienceMs] = [30_000, 12_000];
+const [timeLimitMs, shortTimeoutMs] = [30_000, 12_000];
 
 export class Tally {
   readonly client: string;
@@ -28,11 +28,11 @@ export class Tally {
   readonly mismatches: string[] = [];
   readonly notes: string[] = [];
 
-  readonly #patienceMs: number;
+  readonly #timeLimitMs: number;
 
   constructor(client: string, hurried = false) {
     this.client = client;
-    this.#patienceMs = hurried ? shortPatienceMs : patienceMs;
+    this.#timeLimitMs = hurried ? shortTimeoutMs : timeLimitMs;
   }
 
   /** Counts a step, and carries it out. */
@@ -50,7 +50,7 @@ export class Tally {
 
   /** Polls until the value matches. A timeout is a mismatch. */
   async comes<T>(what: string, read: () => Promise<T> | T, expected: Expected, everyMs = 100): Promise<T> {
-    for (const end = Date.now() + this.#patienceMs; ;) {
+    for (const end = Date.now() + this.#timeLimitMs; ;) {
       const seen = await read();
       if (isLike(seen, expected)) {
         this.assertions += 1;
@@ -73,7 +73,7 @@ export class Tally {
     this.like(what, came, expected);
   }
 
-  add(other: Told): void {
+  add(other: CheckResult): void {
     this.operations += other.operations;
     this.assertions += other.assertions;
     this.mismatches.push(...other.mismatches);

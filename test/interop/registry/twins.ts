@@ -6,14 +6,14 @@ import { createServer, request } from "node:http";
 import { served } from "../../support/served.ts";
 import type { Served } from "../../support/served.ts";
 
-interface Asked {
+interface ProxiedRequest {
   readonly method: string;
   readonly url: URL;
   readonly body: Buffer;
 }
 
 /** Returns the changed request, or an answer to send without calling Synod. */
-type Mistake = (asked: Asked) => Asked | string;
+type Mistake = (asked: ProxiedRequest) => ProxiedRequest | string;
 
 export interface Twin {
   readonly name: string;

@@ -43,7 +43,7 @@ export interface Start {
 }
 
 /** A request to one acceptor, without its address. A repetition counts as the same request. */
-export interface Asked {
+export interface SentRequest {
   readonly region: string;
   readonly text: string;
 }
@@ -53,7 +53,7 @@ export type Input =
   | { readonly type: "prepare"; readonly now: number }
   | {
       readonly type: "answer";
-      readonly asked: Asked;
+      readonly asked: SentRequest;
       /** As JSON text; null: the call failed. */
       readonly reply: string | null;
       readonly counter: number;
@@ -86,7 +86,7 @@ export class Machine {
   /** Chosen slots that this replica has not learned were trimmed (L6). */
   behind = 0;
   /** The open call of each unanswered request. */
-  readonly open = new Map<string, { readonly asked: Asked; readonly call: number }>();
+  readonly open = new Map<string, { readonly asked: SentRequest; readonly call: number }>();
   /** The total time spent waiting for retries, in ms. */
   waited = 0;
   #barriersStarted = 0;
@@ -123,7 +123,7 @@ export class Machine {
     return this.#barriersStarted > 0;
   }
 
-  take(input: Input): readonly Asked[] {
+  take(input: Input): readonly SentRequest[] {
     if (input.type === "ask again") this.waited += aWhile;
     const step = new Step(instant(input.now + this.waited));
     this.#act(step, input);
@@ -225,7 +225,7 @@ export class Machine {
     }
   }
 
-  #sent(step: Step): readonly Asked[] {
+  #sent(step: Step): readonly SentRequest[] {
     return step.sends.flatMap(({ call, to, message }) => {
       if (!("address" in message)) return [];
       const { body, address } = message;
@@ -239,7 +239,7 @@ export class Machine {
   }
 }
 
-export const keyOf = ({ region, text }: Asked): string => `${region} ${text}`;
+export const keyOf = ({ region, text }: SentRequest): string => `${region} ${text}`;
 
 /** The ballot that a value was first sent under, or null for a no-op. */
 export function originOf(value: string): ReturnType<typeof ballotOf> | null {

@@ -5,13 +5,13 @@
  * `log.test.ts` compares this with the unreduced model.
  */
 import type { ChosenValue } from "../../../src/replica/messages.ts";
-import type { Asked } from "./machine.ts";
+import type { SentRequest } from "./machine.ts";
 import type { MachineState, Replay } from "./replay.ts";
 
 /** An answer that waits to be read. */
 export interface Waiting {
   readonly number: number;
-  readonly asked: Asked;
+  readonly asked: SentRequest;
   readonly key: string;
   readonly reply: string | null;
   readonly counter: number;
@@ -25,15 +25,15 @@ export interface Reading {
   readonly titles: string;
 }
 
-export interface Acted extends Reading {
-  readonly sends: readonly Asked[];
+export interface StepReading extends Reading {
+  readonly sends: readonly SentRequest[];
 }
 
 export interface Readings {
   /** The states after every sequence of answers that sends nothing, including the empty sequence. */
   readonly quiet: readonly Reading[];
   /** The sequences whose last answer triggered a message. */
-  readonly acted: readonly Acted[];
+  readonly acted: readonly StepReading[];
   /** All values that any sequence learns. */
   readonly learned: readonly ChosenValue[];
   readonly faults: readonly string[];
@@ -65,8 +65,12 @@ export class Reader {
 
   #read(from: MachineState, open: readonly Waiting[], chosen: readonly ChosenValue[], now: number): Readings {
     const quiet = new Map<number, Reading>([[from.number, { state: from, titles: "" }]]);
-    const acted = new Map<number, Acted>();
-    const note = (before: Reading, title: string, stepped: { state: MachineState; sends: readonly Asked[] }): void => {
+    const acted = new Map<number, StepReading>();
+    const note = (
+      before: Reading,
+      title: string,
+      stepped: { state: MachineState; sends: readonly SentRequest[] },
+    ): void => {
       const { state, sends } = stepped;
       const reading = { state, titles: before.titles === "" ? title : `${before.titles}, ${title}` };
       if (sends.length > 0) {

@@ -8,7 +8,7 @@ import type { Leading, Proposer } from "../../../src/paxos/proposer.ts";
 import type { ChosenValue } from "../../../src/replica/messages.ts";
 import type { Slot } from "../../../src/support/brand.ts";
 import { keyOf, Machine } from "./machine.ts";
-import type { Asked, Input, Start } from "./machine.ts";
+import type { SentRequest, Input, Start } from "./machine.ts";
 import { privateFields } from "./private-fields.ts";
 import { regions } from "./state.ts";
 import type { Budgets, Roles } from "./state.ts";
@@ -32,7 +32,7 @@ export interface MachineState {
   /** Every slot that the replica considers chosen, with its value. */
   readonly learned: readonly ChosenValue[];
   /** Requests that wait for an answer. */
-  readonly open: ReadonlyMap<string, Asked>;
+  readonly open: ReadonlyMap<string, SentRequest>;
   readonly behind: number;
   readonly seen: ReadonlyMap<string, number>;
   /** The number of answered reads, and of those that started after an acknowledgement. */
@@ -44,7 +44,7 @@ export interface MachineState {
 
 export interface Stepped {
   readonly state: MachineState;
-  readonly sends: readonly Asked[];
+  readonly sends: readonly SentRequest[];
 }
 
 /** All permutations of the three acceptors. The first is the identity. */

@@ -9,7 +9,7 @@ import type { ChosenValue } from "../../../src/replica/messages.ts";
 import { addressOf, emptyStorage, enrolledStorage, persist, viewOf } from "../../support/memory-acceptor.ts";
 import type { Successor } from "../explorer.ts";
 import { keyOf } from "./machine.ts";
-import type { Asked, Start } from "./machine.ts";
+import type { SentRequest, Start } from "./machine.ts";
 import { majority, Observer } from "./observer.ts";
 import type { Judgement, Rule } from "./observer.ts";
 import { Reader } from "./readings.ts";
@@ -111,14 +111,14 @@ export class Shell {
 
   *#acceptorEvents(state: State, i: number): Generator<Successor<State>> {
     const acceptor = at(state.acceptors, i);
-    const { requestsOnce, refusalsHeard } = this.#budgets;
+    const { requestsOnce, refusalsDelivered } = this.#budgets;
     for (const request of at(state.requests, i).list) {
       const { after, answer, refused, broken } = this.#ask(acceptor, i, request);
       const waiting = answer !== null && at(state.machines, request.from).open.has(answer.key);
       const before = at(state.answers, i);
       // A barrier request is handled once: a later answer would report at least as much.
       if (request.body.type === "inquire" && (!waiting || before.list.some(({ key }) => key === answer.key))) continue;
-      const kept = waiting && (!refused || (requestsOnce && refusalsHeard)) && !before.list.includes(answer);
+      const kept = waiting && (!refused || (requestsOnce && refusalsDelivered)) && !before.list.includes(answer);
       if (!requestsOnce && after === acceptor && !kept && broken === null) continue;
       yield this.#event(
         state,
@@ -271,7 +271,7 @@ export class Shell {
     const waiting: Waiting[] = [];
     for (const [i, answers] of state.answers.entries()) {
       for (const answer of answers.list) if (answer.from === p) waiting.push(answer);
-      if (!this.#budgets.refusalsHeard || this.#budgets.requestsOnce) continue;
+      if (!this.#budgets.refusalsDelivered || this.#budgets.requestsOnce) continue;
       // A rejection does not change the acceptor, so it is computed when the replica reads it.
       for (const request of at(state.requests, i).list) {
         if (request.from !== p || !machine.open.has(`${at(regions, i)} ${request.text}`)) continue;
@@ -362,7 +362,7 @@ export class Shell {
   }
 
   /** Records a replica's new state and the requests that it sent. */
-  #follow(draft: Draft, p: number, machine: MachineState, sends: readonly Asked[]): void {
+  #follow(draft: Draft, p: number, machine: MachineState, sends: readonly SentRequest[]): void {
     draft.machines = draft.machines.with(p, machine);
     for (const [i, answers] of draft.answers.entries()) {
       const open = answers.list.filter((answer) => answer.from !== p || machine.open.has(answer.key));
@@ -388,7 +388,7 @@ export class Shell {
     else draft.sent = sent;
   }
 
-  #request(from: number, { text }: Asked): Request {
+  #request(from: number, { text }: SentRequest): Request {
     const known = this.#requests.get(text);
     if (known !== undefined) return known;
     const { body, seen } = JSON.parse(text) as { readonly body: ProtocolRequest; readonly seen: number };

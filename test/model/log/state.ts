@@ -50,7 +50,7 @@ export interface Budgets {
   /** How often all open calls of a leader fail and are retried. */
   readonly asksAgain: number;
   /** A proposer may receive `outranked`, and then chooses a ballot above the reported one. */
-  readonly refusalsHeard: boolean;
+  readonly refusalsDelivered: boolean;
   /** True: an answer may reach its proposer after the phase that asked for it is over. */
   readonly lateAnswers: boolean;
   /** Votes in one page of a promise. */
@@ -82,7 +82,7 @@ export const noBudgets: Budgets = {
   emptiedAcceptors: 0,
   restoredAcceptors: 0,
   asksAgain: 0,
-  refusalsHeard: false,
+  refusalsDelivered: false,
   lateAnswers: false,
   pageRows: Number.POSITIVE_INFINITY,
   oneAtATime: false,

@@ -48,16 +48,16 @@ abstract class MisreadsPromises extends Log {
 
 /** Adopts the first vote that arrives for each slot, regardless of its ballot. */
 class AdoptsTheFirstVote extends MisreadsPromises {
-  heard: readonly Vote[] = [];
-  heardFor: Ballot | null = null;
+  received: readonly Vote[] = [];
+  receivedFor: Ballot | null = null;
   override misread(reply: ProtocolReply & { readonly type: "promise" }): ProtocolReply {
-    if (!sameBallot(reply.ballot, this.heardFor)) this.heard = [];
-    this.heardFor = reply.ballot;
+    if (!sameBallot(reply.ballot, this.receivedFor)) this.received = [];
+    this.receivedFor = reply.ballot;
     const votes = reply.votes.filter((vote) => {
-      const first = this.heard.find((other) => other.slot === vote.slot);
+      const first = this.received.find((other) => other.slot === vote.slot);
       return first === undefined || sameBallot(first.ballot, vote.ballot);
     });
-    this.heard = [...this.heard, ...votes];
+    this.received = [...this.received, ...votes];
     return { ...reply, votes };
   }
 }
@@ -200,7 +200,7 @@ export const logTwins: readonly LogTwin[] = [
     "promises what it trimmed",
     "L6",
     "C2 a chosen value never changes",
-    { oneAtATime: true, refusalsHeard: true },
+    { oneAtATime: true, refusalsDelivered: true },
     {
       stepAcceptor(view, request, clock) {
         if (request.type !== "prepare") return stepAcceptor(view, request, clock);

@@ -24,7 +24,7 @@ interface Message {
 /** An event's steps change a draft, and the draft becomes the next state. */
 type Draft = { -readonly [Field in keyof State]: State[Field] };
 
-interface Asked {
+interface AcceptorResult {
   readonly after: AcceptorState;
   /** As JSON. Null if the acceptor did not admit the request. */
   readonly answer: string | null;
@@ -37,7 +37,7 @@ export class Shell {
   readonly #roles: Roles;
   readonly #canonical: Canonical;
   readonly #messages = new Map<string, Message>();
-  readonly #asked = new WeakMap<AcceptorState, Map<string, Asked>>();
+  readonly #asked = new WeakMap<AcceptorState, Map<string, AcceptorResult>>();
   readonly #stepped = new WeakMap<Attempt, Map<number, AttemptStep>>();
 
   constructor(budgets: Budgets, roles: Roles, canonical: Canonical) {
@@ -145,7 +145,7 @@ export class Shell {
         const { after, answer } = this.#ask(at(draft.acceptors, index), index, text);
         this.#keep(draft, index, after);
         if (answer === null || !arrives || !this.#awaited(draft, message)) return;
-        if (!this.#budgets.refusalsHeard && answer.startsWith('{"type":"outranked"')) return;
+        if (!this.#budgets.refusalsDelivered && answer.startsWith('{"type":"outranked"')) return;
         if (atOnce) this.#answered(draft, message.proposer, index, answer);
         else this.#post(draft, index, "answer", message.proposer, message.attempt, answer);
       });
@@ -178,16 +178,16 @@ export class Shell {
   }
 
   /** An acceptor's event: admit, step, persist, answer. */
-  #ask(acceptor: AcceptorState, index: number, text: string): Asked {
+  #ask(acceptor: AcceptorState, index: number, text: string): AcceptorResult {
     const known = this.#asked.get(acceptor)?.get(text);
     if (known !== undefined) return known;
     const asked = this.#askAnew(acceptor, at(regions, index), JSON.parse(bodyText(text)) as ProtocolRequest);
-    const cache = this.#asked.get(acceptor) ?? new Map<string, Asked>();
+    const cache = this.#asked.get(acceptor) ?? new Map<string, AcceptorResult>();
     this.#asked.set(acceptor, cache.set(text, asked));
     return asked;
   }
 
-  #askAnew(acceptor: AcceptorState, region: string, request: ProtocolRequest): Asked {
+  #askAnew(acceptor: AcceptorState, region: string, request: ProtocolRequest): AcceptorResult {
     const { memory, durable } = acceptor;
     const admission = this.#roles.admit(memory.enrolment, memory.counter, addressOf(members, region));
     if (!admission.admitted) return { after: acceptor, answer: null };

@@ -56,7 +56,7 @@ export interface Budgets {
    */
   readonly answers: "separate" | "at-once";
   /** False: rejections are lost. A proposer may still give up, but does not learn of higher ballots. */
-  readonly refusalsHeard: boolean;
+  readonly refusalsDelivered: boolean;
   /** Answers have no request id and reach the proposer's current attempt. */
   readonly strayAnswers: boolean;
 }
@@ -68,7 +68,7 @@ export const noBudgets: Budgets = {
   emptiedAcceptors: 0,
   secondOnlyAsks: false,
   answers: "separate",
-  refusalsHeard: true,
+  refusalsDelivered: true,
   strayAnswers: false,
 };
 

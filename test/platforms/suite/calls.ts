@@ -2,8 +2,8 @@
 import { json, op, Synod, SynodError } from "synod";
 import { SynodError as CopiedError } from "synod-copy";
 import { Pipeline } from "synod/pipeline";
-import { codeOf, failureOf, same, until } from "./scene.ts";
-import type { Cases } from "./scene.ts";
+import { codeOf, failureOf, same, until } from "./fixture.ts";
+import type { Cases } from "./fixture.ts";
 
 const all = Uint8Array.from({ length: 256 }, (_, byte) => byte);
 
@@ -47,9 +47,9 @@ export const calls: Cases = {
     same([await client.put("a", "2", { if: "absent", orElse: "null" }), await client.get("b")], [null, null]);
   },
 
-  async "a conditional write whose answers are lost succeeds once"({ client, stage }) {
+  async "a conditional write whose answers are lost succeeds once"({ client, control }) {
     const { revision } = await client.put("a", "1");
-    await stage.fail("lose", 3);
+    await control.fail("lose", 3);
     same([(await client.put("a", "2", { if: { revision } })).version, (await client.get("a"))?.version], [2, 2]);
   },
 
@@ -69,26 +69,26 @@ export const calls: Cases = {
     same([earliest <= Date.now(), before <= latest], [true, true]);
   },
 
-  async "a call ends by its signal, its deadline, or close"({ client, stage, url }) {
-    await stage.fail("hang");
+  async "a call ends by its signal, its deadline, or close"({ client, control, url }) {
+    await control.fail("hang");
     const gone = new AbortController();
     const [aborted, closed] = [failureOf(client.get("a", { signal: gone.signal })), codeOf(client.get("a"))];
-    await until(async () => (await stage.statuses("/batch")).length === 2);
+    await until(async () => (await control.statuses("/batch")).length === 2);
     gone.abort(new Error("enough"));
     client.close();
     same([(await aborted) === gone.signal.reason, await closed], [true, "closed"]);
     same(await codeOf(new Synod(url, { timeout: 0.2 }).get("a")), "deadline");
-    await stage.ended("/batch");
+    await control.ended("/batch");
   },
 
-  async "1,000 calls with retries leave no listener on their signal"({ client, stage }) {
+  async "1,000 calls with retries leave no listener on their signal"({ client, control }) {
     const { signal } = new AbortController();
     const listeners = new Set<unknown>();
     let added = 0;
     signal.addEventListener = (_: string, listener: unknown) => void (listeners.add(listener), (added += 1));
     signal.removeEventListener = (_: string, listener: unknown) => void listeners.delete(listener);
     await client.decide("a", "1");
-    await stage.fail("refuse", 10);
+    await control.fail("refuse", 10);
     for (let round = 0; round < 200; round += 1) {
       await Promise.all(Array.from({ length: 5 }, async () => client.decision("a", { signal })));
     }
@@ -99,13 +99,13 @@ export const calls: Cases = {
     same((await new Synod(url, { namespace, fetch }).put("a", "1")).version, 1);
   },
 
-  async "a wrong path is reported without a retry"({ url, stage }) {
-    same([await codeOf(new Synod(`${url}/wrong`).get("a")), await stage.statuses("")], ["not-found", [404]]);
+  async "a wrong path is reported without a retry"({ url, control }) {
+    same([await codeOf(new Synod(`${url}/wrong`).get("a")), await control.statuses("")], ["not-found", [404]]);
   },
 
-  async "a wrong port is reported without a retry"({ stage }) {
+  async "a wrong port is reported without a retry"({ control }) {
     let attempts = 0;
-    const client = new Synod(await stage.unusedUrl(), {
+    const client = new Synod(await control.unusedUrl(), {
       fetch: async (url, init) => fetch(url, init).finally(() => (attempts += 1)),
     });
     const { code, outcome } = await failureOf(client.put("a", "1"));

@@ -1,36 +1,36 @@
 /** Locks, elections and registrations. */
-import { codeOf, failureOf, same, until } from "./scene.ts";
-import type { Cases } from "./scene.ts";
+import { codeOf, failureOf, same, until } from "./fixture.ts";
+import type { Cases } from "./fixture.ts";
 
 const instance = { instance: "web-1", address: "10.0.0.1", port: 80, ttl: 6 } as const;
 
 export const leases: Cases = {
-  async "a holder that is cut off is told before its rival has the lock, and cannot write"({ client, other, stage }) {
+  async "a holder that is cut off is told before its rival has the lock, and cannot write"({ client, other, control }) {
     await other.put("first", "");
     const lock = await client.lock("a", { ttl: 8 });
     // A derived signal follows the event, not the getter.
     const derived = AbortSignal.any([lock.signal]);
-    await until(async () => (await stage.statuses("/locks/a/")).includes(200));
-    await stage.fail("hang");
+    await until(async () => (await control.statuses("/locks/a/")).includes(200));
+    await control.fail("hang");
     await using rival = await other.lock("a", { wait: 60 });
     same([derived.aborted, rival.token > lock.token], [true, true]);
-    await stage.heal();
+    await control.heal();
     same((await failureOf(lock.put("a", "1")))["status"], 412);
   },
 
-  async "a blocked event loop shows the loss at once, and the work's error is thrown"({ client, stage }) {
+  async "a blocked event loop shows the loss at once, and the work's error is thrown"({ client, control }) {
     await client.put("first", "");
     const work = async (): Promise<void> => {
       await using lock = await client.lock("a", { ttl: 3 });
-      await stage.fail("hang");
+      await control.fail("hang");
       for (const end = Date.now() + 3_000; Date.now() < end;);
       throw new Error(`aborted: ${lock.signal.aborted}`);
     };
     same((await failureOf(work()))["message"], "aborted: true");
   },
 
-  async "a lock whose answer is lost is found again, and await using releases it"({ client, other, stage }) {
-    await stage.fail("lose", 2);
+  async "a lock whose answer is lost is found again, and await using releases it"({ client, other, control }) {
+    await control.fail("lose", 2);
     {
       await using lock = await client.lock("a", { ttl: 120 });
       same(((await failureOf(other.lock("a")))["details"] as { readonly token: number }).token, lock.token);
@@ -47,7 +47,7 @@ export const leases: Cases = {
     same((await leaders.next()).value?.text(), "first");
   },
 
-  async "a registration and a lookup survive a removal and an outage"({ client, stage, ask }) {
+  async "a registration and a lookup survive a removal and an outage"({ client, control, ask }) {
     await client.put("first", "");
     const told: string[] = [];
     await using me = await client.register("web", { ...instance, onState: (state) => told.push(state) });
@@ -55,11 +55,11 @@ export const leases: Cases = {
     await until(() => told.length === 1);
     const web = client.service("web");
     await web.pick();
-    await stage.fail("refuse");
+    await control.fail("refuse");
     await until(() => told.length === 2);
     same([me.state, (await web.pick()).instance], ["lost", "web-1"]);
-    await stage.heal();
+    await control.heal();
     await until(() => told.length === 3);
-    same([told, (await stage.statuses("")).includes(404)], [["registered", "lost", "registered"], false]);
+    same([told, (await control.statuses("")).includes(404)], [["registered", "lost", "registered"], false]);
   },
 };

@@ -5,18 +5,18 @@
 import { Synod } from "synod";
 import { calls } from "./calls.ts";
 import { leases } from "./leases.ts";
-import type { Scene, Stage } from "./scene.ts";
+import type { Fixture, FaultControl } from "./fixture.ts";
 import { watches } from "./watches.ts";
 
 const caseTimeoutMs = 90_000;
 
 /** @param omitted beginnings of titles. @returns for each title `passed`, or the failure. */
-export async function runSuite(stageUrl: string, omitted: readonly string[]): Promise<Record<string, string>> {
-  const stage = new Proxy({} as Stage, {
+export async function runSuite(controlUrl: string, omitted: readonly string[]): Promise<Record<string, string>> {
+  const control = new Proxy({} as FaultControl, {
     get:
       (_, name: string) =>
       async (...args: readonly unknown[]) =>
-        (await fetch(`${stageUrl}/${name}`, { method: "POST", body: JSON.stringify(args) })).json(),
+        (await fetch(`${controlUrl}/${name}`, { method: "POST", body: JSON.stringify(args) })).json(),
   });
   const results: Record<string, string> = {};
   // Node has no such event, and ends the process instead.
@@ -25,25 +25,25 @@ export async function runSuite(stageUrl: string, omitted: readonly string[]): Pr
   });
   for (const [title, check] of Object.entries({ ...calls, ...leases, ...watches })) {
     if (omitted.some((start) => title.startsWith(start))) continue;
-    const scene = await sceneOn(stage);
+    const fixture = await fixtureOn(control);
     results[title] = await new Promise<string>((resolve) => {
       const timer = setTimeout(() => resolve("timed out"), caseTimeoutMs);
-      void check(scene)
+      void check(fixture)
         .then(() => "passed", String)
         .then(resolve)
         .finally(() => clearTimeout(timer));
     });
     // After a success the clients stay open, because the process must end without `close`.
-    if (results[title] !== "passed") for (const one of [scene.client, scene.other]) one.close();
+    if (results[title] !== "passed") for (const one of [fixture.client, fixture.other]) one.close();
   }
   return results;
 }
 
-async function sceneOn(stage: Stage): Promise<Scene> {
-  const opened = await stage.open();
+async function fixtureOn(control: FaultControl): Promise<Fixture> {
+  const opened = await control.open();
   const { url, direct, namespace } = opened;
   const options = { namespace, timeout: 60 };
-  const ask: Scene["ask"] = async (method, path, body) => {
+  const ask: Fixture["ask"] = async (method, path, body) => {
     const sent =
       body === undefined ? {} : { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
     return (await (await fetch(`${direct}/ns/${namespace}${path}`, { method, ...sent })).json()) as Record<
@@ -51,5 +51,5 @@ async function sceneOn(stage: Stage): Promise<Scene> {
       unknown
     >;
   };
-  return { ...opened, stage, ask, client: new Synod(url, options), other: new Synod(direct, options) };
+  return { ...opened, control, ask, client: new Synod(url, options), other: new Synod(direct, options) };
 }

@@ -3,7 +3,7 @@ import { getEventListeners } from "node:events";
 import { describe, expect, it, vi } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
 import type { CallOptions } from "../../../src/client/index.ts";
-import { ground } from "./ground.ts";
+import { createFixture } from "./fixture.ts";
 
 type Call = (client: Synod, options: CallOptions) => Promise<unknown>;
 
@@ -32,7 +32,7 @@ const isStream = (name: string): boolean => ["watch", "leader", "changes"].inclu
 
 describe("every call", () => {
   it("rejects with the reason of its signal, while it waits and before", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     proxy.faultOf = () => "hang";
     const reason = new Error("enough");
     const gone = new AbortController();
@@ -47,7 +47,7 @@ describe("every call", () => {
   });
 
   it("settles by its deadline", async () => {
-    const { proxy } = await ground();
+    const { proxy } = await createFixture();
     proxy.faultOf = () => "hang";
     const names = Object.keys(calls).filter((name) => !isStream(name) && name !== "stand");
     const hasty = new Synod(proxy.url, { timeout: 0.1 });
@@ -57,7 +57,7 @@ describe("every call", () => {
   });
 
   it("settles when the client is closed", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     proxy.faultOf = () => "hang";
     const waiting = Object.values(calls).map(async (call) => codeOf(call(client, {})));
     await expect.poll(() => proxy.requests.length).toBe(waiting.length);
@@ -67,7 +67,7 @@ describe("every call", () => {
   });
 
   it("leaves no listener on a signal that many calls share, retries included", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     proxy.faultOf = () => (proxy.requests.length % 20 === 0 ? "refuse" : undefined);
     const { signal } = new AbortController();
     await client.decide("a", "1");
@@ -79,7 +79,7 @@ describe("every call", () => {
   });
 
   it("calls a given fetch as a function", async () => {
-    const { proxy } = await ground();
+    const { proxy } = await createFixture();
     const seen: unknown[] = [];
     const client = new Synod(proxy.url, {
       fetch: async function (this: unknown, url, init) {
@@ -104,14 +104,14 @@ describe("errors", () => {
   });
 
   it("name an address that is not Synod's after one request", async () => {
-    const { proxy } = await ground();
+    const { proxy } = await createFixture();
     const client = new Synod(`${proxy.url}/elsewhere`);
     await expect(client.get("a")).rejects.toMatchObject({ code: "not-found", status: 404, retryable: false });
     expect(proxy.requests).toHaveLength(1);
   });
 
   it("name a port without a server after one request, for every call", async () => {
-    const { proxy } = await ground();
+    const { proxy } = await createFixture();
     const { url } = proxy;
     proxy.close();
     const counted = vi.fn<typeof fetch>(fetch);
@@ -123,14 +123,14 @@ describe("errors", () => {
 
   it("do not include a failed name lookup once the address has worked", async () => {
     const flaky = vi.fn<typeof fetch>(fetch);
-    const { client } = await ground({ fetch: flaky });
+    const { client } = await createFixture({ fetch: flaky });
     await client.put("a", "1");
     flaky.mockRejectedValueOnce(new TypeError("fetch failed", { cause: { code: "ENOTFOUND" } }));
     expect(await client.put("a", "2")).toMatchObject({ version: 2 });
   });
 
   it("reach a server that is away for a moment", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     proxy.faultOf = () => (proxy.requests.length < 4 ? "refuse" : undefined);
     expect(await client.put("a", "1")).toMatchObject({ version: 1 });
   });

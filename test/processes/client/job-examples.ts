@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { integerBetween, seededRandom } from "../../../src/support/random.ts";
-import { ground } from "./ground.ts";
+import { createFixture } from "./fixture.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 /** `npm run test:examples` sets 100. */
@@ -17,7 +17,7 @@ const ffmpeg = spawnSync("sh", ["-c", "command -v ffmpeg"], { encoding: "utf8" }
 
 /** An example in a folder of its own. It is bundled, because it then starts faster. */
 async function example(name: string) {
-  const { proxy, namespace, other } = await ground();
+  const { proxy, namespace, other } = await createFixture();
   proxy.redirect = (path) => `/ns/${namespace}${path}`;
   const cwd = mkdtempSync(join(tmpdir(), "synod-example-"));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));

@@ -3,11 +3,11 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { describe, expect, it, vi } from "vitest";
 import type { Store, SynodError } from "../../../src/client/index.ts";
-import { ground, holdTime, seen } from "./ground.ts";
+import { createFixture, holdTime, seen } from "./fixture.ts";
 
 describe("a worker", () => {
   it("works on several jobs at once, and reports their results", async () => {
-    const { client, other } = await ground();
+    const { client, other } = await createFixture();
     const names = ["a", "b", "c", "none", "late"];
     const ids = await Promise.all(names.map(async (name) => (await client.enqueue("q", name)).id));
     let [now, most] = [0, 0];
@@ -28,7 +28,7 @@ describe("a worker", () => {
   });
 
   it("renews the lease, passes progress on, and stops when another worker may have the job", async () => {
-    const { client, proxy, ask } = await ground();
+    const { client, proxy, ask } = await createFixture();
     const { id } = await client.enqueue("q", 1);
     holdTime();
     const reasons: unknown[] = [];
@@ -58,7 +58,7 @@ describe("a worker", () => {
   });
 
   it("gives its jobs back when it has to end at once, and hears of cancelled ones", async () => {
-    const { client, other } = await ground();
+    const { client, other } = await createFixture();
     await other.queue("q").put({ lease: 5 });
     const [one, two] = [await client.enqueue("q", 1), await client.enqueue("q", 2)];
     const owner = new AbortController();
@@ -78,7 +78,7 @@ describe("a worker", () => {
   });
 
   it("fails only the jobs whose result or checkpoint cannot be stored", async () => {
-    const { client, other } = await ground();
+    const { client, other } = await createFixture();
     const large = "x".repeat(70_000);
     const results = [1, large, 2n, () => 3, 4];
     const ids: string[] = [];
@@ -104,7 +104,7 @@ describe("a worker", () => {
   });
 
   it("renews 100 jobs with one request, and ends them with another", async () => {
-    const { client, proxy, ask } = await ground();
+    const { client, proxy, ask } = await createFixture();
     await client.queue("q").add(Array.from({ length: 100 }, () => ({})));
     holdTime();
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -122,7 +122,7 @@ describe("a worker", () => {
   });
 
   it("[J1] passes the last checkpoint to the next attempt, and fences the writes of the earlier one", async () => {
-    const { client, other } = await ground();
+    const { client, other } = await createFixture();
     const { id } = await client.enqueue("q", 1);
     const stores: Store[] = [];
     const work = client.work("q", {}, async ({ attempt, checkpoint, progress, store }) => {
@@ -140,7 +140,7 @@ describe("a worker", () => {
 
   // The gateway notices this only for claims that have begun to wait. On a busy machine the job can come first.
   it("that has stopped does not keep a job from the next one", { retry: 2 }, async () => {
-    const { client, other, proxy } = await ground();
+    const { client, other, proxy } = await createFixture();
     await other.queue("q").put({ lease: 3600 });
     const gone = client.work("q", {}, () => "gone");
     await seen(() => proxy.unanswered === 1);
@@ -155,12 +155,12 @@ describe("a worker", () => {
   });
 
   it("ends with the reason if Synod refuses its claims", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     await expect(client.work("no name", {}, () => 1).finished).rejects.toMatchObject({ code: "invalid-name" });
   });
 
   it("finishes its job after SIGTERM, starts no other one, and lets the process end", async () => {
-    const { other, proxy, namespace, ask } = await ground();
+    const { other, proxy, namespace, ask } = await createFixture();
     for (const data of [1, 2]) await other.enqueue("q", data);
     const program = `
       import { Synod } from ${JSON.stringify(new URL("../../../src/client/index.ts", import.meta.url))};

@@ -2,11 +2,11 @@
 import { describe, expect, it, vi } from "vitest";
 import { json, op, SynodError } from "../../../src/client/index.ts";
 import type { Change } from "../../../src/client/index.ts";
-import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";
+import { createFixture, holdTime, passTimeUntil, seen } from "./fixture.ts";
 
 describe("keys", () => {
   it("gives text back as it was, and JSON only when asked", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     const long = "106242075399214372653";
     await client.put("id", long);
     const entry = await client.get("id");
@@ -18,7 +18,7 @@ describe("keys", () => {
   });
 
   it("keeps all 256 bytes in keys and values, everywhere", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     const all = Uint8Array.from({ length: 256 }, (_, byte) => byte);
     const keyed = (first: string): Uint8Array => Uint8Array.from([first.charCodeAt(0), ...all]);
     await client.put(keyed("a"), all);
@@ -37,13 +37,13 @@ describe("keys", () => {
   });
 
   it("reaches keys that no URL can contain", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     await client.put("../..", "up");
     expect((await client.get("../.."))?.text()).toBe("up");
   });
 
   it("reports a condition that does not hold, with the current revision", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     const { revision } = await client.put("a", "1", { if: "absent" });
     const refused = client.put("a", "2", { if: "absent" });
     await expect(refused).rejects.toMatchObject({ code: "precondition-failed", revision, outcome: "not-applied" });
@@ -55,7 +55,7 @@ describe("keys", () => {
   });
 
   it("succeeds with a conditional write whose answer was lost, and writes it once", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     const { revision } = await client.put("a", "1");
     proxy.faultOf = () => (proxy.to("/batch").length === 2 ? "lose" : undefined);
     expect(await client.put("a", "2", { if: { revision } })).toMatchObject({ version: 2 });
@@ -64,7 +64,7 @@ describe("keys", () => {
   });
 
   it("leaves the outcome open if a write without a key loses its answer", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     await client.put("a", "1");
     proxy.faultOf = () => "lose";
     const lost = client.put("a", "2", { once: false });
@@ -73,7 +73,7 @@ describe("keys", () => {
   });
 
   it("leaves the outcome open if the client is closed during a write", async () => {
-    const { client, other, proxy } = await ground();
+    const { client, other, proxy } = await createFixture();
     proxy.faultOf = () => "lose";
     const writing = client.put("a", "1");
     await expect.poll(async () => other.get("a")).not.toBeNull();
@@ -82,7 +82,7 @@ describe("keys", () => {
   });
 
   it("gives each operation of a batch its result or its error", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     const [put, refused, absent] = await client.batch([
       op.put("a", "1"),
       op.put("b", "1", { if: "present" }),
@@ -96,7 +96,7 @@ describe("keys", () => {
 
 describe("transactions", () => {
   it("run again after a conflict, so that no change is lost", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     let runs = 0;
     const add = async (): Promise<void> =>
       client.transact(async (transaction) => {
@@ -110,7 +110,7 @@ describe("transactions", () => {
   });
 
   it("notice keys that appear or vanish in a list that they read", async () => {
-    const { client, other } = await ground();
+    const { client, other } = await createFixture();
     await client.put("list/1", "");
     const disturb = [async () => other.put("list/2", ""), async () => other.delete("list/1")];
     const sum = await client.transact(async (transaction) => {
@@ -125,7 +125,7 @@ describe("transactions", () => {
   });
 
   it("keep the comparison of a key that looks like a pattern of their list", async () => {
-    const { client, other } = await ground();
+    const { client, other } = await createFixture();
     await client.put("a*", "");
     const count = await client.transact(async (transaction) => {
       const { length } = await transaction.list("a");
@@ -137,7 +137,7 @@ describe("transactions", () => {
   });
 
   it("leave the outcome open if the deadline passes during a commit that follows a conflict", async () => {
-    const { client, other, proxy } = await ground({ timeout: 1000 });
+    const { client, other, proxy } = await createFixture({ timeout: 1000 });
     await other.put("a", "1");
     holdTime();
     const steps = [async () => other.put("a", "2"), async () => (proxy.faultOf = () => "lose")];
@@ -158,7 +158,7 @@ describe("transactions", () => {
   });
 
   it("commit once if the answer is lost", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     await client.put("a", "1");
     proxy.faultOf = () => (proxy.to("/txn").length === 1 ? "lose" : undefined);
     await client.transact((transaction) => transaction.put("a", "2"));

@@ -1,10 +1,10 @@
 /** Locks and elections: a client stops using a lock as soon as another client may hold it. */
 import { describe, expect, it, vi } from "vitest";
-import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";
+import { createFixture, holdTime, passTimeUntil, seen } from "./fixture.ts";
 
 describe("a lock", () => {
   it("aborts before its ttl is over, counted from the last renewal that succeeded", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     holdTime();
     const lock = await client.lock("deploy", { ttl: 30 });
     const aborted = vi.fn<() => void>();
@@ -20,7 +20,7 @@ describe("a lock", () => {
   });
 
   it("shows its end in the first line after a blocked event loop", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     holdTime();
     const lock = await client.lock("deploy", { ttl: 30 });
     const aborted = vi.fn<() => void>();
@@ -34,7 +34,7 @@ describe("a lock", () => {
   });
 
   it("has guarded writes refused once another client may have it", async () => {
-    const { client, other, ask } = await ground();
+    const { client, other, ask } = await createFixture();
     const lock = await client.lock("deploy", { ttl: 30 });
     await lock.put("schema", "1");
     expect(await ask("DELETE", `/locks/deploy/${lock.token}`)).toMatchObject({ released: true });
@@ -44,7 +44,7 @@ describe("a lock", () => {
   });
 
   it("is left at once when it is lost, and the error of the work is the one that is thrown", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     holdTime();
     const failure = new Error("the work failed");
     const work = async (): Promise<void> => {
@@ -61,7 +61,7 @@ describe("a lock", () => {
   });
 
   it("is found again if the answer that granted it is lost", async () => {
-    const { client, proxy, other } = await ground();
+    const { client, proxy, other } = await createFixture();
     proxy.faultOf = () => (proxy.requests.length === 1 ? "lose" : undefined);
     const lock = await client.lock("deploy");
     expect(proxy.to("/locks/")).toHaveLength(2);
@@ -71,7 +71,7 @@ describe("a lock", () => {
   });
 
   it("counts its ttl from the first attempt if the answer was lost", async () => {
-    const { client, proxy } = await ground({ timeout: 900 });
+    const { client, proxy } = await createFixture({ timeout: 900 });
     holdTime();
     const began = Date.now();
     proxy.faultOf = () => (proxy.requests.length === 1 ? "lose" : undefined);
@@ -84,7 +84,7 @@ describe("a lock", () => {
   });
 
   it("leaves no place behind when its waiter gives up", async () => {
-    const { client, other, ask } = await ground();
+    const { client, other, ask } = await createFixture();
     const places = async (): Promise<unknown> => ((await ask("GET", "/locks/deploy"))["waiting"] as unknown[]).length;
     const held = await other.lock("deploy");
     const gone = new AbortController();
@@ -99,7 +99,7 @@ describe("a lock", () => {
 
 describe("an election", () => {
   it("reports its leader, and each change", async () => {
-    const { client, other } = await ground();
+    const { client, other } = await createFixture();
     const leaders = other.leader("primary");
     const next = async (): Promise<string | undefined> => (await leaders.next()).value?.text();
     expect(await next()).toBeUndefined();
@@ -115,7 +115,7 @@ describe("an election", () => {
   });
 
   it("never elects a candidate whose place was removed", async () => {
-    const { client, other, ask } = await ground();
+    const { client, other, ask } = await createFixture();
     const seat = await other.stand("primary", { value: "first" });
     const standing = client.stand("primary", { value: "second" });
     standing.catch(() => undefined);

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { resolve } from "node:path";
 import { expect, it } from "vitest";
-import { ground } from "./ground.ts";
+import { createFixture } from "./fixture.ts";
 
 const client = resolve(import.meta.dirname, "../../../src/client/index.ts");
 
@@ -19,7 +19,7 @@ const program = `
 `;
 
 it("a program ends after its last line", async () => {
-  const { proxy } = await ground();
+  const { proxy } = await createFixture();
   const child = spawn(process.execPath, ["--input-type=module", "--eval", program], {
     env: { ...process.env, SYNOD_URL: proxy.url, NODE_OPTIONS: "" },
   });

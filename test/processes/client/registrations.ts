@@ -1,13 +1,13 @@
 /** Registrations and lookups survive an outage, and report their state. */
 import { describe, expect, it, vi } from "vitest";
 import type { RegistrationState } from "../../../src/client/index.ts";
-import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";
+import { createFixture, holdTime, passTimeUntil, seen } from "./fixture.ts";
 
 const address = { address: "10.0.0.1", port: 80 } as const;
 
 describe("a registration", () => {
   it("registers again once after the instance was removed, without requests for the missing one", async () => {
-    const { client, proxy, ask } = await ground();
+    const { client, proxy, ask } = await createFixture();
     const told: RegistrationState[] = [];
     holdTime();
     await client.register("web", { instance: "web-1", ...address, ttl: 30, onState: (state) => told.push(state) });
@@ -22,7 +22,7 @@ describe("a registration", () => {
   });
 
   it("knows by its own clock that it is lost, and returns with the network", async () => {
-    const { client, proxy } = await ground();
+    const { client, proxy } = await createFixture();
     const told: RegistrationState[] = [];
     holdTime();
     const me = await client.register("web", { instance: "web-1", ...address, onState: (state) => told.push(state) });
@@ -40,7 +40,7 @@ describe("a registration", () => {
   });
 
   it("ends with its owner", async () => {
-    const { client, ask } = await ground();
+    const { client, ask } = await createFixture();
     {
       await using me = await client.register("web", { instance: "web-1", ...address });
       expect(me.state).toBe("registered");
@@ -51,7 +51,7 @@ describe("a registration", () => {
 
 describe("a lookup", () => {
   it("avoids an instance that failed, follows changes, and goes on without a connection", async () => {
-    const { client, other, proxy } = await ground();
+    const { client, other, proxy } = await createFixture();
     const web = client.service("web", { maxAge: 0 });
     await expect(web.pick()).rejects.toMatchObject({ code: "instance-not-found" });
     const first = await other.register("web", { instance: "web-1", ...address });

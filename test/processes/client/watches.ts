@@ -1,8 +1,8 @@
 /** Watches: no change is missing or double, whatever happens to the connection. */
 import { describe, expect, it } from "vitest";
 import type { Change, Stream, Synod } from "../../../src/client/index.ts";
-import { ground, holdTime, passTimeUntil, seen } from "./ground.ts";
-import type { Ground } from "./ground.ts";
+import { createFixture, holdTime, passTimeUntil, seen } from "./fixture.ts";
+import type { Fixture } from "./fixture.ts";
 
 const everything = { prefix: "" } as const;
 
@@ -22,12 +22,12 @@ async function watching({ client, other }: { readonly client: Synod; readonly ot
 }
 
 describe("a watch", () => {
-  const faults: Readonly<Record<string, (ground: Ground) => void>> = {
+  const faults: Readonly<Record<string, (createFixture: Fixture) => void>> = {
     breaks: ({ proxy }) => proxy.cut(),
     "ends politely": ({ proxy }) => proxy.endAnswers(),
   };
   it.each(Object.entries(faults))("goes on after its connection %s", async (_, fault) => {
-    const all = await ground();
+    const all = await createFixture();
     const { other, proxy } = all;
     const changes = await watching(all);
     fault(all);
@@ -38,7 +38,7 @@ describe("a watch", () => {
   });
 
   it("goes on after a connection that swallows everything", async () => {
-    const all = await ground();
+    const all = await createFixture();
     const changes = await watching(all);
     all.proxy.isSilent = true;
     await all.other.put("third", "");
@@ -54,7 +54,7 @@ describe("a watch", () => {
   });
 
   it("misses no write after a cut before the first change", async () => {
-    const { client, other, proxy } = await ground();
+    const { client, other, proxy } = await createFixture();
     await other.put("first", "");
     const changes = client.watch(everything);
     const next = nextOf(changes);
@@ -68,7 +68,7 @@ describe("a watch", () => {
   });
 
   it("continues after the change whose place was kept, also within one revision", async () => {
-    const { client, other } = await ground();
+    const { client, other } = await createFixture();
     const { revision } = await other.put("first", "");
     await other.transact((transaction) => {
       for (const key of ["a", "b", "c"]) transaction.put(key, "");
@@ -85,7 +85,7 @@ describe("a watch", () => {
   });
 
   it("tells when changes were deleted before it read them, or lists the keys again", async () => {
-    const { client, other, ask } = await ground();
+    const { client, other, ask } = await createFixture();
     for (const value of ["1", "2", "3"]) await other.put("a", value);
     await ask("POST", "/compaction", { revision: 4 });
     const place = "2";
@@ -97,7 +97,7 @@ describe("a watch", () => {
   });
 
   it("tells when the store was emptied, or lists the keys again", async () => {
-    const all = await ground();
+    const all = await createFixture();
     const { client, other, proxy } = all;
     const changes = await watching(all);
     await other.put("third", "");
@@ -115,14 +115,14 @@ describe("a watch", () => {
   });
 
   it("ends its request when the client is closed while the loop is busy", async () => {
-    const all = await ground();
+    const all = await createFixture();
     await watching(all);
     all.client.close();
     await all.proxy.to("/watch")[0]?.ended;
   });
 
   it("yields nothing more after its signal has aborted", async () => {
-    const { client } = await ground();
+    const { client } = await createFixture();
     for (const key of ["a", "b"]) await client.put(key, "");
     const gone = new AbortController();
     const changes = client.watch(everything, { initial: true, signal: gone.signal });
@@ -132,7 +132,7 @@ describe("a watch", () => {
   });
 
   it("ends its request when the loop is left, and when the client is closed", async () => {
-    const all = await ground();
+    const all = await createFixture();
     const { client, other, proxy } = all;
     await watching(all).then(async (changes) => changes.return());
     await proxy.to("/watch")[0]?.ended;

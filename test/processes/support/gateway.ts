@@ -5,10 +5,10 @@
 import type { Cluster } from "../../../scripts/runtime/cluster.ts";
 
 /** The client's timeout. It is twice the guaranteed time, so a timely answer is never missed. */
-const patienceMs = 10_000;
+const timeLimitMs = 10_000;
 
 /** The outcome of a write, as its client knows it (SPEC U1). */
-export type Told =
+export type WriteResult =
   | { readonly type: "acknowledged"; readonly revision: number }
   | { readonly type: "not-applied" }
   | { readonly type: "unknown" };
@@ -39,12 +39,12 @@ export function urlOf(cluster: Cluster, region: string): string {
 }
 
 export async function ask(url: string, init: RequestInit = {}): Promise<Response> {
-  return fetch(url, { ...init, signal: AbortSignal.timeout(patienceMs) });
+  return fetch(url, { ...init, signal: AbortSignal.timeout(timeLimitMs) });
 }
 
 export const put = async (url: string, body: string): Promise<Response> => ask(url, { method: "PUT", body });
 
-export async function putKey(gateway: string, key: string, value: string): Promise<Told> {
+export async function putKey(gateway: string, key: string, value: string): Promise<WriteResult> {
   try {
     const response = await put(`${gateway}/kv/${key}`, value);
     const said = (await response.json()) as { readonly revision?: number; readonly outcome?: string };

@@ -4,7 +4,7 @@ import { connect, type Socket } from "node:net";
 
 export class RawSocket {
   readonly #socket: Socket;
-  #heard = Buffer.alloc(0);
+  #received = Buffer.alloc(0);
 
   static async open(url: string, path: string): Promise<RawSocket> {
     const { hostname, port, host } = new URL(url);
@@ -21,12 +21,12 @@ export class RawSocket {
 
   private constructor(socket: Socket) {
     this.#socket = socket;
-    socket.on("data", (bytes) => (this.#heard = Buffer.concat([this.#heard, bytes]).subarray(-65_536)));
+    socket.on("data", (bytes) => (this.#received = Buffer.concat([this.#received, bytes]).subarray(-65_536)));
   }
 
   /** The last received bytes. After a close frame they end with its code and reason. */
-  get heard(): string {
-    return this.#heard.toString("latin1");
+  get received(): string {
+    return this.#received.toString("latin1");
   }
 
   /** Text below 64 KiB. */

@@ -3,7 +3,7 @@
  * every acknowledged write can be verified later.
  */
 import type { Cluster } from "../../../scripts/runtime/cluster.ts";
-import { eventually, pause, putKey, urlOf, type Told } from "./gateway.ts";
+import { eventually, pause, putKey, urlOf, type WriteResult } from "./gateway.ts";
 
 export interface Write {
   readonly region: string;
@@ -12,7 +12,7 @@ export interface Write {
   readonly key: string;
   readonly value: string;
   readonly endedMs: number;
-  readonly told: Told;
+  readonly told: WriteResult;
 }
 
 /** After a failure: a dead gateway refuses faster than a living one answers. */

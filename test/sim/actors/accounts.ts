@@ -11,7 +11,7 @@ import { allOf, rangeStart } from "../../../src/store/ranges.ts";
 import { prefixRange } from "../../../src/store/transaction.ts";
 import type { Compare, KeyRange, Transaction, TxnOperation } from "../../../src/store/transaction.ts";
 import type { Query } from "../../../src/replica/messages.ts";
-import type { Desk } from "./desk.ts";
+import type { Driver } from "./driver.ts";
 
 const prefix = "account/";
 export const accountRange: KeyRange = prefixRange(userKey(utf8(prefix)));
@@ -29,21 +29,21 @@ export function amountIn(value: Uint8Array): { readonly amount: number; readonly
 }
 
 export class Accounts {
-  readonly #desk: Desk;
+  readonly #driver: Driver;
 
-  constructor(desk: Desk, clients: number) {
-    this.#desk = desk;
-    for (let i = 0; i < clients; i += 1) desk.begin(async () => this.#live(`bank${i}`));
+  constructor(driver: Driver, clients: number) {
+    this.#driver = driver;
+    for (let i = 0; i < clients; i += 1) driver.begin(async () => this.#live(`bank${i}`));
   }
 
   async #live(client: string): Promise<void> {
-    const { world } = this.#desk;
+    const { world } = this.#driver;
     let seen: readonly Entry[] = [];
     let known = revision(1);
-    for (let round = 1; this.#desk.running; round += 1) {
-      await this.#desk.pause(world.between(150, 1_300));
+    for (let round = 1; this.#driver.running; round += 1) {
+      await this.#driver.pause(world.between(150, 1_300));
       if (seen.length === 0) {
-        await this.#desk.write(client, { type: "txn", transaction: opening(`${client}.${round}`) });
+        await this.#driver.write(client, { type: "txn", transaction: opening(`${client}.${round}`) });
       }
       switch (world.pick(["transfer", "transfer", "nested", "past", "batch"] as const)) {
         case "transfer":
@@ -53,13 +53,13 @@ export class Accounts {
           await this.#transfer(client, seen, `${client}.${round}`, true);
           break;
         case "past":
-          await this.#desk.read(client, lookAt(Math.max(1, known - Math.floor(world.between(0, 40)))), "range");
+          await this.#driver.read(client, lookAt(Math.max(1, known - Math.floor(world.between(0, 40)))), "range");
           break;
         case "batch":
-          await this.#desk.batch(client, [lookAt(null), auditing, this.#moved(seen, `${client}.${round}`, false)]);
+          await this.#driver.batch(client, [lookAt(null), auditing, this.#moved(seen, `${client}.${round}`, false)]);
           break;
       }
-      const looked = await this.#desk.read(client, lookAt(null), "range");
+      const looked = await this.#driver.read(client, lookAt(null), "range");
       if (looked === null) continue;
       seen = looked.result.range.entries;
       known = revision(looked.revision);
@@ -67,7 +67,7 @@ export class Accounts {
   }
 
   async #transfer(client: string, seen: readonly Entry[], mark: string, nested: boolean): Promise<void> {
-    await this.#desk.write(client, this.#moved(seen, mark, nested));
+    await this.#driver.write(client, this.#moved(seen, mark, nested));
   }
 
   #moved(seen: readonly Entry[], mark: string, nested: boolean) {
@@ -76,7 +76,7 @@ export class Accounts {
 
   /** Transfers an amount if both accounts are unchanged. Otherwise it reads all accounts. */
   #transferring(seen: readonly Entry[], mark: string, nested: boolean): Transaction {
-    const { world } = this.#desk;
+    const { world } = this.#driver;
     if (seen.length < 2) return opening(mark);
     const from = world.pick(seen);
     const to = world.pick(seen.filter(({ key }) => key !== from.key));

@@ -1,5 +1,5 @@
 /** Extracts the reported outcome from a response of the native, etcd or Consul API. */
-import type { ApiCall } from "./api-desk.ts";
+import type { ApiCall } from "./api-driver.ts";
 
 /**
  * `done`: the change was applied. `none`: it was not and never will be. `unknown`: both are possible. `revision` is the

@@ -4,23 +4,23 @@
  */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
 import { json } from "./api-answers.ts";
-import { keyPrefix } from "./api-desk.ts";
-import type { ApiDesk, Sent } from "./api-desk.ts";
+import { keyPrefix } from "./api-driver.ts";
+import type { ApiDriver, Sent } from "./api-driver.ts";
 
 const ttlSeconds = 2;
 
 export class ApiLeaseHolders {
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
 
-  constructor(api: ApiDesk, clients: number) {
+  constructor(api: ApiDriver, clients: number) {
     this.#api = api;
-    for (let i = 0; i < clients; i += 1) api.desk.begin(async () => this.#live(`holder${i}`));
+    for (let i = 0; i < clients; i += 1) api.driver.begin(async () => this.#live(`holder${i}`));
   }
 
   async #live(client: string): Promise<void> {
     const api = this.#api;
     while (api.running) {
-      await api.pause(api.dice.between(100, 900));
+      await api.pause(api.rng.between(100, 900));
       const body = { ttl: ttlSeconds };
       const call = await api.call(client, { method: "POST", path: "/leases", body, ...api.named(client) });
       api.granted.push(call);
@@ -28,7 +28,7 @@ export class ApiLeaseHolders {
       if (call.status !== 201 || typeof id !== "string") continue;
       await this.#tie(client, id);
       await this.#keep(client, id);
-      if (api.dice.chance(0.5))
+      if (api.rng.chance(0.5))
         await api.call(client, { method: "DELETE", path: `/leases/${id}`, ...api.named(client) });
     }
   }
@@ -37,7 +37,7 @@ export class ApiLeaseHolders {
     const api = this.#api;
     const [key, mark] = [`${keyPrefix}${client}`, api.mark(client)];
     const etcd = { key: base64Of(utf8(key)), value: base64Of(utf8(mark)), lease };
-    const sent: Sent = api.dice.chance(0.5)
+    const sent: Sent = api.rng.chance(0.5)
       ? { method: "PUT", path: `/kv/${key}?lease=${lease}`, body: mark }
       : { method: "POST", path: "/v3/kv/put", body: etcd };
     api.marked.push({ call: await api.call(client, { ...sent, ...api.named(client) }), mark, part: null });
@@ -45,9 +45,9 @@ export class ApiLeaseHolders {
 
   async #keep(client: string, lease: string): Promise<void> {
     const api = this.#api;
-    for (let renewals = api.dice.whole(0, 5); renewals > 0 && api.running; renewals -= 1) {
+    for (let renewals = api.rng.whole(0, 5); renewals > 0 && api.running; renewals -= 1) {
       await api.pause(ttlSeconds * 250);
-      const sent: Sent = api.dice.chance(0.5)
+      const sent: Sent = api.rng.chance(0.5)
         ? { method: "PUT", path: `/leases/${lease}` }
         : { method: "POST", path: "/v3/lease/keepalive", body: { ID: lease } };
       const call = await api.call(client, sent);

@@ -4,7 +4,7 @@
  */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
 import { json } from "./api-answers.ts";
-import type { ApiCall, ApiDesk, Held } from "./api-desk.ts";
+import type { ApiCall, ApiDriver, Held } from "./api-driver.ts";
 
 const ttlSeconds = 2;
 /** A lease with this TTL outlasts the run, so its queue entry must be removed explicitly. */
@@ -12,15 +12,15 @@ const longSeconds = 3_600;
 const base64 = (text: string): string => base64Of(utf8(text));
 
 export class ApiLockers {
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
 
-  constructor(api: ApiDesk, clients: number) {
+  constructor(api: ApiDriver, clients: number) {
     this.#api = api;
-    for (let i = 0; i < clients; i += 1) api.desk.begin(async () => this.#live(`locker${i}`));
+    for (let i = 0; i < clients; i += 1) api.driver.begin(async () => this.#live(`locker${i}`));
   }
 
   async #live(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     const acts = [
       async () => this.#lock(client),
       async () => this.#election(client),
@@ -29,7 +29,7 @@ export class ApiLockers {
       async () => this.#consul(client),
     ];
     while (this.#api.running) {
-      await this.#api.pause(dice.between(100, 900));
+      await this.#api.pause(rng.between(100, 900));
       // All clients use the same lock for a while, to create contention.
       await acts[Math.floor(this.#api.now / 4_000) % acts.length]?.();
     }
@@ -45,7 +45,7 @@ export class ApiLockers {
   /** Joins the queue and waits. @returns the token, or null if the request failed or its outcome is unknown. */
   async #take(client: string, path: string, queue: string, said: object): Promise<number | null> {
     const api = this.#api;
-    const body = { ttl: ttlSeconds, wait: api.dice.pick([0, 1, 3]), ...said };
+    const body = { ttl: ttlSeconds, wait: api.rng.pick([0, 1, 3]), ...said };
     const call = await api.call(client, { method: "POST", path, body, ...api.named(client) });
     const { token } = json(this.#held(call, "taken", queue).body);
     this.#held(await api.call(client, { method: "GET", path }), "shown", queue);
@@ -57,8 +57,8 @@ export class ApiLockers {
     const [name, queue] = ["api-lock", "lapi-lock\0"];
     const token = await this.#take(client, `/locks/${name}`, queue, { owner: api.mark(client) });
     if (token === null) return;
-    if (api.dice.chance(0.2)) await api.pause(api.dice.between(1, 2) * ttlSeconds * 1000);
-    if (api.dice.chance(0.3)) await api.call(client, { method: "PUT", path: `/locks/${name}/${token}` });
+    if (api.rng.chance(0.2)) await api.pause(api.rng.between(1, 2) * ttlSeconds * 1000);
+    if (api.rng.chance(0.3)) await api.call(client, { method: "PUT", path: `/locks/${name}/${token}` });
     const headers = { "if-lock": `${name};${token}` };
     const mark = api.mark(client);
     const guarded = await api.call(client, { method: "PUT", path: `/kv/${name}`, headers, body: mark });
@@ -67,7 +67,7 @@ export class ApiLockers {
     // A request that cannot be guarded must be rejected. It must not ignore the guard.
     const decided = await api.call(client, { method: "PUT", path: `/decisions/${client}`, headers, body: mark });
     this.#held(decided, "guarded", queue);
-    if (api.dice.chance(0.7)) await api.call(client, { method: "DELETE", path: `/locks/${name}/${token}` });
+    if (api.rng.chance(0.7)) await api.call(client, { method: "DELETE", path: `/locks/${name}/${token}` });
   }
 
   async #election(client: string): Promise<void> {
@@ -84,7 +84,7 @@ export class ApiLockers {
     });
     api.marked.push({ call, mark: value, part: null });
     this.#held(call, "guarded", queue, String(token));
-    if (api.dice.chance(0.7)) await api.call(client, { method: "DELETE", path: `${path}/${token}` });
+    if (api.rng.chance(0.7)) await api.call(client, { method: "DELETE", path: `${path}/${token}` });
   }
 
   // --- etcd API ---
@@ -98,7 +98,7 @@ export class ApiLockers {
     const granted = await this.#post(
       client,
       "lease/grant",
-      { TTL: this.#api.dice.pick([ttlSeconds, longSeconds]) },
+      { TTL: this.#api.rng.pick([ttlSeconds, longSeconds]) },
       true,
     );
     this.#api.granted.push(granted);
@@ -119,9 +119,9 @@ export class ApiLockers {
     const call = await this.#post(client, "lock/lock", { name: base64("api-mutex"), lease });
     const { key } = json(this.#held(call, "etcd", "kapi-mutex/", lease).body);
     // The longest pause exceeds the TTL of the waiting clients' leases.
-    await this.#api.pause(this.#api.dice.pick([10, 400, 3_000]));
+    await this.#api.pause(this.#api.rng.pick([10, 400, 3_000]));
     if (typeof key !== "string") return;
-    if (this.#api.dice.chance(0.5)) await this.#post(client, "lock/unlock", { key });
+    if (this.#api.rng.chance(0.5)) await this.#post(client, "lock/unlock", { key });
     await this.#end(client, lease);
   }
 
@@ -137,7 +137,7 @@ export class ApiLockers {
     const mark = api.mark(client);
     const said = await this.#post(client, "election/proclaim", { leader, value: base64(mark) });
     api.marked.push({ call: said, mark, part: null });
-    if (api.dice.chance(0.5)) await this.#post(client, "election/resign", { leader });
+    if (api.rng.chance(0.5)) await this.#post(client, "election/resign", { leader });
     await this.#end(client, lease);
   }
 
@@ -151,18 +151,18 @@ export class ApiLockers {
     if (created.status !== 200 || typeof by !== "string") return;
     const key = "api-job/leader";
     // The holder may acquire the lock again, also in a transaction that first deletes the key.
-    for (let times = api.dice.whole(1, 2); times > 0; times -= 1) {
+    for (let times = api.rng.whole(1, 2); times > 0; times -= 1) {
       const mark = api.mark(client);
       const lock = { KV: { Verb: "lock", Key: key, Value: base64(mark), Session: by } };
-      const steps = api.dice.chance(0.5) ? [{ KV: { Verb: "delete-tree", Key: "api-job/" } }, lock] : [lock];
-      const call = api.dice.chance(0.7)
+      const steps = api.rng.chance(0.5) ? [{ KV: { Verb: "delete-tree", Key: "api-job/" } }, lock] : [lock];
+      const call = api.rng.chance(0.7)
         ? await api.call(client, { method: "PUT", path: "/v1/txn", body: steps })
         : await api.call(client, { method: "PUT", path: `/v1/kv/${key}?acquire=${by}`, body: mark });
       api.marked.push({ call, mark, part: null });
       this.#held(call, "consul", key, by);
     }
-    await api.pause(api.dice.between(10, 400));
-    if (api.dice.chance(0.3)) await api.call(client, { method: "PUT", path: `/v1/kv/${key}?release=${by}` });
+    await api.pause(api.rng.between(10, 400));
+    if (api.rng.chance(0.3)) await api.call(client, { method: "PUT", path: `/v1/kv/${key}?release=${by}` });
     await api.call(client, { method: "PUT", path: `/v1/session/destroy/${by}` });
   }
 }

@@ -5,34 +5,34 @@
  */
 import { narrowQueues } from "../small-pages.ts";
 import { json, numberOf } from "./api-answers.ts";
-import type { ApiCall, ApiDesk } from "./api-desk.ts";
+import type { ApiCall, ApiDriver } from "./api-driver.ts";
 
 export class ApiOperators {
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
 
-  constructor(api: ApiDesk, clients: number) {
+  constructor(api: ApiDriver, clients: number) {
     this.#api = api;
-    for (let i = 0; i < clients; i += 1) api.desk.begin(async () => this.#live(`operator${i}`));
-    api.desk.begin(async () => this.#crowd());
+    for (let i = 0; i < clients; i += 1) api.driver.begin(async () => this.#live(`operator${i}`));
+    api.driver.begin(async () => this.#crowd());
   }
 
   /** During the fault phase, sometimes makes the command queues too short for all parts of a request. */
   async #crowd(): Promise<void> {
     const api = this.#api;
     for (;;) {
-      await api.pause(api.dice.between(500, 5_000));
-      if (api.desk.cluster.network.isCalm) return;
+      await api.pause(api.rng.between(500, 5_000));
+      if (api.driver.cluster.network.isCalm) return;
       const widen = narrowQueues();
-      await api.pause(api.dice.between(50, 1_000));
+      await api.pause(api.rng.between(50, 1_000));
       widen();
     }
   }
 
   async #live(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     while (this.#api.running) {
-      await this.#api.pause(dice.between(200, 1_500));
-      await dice.pick([async () => this.#compact(client), async () => this.#look(client)])();
+      await this.#api.pause(rng.between(200, 1_500));
+      await rng.pick([async () => this.#compact(client), async () => this.#look(client)])();
     }
   }
 
@@ -49,21 +49,21 @@ export class ApiOperators {
     const begun = await this.#post(client, "/v3/maintenance/status");
     api.states.push(begun);
     let revision = revisionIn(begun);
-    for (let times = api.dice.whole(4, 12); times > 0 && revision !== null && api.running; times -= 1) {
-      const path = api.dice.pick(["/compaction", "/v3/kv/compaction"]);
-      const ahead: number = revision + api.dice.whole(0, 8);
+    for (let times = api.rng.whole(4, 12); times > 0 && revision !== null && api.running; times -= 1) {
+      const path = api.rng.pick(["/compaction", "/v3/kv/compaction"]);
+      const ahead: number = revision + api.rng.whole(0, 8);
       const call = await this.#post(client, path, { revision: ahead });
       api.compacted.push({ call, revision: ahead });
       revision = revisionIn(call) ?? revision;
-      await api.pause(api.dice.between(1, 30));
+      await api.pause(api.rng.between(1, 30));
     }
   }
 
   async #look(client: string): Promise<void> {
     const api = this.#api;
-    api.states.push(await this.#post(client, api.dice.pick(["/v3/maintenance/status", "/v3/maintenance/hash"])));
+    api.states.push(await this.#post(client, api.rng.pick(["/v3/maintenance/status", "/v3/maintenance/hash"])));
     await this.#post(client, "/v3/cluster/member/list");
-    await api.call(client, { method: "GET", path: api.dice.pick(["/health", "/readyz", "/v1/status/leader"]) });
+    await api.call(client, { method: "GET", path: api.rng.pick(["/health", "/readyz", "/v1/status/leader"]) });
   }
 }
 

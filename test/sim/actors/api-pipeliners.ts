@@ -4,13 +4,13 @@
  */
 import { Pipeline } from "../../../workers/api/keys/pipeline.ts";
 import { json, listOf, numberOf } from "./api-answers.ts";
-import { keyNames } from "./api-desk.ts";
-import type { ApiCall, ApiDesk, Sent } from "./api-desk.ts";
+import { keyNames } from "./api-driver.ts";
+import type { ApiCall, ApiDriver, Sent } from "./api-driver.ts";
 
-const patienceMs = 6_000;
+const timeLimitMs = 6_000;
 
 /** One request of a frame and its recorded call. */
-interface Asked {
+interface FrameRequest {
   readonly call: ApiCall;
   readonly request: object;
   readonly key: string;
@@ -19,19 +19,19 @@ interface Asked {
 }
 
 export class ApiPipeliners {
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
 
-  constructor(api: ApiDesk, clients: number) {
+  constructor(api: ApiDriver, clients: number) {
     this.#api = api;
-    for (let i = 0; i < clients; i += 1) api.desk.begin(async () => this.#live(`piper${i}`));
+    for (let i = 0; i < clients; i += 1) api.driver.begin(async () => this.#live(`piper${i}`));
   }
 
   async #live(client: string): Promise<void> {
     const api = this.#api;
     while (api.running) {
-      await api.pause(api.dice.between(50, 900));
-      const all = Array.from({ length: api.dice.whole(1, 8) }, () => this.#asked(client));
-      let open: readonly Asked[] = all;
+      await api.pause(api.rng.between(50, 900));
+      const all = Array.from({ length: api.rng.whole(1, 8) }, () => this.#asked(client));
+      let open: readonly FrameRequest[] = all;
       for (let attempt = 1; attempt <= 3 && open.length > 0; attempt += 1) {
         await this.#send(open);
         open = open.filter(({ call }) => call.sent.key !== undefined && (call.status === null || call.status >= 500));
@@ -44,11 +44,11 @@ export class ApiPipeliners {
     }
   }
 
-  #asked(client: string): Asked {
+  #asked(client: string): FrameRequest {
     const api = this.#api;
-    const key = api.dice.pick(keyNames);
+    const key = api.rng.pick(keyNames);
     const path = `/kv/${key}`;
-    if (api.dice.chance(0.4))
+    if (api.rng.chance(0.4))
       return { call: api.note(client, { method: "GET", path }), request: { get: { key } }, key, mark: null };
     const mark = api.mark(client);
     const sent: Sent = { method: "PUT", path, body: mark, ...api.named(client) };
@@ -57,15 +57,15 @@ export class ApiPipeliners {
   }
 
   /** Returns when all requests are answered or the client disconnects. */
-  async #send(asked: readonly Asked[]): Promise<void> {
-    const { desk, dice } = this.#api;
-    const gateway = desk.cluster.gateway(dice.pick(desk.regions));
+  async #send(asked: readonly FrameRequest[]): Promise<void> {
+    const { driver, rng } = this.#api;
+    const gateway = driver.cluster.gateway(rng.pick(driver.regions));
     let isOpen = true;
     let left = asked.length;
     // Discard the results of the previous attempt.
     for (const { call } of asked)
       Object.assign(call, { askedAt: this.#api.now, status: null, body: null, returnedAt: null });
-    const answered = (tell: (heard: null) => void, message: string): void => {
+    const answered = (tell: (received: null) => void, message: string): void => {
       if (!isOpen) return;
       for (const result of listOf(json(JSON.parse(message))["results"])) {
         const { id, status, problem, ...members } = json(result);
@@ -81,14 +81,14 @@ export class ApiPipeliners {
       }
       if (left === 0) tell(null);
     };
-    await desk.hear<null>(
+    await driver.hear<null>(
       (tell) => {
         gateway.serve(
           async (context) => {
             const outlet = {
               unread: 0,
               send: (message: string) => answered(tell, message),
-              close: (code: number, reason: string) => desk.world.fail(new Error(`closed by ${code}: ${reason}`)),
+              close: (code: number, reason: string) => driver.world.fail(new Error(`closed by ${code}: ${reason}`)),
             };
             const requests = asked.map(({ request }, id) => ({ id, ...request }));
             new Pipeline(context, outlet).take(JSON.stringify({ requests }));
@@ -96,7 +96,7 @@ export class ApiPipeliners {
           () => undefined,
         );
       },
-      dice.chance(0.2) ? dice.between(1, 300) : patienceMs,
+      rng.chance(0.2) ? rng.between(1, 300) : timeLimitMs,
     );
     isOpen = false;
   }

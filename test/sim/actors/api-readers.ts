@@ -4,22 +4,22 @@
  */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
 import { json } from "./api-answers.ts";
-import { keyNames, keyPrefix } from "./api-desk.ts";
-import type { ApiCall, ApiDesk } from "./api-desk.ts";
+import { keyNames, keyPrefix } from "./api-driver.ts";
+import type { ApiCall, ApiDriver } from "./api-driver.ts";
 
 const base64 = (text: string): string => base64Of(utf8(text));
 const pageKeys = 5;
 
 export class ApiReaders {
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
 
-  constructor(api: ApiDesk, clients: number) {
+  constructor(api: ApiDriver, clients: number) {
     this.#api = api;
-    for (let i = 0; i < clients; i += 1) api.desk.begin(async () => this.#live(`reader${i}`));
+    for (let i = 0; i < clients; i += 1) api.driver.begin(async () => this.#live(`reader${i}`));
   }
 
   async #live(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     const acts = [
       async () => this.#one(client),
       async () => this.#pages(client),
@@ -29,8 +29,8 @@ export class ApiReaders {
       async () => this.#decision(client),
     ];
     while (this.#api.running) {
-      await this.#api.pause(dice.between(50, 700));
-      await dice.pick(acts)();
+      await this.#api.pause(rng.between(50, 700));
+      await rng.pick(acts)();
     }
   }
 
@@ -39,7 +39,7 @@ export class ApiReaders {
   }
 
   async #one(client: string): Promise<void> {
-    const prefix = this.#api.dice.pick(keyNames);
+    const prefix = this.#api.rng.pick(keyNames);
     this.#api.looked.push({ call: await this.#get(client, `/kv/${prefix}`), language: "synod", prefix });
   }
 
@@ -68,8 +68,8 @@ export class ApiReaders {
   }
 
   async #services(client: string): Promise<void> {
-    const service = this.#api.dice.pick(["api", "api-many", "api-consul", "api-agent"]);
-    const language = this.#api.dice.pick(["synod", "consul", "agent"] as const);
+    const service = this.#api.rng.pick(["api", "api-many", "api-consul", "api-agent"]);
+    const language = this.#api.rng.pick(["synod", "consul", "agent"] as const);
     const filter = encodeURIComponent(`Service == "${service}"`);
     const path = {
       synod: `/services/${service}?health=any&order=name`,

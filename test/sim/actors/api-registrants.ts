@@ -2,7 +2,7 @@
  * Services that register with checks through the native and Consul APIs. They renew for a while, then stop renewing or
  * deregister.
  */
-import type { ApiCall, ApiDesk } from "./api-desk.ts";
+import type { ApiCall, ApiDriver } from "./api-driver.ts";
 
 const ttlSeconds = 2;
 /** Long enough for other clients to look the instance up. */
@@ -22,17 +22,17 @@ const bodyWith = (instance: string, mark: string, output: string | null): object
 });
 
 export class ApiRegistrants {
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
 
-  constructor(api: ApiDesk, clients: number) {
+  constructor(api: ApiDriver, clients: number) {
     this.#api = api;
-    for (let i = 0; i < clients; i += 1) api.desk.begin(async () => this.#live(`server${i}`));
+    for (let i = 0; i < clients; i += 1) api.driver.begin(async () => this.#live(`server${i}`));
   }
 
   async #live(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     for (let life = 1; this.#api.running; life += 1) {
-      await this.#api.pause(dice.between(100, 900));
+      await this.#api.pause(rng.between(100, 900));
       const name = `${client}-${life}`;
       const native = async (): Promise<void> => this.#native(client, name);
       const others = [
@@ -40,15 +40,15 @@ export class ApiRegistrants {
         async () => this.#consul(client, name),
         async () => this.#agent(client, name),
       ];
-      await dice.pick([native, native, ...others])();
+      await rng.pick([native, native, ...others])();
     }
   }
 
   async #native(client: string, instance: string): Promise<void> {
     const api = this.#api;
     const [mark, output] = [api.mark(client), api.mark(client)];
-    const isChecked = api.dice.chance(0.7);
-    const isNumbered = api.dice.chance(0.5);
+    const isChecked = api.rng.chance(0.7);
+    const isNumbered = api.rng.chance(0.5);
     const path = `/services/api/${instance}`;
     let sequence = 0;
     const put = async (): Promise<ApiCall> => {
@@ -64,13 +64,13 @@ export class ApiRegistrants {
     if (isChecked) api.marked.push({ call: registered, mark: output, part: null, again: true });
     if (registered.status === null || registered.status >= 300) return;
     if (isNumbered) await this.#late(client, instance);
-    for (let renewals = api.dice.whole(0, 5); renewals > 0 && api.running; renewals -= 1) {
+    for (let renewals = api.rng.whole(0, 5); renewals > 0 && api.running; renewals -= 1) {
       await api.pause(ttlSeconds * 250);
       const startedAt = api.now;
       const { status } = await put();
       if (status === null || status >= 300 || api.now - startedAt > ttlSeconds * 500) return;
     }
-    if (api.dice.chance(0.5)) await api.call(client, { method: "DELETE", path });
+    if (api.rng.chance(0.5)) await api.call(client, { method: "DELETE", path });
   }
 
   /** Registers with an outdated sequence number. This must be rejected and change neither instance nor check. */
@@ -86,7 +86,7 @@ export class ApiRegistrants {
   /** Registers more instances in one request than fit on one page of a lookup. */
   async #many(client: string, name: string): Promise<void> {
     const api = this.#api;
-    const register = Array.from({ length: api.dice.whole(8, 14) }, (_, i) => ({
+    const register = Array.from({ length: api.rng.whole(8, 14) }, (_, i) => ({
       service: "api-many",
       instance: `${name}-${i}`,
       address: "192.0.2.3",
@@ -101,7 +101,7 @@ export class ApiRegistrants {
       ...api.named(client),
     });
     for (const [part, { meta }] of register.entries()) api.marked.push({ call, mark: meta.mark, part });
-    await api.pause(api.dice.between(100, 2_000));
+    await api.pause(api.rng.between(100, 2_000));
     const deregister = register.map(({ service, instance }) => ({ service, instance }));
     await api.call(client, { method: "POST", path: "/services", body: { deregister }, ...api.named(client) });
   }
@@ -119,7 +119,7 @@ export class ApiRegistrants {
     const call = await api.call(client, { method: "PUT", path: "/v1/catalog/register", body });
     for (const one of [mark, output, place]) api.marked.push({ call, mark: one, part: null });
     const gone = { Node: `node-${instance}` };
-    if (api.dice.chance(0.5)) await api.call(client, { method: "PUT", path: "/v1/catalog/deregister", body: gone });
+    if (api.rng.chance(0.5)) await api.call(client, { method: "PUT", path: "/v1/catalog/deregister", body: gone });
   }
 
   /** Uses Consul's agent API. All gateways act as the same agent. */
@@ -135,7 +135,7 @@ export class ApiRegistrants {
     if (registered.status !== 200) return;
     const passed = await put(`check/pass/${check.CheckID}?note=${encodeURIComponent(note)}`);
     api.marked.push({ call: passed, mark: note, part: null });
-    await api.pause(api.dice.between(100, 2_000));
+    await api.pause(api.rng.between(100, 2_000));
     await put(`service/deregister/${instance}`);
   }
 }

@@ -2,8 +2,8 @@
  * Clients that watch keys through event streams of the public API. They disconnect after a while. Then they resume from
  * the last event id at any gateway, or start a new watch.
  */
-import { keyPrefix } from "./api-desk.ts";
-import type { ApiDesk } from "./api-desk.ts";
+import { keyPrefix } from "./api-driver.ts";
+import type { ApiDriver } from "./api-driver.ts";
 
 /** One event of a stream (WHATWG HTML, section 9.2). */
 export interface StreamEvent {
@@ -13,23 +13,23 @@ export interface StreamEvent {
 }
 
 export class ApiWatchers {
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
 
-  constructor(api: ApiDesk, clients: number) {
+  constructor(api: ApiDriver, clients: number) {
     this.#api = api;
-    for (let i = 0; i < clients; i += 1) api.desk.begin(async () => this.#live(`follower${i}`));
+    for (let i = 0; i < clients; i += 1) api.driver.begin(async () => this.#live(`follower${i}`));
   }
 
   async #live(client: string): Promise<void> {
     const api = this.#api;
     let last: string | null = null;
     while (api.running) {
-      const stream = await api.follow(client, `/watch?prefix=${keyPrefix}`, last, api.dice.pick([100, 1_000, 4_000]));
+      const stream = await api.follow(client, `/watch?prefix=${keyPrefix}`, last, api.rng.pick([100, 1_000, 4_000]));
       const events = eventsIn(stream.text);
       last = events.findLast(({ id }) => id !== null)?.id ?? last;
       const isOver = events.some(({ event }) => event === "compacted" || event === "error");
-      if (isOver || events.length === 0 || api.dice.chance(0.1)) last = null;
-      await api.pause(api.dice.pick([1, 50, 500]));
+      if (isOver || events.length === 0 || api.rng.chance(0.1)) last = null;
+      await api.pause(api.rng.pick([1, 50, 500]));
     }
   }
 }

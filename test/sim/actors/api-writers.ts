@@ -3,8 +3,8 @@
  * transactions, batches and deletions. Unique marks in the values identify the writes in the log.
  */
 import { base64Of, utf8 } from "../../../src/support/bytes.ts";
-import { keyNames, keyPrefix } from "./api-desk.ts";
-import type { ApiCall, ApiDesk, Sent } from "./api-desk.ts";
+import { keyNames, keyPrefix } from "./api-driver.ts";
+import type { ApiCall, ApiDriver, Sent } from "./api-driver.ts";
 
 const base64 = (text: string): string => base64Of(utf8(text));
 
@@ -12,18 +12,18 @@ const base64 = (text: string): string => base64Of(utf8(text));
 const flags = ["flag/a", "flag/b"];
 
 export class ApiWriters {
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
 
-  constructor(api: ApiDesk, clients: number) {
+  constructor(api: ApiDriver, clients: number) {
     this.#api = api;
-    for (let i = 0; i < clients; i += 1) api.desk.begin(async () => this.#live(`writer${i}`));
+    for (let i = 0; i < clients; i += 1) api.driver.begin(async () => this.#live(`writer${i}`));
   }
 
   async #live(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     // Create all keys first, so that the range has several pages from the start.
     await this.#batch(client, keyNames);
-    const some = async (): Promise<void> => this.#batch(client, dice.some(keyNames, 0.2));
+    const some = async (): Promise<void> => this.#batch(client, rng.some(keyNames, 0.2));
     const acts = [
       async () => this.#put(client),
       async () => this.#txn(client),
@@ -36,8 +36,8 @@ export class ApiWriters {
       async () => this.#decide(client),
     ];
     while (this.#api.running) {
-      await this.#api.pause(dice.between(50, 700));
-      await dice.pick(acts)();
+      await this.#api.pause(rng.between(50, 700));
+      await rng.pick(acts)();
     }
   }
 
@@ -48,16 +48,16 @@ export class ApiWriters {
   }
 
   async #put(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     const mark = this.#api.mark(client);
-    const headers = dice.pick([{}, {}, { "if-none-match": "*" }, { "if-match": "*" }] as const);
-    const path = `/kv/${dice.pick(keyNames)}`;
+    const headers = rng.pick([{}, {}, { "if-none-match": "*" }, { "if-match": "*" }] as const);
+    const path = `/kv/${rng.pick(keyNames)}`;
     await this.#change(client, mark, { method: "PUT", path, headers, body: mark, ...this.#api.named(client) });
   }
 
   async #remove(client: string): Promise<void> {
-    const key = this.#api.dice.pick(keyNames);
-    const language = this.#api.dice.pick(["synod", "etcd", "consul"] as const);
+    const key = this.#api.rng.pick(keyNames);
+    const language = this.#api.rng.pick(["synod", "etcd", "consul"] as const);
     const sent: Readonly<Record<typeof language, Sent>> = {
       synod: { method: "DELETE", path: `/kv/${key}`, ...this.#api.named(client) },
       etcd: { method: "POST", path: "/v3/kv/deleterange", body: { key: base64(key) }, ...this.#api.named(client) },
@@ -68,10 +68,10 @@ export class ApiWriters {
 
   /** Writes two keys or none. Both branches also read the whole range. */
   async #txn(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     const mark = this.#api.mark(client);
-    const keys = new Set([dice.pick(keyNames), dice.pick(keyNames)]);
-    const [key, exists] = [dice.pick(keyNames), dice.chance(0.7)];
+    const keys = new Set([rng.pick(keyNames), rng.pick(keyNames)]);
+    const [key, exists] = [rng.pick(keyNames), rng.chance(0.7)];
     const get = { get: { prefix: keyPrefix } };
     const body = {
       if: [{ key, version: exists ? { greater: 0 } : { equal: 0 } }],
@@ -94,18 +94,18 @@ export class ApiWriters {
 
   async #etcd(client: string): Promise<void> {
     const mark = this.#api.mark(client);
-    const body = { key: base64(this.#api.dice.pick(keyNames)), value: base64(mark) };
+    const body = { key: base64(this.#api.rng.pick(keyNames)), value: base64(mark) };
     await this.#change(client, mark, { method: "POST", path: "/v3/kv/put", body, ...this.#api.named(client) });
   }
 
   async #etcdTxn(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     const mark = this.#api.mark(client);
-    const [key, exists] = [dice.pick(keyNames), dice.chance(0.7)];
+    const [key, exists] = [rng.pick(keyNames), rng.chance(0.7)];
     const range = { request_range: { key: base64(keyPrefix), range_end: base64("api0") } };
     const body = {
       compare: [{ key: base64(key), target: "VERSION", result: exists ? "GREATER" : "EQUAL", version: "0" }],
-      success: [{ request_put: { key: base64(dice.pick(keyNames)), value: base64(mark) } }, range],
+      success: [{ request_put: { key: base64(rng.pick(keyNames)), value: base64(mark) } }, range],
       failure: [range],
     };
     const sent = { method: "POST", path: "/v3/kv/txn", body, ...this.#api.named(client) } as const;
@@ -115,10 +115,10 @@ export class ApiWriters {
   }
 
   async #consul(client: string): Promise<void> {
-    const { dice } = this.#api;
+    const { rng } = this.#api;
     const mark = this.#api.mark(client);
-    const cas = dice.chance(0.3) ? "?cas=0" : "";
-    await this.#change(client, mark, { method: "PUT", path: `/v1/kv/${dice.pick(keyNames)}${cas}`, body: mark });
+    const cas = rng.chance(0.3) ? "?cas=0" : "";
+    await this.#change(client, mark, { method: "PUT", path: `/v1/kv/${rng.pick(keyNames)}${cas}`, body: mark });
   }
 
   /**
@@ -126,13 +126,13 @@ export class ApiWriters {
    * lagging replica may still have an earlier one.
    */
   async #flag(client: string): Promise<void> {
-    const { dice } = this.#api;
-    const key = dice.pick(flags);
-    for (let changes = dice.whole(2, 6); changes > 0; changes -= 1) {
-      const value = dice.pick(["on", "off"]);
+    const { rng } = this.#api;
+    const key = rng.pick(flags);
+    for (let changes = rng.whole(2, 6); changes > 0; changes -= 1) {
+      const value = rng.pick(["on", "off"]);
       const [path, KV] = [`/v1/kv/${key}`, { Verb: "set", Key: key, Value: base64(value) }];
       const remove: Sent = { method: "DELETE", path };
-      const sent = dice.pick<Sent>([
+      const sent = rng.pick<Sent>([
         { method: "PUT", path: `/kv/${key}`, body: value, ...this.#api.named(client) },
         { method: "POST", path: "/v3/kv/put", body: { key: base64(key), value: base64(value) } },
         { method: "PUT", path, body: value },

@@ -2,22 +2,22 @@
 import { revision } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { userKey } from "../../../src/store/key-space.ts";
-import type { Desk } from "./desk.ts";
+import type { Driver } from "./driver.ts";
 
 export class Compactor {
-  constructor(desk: Desk) {
-    if (desk.world.chance(0.7)) desk.begin(async () => live(desk));
+  constructor(driver: Driver) {
+    if (driver.world.chance(0.7)) driver.begin(async () => live(driver));
   }
 }
 
-async function live(desk: Desk): Promise<void> {
-  const { world } = desk;
+async function live(driver: Driver): Promise<void> {
+  const { world } = driver;
   const name = "compactor";
-  while (desk.running) {
-    await desk.pause(world.between(1_000, 6_000));
-    const read = await desk.read(name, { type: "get", key: userKey(utf8("k0")) }, "entry");
+  while (driver.running) {
+    await driver.pause(world.between(1_000, 6_000));
+    const read = await driver.read(name, { type: "get", key: userKey(utf8("k0")) }, "entry");
     if (read === null) continue;
     const at = read.revision - Math.floor(world.pick([-3, 0, 2, 8, 20, 60]) * world.random.next());
-    if (at >= 1) await desk.write(name, { type: "compact", revision: revision(at) });
+    if (at >= 1) await driver.write(name, { type: "compact", revision: revision(at) });
   }
 }

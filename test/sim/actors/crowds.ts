@@ -59,9 +59,9 @@ export class Crowds {
     };
     this.history.push(operation);
     const request = { type: "read", consistency, query: { type: "get", key: userKey(utf8(key)) } } as const;
-    this.#cluster.gateway(region).ask(request, (heard) => {
+    this.#cluster.gateway(region).ask(request, (received) => {
       operation.returnedAt = world.now;
-      if (heard?.type === "answer") operation.reply = heard.answer;
+      if (received?.type === "answer") operation.reply = received.answer;
     });
   }
 }

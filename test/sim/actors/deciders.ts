@@ -5,7 +5,7 @@ import { utf8 } from "../../../src/support/bytes.ts";
 import type { Decided } from "../../../src/wire/decision-value.ts";
 import type { Cluster } from "../cluster.ts";
 import type { DecisionAsked } from "../history.ts";
-import type { Heard } from "../nodes/gateway-node.ts";
+import type { ClientResult } from "../nodes/gateway-node.ts";
 
 export class Deciders {
   readonly history: DecisionAsked[] = [];
@@ -58,20 +58,22 @@ export class Deciders {
     const proposal = `p${this.#proposals}`;
     const asked = this.#begin(id, proposal);
     const gateway = this.#cluster.gateway(world.pick(regions));
-    gateway.propose(id, { id: proposal, value: utf8(proposal) }, (heard) => this.#end(asked, heard));
+    gateway.propose(id, { id: proposal, value: utf8(proposal) }, (received) => this.#end(asked, received));
   }
 
   #inquire(id: string): void {
     const { world, regions } = this.#cluster;
     const asked = this.#begin(id, null);
-    this.#cluster.gateway(world.pick(regions)).inquire(id, (heard) => this.#end(asked, heard));
+    this.#cluster.gateway(world.pick(regions)).inquire(id, (received) => this.#end(asked, received));
   }
 
-  #end(asked: DecisionAsked, heard: Heard<Decided | null>): void {
+  #end(asked: DecisionAsked, received: ClientResult<Decided | null>): void {
     const { world } = this.#cluster;
     asked.returnedAt = world.now;
-    if (heard?.type === "answer") asked.told = heard.answer ?? "nothing";
-    if (heard?.type === "problem") asked.notApplied = heard.outcome === "not-applied";
-    world.count(heard === null ? "decision-lost" : heard.type === "problem" ? `decision-${heard.code}` : "decision");
+    if (received?.type === "answer") asked.told = received.answer ?? "nothing";
+    if (received?.type === "problem") asked.notApplied = received.outcome === "not-applied";
+    world.count(
+      received === null ? "decision-lost" : received.type === "problem" ? `decision-${received.code}` : "decision",
+    );
   }
 }

@@ -11,12 +11,12 @@ import type { ClientReply, ClientRequest, Consistency, Query } from "../../../sr
 import type { Condition } from "../../../src/store/command.ts";
 import { userKey } from "../../../src/store/key-space.ts";
 import type { Cluster } from "../cluster.ts";
-import type { Asked, Operation } from "../history.ts";
+import type { StoreRequest, Operation } from "../history.ts";
 import { nameOfCommand } from "../history.ts";
-import type { Heard } from "../nodes/gateway-node.ts";
+import type { ClientResult } from "../nodes/gateway-node.ts";
 
 /** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
-const patienceMs = 6_000;
+const timeLimitMs = 6_000;
 export const keyNames = ["k0", "k1", "k2", "k3"];
 const prefix = userKey(utf8("k"));
 
@@ -91,7 +91,7 @@ export class KeyClients {
     this.#later({ ...client, name: `${client.name}'`, known: new Map(), seen: revision(0), operations: 0 }, 100);
   }
 
-  #draw(client: Client): Asked {
+  #draw(client: Client): StoreRequest {
     const { world } = this.#cluster;
     const key = world.pick(keyNames);
     const type = world.pick(["put", "put", "put", "delete", "get", "get", "get", "list"] as const);
@@ -160,29 +160,31 @@ export class KeyClients {
   #send(client: Client, operation: Operation, request: ClientRequest, attempt: number): void {
     const { world, regions } = this.#cluster;
     let open = true;
-    const finish = (heard: Heard<ClientReply>): void => {
+    const finish = (received: ClientResult<ClientReply>): void => {
       if (!open) return;
       open = false;
-      const unknown = heard === null || (heard.type === "problem" && heard.outcome === "unknown");
+      const unknown = received === null || (received.type === "problem" && received.outcome === "unknown");
       if (unknown && client.keyed && operation.id !== null && attempt < 3 && world.chance(0.5)) {
         world.count("client-retry", client.name);
         if (world.chance(0.5)) client.region = world.pick(regions);
         return this.#send(client, operation, request, attempt + 1);
       }
-      this.#end(client, operation, heard, attempt);
+      this.#end(client, operation, received, attempt);
     };
-    world.after(patienceMs, () => finish(null));
+    world.after(timeLimitMs, () => finish(null));
     this.#cluster.gateway(client.region).ask(request, finish);
   }
 
-  #end(client: Client, operation: Operation, heard: Heard<ClientReply>, attempt: number): void {
+  #end(client: Client, operation: Operation, received: ClientResult<ClientReply>, attempt: number): void {
     const { world } = this.#cluster;
-    world.count(`client-${heard === null ? "lost" : heard.type === "problem" ? heard.code : heard.answer.type}`);
+    world.count(
+      `client-${received === null ? "lost" : received.type === "problem" ? received.code : received.answer.type}`,
+    );
     if (operation.abandoned) return;
     operation.returnedAt = world.now;
-    if (heard?.type === "answer") this.#note(client, operation, heard.answer);
+    if (received?.type === "answer") this.#note(client, operation, received.answer);
     // A rejection concerns only its own attempt. Earlier unanswered attempts may have been applied (U1).
-    if (heard !== null && isRefusal(heard) && attempt === 1) operation.notApplied = true;
+    if (received !== null && isRefusal(received) && attempt === 1) operation.notApplied = true;
     this.#later(client, 150);
   }
 
@@ -201,8 +203,8 @@ export class KeyClients {
 }
 
 /** Matches how `workers/replicas/writes.ts` reports a rejection. */
-const isRefusal = (heard: Exclude<Heard<ClientReply>, null>): boolean =>
-  heard.type === "problem" && heard.outcome === "not-applied";
+const isRefusal = (received: Exclude<ClientResult<ClientReply>, null>): boolean =>
+  received.type === "problem" && received.outcome === "not-applied";
 
 /** A client with its own ids wrongly reuses the previous id for every ninth request (X1). */
 function identityOf({ name, keyed, operations }: Client): readonly [string, string | undefined] {

@@ -7,10 +7,10 @@ import type { ByteString, LeaseId } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { userKey } from "../../../src/store/key-space.ts";
 import type { TxnOperation } from "../../../src/store/transaction.ts";
-import type { Desk } from "./desk.ts";
+import type { Driver } from "./driver.ts";
 
 /** The result of one read of a lease. */
-export interface Sight {
+export interface LeaseRead {
   readonly lease: string;
   readonly returnedAt: number;
   /** The earliest expiry time, given the last renewal acknowledged before the read. */
@@ -28,18 +28,18 @@ interface Held {
 }
 
 export class LeaseHolders {
-  readonly #desk: Desk;
-  readonly sights: Sight[] = [];
+  readonly #driver: Driver;
+  readonly sights: LeaseRead[] = [];
 
-  constructor(desk: Desk, clients: number) {
-    this.#desk = desk;
-    for (let i = 0; i < clients; i += 1) desk.begin(async () => this.#live(i + 1));
+  constructor(driver: Driver, clients: number) {
+    this.#driver = driver;
+    for (let i = 0; i < clients; i += 1) driver.begin(async () => this.#live(i + 1));
   }
 
   async #live(number: number): Promise<void> {
-    const { world } = this.#desk;
-    for (let life = 1; this.#desk.running; life += 1) {
-      await this.#desk.pause(world.between(100, 1_500));
+    const { world } = this.#driver;
+    for (let life = 1; this.#driver.running; life += 1) {
+      await this.#driver.pause(world.between(100, 1_500));
       // The ids of granted leases are numbers, as in etcd.
       const held: Held = {
         lease: leaseId(String(number * 1_000 + life)),
@@ -52,27 +52,27 @@ export class LeaseHolders {
   }
 
   async #hold(client: string, held: Held): Promise<void> {
-    const desk = this.#desk;
-    const { world } = desk;
+    const driver = this.#driver;
+    const { world } = driver;
     const { lease, ttlMs } = held;
     const grantedAt = world.now;
-    const granted = await desk.write(client, { type: "grant", lease, ttlMs });
+    const granted = await driver.write(client, { type: "grant", lease, ttlMs });
     if (granted?.type !== "granted") return;
     held.dueAt = grantedAt + ttlMs;
     if (!(await this.#tie(client, held))) return;
     const renewals = Math.floor(world.between(0, 8));
-    for (let i = 0; i < renewals && desk.running; i += 1) {
+    for (let i = 0; i < renewals && driver.running; i += 1) {
       await this.#look(client, held);
-      await desk.pause(ttlMs / 4);
+      await driver.pause(ttlMs / 4);
       const startedAt = world.now;
-      const renewed = await desk.write(client, { type: "renew", lease });
+      const renewed = await driver.write(client, { type: "renew", lease });
       if (renewed?.type === "refused") return;
       if (renewed?.type === "renewed") held.dueAt = startedAt + ttlMs;
     }
     await this.#look(client, held);
-    if (world.chance(0.4)) await desk.write(client, { type: "revoke", lease });
+    if (world.chance(0.4)) await driver.write(client, { type: "revoke", lease });
     // Stop renewing and let the lease expire.
-    else await desk.pause(ttlMs);
+    else await driver.pause(ttlMs);
   }
 
   /** @returns false if the number of attached keys is now unknown. */
@@ -80,7 +80,7 @@ export class LeaseHolders {
     const { lease } = held;
     const key = (name: string): ByteString => userKey(utf8(`leased/${lease}/${name}`));
     const always = { type: "always" } as const;
-    const put = await this.#desk.write(client, {
+    const put = await this.#driver.write(client, {
       type: "put",
       key: key("a"),
       value: utf8("a"),
@@ -89,7 +89,7 @@ export class LeaseHolders {
     });
     if (put?.type !== "put") return false;
     held.keys = 1;
-    if (this.#desk.world.chance(0.5)) return true;
+    if (this.#driver.world.chance(0.5)) return true;
     const step = (name: string): TxnOperation => ({
       type: "put",
       key: key(name),
@@ -98,19 +98,19 @@ export class LeaseHolders {
       previous: false,
     });
     const transaction = { compares: [], success: [step("b"), step("c")], failure: [] };
-    const outcome = await this.#desk.write(client, { type: "txn", transaction });
+    const outcome = await this.#driver.write(client, { type: "txn", transaction });
     if (outcome?.type !== "txn") return false;
     held.keys = 3;
     return true;
   }
 
   async #look(client: string, { lease, dueAt, keys }: Held): Promise<void> {
-    const found = await this.#desk.read(client, { type: "lease", lease, keys: 10 }, "lease");
+    const found = await this.#driver.read(client, { type: "lease", lease, keys: 10 }, "lease");
     if (found === null) return;
     const { result } = found;
     this.sights.push({
       lease,
-      returnedAt: this.#desk.world.now,
+      returnedAt: this.#driver.world.now,
       dueAt,
       keys: result.lease === null ? null : result.keys.length,
       expectedKeys: keys,

@@ -10,7 +10,7 @@ import { lockQueue, userKey } from "../../../src/store/key-space.ts";
 import { startOf } from "../../../src/store/events.ts";
 import { allOf, rangeStart } from "../../../src/store/ranges.ts";
 import { prefixRange } from "../../../src/store/transaction.ts";
-import type { Desk } from "./desk.ts";
+import type { Driver } from "./driver.ts";
 
 const ttlMs = 2_000;
 
@@ -26,7 +26,7 @@ export const locks: readonly Lock[] = ["door", "gate"].map((name) => ({
 }));
 
 /** A queue entry as its client sees it. */
-export interface Stay {
+export interface LockAttempt {
   readonly client: string;
   readonly lock: Lock;
   readonly lease: LeaseId;
@@ -43,24 +43,24 @@ export interface Stay {
 const text = new TextDecoder();
 
 export class LockHolders {
-  readonly #desk: Desk;
-  readonly stays: Stay[] = [];
+  readonly #driver: Driver;
+  readonly stays: LockAttempt[] = [];
 
-  constructor(desk: Desk, clients: number) {
-    this.#desk = desk;
-    for (let i = 0; i < clients; i += 1) desk.begin(async () => this.#live(`locker${i}`));
+  constructor(driver: Driver, clients: number) {
+    this.#driver = driver;
+    for (let i = 0; i < clients; i += 1) driver.begin(async () => this.#live(`locker${i}`));
   }
 
   async #live(client: string): Promise<void> {
-    const { world } = this.#desk;
-    for (let life = 1; this.#desk.running; life += 1) {
-      await this.#desk.pause(world.between(50, 600));
+    const { world } = this.#driver;
+    for (let life = 1; this.#driver.running; life += 1) {
+      await this.#driver.pause(world.between(50, 600));
       const lock = world.chance(0.8) ? locks[0] : locks[1];
       if (lock === undefined) return;
       const lease = leaseId(`${client}.${life}`);
       const token = await this.#enqueue(client, lock, lease);
       if (token === null) continue;
-      const stay: Stay = {
+      const stay: LockAttempt = {
         client,
         lock,
         lease,
@@ -78,9 +78,9 @@ export class LockHolders {
 
   /** Retries with the same lease, which keeps an existing queue entry. */
   async #enqueue(client: string, { queue }: Lock, id: LeaseId): Promise<Revision | null> {
-    const desk = this.#desk;
-    for (let attempt = 1; attempt <= 3 && desk.running; attempt += 1) {
-      const outcome = await desk.write(client, {
+    const driver = this.#driver;
+    for (let attempt = 1; attempt <= 3 && driver.running; attempt += 1) {
+      const outcome = await driver.write(client, {
         type: "enqueue",
         queue,
         value: utf8(client),
@@ -92,30 +92,30 @@ export class LockHolders {
   }
 
   /** @returns false if the queue entry is gone or the run is ending. */
-  async #wait(stay: Stay): Promise<boolean> {
-    const desk = this.#desk;
+  async #wait(stay: LockAttempt): Promise<boolean> {
+    const driver = this.#driver;
     const { client, lock, lease } = stay;
     const range = prefixRange(lock.queue);
     const query = { type: "range", range: allOf(range), place: rangeStart } as const;
-    while (desk.running) {
-      const looked = await desk.read(client, query, "range");
+    while (driver.running) {
+      const looked = await driver.read(client, query, "range");
       if (looked === null) {
-        await desk.pause(100);
+        await driver.pause(100);
         continue;
       }
       const { entries } = looked.result.range;
       if (!entries.some(({ createRevision }) => createRevision === stay.token)) return false;
       if (entries[0]?.createRevision === stay.token) {
-        stay.heldAt = desk.world.now;
-        desk.world.count("lock-held", client);
+        stay.heldAt = driver.world.now;
+        driver.world.count("lock-held", client);
         return true;
       }
-      const renewed = await desk.write(client, { type: "renew", lease });
+      const renewed = await driver.write(client, { type: "renew", lease });
       if (renewed?.type === "refused") return false;
-      if (renewed?.type === "renewed") stay.renewedAt = desk.world.now;
-      const gateway = desk.cluster.gateway(desk.world.pick(desk.regions));
+      if (renewed?.type === "renewed") stay.renewedAt = driver.world.now;
+      const gateway = driver.cluster.gateway(driver.world.pick(driver.regions));
       const followed = { range, puts: false, deletes: true, previous: false };
-      await desk.hear(
+      await driver.hear(
         (tell) => gateway.readEvents(followed, startOf(looked.revision + 1), ttlMs / 4, null, tell),
         ttlMs / 4 + limits.gatewayMs,
       );
@@ -123,35 +123,35 @@ export class LockHolders {
     return false;
   }
 
-  async #work(stay: Stay): Promise<void> {
-    const desk = this.#desk;
-    const { world } = desk;
+  async #work(stay: LockAttempt): Promise<void> {
+    const driver = this.#driver;
+    const { world } = driver;
     const { client, lease } = stay;
     const rounds = Math.floor(world.between(1, 4));
-    for (let i = 0; i < rounds && desk.running; i += 1) {
+    for (let i = 0; i < rounds && driver.running; i += 1) {
       if (!(await this.#count(stay))) break;
-      const renewed = await desk.write(client, { type: "renew", lease });
+      const renewed = await driver.write(client, { type: "renew", lease });
       if (renewed?.type !== "renewed") break;
       stay.renewedAt = world.now;
     }
     // If the holder crashes, the other clients proceed when its lease expires.
     if (world.chance(0.3)) return world.count("lock-holder-died", client);
-    await desk.write(client, { type: "revoke", lease });
+    await driver.write(client, { type: "revoke", lease });
   }
 
   /** Reads the counter and writes the next number, guarded only by the token. @returns whether to continue. */
-  async #count({ client, lock, token }: Stay): Promise<boolean> {
-    const desk = this.#desk;
-    const { world } = desk;
+  async #count({ client, lock, token }: LockAttempt): Promise<boolean> {
+    const driver = this.#driver;
+    const { world } = driver;
     const guard = { queue: lock.queue, token: token as Revision };
-    const read = await desk.read(client, { type: "get", key: lock.counter }, "entry");
+    const read = await driver.read(client, { type: "get", key: lock.counter }, "entry");
     if (read === null) return true;
     const counted = Number(text.decode(read.result.entry?.value ?? utf8("0")));
     if (world.chance(0.15)) {
       world.count("lock-holder-stalled", client);
-      await desk.pause(world.between(1, 2.5) * ttlMs);
+      await driver.pause(world.between(1, 2.5) * ttlMs);
     }
-    const outcome = await desk.write(
+    const outcome = await driver.write(
       client,
       { type: "put", key: lock.counter, value: utf8(String(counted + 1)), condition: { type: "always" } },
       { guard },

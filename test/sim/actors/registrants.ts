@@ -22,8 +22,8 @@ import type {
 import { setCheck } from "../../../workers/operations/check-states.ts";
 import { carryOutAll, putNode, setMaintenance } from "../../../workers/operations/registry.ts";
 import type { Task } from "../../../workers/operations/registry.ts";
-import { patienceMs } from "./registry-desk.ts";
-import type { Came, RegistryDesk } from "./registry-desk.ts";
+import { timeLimitMs } from "./registry-driver.ts";
+import type { ChangeOutcome, RegistryDriver } from "./registry-driver.ts";
 
 /** One name is a prefix of another. Their key ranges must not overlap. */
 export const services = ["web", "web-2", "db"] as readonly string[] as readonly ServiceName[];
@@ -58,57 +58,57 @@ interface Own {
 }
 
 export class Registrants {
-  readonly #at: RegistryDesk;
+  readonly #at: RegistryDriver;
   /** For each region, the time until which its owners send nothing. */
-  readonly #dark = new Map<string, number>();
+  readonly #outages = new Map<string, number>();
   /** Instances that their owners have deregistered or stopped renewing. */
   readonly #departed: Own[] = [];
   #lives = 0;
 
-  constructor(at: RegistryDesk, owners: number) {
+  constructor(at: RegistryDriver, owners: number) {
     this.#at = at;
-    const { desk } = at;
+    const { driver } = at;
     if (owners === 0) return;
-    for (let i = 0; i < owners; i += 1) desk.begin(async () => this.#own(i));
-    desk.begin(async () => this.#cutRegions());
-    desk.begin(async () => this.#keepNode());
-    desk.begin(async () => this.#monitor());
+    for (let i = 0; i < owners; i += 1) driver.begin(async () => this.#own(i));
+    driver.begin(async () => this.#cutRegions());
+    driver.begin(async () => this.#keepNode());
+    driver.begin(async () => this.#monitor());
   }
 
   async #cutRegions(): Promise<void> {
-    const { desk, dice } = this.#at;
-    while (desk.running) {
-      await desk.pause(dice.between(2_000, 8_000));
-      this.#dark.set(this.#at.anyRegion(), this.#at.now + dice.pick([1_500, 4_000, 7_000]));
+    const { driver, rng } = this.#at;
+    while (driver.running) {
+      await driver.pause(rng.between(2_000, 8_000));
+      this.#outages.set(this.#at.anyRegion(), this.#at.now + rng.pick([1_500, 4_000, 7_000]));
     }
   }
 
   /** Periodically writes the shared node and its check. */
   async #keepNode(): Promise<void> {
-    const { desk, dice } = this.#at;
+    const { driver, rng } = this.#at;
     const record = { name: hostNode, id: "", address: "10.1.0.1", taggedAddresses: {}, meta: {} };
-    while (desk.running) {
-      const status = dice.pick(["passing", "passing", "warning", "critical"] as const);
+    while (driver.running) {
+      const status = rng.pick(["passing", "passing", "warning", "critical"] as const);
       const check = { definition: { ...hand, check: hostCheck }, state: { status, output: "" } };
       await this.#at.change("node", this.#at.anyRegion(), async (context, author) =>
         putNode(context, { node: hostNode, record, checks: [check] }, author),
       );
-      await desk.pause(dice.between(1_000, 6_000));
+      await driver.pause(rng.between(1_000, 6_000));
     }
   }
 
   /** Updates the checks of instances that are about to be removed or are already gone. */
   async #monitor(): Promise<void> {
-    const { desk, dice } = this.#at;
-    while (desk.running) {
-      await desk.pause(dice.between(100, 500));
+    const { driver, rng } = this.#at;
+    while (driver.running) {
+      await driver.pause(rng.between(100, 500));
       const spoken = this.#departed
         .slice(-6)
         .filter(({ record }) => record.checks.some(({ kind }) => kind !== "alias"));
       if (spoken.length === 0) continue;
-      const { place, record } = dice.pick(spoken);
-      const check = dice.pick(record.checks).check;
-      const state = stateOf(dice.pick(statuses));
+      const { place, record } = rng.pick(spoken);
+      const check = rng.pick(record.checks).check;
+      const state = stateOf(rng.pick(statuses));
       await this.#at.change("monitor", this.#at.anyRegion(), async (context, author) =>
         setCheck(context, { node: place.node, check, of: place }, state, author),
       );
@@ -118,45 +118,45 @@ export class Registrants {
   // --- one owner ---
 
   async #own(number: number): Promise<void> {
-    const { desk, dice } = this.#at;
-    const region = desk.regions[number % desk.regions.length] ?? "";
+    const { driver, rng } = this.#at;
+    const region = driver.regions[number % driver.regions.length] ?? "";
     const client = `owner${number}`;
-    while (desk.running) {
-      const group = Array.from({ length: dice.whole(1, 3) }, () => this.#newcomer(client, region));
+    while (driver.running) {
+      const group = Array.from({ length: rng.whole(1, 3) }, () => this.#newcomer(client, region));
       await this.#live(client, region, group);
-      await desk.pause(dice.between(100, 2_000));
+      await driver.pause(rng.between(100, 2_000));
     }
   }
 
   #newcomer(client: string, region: string): Own {
-    const { dice } = this.#at;
+    const { rng } = this.#at;
     this.#lives += 1;
-    const node = dice.chance(0.75) ? agentNode : hostNode;
+    const node = rng.chance(0.75) ? agentNode : hostNode;
     const instance = `${client}-${this.#lives}` as InstanceName;
     const alias: CheckDefinition = {
       kind: "alias",
       ...common,
       check: "alias" as CheckName,
-      node: dice.chance(0.8) ? agentNode : hostNode,
-      instance: dice.chance(0.2) ? null : (`${client}-${this.#lives - 1}` as InstanceName),
+      node: rng.chance(0.8) ? agentNode : hostNode,
+      instance: rng.chance(0.2) ? null : (`${client}-${this.#lives - 1}` as InstanceName),
     };
-    const checks = dice.pick<readonly CheckDefinition[]>([[], [], [beat], [hand], [beat, hand], [alias], [pulse]]);
-    const ttlMs = checks.includes(pulse) ? null : dice.pick([1_500, 3_000, 3_000, null]);
+    const checks = rng.pick<readonly CheckDefinition[]>([[], [], [beat], [hand], [beat, hand], [alias], [pulse]]);
+    const ttlMs = checks.includes(pulse) ? null : rng.pick([1_500, 3_000, 3_000, null]);
     const record: InstanceRecord = {
       address: "10.0.0.1",
       port: 80,
       protocol: "tcp",
-      tags: dice.some(tags, 0.5),
-      meta: { zone: dice.pick(["a", "b"]) },
-      weights: { passing: dice.whole(0, 3), warning: 1 },
+      tags: rng.some(tags, 0.5),
+      meta: { zone: rng.pick(["a", "b"]) },
+      weights: { passing: rng.whole(0, 3), warning: 1 },
       region: regionName(region),
       ttlMs,
       checks,
       taggedAddresses: {},
       enableTagOverride: false,
     };
-    const place = { service: dice.pick(services), node, instance };
-    const initial = Object.fromEntries(checks.map(({ check }) => [check, stateOf(dice.pick(statuses))]));
+    const place = { service: rng.pick(services), node, instance };
+    const initial = Object.fromEntries(checks.map(({ check }) => [check, stateOf(rng.pick(statuses))]));
     return {
       place,
       record,
@@ -171,27 +171,27 @@ export class Registrants {
   }
 
   async #live(client: string, region: string, group: readonly Own[]): Promise<void> {
-    const { desk, dice } = this.#at;
+    const { driver, rng } = this.#at;
     await this.#register(client, group);
-    const rounds = dice.whole(2, 14);
-    for (let round = 0; round < rounds && desk.running && group.some((own) => own.registered); round += 1) {
-      await this.#lookFor(client, dice.pick(group));
-      await desk.pause(dice.between(200, 500));
-      const darkMs = (this.#dark.get(region) ?? 0) - this.#at.now;
-      if (darkMs > 0) {
-        if (dice.chance(0.3)) break;
-        await desk.pause(darkMs);
+    const rounds = rng.whole(2, 14);
+    for (let round = 0; round < rounds && driver.running && group.some((own) => own.registered); round += 1) {
+      await this.#lookFor(client, rng.pick(group));
+      await driver.pause(rng.between(200, 500));
+      const outageMs = (this.#outages.get(region) ?? 0) - this.#at.now;
+      if (outageMs > 0) {
+        if (rng.chance(0.3)) break;
+        await driver.pause(outageMs);
       }
       await this.#renew(client, group);
-      if (dice.chance(0.5)) await this.#doSomething(client, dice.pick(group));
+      if (rng.chance(0.5)) await this.#doSomething(client, rng.pick(group));
     }
     // Instances that never expire are always deregistered.
     const lasting = group.filter((own) => lifeOf(own.record) === Infinity);
-    const leaving = dice.chance(0.5) ? group : lasting;
+    const leaving = rng.chance(0.5) ? group : lasting;
     this.#departed.push(...group);
     await this.#leave(client, leaving, lasting);
     const doubtful = lasting.filter(({ mayComeUntil }) => this.#at.now < mayComeUntil);
-    if (doubtful.length > 0) desk.begin(async () => this.#leaveOnceMore(client, doubtful));
+    if (doubtful.length > 0) driver.begin(async () => this.#leaveOnceMore(client, doubtful));
   }
 
   /** Deregisters again after the deadline of a registration that could still take effect. */
@@ -200,24 +200,24 @@ export class Registrants {
     await this.#leave(client, doubtful, doubtful);
   }
 
-  async #carryOut(client: string, tasks: readonly Task[]): Promise<readonly Came[]> {
+  async #carryOut(client: string, tasks: readonly Task[]): Promise<readonly ChangeOutcome[]> {
     return this.#at.changeAll(client, this.#at.anyRegion(), tasks.length, async (context, author) =>
       carryOutAll(context, tasks, author),
     );
   }
 
   async #register(client: string, group: readonly Own[]): Promise<void> {
-    const { dice } = this.#at;
+    const { rng } = this.#at;
     const startedAt = this.#at.now;
     const tasks = group.map(({ place, record, initial }): Task => ({
       type: "register",
-      registration: { place, record, initial, indexed: dice.chance(0.5) },
+      registration: { place, record, initial, indexed: rng.chance(0.5) },
     }));
     for (const [i, came] of (await this.#carryOut(client, tasks)).entries()) {
       const own = group[i];
       if (own === undefined) continue;
       const known = own.registered && this.#at.now <= own.dueAt;
-      if (came.type === "unknown") own.mayComeUntil = startedAt + patienceMs + limits.commandLifeMs + limits.maxSkewMs;
+      if (came.type === "unknown") own.mayComeUntil = startedAt + timeLimitMs + limits.commandLifeMs + limits.maxSkewMs;
       if (came.type !== "done") own.inDoubt = true;
       else if (!own.registered) {
         own.registered = true;
@@ -236,7 +236,7 @@ export class Registrants {
   }
 
   async #renew(client: string, group: readonly Own[]): Promise<void> {
-    const { dice } = this.#at;
+    const { rng } = this.#at;
     const startedAt = this.#at.now;
     const alive = group.filter((own) => own.registered);
     const came = await this.#carryOut(
@@ -252,7 +252,7 @@ export class Registrants {
       this.#missed(own);
       gone.push(own);
     }
-    const again = gone.filter(() => dice.chance(0.7));
+    const again = gone.filter(() => rng.chance(0.7));
     for (const own of gone) if (!again.includes(own)) own.registered = false;
     if (again.length > 0) await this.#register(client, again);
   }
@@ -272,21 +272,21 @@ export class Registrants {
   }
 
   async #doSomething(client: string, own: Own): Promise<void> {
-    const { dice } = this.#at;
+    const { rng } = this.#at;
     if (!own.registered) return;
     const check = own.record.checks.find(({ kind }) => kind !== "alias");
-    const what = dice.pick(["check", "check", "check", "maintain", "change", "double"] as const);
+    const what = rng.pick(["check", "check", "check", "maintain", "change", "double"] as const);
     if (what === "check" && check !== undefined) return this.#setCheck(client, own, check);
     if (what === "maintain") return this.#maintain(client, own);
     if (what === "double") return this.#double(client, own);
     if (what !== "change") return;
-    own.record = { ...own.record, tags: dice.some(tags, 0.5), meta: { zone: dice.pick(["a", "b"]) } };
+    own.record = { ...own.record, tags: rng.some(tags, 0.5), meta: { zone: rng.pick(["a", "b"]) } };
     await this.#register(client, [own]);
   }
 
   async #setCheck(client: string, own: Own, check: CheckDefinition): Promise<void> {
     const startedAt = this.#at.now;
-    const status = this.#at.dice.pick(statuses);
+    const status = this.#at.rng.pick(statuses);
     const address = { node: own.place.node, check: check.check, of: own.place };
     const came = await this.#at.change(client, this.#at.anyRegion(), async (context, author) =>
       setCheck(context, address, stateOf(status), author),
@@ -313,8 +313,8 @@ export class Registrants {
   async #double(client: string, own: Own): Promise<void> {
     if (lifeOf(own.record) === Infinity) return;
     const { dueAt, record } = own;
-    const place = { ...own.place, service: this.#at.dice.pick(services.filter((one) => one !== own.place.service)) };
-    const registration = { place, record, initial: {}, indexed: this.#at.dice.chance(0.5) };
+    const place = { ...own.place, service: this.#at.rng.pick(services.filter((one) => one !== own.place.service)) };
+    const registration = { place, record, initial: {}, indexed: this.#at.rng.chance(0.5) };
     const [came] = await this.#carryOut(client, [{ type: "register", registration }]);
     if (came?.type === "done") {
       this.#at.doubled.push({ instance: place.instance, returnedAt: this.#at.now, dueAt });
@@ -323,7 +323,7 @@ export class Registrants {
   }
 
   async #leave(client: string, leaving: readonly Own[], lasting: readonly Own[]): Promise<void> {
-    const { dice } = this.#at;
+    const { rng } = this.#at;
     for (let left = leaving; left.length > 0;) {
       const came = await this.#carryOut(
         client,
@@ -331,7 +331,7 @@ export class Registrants {
       );
       for (const own of left) own.registered = false;
       left = left.filter((own, i) => came[i]?.type !== "done" && lasting.includes(own));
-      if (left.length > 0) await this.#at.pause(dice.between(200, 600));
+      if (left.length > 0) await this.#at.pause(rng.between(200, 600));
     }
   }
 

@@ -12,10 +12,10 @@ import type { KeyRange } from "../../../src/store/transaction.ts";
 import { isBefore } from "../../../src/wire/watch-codec.ts";
 import type { WatchFilter, EventPage } from "../../../workers/replicas/watching.ts";
 import { accountRange } from "./accounts.ts";
-import type { Desk } from "./desk.ts";
-import { tinkeredRange } from "./tinkerers.ts";
+import type { Driver } from "./driver.ts";
+import { transactionRange } from "./transaction-clients.ts";
 
-const ranges: readonly KeyRange[] = [accountRange, tinkeredRange, userRange, prefixRange(lockSpace)];
+const ranges: readonly KeyRange[] = [accountRange, transactionRange, userRange, prefixRange(lockSpace)];
 
 /** One request for events. */
 export interface Question {
@@ -29,24 +29,24 @@ export interface Question {
 }
 
 /** A request for the current position, where a new watch starts. */
-export interface Beginning {
+export interface WatchStart {
   readonly calledAt: number;
   readonly place: EventPlace;
 }
 
 export class Watchers {
-  readonly #desk: Desk;
+  readonly #driver: Driver;
   readonly questions: Question[] = [];
-  readonly beginnings: Beginning[] = [];
+  readonly beginnings: WatchStart[] = [];
   readonly #answers = new WeakSet<EventPage>();
   /** When `stop` was called, in virtual ms. */
   stoppedAt = Infinity;
 
-  constructor(desk: Desk, groups: number, members: number) {
-    this.#desk = desk;
-    const { world } = desk;
+  constructor(driver: Driver, groups: number, members: number) {
+    this.#driver = driver;
+    const { world } = driver;
     for (let group = 0; group < groups; group += 1) {
-      const home = world.pick(desk.regions);
+      const home = world.pick(driver.regions);
       const followed = {
         range: world.pick(ranges),
         puts: world.chance(0.9),
@@ -54,14 +54,14 @@ export class Watchers {
         previous: world.chance(0.5),
       };
       for (let member = 0; member < members; member += 1) {
-        desk.begin(async () => this.#live(`watcher${group}.${member}`, home, followed));
+        driver.begin(async () => this.#live(`watcher${group}.${member}`, home, followed));
       }
     }
   }
 
   /** Watchers no longer pause or rewind. Each reads all events up to the present and then ends. */
   stop(): void {
-    this.stoppedAt = this.#desk.world.now;
+    this.stoppedAt = this.#driver.world.now;
   }
 
   get #running(): boolean {
@@ -69,8 +69,8 @@ export class Watchers {
   }
 
   async #live(watcher: string, home: string, followed: WatchFilter): Promise<void> {
-    const desk = this.#desk;
-    const { world } = desk;
+    const driver = this.#driver;
+    const { world } = driver;
     let region = home;
     let from: EventPlace | null = world.chance(0.5) ? startOf(2) : null;
     // After `stop`: the position that the watcher must reach.
@@ -78,18 +78,18 @@ export class Watchers {
     while (from === null || end === null || isBefore(from, end)) {
       from ??= await this.#now(region, followed.range);
       if (from === null) {
-        await desk.pause(300);
+        await driver.pause(300);
         continue;
       }
       const told = await this.#ask(watcher, region, followed, from);
       if (typeof told === "number") from = world.chance(0.5) ? startOf(told) : null;
       else if (told !== null) from = told.next;
-      if (told === null || world.chance(0.1)) region = world.chance(0.5) ? home : world.pick(desk.regions);
-      if (told === null) await desk.pause(world.between(20, 300));
+      if (told === null || world.chance(0.1)) region = world.chance(0.5) ? home : world.pick(driver.regions);
+      if (told === null) await driver.pause(world.between(20, 300));
       else if (from !== null && this.#running && world.chance(0.03)) {
         // The watcher rewinds or pauses.
         if (world.chance(0.5)) from = startOf(Math.max(2, from.revision - Math.floor(world.between(1, 60))));
-        else await desk.pause(world.between(1_000, 6_000));
+        else await driver.pause(world.between(1_000, 6_000));
       }
       // Every change chosen before `stop` precedes this position (R1).
       if (!this.#running) end ??= await this.#now(region, followed.range);
@@ -97,42 +97,42 @@ export class Watchers {
   }
 
   async #now(region: string, range: KeyRange): Promise<EventPlace | null> {
-    const desk = this.#desk;
-    const calledAt = desk.world.now;
-    const heard = await desk.hear<EventPlace>(
-      (tell) => desk.cluster.gateway(region).now(range, tell),
+    const driver = this.#driver;
+    const calledAt = driver.world.now;
+    const received = await driver.hear<EventPlace>(
+      (tell) => driver.cluster.gateway(region).now(range, tell),
       limits.gatewayMs + 1_000,
     );
-    if (heard?.type !== "answer") return null;
-    this.beginnings.push({ calledAt, place: heard.answer });
-    return heard.answer;
+    if (received?.type !== "answer") return null;
+    this.beginnings.push({ calledAt, place: received.answer });
+    return received.answer;
   }
 
   async #ask(watcher: string, region: string, followed: WatchFilter, from: EventPlace): Promise<Question["told"]> {
-    const desk = this.#desk;
-    const { world } = desk;
+    const driver = this.#driver;
+    const { world } = driver;
     const waitMs = this.#running ? world.pick([0, 300, 3_000, limits.watchProgressMs, limits.watchProgressMs]) : 300;
     const question: Question = { watcher, followed, from, calledAt: world.now, returnedAt: Infinity, told: null };
     this.questions.push(question);
-    const gateway = desk.cluster.gateway(region);
+    const gateway = driver.cluster.gateway(region);
     // With a small size limit, a response may end in the middle of a revision (N2).
     const maxBytes = world.pick([null, null, 1, 200]);
-    const heard = await desk.hear<EventPage>(
+    const received = await driver.hear<EventPage>(
       (tell) => gateway.readEvents(followed, from, waitMs, maxBytes, tell),
       waitMs + limits.gatewayMs + 1_000,
     );
     question.returnedAt = world.now;
-    if (heard?.type === "answer") {
-      question.told = heard.answer;
-      const { next, events } = heard.answer;
-      if (this.#answers.has(heard.answer)) world.count("watch-shared");
-      this.#answers.add(heard.answer);
+    if (received?.type === "answer") {
+      question.told = received.answer;
+      const { next, events } = received.answer;
+      if (this.#answers.has(received.answer)) world.count("watch-shared");
+      this.#answers.add(received.answer);
       world.count("watch-answer", `${watcher} ${events.length} to ${next.revision}.${next.index}`);
     }
-    if (heard?.type !== "problem") return question.told;
-    world.count(`watch-${heard.code}`, watcher);
-    const { compactedRevision } = heard.extra;
-    if (heard.code === "revision-compacted") question.told = Number(compactedRevision);
+    if (received?.type !== "problem") return question.told;
+    world.count(`watch-${received.code}`, watcher);
+    const { compactedRevision } = received.extra;
+    if (received.code === "revision-compacted") question.told = Number(compactedRevision);
     return question.told;
   }
 }

@@ -2,13 +2,13 @@
 import type { KeyValueCall, KeyValueInput, KeyValueOutput, Step } from "../../linearizability/key-value-calls.ts";
 import type { ClientReply } from "../../../src/replica/messages.ts";
 import type { Transaction, TxnOperation } from "../../../src/store/transaction.ts";
-import type { AskedAtDesk } from "../actors/desk.ts";
+import type { RecordedRequest } from "../actors/driver.ts";
 import { accountRange, accounts } from "../actors/accounts.ts";
 
 const text = new TextDecoder();
 
 /** @returns every write to the accounts that may have been applied, and the linearizable reads. */
-export function accountCalls(asked: readonly AskedAtDesk[]): readonly KeyValueCall[] {
+export function accountCalls(asked: readonly RecordedRequest[]): readonly KeyValueCall[] {
   return asked.flatMap(({ client, request, reply, calledAt, returnedAt, notApplied }): readonly KeyValueCall[] => {
     const times = { client, calledAt, returnedAt: returnedAt ?? Infinity };
     if (request.type === "read") {
@@ -24,7 +24,7 @@ export function accountCalls(asked: readonly AskedAtDesk[]): readonly KeyValueCa
 }
 
 function lookedAt(
-  request: Extract<AskedAtDesk["request"], { type: "read" }>,
+  request: Extract<RecordedRequest["request"], { type: "read" }>,
   reply: ClientReply | null,
 ): KeyValueOutput | null {
   const { query, consistency } = request;

@@ -7,8 +7,8 @@ import { violated } from "./checker.ts";
 export const agreement: CheckerOf = ({ cluster, chosen }) => {
   const seen = new Map<string, number>();
   return {
-    acceptorTurned: (turn) => chosen.watch(turn),
-    replicaTurned({ replica: { region }, instance: { store } }) {
+    onAcceptorStep: (turn) => chosen.watch(turn),
+    onReplicaStep({ replica: { region }, instance: { store } }) {
       if (store.loading || !store.exists) return;
       const last = seen.get(region) ?? 0;
       const applied = store.appliedSlot;

@@ -4,8 +4,8 @@
  */
 import { claimIn, claimOf, json } from "../actors/api-answers.ts";
 import type { Claim } from "../actors/api-answers.ts";
-import type { Marked } from "../actors/api-desk.ts";
-import { partialRevisions, registryPuts, revisionsByMark } from "./api-story.ts";
+import type { Marked } from "../actors/api-driver.ts";
+import { partialRevisions, registryPuts, revisionsByMark } from "./api-log.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";

@@ -3,14 +3,14 @@
  * is not ended before. Who is told that a lease is gone hears of one that ended.
  */
 import { claimOf, json, numberOf } from "../actors/api-answers.ts";
-import type { ApiCall, Kept } from "../actors/api-desk.ts";
-import type { CheckerOf, Scene } from "./checker.ts";
+import type { ApiCall, ApiRenewal } from "../actors/api-driver.ts";
+import type { CheckerOf, RunState } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";
 
-export const apiLeases: CheckerOf = (scene) => ({
+export const apiLeases: CheckerOf = (runState) => ({
   end() {
-    const { cluster, chosen, api } = scene;
+    const { cluster, chosen, api } = runState;
     const leases = new Set(
       [...replayOf(chosen).carried.values()].flatMap(({ command: { operation }, outcome }): readonly string[] =>
         operation.type === "grant" && outcome.type === "granted" ? [operation.lease] : [],
@@ -23,12 +23,12 @@ export const apiLeases: CheckerOf = (scene) => ({
       cluster.world.count("api-lease-checked");
       if (!leases.has(lease)) violated("X1", `${call.client} was told of the lease ${lease}, which nobody granted`);
     }
-    for (const kept of api.kept) judgeLife(scene, kept);
+    for (const kept of api.kept) judgeLife(runState, kept);
   },
 });
 
 /** From its acknowledgement on a renewal counts: it may have come after an end that the client had not seen. */
-function judgeLife({ cluster, chosen }: Scene, { call, lease, ttlMs }: Kept): void {
+function judgeLife({ cluster, chosen }: RunState, { call, lease, ttlMs }: ApiRenewal): void {
   const { calledAt, returnedAt } = call;
   if (returnedAt === null) return;
   const ends = replayOf(chosen).model.ends.filter((end) => end.lease === lease);

@@ -1,6 +1,6 @@
 /** Some time after healing, no client of the public API is told any more that a majority, or time, is missing. */
 import { json } from "../actors/api-answers.ts";
-import type { ApiCall } from "../actors/api-desk.ts";
+import type { ApiCall } from "../actors/api-driver.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 

@@ -5,7 +5,7 @@
 import type { Operation } from "../../../src/store/command.ts";
 import { claimOf, json, numberOf } from "../actors/api-answers.ts";
 import { revisionIn } from "../actors/api-operators.ts";
-import { presentOf } from "./api-story.ts";
+import { presentOf } from "./api-log.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";

@@ -5,8 +5,8 @@
  */
 import { bytesOfBase64, textOf } from "../../../src/support/bytes.ts";
 import { json, listOf, numberOf } from "../actors/api-answers.ts";
-import type { Looked } from "../actors/api-desk.ts";
-import { presentOf, userKeysAt } from "./api-story.ts";
+import type { ApiRead } from "../actors/api-driver.ts";
+import { presentOf, userKeysAt } from "./api-log.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";
@@ -51,7 +51,7 @@ const pairs = (entries: unknown, name: string, value: string, decode: (text: unk
 const plain = (text: unknown): string => textOf(bytesOfBase64(String(text)) ?? new Uint8Array(0)) ?? "";
 
 /** Null: nothing was shown. */
-function shownBy({ call, language, prefix }: Looked): Shown | null {
+function shownBy({ call, language, prefix }: ApiRead): Shown | null {
   const { status, body, headers, sent } = call;
   const isAbsent = status === 404;
   if (status !== 200 && !isAbsent) return null;

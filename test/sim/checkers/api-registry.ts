@@ -1,7 +1,7 @@
 /** S4 for whole requests: a lookup by the public API shows the instances that the log has at a revision of the present. */
 import { json, listOf, numberOf } from "../actors/api-answers.ts";
-import type { Found } from "../actors/api-desk.ts";
-import { presentOf } from "./api-story.ts";
+import type { Found } from "../actors/api-driver.ts";
+import { presentOf } from "./api-log.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";

@@ -1,6 +1,6 @@
 /** V2 for whole requests: a transaction takes the branch that the state before it calls for. */
 import { json, numberOf } from "../actors/api-answers.ts";
-import { userKeysAt } from "./api-story.ts";
+import { userKeysAt } from "./api-log.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";

@@ -3,7 +3,7 @@
  * revision of the present. Whoever was refused because the key exists, too.
  */
 import { claimOf } from "../actors/api-answers.ts";
-import { presentOf, userKeysAt } from "./api-story.ts";
+import { presentOf, userKeysAt } from "./api-log.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";

@@ -17,7 +17,7 @@ interface Known {
 export const application: CheckerOf = ({ cluster }) => {
   const known = new Map<string, Known>();
   return {
-    replicaTurned({ replica: { region, rowsReplaced }, instance }) {
+    onReplicaStep({ replica: { region, rowsReplaced }, instance }) {
       const { store } = instance;
       if (store.loading || !instance.isStarted) return;
       const { appliedSlot: applied, logTime } = store;

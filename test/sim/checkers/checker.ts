@@ -1,26 +1,26 @@
 /**
  * The interface of a checker. It observes a run or verifies the final history, and throws an error with the rule id.
  */
-import type { ApiDesk } from "../actors/api-desk.ts";
+import type { ApiDriver } from "../actors/api-driver.ts";
 import type { Crowds } from "../actors/crowds.ts";
 import type { Deciders } from "../actors/deciders.ts";
-import type { Desk } from "../actors/desk.ts";
+import type { Driver } from "../actors/driver.ts";
 import type { Instances } from "../actors/instances.ts";
 import type { KeyClients } from "../actors/key-clients.ts";
 import type { LeaseHolders } from "../actors/lease-holders.ts";
 import type { LockHolders } from "../actors/lock-holders.ts";
 import type { Pipelines } from "../actors/pipelines.ts";
-import type { RegistryDesk } from "../actors/registry-desk.ts";
+import type { RegistryDriver } from "../actors/registry-driver.ts";
 import type { Watchers } from "../actors/watchers.ts";
 import type { ExpiryGuard } from "../../../src/store/command.ts";
 import type { StoreLimits } from "../../../src/store/store-limits.ts";
 import type { Cluster } from "../cluster.ts";
-import type { AcceptorTurn } from "../nodes/acceptor-node.ts";
-import type { ReplicaTurn } from "../nodes/replica-node.ts";
+import type { AcceptorStepRecord } from "../nodes/acceptor-node.ts";
+import type { ReplicaStepRecord } from "../nodes/replica-node.ts";
 import type { ChosenLog } from "./chosen-log.ts";
 
 /** The parts of a run that checkers can inspect. */
-export interface Scene {
+export interface RunState {
   readonly cluster: Cluster;
   readonly chosen: ChosenLog;
   readonly keys: KeyClients;
@@ -29,14 +29,14 @@ export interface Scene {
   readonly instances: Instances;
   readonly pipelines: Pipelines;
   /** The requests and responses of the remaining actors. */
-  readonly desk: Desk;
+  readonly driver: Driver;
   readonly leaseHolders: LeaseHolders;
   readonly lockHolders: LockHolders;
   readonly watchers: Watchers;
   /** The requests to the registry. Empty in a run without registry clients. */
-  readonly registry: RegistryDesk;
+  readonly registry: RegistryDriver;
   /** The requests to the public API. */
-  readonly api: ApiDesk;
+  readonly api: ApiDriver;
   /** How long history is kept. */
   readonly history: Pick<StoreLimits, "historyMs" | "historyRevisions" | "keptSlots">;
   /** How many leases of a group must miss their renewals before they are held (H1). */
@@ -49,9 +49,9 @@ export interface Scene {
 
 export interface Checker {
   /** Called after each durable step of an acceptor, and after each answer of a replaced instance. */
-  acceptorTurned?(turn: AcceptorTurn): void;
+  onAcceptorStep?(turn: AcceptorStepRecord): void;
   /** Called after each durable step of a replica. */
-  replicaTurned?(turn: ReplicaTurn): void;
+  onReplicaStep?(turn: ReplicaStepRecord): void;
   /** Called periodically. */
   moment?(): void;
   /** Called after recovery, when no request is in flight. */
@@ -59,7 +59,7 @@ export interface Checker {
 }
 
 /** Makes a checker for one run. */
-export type CheckerOf = (scene: Scene) => Checker;
+export type CheckerOf = (runState: RunState) => Checker;
 
 /** @throws {Error} whose message names the broken rule first. */
 export function violated(rule: string, what: string): never {

@@ -2,7 +2,7 @@
  * Determines the chosen values by counting the acceptors' durable votes. It never uses the state of a proposer, learner
  * or store. It reports a violation of C2 if two values are chosen for one slot or decision.
  */
-import type { AcceptorTurn } from "../nodes/acceptor-node.ts";
+import type { AcceptorStepRecord } from "../nodes/acceptor-node.ts";
 import type { World } from "../world.ts";
 import { violated } from "./checker.ts";
 
@@ -50,7 +50,7 @@ export class ChosenLog {
     return this.#chosenAt.get(`${subject} 1`) ?? Infinity;
   }
 
-  watch({ acceptor, request, reply, zombie }: AcceptorTurn): void {
+  watch({ acceptor, request, reply, zombie }: AcceptorStepRecord): void {
     if (zombie || request.type !== "protocol" || reply.type !== "protocol" || reply.body.type !== "accepted") return;
     const { body } = request;
     if (body.type !== "accept") return;

@@ -2,13 +2,13 @@
  * V3, N3: a read of a past revision is rejected after the revision was compacted or has aged out, and never before. A
  * revision that does not exist yet is reported as a future revision.
  */
-import type { CheckerOf, Scene } from "./checker.ts";
+import type { CheckerOf, RunState } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf, agreedPrefix } from "./replay.ts";
 import type { Replay } from "./replay.ts";
 
 /** A request for a revision, which was either answered or rejected. */
-interface Asked {
+interface RevisionRequest {
   readonly who: string;
   readonly revision: number;
   readonly returnedAt: number;
@@ -18,19 +18,19 @@ interface Asked {
   readonly kept: number | null;
 }
 
-export const compaction: CheckerOf = (scene) => ({
+export const compaction: CheckerOf = (runState) => ({
   end() {
-    const replay = replayOf(scene.chosen);
+    const replay = replayOf(runState.chosen);
     const lines = [...replay.carried.values()].flatMap(({ outcome, command: { operation }, slot }) =>
       operation.type === "compact" && outcome.type === "compacted"
         ? [{ to: operation.revision, after: replay.stands[slot]?.revision ?? Infinity }]
         : [],
     );
-    const agreed = agreedPrefix(scene);
-    const until = agreed.slot === Infinity ? Infinity : scene.chosen.votedAt(agreed.slot);
-    for (const { who, revision, returnedAt, at, kept } of askedIn(scene)) {
+    const agreed = agreedPrefix(runState);
+    const until = agreed.slot === Infinity ? Infinity : runState.chosen.votedAt(agreed.slot);
+    for (const { who, revision, returnedAt, at, kept } of askedIn(runState)) {
       if (returnedAt >= until) continue;
-      scene.cluster.world.count(kept === null ? "past-checked" : "compaction-checked");
+      runState.cluster.world.count(kept === null ? "past-checked" : "compaction-checked");
       if (at !== null) {
         const gone = lines.find(({ to, after }) => revision < to && at > after);
         if (gone !== undefined)
@@ -38,14 +38,14 @@ export const compaction: CheckerOf = (scene) => ({
       }
       if (kept === null) continue;
       if (kept <= revision) violated("N3", `${who} asked for ${revision}, and was refused though ${kept} is kept`);
-      const first = mayBeginAt(scene, replay, returnedAt);
+      const first = mayBeginAt(runState, replay, returnedAt);
       if (kept > first) violated("V3", `${who} was told that ${kept} is the first kept; ${first} may be, at most`);
     }
   },
 });
 
-function askedIn({ desk, watchers }: Scene): readonly Asked[] {
-  const reads = desk.asked.flatMap(({ client: who, request, reply, returnedAt }): readonly Asked[] => {
+function askedIn({ driver, watchers }: RunState): readonly RevisionRequest[] {
+  const reads = driver.asked.flatMap(({ client: who, request, reply, returnedAt }): readonly RevisionRequest[] => {
     if (request.type !== "read" || request.query.type !== "range" || reply?.type !== "result") return [];
     const { revision } = request.query.range;
     const { result } = reply;
@@ -55,7 +55,7 @@ function askedIn({ desk, watchers }: Scene): readonly Asked[] {
       violated("V3", `${who} asked at ${reply.revision} for ${revision}, and was told that nobody has it`);
     return result.type === "range" ? [{ who, revision, returnedAt, at: reply.revision, kept: null }] : [];
   });
-  const watched = watchers.questions.flatMap(({ watcher: who, from, told, returnedAt }): readonly Asked[] => {
+  const watched = watchers.questions.flatMap(({ watcher: who, from, told, returnedAt }): readonly RevisionRequest[] => {
     if (told === null) return [];
     const { revision } = from;
     if (typeof told === "number") return [{ who, revision, returnedAt, at: null, kept: told }];
@@ -68,7 +68,7 @@ function askedIn({ desk, watchers }: Scene): readonly Asked[] {
 }
 
 /** The highest revision at which retained history may start at time `at`, through compaction or age. */
-export function mayBeginAt({ chosen, history }: Scene, { stands }: Replay, at: number): number {
+export function mayBeginAt({ chosen, history }: RunState, { stands }: Replay, at: number): number {
   const upTo = stands.findLastIndex((_, slot) => slot > 0 && chosen.votedAt(slot) <= at);
   const newest = stands[upTo];
   if (newest === undefined) return 0;

@@ -3,7 +3,7 @@ import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 
 export const identity: CheckerOf = ({ cluster }) => ({
-  acceptorTurned({ acceptor: { region, amnesia }, reply }) {
+  onAcceptorStep({ acceptor: { region, amnesia }, reply }) {
     if (amnesia === null) return;
     if (reply.type !== "protocol") return cluster.world.count("amnesiac-refused", region);
     const rule = amnesia === "emptied" ? "F2" : "F5";

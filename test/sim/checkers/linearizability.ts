@@ -11,7 +11,7 @@ import { violated } from "./checker.ts";
 
 const budget = { maxSteps: 5_000_000 };
 
-export const linearizability: CheckerOf = ({ cluster, keys, crowds, desk }) => ({
+export const linearizability: CheckerOf = ({ cluster, keys, crowds, driver }) => ({
   end() {
     const calls = callsOf(keys.history);
     const demand = (what: string, verdict: Verdict): void => {
@@ -22,6 +22,6 @@ export const linearizability: CheckerOf = ({ cluster, keys, crowds, desk }) => (
     };
     demand("key by key", checkRegisters(callsOf([...keys.history, ...crowds.history]), budget));
     demand("the whole store", checkStore(calls, budget));
-    demand("the accounts", checkStore(accountCalls(desk.asked), budget));
+    demand("the accounts", checkStore(accountCalls(driver.asked), budget));
   },
 });

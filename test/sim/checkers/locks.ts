@@ -9,7 +9,7 @@ import type { Store } from "../../../src/store/store.ts";
 import { prefixRange } from "../../../src/store/transaction.ts";
 import { locks } from "../actors/lock-holders.ts";
 import { firstPlace } from "../replay/plain-keys.ts";
-import type { CheckerOf, Scene } from "./checker.ts";
+import type { CheckerOf, RunState } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf, agreedPrefix } from "./replay.ts";
 
@@ -17,11 +17,11 @@ const text = new TextDecoder();
 /** The sum of a holder's TTL, the clock skew, the delay of the expiry scan and a leader change. */
 const lapseMs = 6_500;
 
-export const lockSafety: CheckerOf = (scene) => {
+export const lockSafety: CheckerOf = (runState) => {
   /** The holder's token by lock and revision. 0 means that the lock is free. */
   const holders = new Map<ByteString, Map<number, { readonly token: number; readonly region: string }>>();
   const look = (): void => {
-    for (const { region, store, up } of scene.cluster.replicas.values()) {
+    for (const { region, store, up } of runState.cluster.replicas.values()) {
       if (!up || store.loading || !store.exists) continue;
       for (const { queue, counter } of locks) {
         const token = holderIn(store, queue);
@@ -52,9 +52,9 @@ export const lockSafety: CheckerOf = (scene) => {
           highest = Math.max(highest, token);
         }
       }
-      judgeTokens(scene);
-      judgeGuards(scene);
-      judgeWaiting(scene);
+      judgeTokens(runState);
+      judgeGuards(runState);
+      judgeWaiting(runState);
     },
   };
 };
@@ -65,8 +65,8 @@ function holderIn(store: Store, queue: ByteString): number {
 }
 
 /** A client that joins a queue after another client's entry was acknowledged gets a higher token. */
-function judgeTokens({ desk }: Scene): void {
-  const places = desk.asked.flatMap(({ request, reply, calledAt, returnedAt }) => {
+function judgeTokens({ driver }: RunState): void {
+  const places = driver.asked.flatMap(({ request, reply, calledAt, returnedAt }) => {
     if (request.type !== "write" || request.operation.type !== "enqueue" || reply?.type !== "outcome") return [];
     const { outcome } = reply;
     if (outcome.type !== "enqueued" || returnedAt === null) return [];
@@ -83,11 +83,11 @@ function judgeTokens({ desk }: Scene): void {
   }
 }
 
-function judgeGuards(scene: Scene): void {
-  const { cluster, desk, chosen } = scene;
+function judgeGuards(runState: RunState): void {
+  const { cluster, driver, chosen } = runState;
   const { model, carried } = replayOf(chosen);
-  const agreed = agreedPrefix(scene);
-  for (const { id, request, reply } of desk.asked) {
+  const agreed = agreedPrefix(runState);
+  for (const { id, request, reply } of driver.asked) {
     if (request.type !== "write" || request.guard === undefined || reply?.type !== "outcome" || id === null) continue;
     const place = carried.get(id);
     if (place === undefined || place.slot > agreed.slot) continue;
@@ -105,7 +105,7 @@ function judgeGuards(scene: Scene): void {
   }
 }
 
-function judgeWaiting({ cluster, lockHolders, healthyFrom }: Scene): void {
+function judgeWaiting({ cluster, lockHolders, healthyFrom }: RunState): void {
   const { stays } = lockHolders;
   const open = stays.filter(({ endedAt }) => endedAt === null);
   if (open.length > 0) violated("liveness", `${open.length} clients never ended with their locks`);

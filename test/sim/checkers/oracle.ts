@@ -15,15 +15,15 @@ import { isDeadlineRejection } from "../history.ts";
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { allReplies, firstMismatch, replayOf } from "./replay.ts";
-import type { Carried } from "./replay.ts";
+import type { AppliedCommand } from "./replay.ts";
 
 const everything = { key: "" as ByteString, end: "\u00ff" as ByteString };
 
-export const oracle: CheckerOf = (scene) => ({
+export const oracle: CheckerOf = (runState) => ({
   end() {
-    const { cluster, chosen } = scene;
+    const { cluster, chosen } = runState;
     const { model, outcomes, carried } = replayOf(chosen);
-    const mismatch = firstMismatch(scene);
+    const mismatch = firstMismatch(runState);
     if (mismatch !== null) {
       const says = canonical(mismatch.outcome);
       violated(
@@ -31,7 +31,7 @@ export const oracle: CheckerOf = (scene) => ({
         `${mismatch.name} was told ${mismatch.told}; the log says ${says}`,
       );
     }
-    for (const { id, reply } of allReplies(scene)) {
+    for (const { id, reply } of allReplies(runState)) {
       if (id === null || reply?.type !== "outcome") continue;
       cluster.world.count("outcome-checked");
       if (carried.has(id)) continue;
@@ -57,7 +57,7 @@ export const oracle: CheckerOf = (scene) => ({
 });
 
 /** The rule that the first mismatch violates. If only numbers differ, the cause is an earlier, unreported change. */
-function ruleOf({ command }: Carried, told: string, says: string): string {
+function ruleOf({ command }: AppliedCommand, told: string, says: string): string {
   if (told.replaceAll(/\d+/g, "#") === says.replaceAll(/\d+/g, "#")) return "L3";
   if (command.guard !== undefined || command.operation.type === "enqueue") return "K1";
   if (command.order !== undefined) return "X3";

@@ -4,11 +4,11 @@ import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";
 
-export const outcomes: CheckerOf = ({ cluster, chosen, keys, pipelines, desk }) => ({
+export const outcomes: CheckerOf = ({ cluster, chosen, keys, pipelines, driver }) => ({
   end() {
     const { carried } = replayOf(chosen);
     const refused = [
-      ...[...keys.history, ...desk.asked].flatMap(({ id, notApplied }) => (notApplied && id !== null ? [id] : [])),
+      ...[...keys.history, ...driver.asked].flatMap(({ id, notApplied }) => (notApplied && id !== null ? [id] : [])),
       // These clients call a replica directly, so their rejections come from the replica.
       ...pipelines.refused.map((id) => nameOfCommand(id, null)),
     ];

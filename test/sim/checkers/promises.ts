@@ -26,7 +26,7 @@ const outranks = (a: Ballot, b: Ballot): boolean =>
 export const promises: CheckerOf = () => {
   const known = new Map<string, Known>();
   return {
-    acceptorTurned({ acceptor, request, reply, after, clock, zombie }) {
+    onAcceptorStep({ acceptor, request, reply, after, clock, zombie }) {
       const { region } = acceptor;
       if (reply.type === "protocol" && zombie)
         violated("D2", `a replaced instance in ${region} answered ${reply.body.type} without a write`);

@@ -5,12 +5,12 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { KeyRange } from "../../../src/store/transaction.ts";
-import type { Look } from "../actors/registry-desk.ts";
+import type { RecordedLookup } from "../actors/registry-driver.ts";
 import { canonical } from "../replay/canonical.ts";
 import { PlainRegistry } from "../replay/plain-registry.ts";
 import { isWithin } from "../replay/plain-keys.ts";
 import type { PlainStore } from "../replay/plain-store.ts";
-import type { CheckerOf, Scene } from "./checker.ts";
+import type { CheckerOf, RunState } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { mayBeginAt } from "./compaction.ts";
 import { judgeInstances, judgeServices, shownInstance } from "./registry-answers.ts";
@@ -22,24 +22,24 @@ const promptMs = 2_000;
 /** The maximum delay of a lease's expiry, after recovery. */
 const expiryDelayMs = 6_000;
 
-export const registry: CheckerOf = (scene) => ({
+export const registry: CheckerOf = (runState) => ({
   end() {
-    if (scene.registry.looks.length === 0) return;
-    judgeSights(scene);
-    judgeIndices(scene);
-    judgeLooks(scene);
-    judgeWaits(scene);
-    judgeOrder(scene);
-    judgeKeys(scene);
-    judgeEnds(scene);
+    if (runState.registry.looks.length === 0) return;
+    judgeReads(runState);
+    judgeIndices(runState);
+    judgeLooks(runState);
+    judgeWaits(runState);
+    judgeOrder(runState);
+    judgeKeys(runState);
+    judgeEnds(runState);
   },
 });
 
 /** Lease expiry times are only checked if all clocks stay within the allowed skew. */
-const isTimely = ({ swarm: { clocks } }: Scene["cluster"]): boolean => clocks === "true" || clocks === "skewed";
+const isTimely = ({ swarm: { clocks } }: RunState["cluster"]): boolean => clocks === "true" || clocks === "skewed";
 
 /** S1, S3: uses only the responses to clients. */
-function judgeSights({ cluster, registry: { sights, doubled } }: Scene): void {
+function judgeReads({ cluster, registry: { sights, doubled } }: RunState): void {
   if (!isTimely(cluster)) return;
   for (const { who, instance, service, returnedAt, dueAt, found, expected } of sights) {
     if (returnedAt > dueAt) continue;
@@ -60,12 +60,12 @@ function judgeSights({ cluster, registry: { sights, doubled } }: Scene): void {
 }
 
 /** S4: every result equals that of the reference model at the same revision. */
-function judgeLooks(scene: Scene): void {
-  const replay = replayOf(scene.chosen);
+function judgeLooks(runState: RunState): void {
+  const replay = replayOf(runState.chosen);
   const { model } = replay;
-  const agreed = agreedPrefix(scene);
+  const agreed = agreedPrefix(runState);
   const plain = new Map<number, PlainRegistry>();
-  for (const look of scene.registry.looks) {
+  for (const look of runState.registry.looks) {
     const { who, query, consistency, result, revision } = look;
     if (revision > agreed.revision) continue;
     if (consistency.type === "session" && revision < consistency.atLeast)
@@ -75,11 +75,11 @@ function judgeLooks(scene: Scene): void {
       violated("S4", `${who} was served at ${revision}, of which nobody knows`);
     const known = plain.get(revision) ?? new PlainRegistry(keys, suspects);
     plain.set(revision, known);
-    scene.cluster.world.count("lookup-checked", who);
+    runState.cluster.world.count("lookup-checked", who);
     const where = `${who} at revision ${revision}`;
     if (query.type === "instances" && result.type === "instances") {
       judgeInstances(where, query.lookup, result, known);
-      if (result.instances.some(({ suspect }) => suspect)) scene.cluster.world.count("suspect-shown");
+      if (result.instances.some(({ suspect }) => suspect)) runState.cluster.world.count("suspect-shown");
     }
     if (query.type === "services" && result.type === "services") judgeServices(where, query, result, known);
     if (query.type === "instance" && result.type === "instance") {
@@ -87,19 +87,19 @@ function judgeLooks(scene: Scene): void {
       const [shown, right] = [result.instance, expected].map((one) => (one === null ? "nobody" : shownInstance(one)));
       if (shown !== right) violated("S4", `${where} ${query.instance} is shown as ${shown}; the log says ${right}`);
     }
-    judgeIndex(scene, replay, look);
+    judgeIndex(runState, replay, look);
   }
 }
 
 /**
  * S5: the index is the revision of the last change in the result's ranges. Only deleted history allows a higher one.
  */
-function judgeIndex(scene: Scene, replay: Replay, { who, result, revision, returnedAt }: Look): void {
+function judgeIndex(runState: RunState, replay: Replay, { who, result, revision, returnedAt }: RecordedLookup): void {
   const newest = lastChange(replay.model, result.ranges, revision);
   const { index } = result;
   const where = `${who} at revision ${revision} was told the index ${index}`;
   if (index < newest) violated("S5", `${where}; there was a change at ${newest}`);
-  if (index > Math.max(1, newest) && index >= mayBeginAt(scene, replay, returnedAt))
+  if (index > Math.max(1, newest) && index >= mayBeginAt(runState, replay, returnedAt))
     violated("S5", `${where}; nothing changed after ${newest}`);
 }
 
@@ -114,8 +114,8 @@ const concerns = (model: PlainStore, ranges: readonly KeyRange[], at: number): b
   model.changes[at]?.some(({ key }) => ranges.some((range) => isWithin(range, key))) ?? false;
 
 /** S5: equal queries with equal indexes have equal results. Uses only the responses. */
-function judgeIndices({ cluster, registry: { looks } }: Scene): void {
-  const known = new Map<string, Look>();
+function judgeIndices({ cluster, registry: { looks } }: RunState): void {
+  const known = new Map<string, RecordedLookup>();
   for (const look of looks) {
     const { query, result } = look;
     const name = `${result.index} ${JSON.stringify(query)}`;
@@ -133,12 +133,12 @@ function judgeIndices({ cluster, registry: { looks } }: Scene): void {
 }
 
 /** S6: a long poll promptly reports the first change after its start revision, and no unrelated change. */
-function judgeWaits(scene: Scene): void {
-  const { cluster, chosen, healthyFrom } = scene;
+function judgeWaits(runState: RunState): void {
+  const { cluster, chosen, healthyFrom } = runState;
   const replay = replayOf(chosen);
   const { model, stands } = replay;
-  const agreed = agreedPrefix(scene);
-  for (const { who, ranges, since, calledAt, returnedAt, told } of scene.registry.waits) {
+  const agreed = agreedPrefix(runState);
+  for (const { who, ranges, since, calledAt, returnedAt, told } of runState.registry.waits) {
     if (since > agreed.revision || (told ?? 0) > agreed.revision) continue;
     let first = since + 1;
     while (first <= model.revision && !concerns(model, ranges, first)) first += 1;
@@ -146,7 +146,7 @@ function judgeWaits(scene: Scene): void {
     cluster.world.count(told === null ? "wait-over" : "wait-checked", who);
     if (told !== null && told !== first) {
       // If history was compacted, the long poll returns so that the client reads again.
-      const kept = mayBeginAt(scene, replay, returnedAt);
+      const kept = mayBeginAt(runState, replay, returnedAt);
       if (told >= kept || told > first)
         violated(
           "S6",
@@ -162,7 +162,7 @@ function judgeWaits(scene: Scene): void {
 }
 
 /** R1: a linearizable lookup includes everything that was acknowledged before it started. */
-function judgeOrder({ cluster, registry: { looks } }: Scene): void {
+function judgeOrder({ cluster, registry: { looks } }: RunState): void {
   const byReturn = looks.toSorted((a, b) => a.returnedAt - b.returnedAt);
   let [highest, next] = [0, 0];
   for (const look of looks.toSorted((a, b) => a.calledAt - b.calledAt)) {
@@ -178,9 +178,9 @@ function judgeOrder({ cluster, registry: { looks } }: Scene): void {
 }
 
 /** S2, S3: checks the registry's keys at every revision of the log. No instance is left at the end. */
-function judgeKeys(scene: Scene): void {
-  const { model } = replayOf(scene.chosen);
-  const agreed = agreedPrefix(scene);
+function judgeKeys(runState: RunState): void {
+  const { model } = replayOf(runState.chosen);
+  const agreed = agreedPrefix(runState);
   for (const [at, changes] of model.changes.entries()) {
     if (at > agreed.revision || !changes.some(({ key }) => key.startsWith("s"))) continue;
     const keys = model.past[at] ?? new Map();
@@ -197,7 +197,7 @@ function judgeKeys(scene: Scene): void {
       if (!own) violated("S2", `at revision ${at} a check of ${instance} spoke, which was not there`);
     }
   }
-  if (agreed.revision < Infinity || !isTimely(scene.cluster)) return;
+  if (agreed.revision < Infinity || !isTimely(runState.cluster)) return;
   // Maintenance outlives its instance (S8).
   const left = [...model.keys.keys()].filter(
     (key) => key.startsWith("s") && !/^s![nc]/.test(key) && !key.includes("\0_service_maintenance:"),
@@ -207,7 +207,7 @@ function judgeKeys(scene: Scene): void {
 }
 
 /** S2, H1: an unrenewed lease expires soon after its TTL or hold. If most of its group is missing, it is held first. */
-function judgeEnds({ cluster, chosen, healthyFrom, expiryGuard: { percent, atLeast } }: Scene): void {
+function judgeEnds({ cluster, chosen, healthyFrom, expiryGuard: { percent, atLeast } }: RunState): void {
   const { model } = replayOf(chosen);
   for (const { lease, by, slot, dueAt, held, group } of model.ends) {
     if (by !== "expire" || !/^(instance|check)\//.test(lease)) continue;

@@ -6,12 +6,12 @@ import { limits } from "../../../src/support/limits.ts";
 import { nameOfCommand } from "../history.ts";
 import { PlainStore } from "../replay/plain-store.ts";
 import { canonical } from "../replay/canonical.ts";
-import type { Scene } from "./checker.ts";
+import type { RunState } from "./checker.ts";
 import { violated } from "./checker.ts";
 import type { ChosenLog } from "./chosen-log.ts";
 
 /** A command at the position in the log where it was first applied or rejected. */
-export interface Carried {
+export interface AppliedCommand {
   readonly command: Command;
   readonly outcome: Outcome;
   readonly slot: number;
@@ -25,7 +25,7 @@ const isMomentary = (outcome: Outcome): boolean => outcome.type === "refused" &&
 const isEqual = (a: Outcome, b: Outcome): boolean => canonical(a) === canonical(b);
 
 /** The state of the store after a slot. */
-export interface Stand {
+export interface SlotState {
   readonly revision: number;
   readonly stamp: number;
   readonly compacted: number;
@@ -36,31 +36,33 @@ export interface Replay {
   /** By command: the outcomes of all its copies, as canonical text. */
   readonly outcomes: ReadonlyMap<string, ReadonlySet<string>>;
   /** By command: its first copy. */
-  readonly first: ReadonlyMap<string, Carried>;
+  readonly first: ReadonlyMap<string, AppliedCommand>;
   /** By command: the first copy that met its deadline and has a final outcome. */
-  readonly carried: ReadonlyMap<string, Carried>;
+  readonly carried: ReadonlyMap<string, AppliedCommand>;
   /** By slot; 0 is before the first. */
-  readonly stands: readonly Stand[];
+  readonly stands: readonly SlotState[];
 }
 
 /** The reply that a client received for a command. */
-export interface Told {
+export interface CommandReply {
   readonly id: string | null;
   readonly reply: ClientReply | null;
 }
 
-export const allReplies = ({ keys, desk, pipelines, registry }: Scene): readonly Told[] => [
+export const allReplies = ({ keys, driver, pipelines, registry }: RunState): readonly CommandReply[] => [
   ...keys.history,
-  ...desk.asked,
+  ...driver.asked,
   ...pipelines.told,
   ...registry.told,
 ];
 
 /** The first command whose reported outcome differs from the model's, or null if all agree. */
-export function firstMismatch(scene: Scene): (Carried & { readonly name: string; readonly told: string }) | null {
-  const { carried, first: copies, outcomes } = replayOf(scene.chosen);
-  let first: (Carried & { readonly name: string; readonly told: string }) | null = null;
-  for (const { id, reply } of allReplies(scene)) {
+export function firstMismatch(
+  runState: RunState,
+): (AppliedCommand & { readonly name: string; readonly told: string }) | null {
+  const { carried, first: copies, outcomes } = replayOf(runState.chosen);
+  let first: (AppliedCommand & { readonly name: string; readonly told: string }) | null = null;
+  for (const { id, reply } of allReplies(runState)) {
     if (id === null || reply?.type !== "outcome") continue;
     const place = carried.get(id) ?? copies.get(id);
     const told = canonical(reply.outcome);
@@ -77,13 +79,13 @@ const parted = new WeakMap<ChosenLog, { readonly slot: number; readonly revision
  * The position up to which the model and the responses agree. Checkers that use the model stop there, because later
  * differences are consequences of the first one.
  */
-export function agreedPrefix(scene: Scene): { readonly slot: number; readonly revision: number } {
-  const known = parted.get(scene.chosen);
+export function agreedPrefix(runState: RunState): { readonly slot: number; readonly revision: number } {
+  const known = parted.get(runState.chosen);
   if (known !== undefined) return known;
-  const mismatch = firstMismatch(scene);
+  const mismatch = firstMismatch(runState);
   const upTo =
     mismatch === null ? { slot: Infinity, revision: Infinity } : { slot: mismatch.slot, revision: mismatch.before };
-  parted.set(scene.chosen, upTo);
+  parted.set(runState.chosen, upTo);
   return upTo;
 }
 
@@ -98,9 +100,9 @@ export function replayOf(chosen: ChosenLog): Replay {
 function replay(chosen: ChosenLog): Replay {
   const model = new PlainStore(limits);
   const outcomes = new Map<string, Set<string>>();
-  const first = new Map<string, Carried>();
-  const carried = new Map<string, Carried>();
-  const standOf = (): Stand => ({ revision: model.revision, stamp: model.now, compacted: model.compacted });
+  const first = new Map<string, AppliedCommand>();
+  const carried = new Map<string, AppliedCommand>();
+  const standOf = (): SlotState => ({ revision: model.revision, stamp: model.now, compacted: model.compacted });
   const stands = [standOf()];
   for (let slot = 1; slot <= chosen.slots; slot += 1) {
     const batch = decodeBatch(chosen.at(slot) ?? violated("L1", `slot ${slot} was never chosen, but a later one was`));

@@ -10,28 +10,28 @@ import { accountRange, amountIn, total } from "../actors/accounts.ts";
 import { canonical } from "../replay/canonical.ts";
 import type { PlainStore } from "../replay/plain-store.ts";
 import { rangeOf, readOnly } from "../replay/plain-transactions.ts";
-import type { CheckerOf, Scene } from "./checker.ts";
+import type { CheckerOf, RunState } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf, agreedPrefix } from "./replay.ts";
 import type { Replay } from "./replay.ts";
 
-export const transactions: CheckerOf = (scene) => ({
+export const transactions: CheckerOf = (runState) => ({
   moment() {
-    for (const { region, store, up } of scene.cluster.replicas.values()) {
+    for (const { region, store, up } of runState.cluster.replicas.values()) {
       if (!up || store.loading || !store.exists) continue;
       const found = store.range(allOf(accountRange), rangeStart, { limit: 100, maxBytes: Infinity });
       if (!("type" in found)) judgeAccounts(found.entries, `${region} at revision ${store.revision}`);
     }
   },
   end() {
-    const replay = replayOf(scene.chosen);
-    const agreed = agreedPrefix(scene);
-    for (const { client, request, reply } of scene.desk.asked) {
+    const replay = replayOf(runState.chosen);
+    const agreed = agreedPrefix(runState);
+    for (const { client, request, reply } of runState.driver.asked) {
       if (request.type !== "read" || reply?.type !== "result" || reply.revision > agreed.revision) continue;
       judgeRead(replay.model, client, request.query, reply);
-      scene.cluster.world.count("read-checked");
+      runState.cluster.world.count("read-checked");
     }
-    judgeOrder(scene, replay, agreed.revision);
+    judgeOrder(runState, replay, agreed.revision);
   },
 });
 
@@ -89,8 +89,8 @@ interface Point {
   readonly slot: number | null;
 }
 
-function judgeOrder({ cluster, desk, keys }: Scene, { carried }: Replay, upTo: number): void {
-  const points = [...desk.asked, ...keys.history].flatMap((op): readonly Point[] => {
+function judgeOrder({ cluster, driver, keys }: RunState, { carried }: Replay, upTo: number): void {
+  const points = [...driver.asked, ...keys.history].flatMap((op): readonly Point[] => {
     const { client, id, calledAt, returnedAt, reply } = op;
     if (returnedAt === null || reply === null) return [];
     const times = { calledAt, returnedAt };

@@ -6,10 +6,10 @@ export const trimming: CheckerOf = ({ cluster, keptSlots }) => {
   const applied = new Map<string, number>();
   const floors = new Map<string, number>();
   return {
-    replicaTurned({ replica: { region }, instance }) {
+    onReplicaStep({ replica: { region }, instance }) {
       if (!instance.store.loading) applied.set(region, Math.max(applied.get(region) ?? 0, instance.durableSlot));
     },
-    acceptorTurned({ acceptor: { region, amnesia }, after: { floor }, zombie }) {
+    onAcceptorStep({ acceptor: { region, amnesia }, after: { floor }, zombie }) {
       if (zombie || amnesia !== null) return;
       if (floor <= (floors.get(region) ?? 0)) return;
       floors.set(region, floor);

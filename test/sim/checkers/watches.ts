@@ -9,7 +9,7 @@ import { canonical } from "../replay/canonical.ts";
 import { isWithin } from "../replay/plain-keys.ts";
 import type { PlainChange } from "../replay/plain-records.ts";
 import type { PlainStore } from "../replay/plain-store.ts";
-import type { CheckerOf, Scene } from "./checker.ts";
+import type { CheckerOf, RunState } from "./checker.ts";
 import { violated } from "./checker.ts";
 import type { ChosenLog } from "./chosen-log.ts";
 import { replayOf, agreedPrefix } from "./replay.ts";
@@ -20,11 +20,11 @@ const promptMs = 2_000;
 /** For this long after recovery, a watcher may still join a shared request whose response was lost. */
 const lostMs = 1_000;
 
-export const watches: CheckerOf = (scene) => ({
+export const watches: CheckerOf = (runState) => ({
   end() {
-    const { cluster, chosen, watchers } = scene;
+    const { cluster, chosen, watchers } = runState;
     const { model } = replayOf(chosen);
-    const agreed = agreedPrefix(scene);
+    const agreed = agreedPrefix(runState);
     for (const question of watchers.questions) {
       if (question.told !== null && typeof question.told !== "number" && question.told.revision > agreed.revision)
         continue;
@@ -34,8 +34,8 @@ export const watches: CheckerOf = (scene) => ({
       cluster.world.count(told.events.length === 0 ? "bookmark-checked" : "watch-checked");
     }
     if (agreed.revision < Infinity) return;
-    judgeDelay(scene);
-    judgeBeginnings(scene);
+    judgeDelay(runState);
+    judgeBeginnings(runState);
     for (const name of new Set(watchers.questions.map(({ watcher }) => watcher))) {
       const last = watchers.questions.findLast(({ watcher, told }) => watcher === name && told !== null);
       if (last?.told === null || last?.told === undefined) violated("liveness", `${name} was not told anything`);
@@ -107,7 +107,7 @@ const chosenAtOf = (chosen: ChosenLog, { revision: made }: PlainChange): number 
   chosen.chosenAt(replayOf(chosen).stands.findIndex(({ revision }) => revision >= made));
 
 /** A waiting watch request is answered promptly after a matching change. */
-function judgeDelay({ cluster, chosen, watchers, healthyFrom }: Scene): void {
+function judgeDelay({ cluster, chosen, watchers, healthyFrom }: RunState): void {
   const { model } = replayOf(chosen);
   for (const { watcher, followed, from, calledAt, returnedAt } of watchers.questions) {
     if (calledAt < healthyFrom() + lostMs) continue;
@@ -124,9 +124,9 @@ function judgeDelay({ cluster, chosen, watchers, healthyFrom }: Scene): void {
 }
 
 /** A watch "from now" misses no later change, and repeats no change that was acknowledged before the request. */
-function judgeBeginnings({ cluster, desk, keys, watchers }: Scene): void {
+function judgeBeginnings({ cluster, driver, keys, watchers }: RunState): void {
   for (const { calledAt, place } of watchers.beginnings) {
-    for (const { reply, returnedAt } of [...desk.asked, ...keys.history]) {
+    for (const { reply, returnedAt } of [...driver.asked, ...keys.history]) {
       if (returnedAt === null || returnedAt >= calledAt || reply === null || !("revision" in reply)) continue;
       if (reply.revision >= place.revision)
         violated("N3", `from now on began at ${place.revision}, though ${reply.revision} was told at ${returnedAt}`);

@@ -38,7 +38,7 @@ const faults: readonly Fault[] = [
 export const faultNames: readonly string[] = faults.map((fault) => fault.name);
 
 /** Enables the faults that are active during the whole fault phase. */
-export function brew(cluster: Cluster): void {
+export function enableFaults(cluster: Cluster): void {
   const { acceptorCrash, replicaCrash, badAlarm } = cluster.swarm;
   for (const node of cluster.acceptors.values()) node.crashChance = acceptorCrash;
   for (const node of cluster.replicas.values()) {
@@ -48,14 +48,14 @@ export function brew(cluster: Cluster): void {
 }
 
 /** Injects one random fault, or repairs the links. */
-export function strike(cluster: Cluster): void {
+export function injectFault(cluster: Cluster): void {
   const { world, swarm } = cluster;
   const taking = [healLinks, ...faults.filter(({ name }) => swarm.faults.has(name))];
   const total = taking.reduce((sum, { weight }) => sum + weight, 0);
   let at = world.random.next() * total;
   for (const fault of taking) {
     at -= fault.weight;
-    if (at < 0) return fault.strike(cluster);
+    if (at < 0) return fault.inject(cluster);
   }
 }
 
@@ -65,12 +65,12 @@ export function heal(cluster: Cluster): void {
   repairClocks(cluster);
   for (const region of cluster.regions) {
     cluster.setUp(region, true);
-    cluster.gateway(region).dialect.next = false;
+    cluster.gateway(region).wireVersion.next = false;
     for (const node of [cluster.acceptor(region), cluster.replica(region)]) {
       node.crashChance = 0;
       node.overloaded = false;
       node.disk.failChance = 0;
-      node.dialect.next = false;
+      node.wireVersion.next = false;
     }
     cluster.replica(region).badAlarmChance = 0;
   }

@@ -13,7 +13,7 @@ const clocksOf = (cluster: Cluster): readonly Clock[] =>
 export const wildClock: Fault = {
   name: "wild-clock",
   weight: 4,
-  strike(cluster) {
+  inject(cluster) {
     const { world, swarm } = cluster;
     if (swarm.clocks !== "wild" && swarm.clocks !== "set-back") return;
     const region = anyRegion(cluster);
@@ -50,7 +50,7 @@ const [second, minute, hour, day] = [1_000, 60_000, 3_600_000, 86_400_000];
 export const wrongClock: Fault = {
   name: "wrong-clock",
   weight: 4,
-  strike(cluster) {
+  inject(cluster) {
     const { world, swarm } = cluster;
     if (swarm.clocks !== "wrong") return;
     const clock = world.pick(fallibleClocks(cluster));

@@ -5,7 +5,7 @@ import type { Fault } from "./fault.ts";
 export const failingDisk: Fault = {
   name: "failing-disk",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     const { world } = cluster;
     const region = anyRegion(cluster);
     const { disk } = world.pick([cluster.acceptor(region), cluster.replica(region)]);

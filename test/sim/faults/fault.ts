@@ -6,7 +6,7 @@ export interface Fault {
   readonly name: string;
   /** The frequency relative to the other faults. */
   readonly weight: number;
-  strike(cluster: Cluster): void;
+  inject(cluster: Cluster): void;
 }
 
 export const anyRegion = ({ world, regions }: Cluster): string => world.pick(regions);

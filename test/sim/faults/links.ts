@@ -5,7 +5,7 @@ import type { Fault } from "./fault.ts";
 export const cutLink: Fault = {
   name: "cut-link",
   weight: 3,
-  strike(cluster) {
+  inject(cluster) {
     const { world, network } = cluster;
     const from = anyRegion(cluster);
     const to = anyRegion(cluster);
@@ -18,7 +18,7 @@ export const cutLink: Fault = {
 export const isolate: Fault = {
   name: "isolate",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     const { world, network, regions } = cluster;
     const region = anyRegion(cluster);
     const how = world.pick(["deaf", "mute", "both"] as const);
@@ -32,7 +32,7 @@ export const isolate: Fault = {
 export const healLinks: Fault = {
   name: "heal-links",
   weight: 2,
-  strike({ network }) {
+  inject({ network }) {
     network.heal();
   },
 };
@@ -40,7 +40,7 @@ export const healLinks: Fault = {
 export const slowRegion: Fault = {
   name: "slow-region",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     cluster.network.slow(anyRegion(cluster), cluster.world.pick([3, 10, 40]));
   },
 };

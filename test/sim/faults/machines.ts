@@ -5,7 +5,7 @@ import type { Fault } from "./fault.ts";
 export const regionDown: Fault = {
   name: "region-down",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     const { world } = cluster;
     const region = anyRegion(cluster);
     cluster.setUp(region, false);
@@ -16,7 +16,7 @@ export const regionDown: Fault = {
 export const evictReplica: Fault = {
   name: "evict-replica",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     const replica = cluster.replica(anyRegion(cluster));
     if (replica.up) replica.restart();
   },
@@ -25,7 +25,7 @@ export const evictReplica: Fault = {
 export const evictAcceptor: Fault = {
   name: "evict-acceptor",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     cluster.acceptor(anyRegion(cluster)).restart();
   },
 };
@@ -33,7 +33,7 @@ export const evictAcceptor: Fault = {
 export const restartGateway: Fault = {
   name: "restart-gateway",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     cluster.gateway(anyRegion(cluster)).restart();
   },
 };
@@ -42,7 +42,7 @@ export const restartGateway: Fault = {
 export const overload: Fault = {
   name: "overload",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     const { world } = cluster;
     const region = anyRegion(cluster);
     const node = world.chance(0.5) ? cluster.acceptor(region) : cluster.replica(region);
@@ -56,7 +56,7 @@ export const overload: Fault = {
 export const acceptorZombie: Fault = {
   name: "acceptor-zombie",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     const acceptor = cluster.acceptor(anyRegion(cluster));
     if (acceptor.up && acceptor.amnesia === null) acceptor.replace(cluster.world.between(500, 8_000));
   },
@@ -66,7 +66,7 @@ export const acceptorZombie: Fault = {
 export const replicaZombie: Fault = {
   name: "replica-zombie",
   weight: 2,
-  strike(cluster) {
+  inject(cluster) {
     const { world, regions } = cluster;
     const promised = cluster.acceptor(world.pick(regions)).storage.subjectState("log").promised?.proposer;
     const region = promised !== undefined && world.chance(0.7) ? promised : anyRegion(cluster);

@@ -16,7 +16,7 @@ function dataLossReplica(cluster: Cluster): ReplicaNode | null {
 export const replicaAmnesia: Fault = {
   name: "replica-amnesia",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     const replica = dataLossReplica(cluster);
     if (replica === null) return;
     const { world } = cluster;
@@ -57,7 +57,7 @@ function restoreSoon(cluster: Cluster, acceptor: AcceptorNode, tries: number): v
 export const acceptorAmnesia: Fault = {
   name: "acceptor-amnesia",
   weight: 3,
-  strike(cluster) {
+  inject(cluster) {
     const { world } = cluster;
     const whole = [...cluster.acceptors.values()].filter(isWhole);
     if (!mayForget(cluster) || whole.length === 0) return;

@@ -5,15 +5,15 @@ import type { Fault } from "./fault.ts";
 export const versionSkew: Fault = {
   name: "version-skew",
   weight: 1,
-  strike(cluster) {
+  inject(cluster) {
     const { world } = cluster;
     const region = anyRegion(cluster);
     const node = world.pick([cluster.acceptor(region), cluster.replica(region), cluster.gateway(region)]);
-    if (node.dialect.next) return;
+    if (node.wireVersion.next) return;
     world.count("version-skew", region);
-    node.dialect.next = true;
+    node.wireVersion.next = true;
     world.after(world.between(200, 4_000), () => {
-      node.dialect.next = false;
+      node.wireVersion.next = false;
     });
   },
 };

@@ -1,7 +1,7 @@
 /** Clients of workflows and schedules in the simulator: they start, approve, cancel and retry runs, and change the workflow. */
 import { json } from "../actors/api-answers.ts";
-import type { ApiDesk, Sent } from "../actors/api-desk.ts";
-import { insist } from "./queue-clients.ts";
+import type { ApiDriver, Sent } from "../actors/api-driver.ts";
+import { retryUntilDone } from "./queue-clients.ts";
 
 const queue = "steps";
 export const tolerated = 1;
@@ -31,36 +31,37 @@ const schedule = (name: string, missed: string, data: number): Sent => ({
   body: { cron: "* * * * *", zone: "UTC", missed, jitter: jitterSeconds, job: { queue, data } },
 });
 
-export async function defineFlows(api: ApiDesk): Promise<void> {
-  await insist(api, "operator", definition(1));
-  for (const [name, missed] of Object.entries(schedules)) await insist(api, "operator", schedule(name, missed, 0));
+export async function defineFlows(api: ApiDriver): Promise<void> {
+  await retryUntilDone(api, "operator", definition(1));
+  for (const [name, missed] of Object.entries(schedules))
+    await retryUntilDone(api, "operator", schedule(name, missed, 0));
 }
 
-export async function deleteSchedules(api: ApiDesk): Promise<void> {
+export async function deleteSchedules(api: ApiDriver): Promise<void> {
   for (const name of Object.keys(schedules)) {
-    await insist(api, "operator", { method: "GET", path: `/schedules/${name}` });
-    await insist(api, "operator", { method: "DELETE", path: `/schedules/${name}`, key: `delete-${name}` });
+    await retryUntilDone(api, "operator", { method: "GET", path: `/schedules/${name}` });
+    await retryUntilDone(api, "operator", { method: "DELETE", path: `/schedules/${name}`, key: `delete-${name}` });
   }
 }
 
-export async function startRuns(api: ApiDesk, client: string): Promise<void> {
-  const { dice } = api;
+export async function startRuns(api: ApiDriver, client: string): Promise<void> {
+  const { rng } = api;
   const ids: string[] = [];
   const send = async (method: Sent["method"], path: string, body?: object) =>
     api.call(client, { method, path, body, ...api.named(client) });
   while (api.running) {
     const key = api.mark(client);
-    for (let copies = dice.whole(1, 2); copies > 0; copies -= 1) {
+    for (let copies = rng.whole(1, 2); copies > 0; copies -= 1) {
       const { id } = json((await send("POST", "/workflows/film/runs", { key })).body);
       if (typeof id === "string") ids.push(id);
     }
-    if (dice.chance(0.5)) await api.call(client, definition(dice.whole(1, 2)));
+    if (rng.chance(0.5)) await api.call(client, definition(rng.whole(1, 2)));
     // Changing the job's data must not move a planned time.
-    if (dice.chance(0.7)) await api.call(client, schedule("all1", "all", dice.whole(1, 1000)));
-    await api.pause(dice.between(1_000, 12_000));
+    if (rng.chance(0.7)) await api.call(client, schedule("all1", "all", rng.whole(1, 1000)));
+    await api.pause(rng.between(1_000, 12_000));
     if (ids.length === 0) continue;
-    if (dice.chance(0.9)) await send("POST", `/runs/${ids.at(-1)}/events/approved`, {});
-    if (dice.chance(0.2)) await send("DELETE", `/runs/${ids.at(-1)}`);
-    if (dice.chance(0.5)) await send("POST", `/runs/${dice.pick(ids)}/retry`, {});
+    if (rng.chance(0.9)) await send("POST", `/runs/${ids.at(-1)}/events/approved`, {});
+    if (rng.chance(0.2)) await send("DELETE", `/runs/${ids.at(-1)}`);
+    if (rng.chance(0.5)) await send("POST", `/runs/${rng.pick(ids)}/retry`, {});
   }
 }

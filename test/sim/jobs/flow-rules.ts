@@ -1,7 +1,7 @@
 /** Checks J5 to J8 against the jobs that runs and schedules added, and the data that workers received. */
 import { isDeepStrictEqual } from "node:util";
 import { json, listOf } from "../actors/api-answers.ts";
-import type { ApiDesk } from "../actors/api-desk.ts";
+import type { ApiDriver } from "../actors/api-driver.ts";
 import { violated } from "../checkers/checker.ts";
 import { jitterSeconds, mergeOf, schedules, sleepSeconds, tolerated } from "./flow-clients.ts";
 import type { JobHistory, Version } from "./job-history.ts";
@@ -12,8 +12,8 @@ const minuteMs = 60_000;
 const createdIn = ({ jobs }: JobHistory): readonly Version[] => [...jobs.values()].flatMap((all) => all.slice(0, 1));
 const resultOf = (job: Version | undefined): unknown => JSON.parse(job?.result ?? "null");
 
-export function checkRuns(history: JobHistory, api: ApiDesk): void {
-  const { world } = api.desk;
+export function checkRuns(history: JobHistory, api: ApiDriver): void {
+  const { world } = api.driver;
   const claims = api.calls.filter(({ sent }) => sent.path.endsWith("/claims"));
   const received = new Map(claims.flatMap(({ body }) => claimedIn(body)).map(({ id, data }) => [id, json(data)]));
   for (const [id, { state, version, starts }] of history.runs) {
@@ -67,7 +67,7 @@ function checkMerge({ id, logTime }: Version, jobs: readonly Version[], results:
 export function checkSchedules(
   history: JobHistory,
   { from, until }: Readonly<Record<"from" | "until", number>>,
-  api: ApiDesk,
+  api: ApiDriver,
 ): void {
   for (const [name, missed] of Object.entries(schedules)) {
     const shown = json(
@@ -80,7 +80,7 @@ export function checkSchedules(
       const at = Date.parse(key.slice(name.length + 1));
       if (at % minuteMs !== 0 || at <= (times.at(-1) ?? 0)) violated("J8", `${key} is not a new planned time`);
       if (!(logTime >= at + offsetMs)) violated("J8", `${key} started ${at + offsetMs - logTime} ms early`);
-      api.desk.world.count(logTime > at + offsetMs + 1_500 ? "schedule-late" : "schedule-on-time");
+      api.driver.world.count(logTime > at + offsetMs + 1_500 ? "schedule-late" : "schedule-on-time");
       times.push(at);
     }
     // The key of a job would hide a second start, but the counts of the schedule do not.

@@ -1,7 +1,7 @@
 /** J1 to J4 in the responses: everything that producers and workers received agrees with the history of the jobs. */
 import { isDeepStrictEqual } from "node:util";
 import { claimOf, json, listOf } from "../actors/api-answers.ts";
-import type { ApiCall, ApiDesk } from "../actors/api-desk.ts";
+import type { ApiCall, ApiDriver } from "../actors/api-driver.ts";
 import { violated } from "../checkers/checker.ts";
 import type { JobHistory } from "./job-history.ts";
 import { attemptName, claimedIn, queues } from "./queue-clients.ts";
@@ -11,12 +11,12 @@ const noticeMs = 2_500;
 
 export class QueueAnswers {
   readonly #history: JobHistory;
-  readonly #api: ApiDesk;
+  readonly #api: ApiDriver;
   readonly #healthyFrom: number;
   /** The attempts that some worker has received. */
   readonly #received = new Set<string>();
 
-  constructor(history: JobHistory, api: ApiDesk, healthyFrom: number) {
+  constructor(history: JobHistory, api: ApiDriver, healthyFrom: number) {
     this.#history = history;
     this.#api = api;
     this.#healthyFrom = healthyFrom;
@@ -25,7 +25,7 @@ export class QueueAnswers {
   check(call: ApiCall): void {
     const { path } = call.sent;
     if (path.endsWith("/jobs")) this.#added(call);
-    if (path === "/kv/guarded" && call.status === 412) this.#api.desk.world.count("job-write-fenced");
+    if (path === "/kv/guarded" && call.status === 412) this.#api.driver.world.count("job-write-fenced");
     if (call.status !== 200) return;
     if (path.endsWith("/claims")) this.#claimed(call);
     if (path === "/queues/open/claims") this.#missedNothing(call);
@@ -33,10 +33,10 @@ export class QueueAnswers {
   }
 
   #added(call: ApiCall): void {
-    if (claimOf(call).type === "unknown") this.#api.desk.world.count("job-add-unknown");
+    if (claimOf(call).type === "unknown") this.#api.driver.world.count("job-add-unknown");
     const sent = listOf(json(call.sent.body)["jobs"]).map(json);
     for (const [at, { id, status }] of listOf(json(call.body)["results"]).map(json).entries()) {
-      this.#api.desk.world.count(`job-added-${String(status)}`);
+      this.#api.driver.world.count(`job-added-${String(status)}`);
       const [first] = this.#history.jobs.get(String(id)) ?? [];
       if (first === undefined || first.key !== sent[at]?.["key"] || status === 422)
         violated("J3", `${String(id)} was answered with ${String(status)}, and is not the job that was sent`);
@@ -65,7 +65,7 @@ export class QueueAnswers {
    */
   #missedNothing({ client, body, askedAt, returnedAt }: ApiCall): void {
     const isEmpty = claimedIn(body).length === 0;
-    const { clocks } = this.#api.desk.cluster.swarm;
+    const { clocks } = this.#api.driver.cluster.swarm;
     const knowsTime = askedAt > this.#healthyFrom && clocks !== "wild" && clocks !== "set-back";
     for (const versions of this.#history.jobs.values()) {
       for (const [at, { id, queue, state, readyAt, chosenAt }] of versions.entries()) {
@@ -87,7 +87,7 @@ export class QueueAnswers {
       const job = this.#history.at(id, revision);
       const isValid = this.#history.isValid(id, token, revision);
       const told = `${JSON.stringify(report)} was answered with ${JSON.stringify(results[at])} at revision ${revision}`;
-      this.#api.desk.world.count(isTaken ? "job-report-taken" : "job-report-lost");
+      this.#api.driver.world.count(isTaken ? "job-report-taken" : "job-report-lost");
       if (isTaken ? job?.token !== token : isValid) violated("J1", told);
       if ("done" in report && isTaken !== (job?.result === JSON.stringify(report["done"]))) violated("J2", told);
       if (isTaken && isValid !== "checkpoint" in report) violated("J1", told);
@@ -101,9 +101,9 @@ export class QueueAnswers {
     const ended = this.#history.jobs.get(id)?.find((one) => one.revision > revision && one.state !== "running");
     const error = ended?.errors.at(-1);
     if (renewed === undefined || error?.message.startsWith("lease-expired") !== true) return;
-    const { clocks } = this.#api.desk.cluster.swarm;
+    const { clocks } = this.#api.driver.cluster.swarm;
     if (isDeepStrictEqual(renewed.errors, ended?.errors) || clocks === "wild" || clocks === "set-back") return;
-    this.#api.desk.world.count("job-lease-checked");
+    this.#api.driver.world.count("job-lease-checked");
     if (error.at - renewed.logTime < (queues[renewed.queue]?.lease ?? 0) * 1000)
       violated("J3", `the lease of ${id} ended ${error.at - renewed.logTime} ms after a renewal`);
   }

@@ -3,7 +3,7 @@
  * them; some crash, and some pause for longer than their lease and then go on. All use the public API.
  */
 import { json, listOf } from "../actors/api-answers.ts";
-import type { ApiDesk, Sent } from "../actors/api-desk.ts";
+import type { ApiDriver, Sent } from "../actors/api-driver.ts";
 
 export interface Settings {
   readonly lease: number;
@@ -33,83 +33,83 @@ export const claimedIn = (body: unknown): readonly Claimed[] => listOf(json(body
 export const attemptName = ({ id, token }: Pick<Claimed, "id" | "token">): string => `${id};${token}`;
 
 /** Repeats a request until it has succeeded. */
-export async function insist(api: ApiDesk, client: string, sent: Sent): Promise<void> {
+export async function retryUntilDone(api: ApiDriver, client: string, sent: Sent): Promise<void> {
   for (;;) {
     const { status, body } = await api.call(client, sent);
     if (status !== null && status < 300) return;
-    if (status !== null && status < 500 && api.desk.cluster.network.isCalm)
+    if (status !== null && status < 500 && api.driver.cluster.network.isCalm)
       throw new Error(`${sent.method} ${sent.path} was refused: ${JSON.stringify(body)}`);
     await api.pause(200);
   }
 }
 
-export async function produce(api: ApiDesk, client: string): Promise<void> {
-  const { dice } = api;
+export async function produce(api: ApiDriver, client: string): Promise<void> {
+  const { rng } = api;
   const ids: string[] = [];
   while (api.running) {
-    const path = `/queues/${dice.pick(["open", "limited"])}/jobs`;
-    const jobs = Array.from({ length: dice.whole(1, 4) }, () => {
-      const [key, delay] = [api.mark(client), dice.pick([0, 0, 0, 2, 7])];
+    const path = `/queues/${rng.pick(["open", "limited"])}/jobs`;
+    const jobs = Array.from({ length: rng.whole(1, 4) }, () => {
+      const [key, delay] = [api.mark(client), rng.pick([0, 0, 0, 2, 7])];
       // Large data is stored apart from the job.
-      const data = { key, delay, padding: dice.chance(0.1) ? "x".repeat(1100) : "" };
-      return { key, delay, data, priority: dice.pick([1, 5, 9]), group: dice.pick([null, "a", "b", "ü"]) ?? undefined };
+      const data = { key, delay, padding: rng.chance(0.1) ? "x".repeat(1100) : "" };
+      return { key, delay, data, priority: rng.pick([1, 5, 9]), group: rng.pick([null, "a", "b", "ü"]) ?? undefined };
     });
-    for (let copies = dice.whole(1, 2); copies > 0; copies -= 1) {
+    for (let copies = rng.whole(1, 2); copies > 0; copies -= 1) {
       const { body } = await api.call(client, { method: "POST", path, body: { jobs }, ...api.named(client) });
       ids.push(...listOf(json(body)["results"]).map((one) => String(json(one)["id"])));
     }
-    if (ids.length > 0 && dice.chance(0.3))
-      await api.call(client, { method: "DELETE", path: `/jobs/${dice.pick(ids.slice(-6))}` });
-    if (ids.length > 0 && dice.chance(0.4))
-      await api.call(client, { method: "POST", path: `/jobs/${dice.pick(ids)}/retry` });
-    await api.pause(dice.between(500, 14_000));
+    if (ids.length > 0 && rng.chance(0.3))
+      await api.call(client, { method: "DELETE", path: `/jobs/${rng.pick(ids.slice(-6))}` });
+    if (ids.length > 0 && rng.chance(0.4))
+      await api.call(client, { method: "POST", path: `/jobs/${rng.pick(ids)}/retry` });
+    await api.pause(rng.between(500, 14_000));
   }
 }
 
-export async function work(api: ApiDesk, worker: string, queue: string, isOver: () => boolean): Promise<void> {
-  const { dice } = api;
+export async function work(api: ApiDriver, worker: string, queue: string, isOver: () => boolean): Promise<void> {
+  const { rng } = api;
   while (!isOver()) {
-    const body = { max: dice.whole(1, 4), wait: dice.pick([0, 4, 4]), worker };
+    const body = { max: rng.whole(1, 4), wait: rng.pick([0, 4, 4]), worker };
     const call = await api.call(worker, { method: "POST", path: `/queues/${queue}/claims`, body });
     const jobs = claimedIn(call.body);
-    if (jobs.length === 0) await api.pause(dice.between(10, 1_000));
-    else if (api.running && dice.chance(0.05)) api.desk.world.count("worker-crashed", worker);
+    if (jobs.length === 0) await api.pause(rng.between(10, 1_000));
+    else if (api.running && rng.chance(0.05)) api.driver.world.count("worker-crashed", worker);
     else await workOn(api, worker, jobs);
   }
 }
 
-async function workOn(api: ApiDesk, worker: string, jobs: readonly Claimed[]): Promise<void> {
-  const { dice } = api;
+async function workOn(api: ApiDriver, worker: string, jobs: readonly Claimed[]): Promise<void> {
+  const { rng } = api;
   const report = async (attempts: readonly object[]): Promise<unknown> =>
     api.call(worker, { method: "POST", path: "/attempts", body: { attempts } });
-  for (let beats = api.running ? dice.pick([0, 0, 0, 0, 0, 1, 1, 6]) : 0; beats > 0; beats -= 1) {
-    await api.pause(dice.between(200, 1_600));
+  for (let beats = api.running ? rng.pick([0, 0, 0, 0, 0, 1, 1, 6]) : 0; beats > 0; beats -= 1) {
+    await api.pause(rng.between(200, 1_600));
     await report(jobs.map(({ id, token }) => ({ id, token, checkpoint: [token, beats] })));
   }
-  if (api.running && dice.chance(0.12)) {
-    api.desk.world.count("worker-paused", worker);
-    await api.pause(dice.between(5_000, 14_000));
+  if (api.running && rng.chance(0.12)) {
+    api.driver.world.count("worker-paused", worker);
+    await api.pause(rng.between(5_000, 14_000));
   }
   // The write may also be one of an earlier attempt, which the network has delayed until now.
-  const chosen = dice.pick(jobs);
+  const chosen = rng.pick(jobs);
   const known = api.calls.flatMap(({ body }) => claimedIn(body)).filter(({ id }) => id === chosen.id);
-  const name = attemptName(dice.pick(known));
+  const name = attemptName(rng.pick(known));
   await api.call(worker, { method: "PUT", path: "/kv/guarded", headers: { "if-attempt": name }, body: name });
   const ends = jobs.map((job) => ({ id: job.id, token: job.token, ...endOf(api, job) }));
   const requests = Map.groupBy(ends, (end) => ("writes" in end ? end.id : "")).values();
   for (const attempts of requests) {
-    for (let copies = dice.whole(1, 2); copies > 0; copies -= 1) await report(attempts);
+    for (let copies = rng.whole(1, 2); copies > 0; copies -= 1) await report(attempts);
   }
 }
 
-function endOf({ dice, running }: ApiDesk, job: Claimed): object {
-  if (running && dice.chance(0.1)) return { released: true };
-  if (running && dice.chance(0.2)) {
-    const retry = dice.chance(0.7);
-    return { failed: { message: retry ? "again" : "final", retry, after: dice.pick([null, 0, 1]) ?? undefined } };
+function endOf({ rng, running }: ApiDriver, job: Claimed): object {
+  if (running && rng.chance(0.1)) return { released: true };
+  if (running && rng.chance(0.2)) {
+    const retry = rng.chance(0.7);
+    return { failed: { message: retry ? "again" : "final", retry, after: rng.pick([null, 0, 1]) ?? undefined } };
   }
   const by = attemptName(job);
-  const parts = Array.from({ length: dice.whole(0, 5) }, (_, at) => `${job.token}.${at}`);
-  const done = { by, parts, wrote: dice.chance(0.3) };
+  const parts = Array.from({ length: rng.whole(0, 5) }, (_, at) => `${job.token}.${at}`);
+  const done = { by, parts, wrote: rng.chance(0.3) };
   return done.wrote ? { done, writes: [{ put: { key: `results/${job.id}`, value: by } }] } : { done };
 }

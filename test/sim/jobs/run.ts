@@ -3,12 +3,12 @@
  * longer, because leases and schedules are slow. Afterwards the workers finish the remaining jobs. Every job must end.
  */
 import { json } from "../actors/api-answers.ts";
-import { ApiDesk } from "../actors/api-desk.ts";
-import { Desk } from "../actors/desk.ts";
+import { ApiDriver } from "../actors/api-driver.ts";
+import { Driver } from "../actors/driver.ts";
 import { violated } from "../checkers/checker.ts";
 import { ChosenLog } from "../checkers/chosen-log.ts";
 import { Cluster } from "../cluster.ts";
-import { brew, faultNames, heal, strike } from "../faults/all.ts";
+import { enableFaults, faultNames, heal, injectFault } from "../faults/all.ts";
 import { setClocks } from "../faults/clocks.ts";
 import type { Tuning } from "../nodes/replica-instance.ts";
 import type { RunOptions, RunResult } from "../run.ts";
@@ -18,10 +18,10 @@ import { defineFlows, deleteSchedules, startRuns } from "./flow-clients.ts";
 import { checkRuns, checkSchedules } from "./flow-rules.ts";
 import { JobHistory } from "./job-history.ts";
 import { QueueAnswers } from "./queue-answers.ts";
-import { insist, produce, queues, work } from "./queue-clients.ts";
+import { retryUntilDone, produce, queues, work } from "./queue-clients.ts";
 import { checkQueueRules } from "./queue-rules.ts";
 
-const stormMs = 70_000;
+const faultPhaseMs = 70_000;
 const recoveryMs = 8_000;
 const healthyMs = 12_000;
 /** Far more than the remaining jobs need. */
@@ -37,12 +37,12 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   const swarm = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
   const chosen = new ChosenLog(world, swarm.regions.length);
   const cluster = new Cluster(world, swarm, tuning, {
-    acceptorTurned: (turn) => chosen.watch(turn),
-    replicaTurned: () => undefined,
+    onAcceptorStep: (turn) => chosen.watch(turn),
+    onReplicaStep: () => undefined,
   });
   setClocks(cluster);
-  const desk = new Desk(cluster);
-  const api = new ApiDesk(desk, options.seed);
+  const driver = new Driver(cluster);
+  const api = new ApiDriver(driver, options.seed);
   let events = 0;
   const pass = async (ms: number): Promise<void> => {
     world.after(0, () => world.stir());
@@ -50,7 +50,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   };
   const passDuring = async (task: () => Promise<void>): Promise<void> => {
     let isDone = false;
-    desk.begin(async () => task().then(() => void (isDone = true)));
+    driver.begin(async () => task().then(() => void (isDone = true)));
     for (const end = world.now + 2 * drainMs; !isDone; await pass(500))
       if (world.now > end) violated("liveness", "a healthy cluster does not answer");
   };
@@ -59,23 +59,24 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   await pass(35_000);
   await passDuring(async () => {
     for (const [queue, body] of Object.entries(queues))
-      await insist(api, "operator", { method: "PUT", path: `/queues/${queue}`, body });
+      await retryUntilDone(api, "operator", { method: "PUT", path: `/queues/${queue}`, body });
     await defineFlows(api);
   });
   const scheduled = { from: logTimeOf(cluster), until: 0 };
   let isOver = false;
   for (const queue of Object.keys(queues)) {
     for (let at = 0; at < workersPerQueue; at += 1)
-      desk.begin(async () => work(api, `${queue}${at}`, queue, () => isOver));
+      driver.begin(async () => work(api, `${queue}${at}`, queue, () => isOver));
   }
-  for (const client of ["producer0", "producer1"]) desk.begin(async () => produce(api, client));
-  desk.begin(async () => startRuns(api, "starter"));
-  brew(cluster);
-  for (const end = world.now + stormMs; world.now < end; strike(cluster)) await pass(world.between(50, 3_000));
+  for (const client of ["producer0", "producer1"]) driver.begin(async () => produce(api, client));
+  driver.begin(async () => startRuns(api, "starter"));
+  enableFaults(cluster);
+  for (const end = world.now + faultPhaseMs; world.now < end; injectFault(cluster))
+    await pass(world.between(50, 3_000));
   heal(cluster);
   const healthyFrom = world.now + recoveryMs;
   await pass(recoveryMs + healthyMs);
-  desk.stop();
+  driver.stop();
   scheduled.until = logTimeOf(cluster);
   await pass(recoveryMs);
   await passDuring(async () => {
@@ -123,7 +124,7 @@ const logTimeOf = ({ replicas }: Cluster): number =>
   Math.max(...[...replicas.values()].map(({ store }) => store.logTime));
 
 /** Waits until no job is waiting or running. After a timeout, the checkers report the remaining jobs. */
-async function drained(api: ApiDesk): Promise<void> {
+async function drained(api: ApiDriver): Promise<void> {
   const end = api.now + drainMs;
   for (const path of ["/workflows/film", ...Object.keys(queues).map((queue) => `/queues/${queue}`)]) {
     for (; api.now < end; await api.pause(2_000)) {

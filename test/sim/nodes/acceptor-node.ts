@@ -10,13 +10,13 @@ import type { AcceptorStorage } from "../../../workers/adapters/acceptor-storage
 import { AcceptorExecutor } from "../../../workers/objects/acceptor-executor.ts";
 import { Clock } from "../clocks.ts";
 import { Disk } from "../disk.ts";
-import { Dialect, understood } from "../versions.ts";
+import { WireVersion, understood } from "../versions.ts";
 import type { World } from "../world.ts";
 import { OutputGate } from "./output-gate.ts";
 import { SimSql, WriteFailed } from "./sim-sql.ts";
 
 /** One handled request, as the checkers see it. */
-export interface AcceptorTurn {
+export interface AcceptorStepRecord {
   readonly acceptor: AcceptorNode;
   readonly request: AcceptorRequest;
   readonly reply: AcceptorReply;
@@ -46,10 +46,10 @@ interface Backup {
 export class AcceptorNode {
   readonly region: string;
   readonly clock: Clock;
-  readonly dialect = new Dialect();
+  readonly wireVersion = new WireVersion();
   readonly disk: Disk;
   readonly #world: World;
-  readonly #watch: (turn: AcceptorTurn) => void;
+  readonly #watch: (turn: AcceptorStepRecord) => void;
   readonly #confirmMs: number;
   #instance: Instance;
   #zombies: Instance[] = [];
@@ -62,7 +62,7 @@ export class AcceptorNode {
   /** Chance of a crash while handling a message. The run sets it. */
   crashChance = 0;
 
-  constructor(world: World, region: string, confirmMs: number, watch: (turn: AcceptorTurn) => void) {
+  constructor(world: World, region: string, confirmMs: number, watch: (turn: AcceptorStepRecord) => void) {
     this.#world = world;
     this.#confirmMs = confirmMs;
     this.region = region;
@@ -102,9 +102,9 @@ export class AcceptorNode {
     if (this.#instance.gate.holds) return this.restart();
     this.#world.count("acceptor-zombie", this.region);
     const old = this.#instance;
-    const heir = new SimSql();
-    old.sql.leaveTo(heir);
-    this.#instance = this.#open(heir);
+    const successor = new SimSql();
+    old.sql.leaveTo(successor);
+    this.#instance = this.#open(successor);
     this.#zombies.push(old);
     this.#world.after(lifeMs, () => this.#end(old));
   }
@@ -117,11 +117,11 @@ export class AcceptorNode {
   receive(sent: string, answer: (reply: string) => void): void {
     if (!this.up) return;
     if (this.overloaded && this.#world.chance(0.8)) return this.#world.count("overloaded");
-    const request = understood(decodeAcceptorRequest(this.dialect.hear(sent)));
+    const request = understood(decodeAcceptorRequest(this.wireVersion.hear(sent)));
     if (request === null) return this.#world.count("version-refused");
     if (this.#keptAway(request)) return;
     const say = (reply: AcceptorReply): void =>
-      answer(this.dialect.speak(encodeAcceptorReply(reply, this.clock.now())));
+      answer(this.wireVersion.speak(encodeAcceptorReply(reply, this.clock.now())));
     if (this.#zombies.length > 0 && this.#world.chance(0.5))
       this.#zombieTurn(this.#world.pick(this.#zombies), request, say);
     else this.#turn(request, say);
@@ -159,7 +159,7 @@ export class AcceptorNode {
   }
 
   /** @returns null if the writes were rolled back. */
-  #step({ executor }: Instance, request: AcceptorRequest): AcceptorTurn | null {
+  #step({ executor }: Instance, request: AcceptorRequest): AcceptorStepRecord | null {
     const clock = this.clock.now();
     try {
       const reply = executor.receive(request);

@@ -23,9 +23,9 @@ import { answerHttp, followHttp } from "../http.ts";
 import type { HttpAnswer } from "../http.ts";
 import { Steps } from "../interruptions.ts";
 import type { Interruption } from "../interruptions.ts";
-import { Dialect } from "../versions.ts";
+import { WireVersion } from "../versions.ts";
 import type { World } from "../world.ts";
-import { Witness } from "./witness.ts";
+import { CounterMonitor } from "./counter-monitor.ts";
 
 /** Simulated clients write constantly, so a very short pause counts as idle. */
 const quietMs = 5;
@@ -44,7 +44,7 @@ export interface GatewayWires {
 }
 
 /** The result of a request as its client sees it. Null if no response arrived. */
-export type Heard<T> =
+export type ClientResult<T> =
   | { readonly type: "answer"; readonly answer: T }
   | {
       readonly type: "problem";
@@ -57,13 +57,13 @@ export type Heard<T> =
 export class GatewayNode {
   readonly region: string;
   readonly clock: Clock;
-  readonly dialect = new Dialect();
+  readonly wireVersion = new WireVersion();
   readonly #world: World;
   readonly #regions: readonly string[];
   readonly #wires: GatewayWires;
   #memory = new Memory(quietMs, severalWrites);
   #counted = { remembered: 0, inferred: 0 };
-  #witness = new Witness();
+  #counterMonitor = new CounterMonitor();
   #life = 0;
   /** Callbacks that end the open requests after a crash. */
   readonly #waiting = new Set<() => void>();
@@ -90,11 +90,11 @@ export class GatewayNode {
     this.#waiting.clear();
     for (const hearNothing of abandoned) hearNothing();
     this.#memory = new Memory(quietMs, severalWrites);
-    this.#witness = new Witness();
+    this.#counterMonitor = new CounterMonitor();
     this.#counted = { remembered: 0, inferred: 0 };
   }
 
-  ask(request: ClientRequest, heard: (reply: Heard<ClientReply>) => void): void {
+  ask(request: ClientRequest, received: (reply: ClientResult<ClientReply>) => void): void {
     this.serve(async (context) => {
       const leader = leaderFor(context, request);
       if (leader !== null) this.#world.count("asked-leader", leader);
@@ -102,12 +102,12 @@ export class GatewayNode {
       // Deadline rejections concern only this attempt and become problems. Other rejections stay outcomes to compare.
       if (reply.type === "outcome" && isDeadlineRejection(reply.outcome)) throw refusal(reply.outcome, inDoubt);
       return reply;
-    }, heard);
+    }, received);
   }
 
   /** Reads the position at which a watch "from now" starts. */
-  now(range: KeyRange, heard: (reply: Heard<EventPlace>) => void): void {
-    this.serve(async (context) => fromNow(context, { range }), heard);
+  now(range: KeyRange, received: (reply: ClientResult<EventPlace>) => void): void {
+    this.serve(async (context) => fromNow(context, { range }), received);
   }
 
   /** @param maxBytes the size limit of one response. Null uses the gateway's default. */
@@ -116,7 +116,7 @@ export class GatewayNode {
     from: EventPlace,
     waitMs: number,
     maxBytes: number | null,
-    heard: (reply: Heard<EventPage>) => void,
+    received: (reply: ClientResult<EventPage>) => void,
   ): void {
     this.serve(async (context) => {
       if (maxBytes === null) return readEvents(context, followed, from, waitMs);
@@ -126,7 +126,7 @@ export class GatewayNode {
       if (result.type === "events") return { events: result.events, next: result.next, revision };
       if (result.type !== "compacted") throw new Error(`a watch was answered with ${result.type}`);
       throw new Problem("revision-compacted", "", { extra: { compactedRevision: result.compactedRevision } });
-    }, heard);
+    }, received);
   }
 
   /** The deadline for a write. It ensures that no attempt is applied after the stored outcome has expired (X1). */
@@ -134,17 +134,21 @@ export class GatewayNode {
     return deadlineIn(this.#context(new Steps(null)), lifeMs);
   }
 
-  propose(id: string, proposal: Proposal, heard: (reply: Heard<Decided>) => void): void {
-    this.serve(async (context) => propose(context, id, proposal, decisionDeadline(context)), heard);
+  propose(id: string, proposal: Proposal, received: (reply: ClientResult<Decided>) => void): void {
+    this.serve(async (context) => propose(context, id, proposal, decisionDeadline(context)), received);
   }
 
-  inquire(id: string, heard: (reply: Heard<Decided | null>) => void): void {
-    this.serve(async (context) => inquire(context, id, decisionDeadline(context)), heard);
+  inquire(id: string, received: (reply: ClientResult<Decided | null>) => void): void {
+    this.serve(async (context) => inquire(context, id, decisionDeadline(context)), received);
   }
 
   /** Handles a request of the public API with the production routes. */
-  fetch(request: Request, heard: (answer: Heard<HttpAnswer>) => void, interruption: Interruption | null = null): void {
-    this.serve(async (context) => answerHttp(context, request), heard, new Steps(interruption));
+  fetch(
+    request: Request,
+    received: (answer: ClientResult<HttpAnswer>) => void,
+    interruption: Interruption | null = null,
+  ): void {
+    this.serve(async (context) => answerHttp(context, request), received, new Steps(interruption));
   }
 
   /** Handles a streaming request until its client disconnects. @param each receives every chunk. */
@@ -158,14 +162,14 @@ export class GatewayNode {
   /** Runs production gateway code with a request context, as a route does. */
   serve<T>(
     work: (context: RequestContext) => Promise<T>,
-    heard: (reply: Heard<T>) => void,
+    received: (reply: ClientResult<T>) => void,
     steps: Steps = new Steps(null),
   ): void {
-    const hearNothing = (): void => heard(null);
+    const hearNothing = (): void => received(null);
     this.#waiting.add(hearNothing);
-    const settle = (reply: Heard<T>): void => {
+    const settle = (reply: ClientResult<T>): void => {
       this.#countReads();
-      if (this.#waiting.delete(hearNothing)) heard(reply);
+      if (this.#waiting.delete(hearNothing)) received(reply);
     };
     this.#world.stir();
     work(this.#context(steps))
@@ -191,7 +195,7 @@ export class GatewayNode {
   #context(steps: Steps): RequestContext {
     const world = this.#world;
     const life = this.#life;
-    const witness = this.#witness;
+    const counterMonitor = this.#counterMonitor;
     return {
       config: {
         cluster: "sim",
@@ -211,11 +215,11 @@ export class GatewayNode {
           if (failing !== null) world.count(`call-${failing}`, region);
           // The objects for the state of a data centre are not simulated.
           if (failing === "refused" || port === "replica-place") return this.#refused(life);
-          const heard = port === "acceptor" ? witness.asks(payload) : () => undefined;
+          const received = port === "acceptor" ? counterMonitor.asks(payload) : () => undefined;
           const answer = await this.#call(life, port, region, payload, timeoutMs);
           const reply = failing === null ? answer : null;
           // Deferred until the gateway has processed the reply.
-          world.after(0, () => heard(reply));
+          world.after(0, () => received(reply));
           return reply;
         },
       },
@@ -264,11 +268,11 @@ export class GatewayNode {
       const end = (reply: string | null): void => {
         if (life !== this.#life) return;
         world.stir();
-        resolve(reply === null ? null : this.dialect.hear(reply));
+        resolve(reply === null ? null : this.wireVersion.hear(reply));
       };
       world.after(timeoutMs, () => end(null));
       if (port !== "acceptor" && port !== "client") throw new Error(`no port ${port} here`);
-      this.#wires.call(this.region, port, region, this.dialect.speak(payload), end);
+      this.#wires.call(this.region, port, region, this.wireVersion.speak(payload), end);
     });
   }
 }

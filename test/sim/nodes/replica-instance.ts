@@ -12,12 +12,12 @@ import { ReplicaExecutor } from "../../../workers/objects/replica-executor.ts";
 import type { ReplicaPlatform } from "../../../workers/objects/replica-executor.ts";
 import type { Clock } from "../clocks.ts";
 import { assertUnknownVersion } from "../versions.ts";
-import type { Dialect } from "../versions.ts";
+import type { WireVersion } from "../versions.ts";
 import type { World } from "../world.ts";
 import { OutputGate } from "./output-gate.ts";
 import { WriteFailed } from "./sim-sql.ts";
 import type { SimSql } from "./sim-sql.ts";
-import { Witness } from "./witness.ts";
+import { CounterMonitor } from "./counter-monitor.ts";
 
 /** Sends a call to another object. `answer` receives null if the call fails. */
 export type Wire = (from: string, to: string, message: string, answer: (reply: string | null) => void) => void;
@@ -36,12 +36,12 @@ export interface Tuning {
   readonly placement?: PlacementRule;
 }
 
-export interface Surroundings {
+export interface ReplicaEnvironment {
   readonly world: World;
   readonly region: string;
   readonly regions: readonly string[];
   readonly clock: Clock;
-  readonly dialect: Dialect;
+  readonly wireVersion: WireVersion;
   readonly wires: Wires;
   readonly tuning: Tuning;
   readonly confirmMs: number;
@@ -61,7 +61,7 @@ const restMs = 15;
 
 export class ReplicaInstance {
   readonly sql: SimSql;
-  readonly #around: Surroundings;
+  readonly #around: ReplicaEnvironment;
   readonly #gate: OutputGate;
   readonly #executor: ReplicaExecutor;
   /** A view of the stored rows, used until the replica has started. */
@@ -75,9 +75,9 @@ export class ReplicaInstance {
   #wasLoading = false;
   #isInTurn = false;
   #durable = { state: -1, slot: 0 };
-  readonly #witness = new Witness();
+  readonly #counterMonitor = new CounterMonitor();
 
-  constructor(sql: SimSql, around: Surroundings) {
+  constructor(sql: SimSql, around: ReplicaEnvironment) {
     this.sql = sql;
     this.#around = around;
     this.#gate = new OutputGate(around.world, sql, around.confirmMs);
@@ -115,10 +115,10 @@ export class ReplicaInstance {
         };
       },
       call: (port, { region: to }, message, timeoutMs, answer) => {
-        const heard = port === "acceptor" ? this.#witness.asks(message) : () => undefined;
+        const received = port === "acceptor" ? this.#counterMonitor.asks(message) : () => undefined;
         this.#leaving.push(() =>
           this.#call(port, to, message, timeoutMs, (reply) => {
-            heard(reply);
+            received(reply);
             answer(reply);
           }),
         );
@@ -203,16 +203,16 @@ export class ReplicaInstance {
   // --- incoming events ---
 
   client(message: string, answer: Answer): void {
-    const { dialect } = this.#around;
+    const { wireVersion } = this.#around;
     this.#hear(answer, (reply) =>
-      this.#executor.client(this.#address, dialect.hear(message), (text) => reply(() => text())),
+      this.#executor.client(this.#address, wireVersion.hear(message), (text) => reply(() => text())),
     );
   }
 
   peer(message: string, answer: Answer): void {
-    const { dialect } = this.#around;
+    const { wireVersion } = this.#around;
     this.#hear(answer, (reply) =>
-      this.#executor.peer(this.#address, dialect.hear(message), (text) => reply(() => text)),
+      this.#executor.peer(this.#address, wireVersion.hear(message), (text) => reply(() => text)),
     );
   }
 
@@ -231,7 +231,7 @@ export class ReplicaInstance {
     this.#open.add(answer);
     const reply = (text: () => string): void => {
       this.#leaving.push(() => {
-        if (this.#open.delete(answer)) answer(this.#around.dialect.speak(text()));
+        if (this.#open.delete(answer)) answer(this.#around.wireVersion.speak(text()));
       });
     };
     this.#turn(() => {
@@ -287,22 +287,22 @@ export class ReplicaInstance {
   }
 
   #call(port: "acceptor" | "peer", to: string, message: string, timeoutMs: number, answer: Answer): void {
-    const { world, region, wires, dialect, tuning } = this.#around;
+    const { world, region, wires, wireVersion, tuning } = this.#around;
     let open = true;
     const end = (reply: string | null): void => {
       if (!open) return;
       open = false;
-      const text = reply === null ? null : dialect.hear(reply);
-      if (tuning.placement !== undefined && port === "peer" && text !== null && namesHeir(text, region))
+      const text = reply === null ? null : wireVersion.hear(reply);
+      if (tuning.placement !== undefined && port === "peer" && text !== null && namesSuccessor(text, region))
         world.count("heir-named", region);
       this.#turn(() => answer(text));
     };
     world.after(timeoutMs, () => end(null));
-    wires[port](region, to, dialect.speak(message), end);
+    wires[port](region, to, wireVersion.speak(message), end);
   }
 }
 
-function namesHeir(text: string, region: string): boolean {
+function namesSuccessor(text: string, region: string): boolean {
   const decoded = decodePeerReply(text);
   return decoded.ok && decoded.body.type === "results" && decoded.body.leader === region;
 }

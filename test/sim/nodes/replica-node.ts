@@ -7,15 +7,15 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import { decodeClientReply } from "../../../src/wire/client-codec.ts";
 import { Clock } from "../clocks.ts";
 import { Disk } from "../disk.ts";
-import { Dialect, understood } from "../versions.ts";
+import { WireVersion, understood } from "../versions.ts";
 import type { Swarm } from "../swarm.ts";
 import type { World } from "../world.ts";
 import { ReplicaInstance } from "./replica-instance.ts";
-import type { Surroundings, Tuning, Wires } from "./replica-instance.ts";
+import type { ReplicaEnvironment, Tuning, Wires } from "./replica-instance.ts";
 import { SimSql } from "./sim-sql.ts";
 
 /** One handled event, as the checkers see it. */
-export interface ReplicaTurn {
+export interface ReplicaStepRecord {
   readonly replica: ReplicaNode;
   readonly instance: ReplicaInstance;
 }
@@ -23,10 +23,10 @@ export interface ReplicaTurn {
 export class ReplicaNode {
   readonly region: string;
   readonly clock: Clock;
-  readonly dialect = new Dialect();
+  readonly wireVersion = new WireVersion();
   readonly disk: Disk;
   readonly #world: World;
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: ReplicaEnvironment;
   #instance: ReplicaInstance;
   #zombies: ReplicaInstance[] = [];
   #backup: SimSql | null = null;
@@ -46,7 +46,7 @@ export class ReplicaNode {
     { regions, confirmMs }: Swarm,
     wires: Wires,
     tuning: Tuning,
-    watch: (turn: ReplicaTurn) => void,
+    watch: (turn: ReplicaStepRecord) => void,
   ) {
     this.#world = world;
     this.region = region;
@@ -57,7 +57,7 @@ export class ReplicaNode {
       region,
       regions,
       clock: this.clock,
-      dialect: this.dialect,
+      wireVersion: this.wireVersion,
       wires,
       tuning,
       confirmMs,
@@ -98,9 +98,9 @@ export class ReplicaNode {
     if (this.#instance.holds) return this.restart();
     this.#world.count("replica-zombie", this.region);
     const old = this.#instance;
-    const heir = new SimSql();
-    old.sql.leaveTo(heir);
-    this.#instance = this.#start(heir);
+    const successor = new SimSql();
+    old.sql.leaveTo(successor);
+    this.#instance = this.#start(successor);
     old.becomeZombie(() => {
       this.#zombies = this.#zombies.filter((other) => other !== old);
     });
@@ -154,8 +154,8 @@ export class ReplicaNode {
 
   /** Calls the replica directly, without a gateway or the network. */
   ask(request: ClientRequest, answer: (reply: ClientReply | null) => void): void {
-    this.fromClient(this.dialect.speak(encodeClientRequest(request)), (text) => {
-      answer(text === null ? null : understood(decodeClientReply(this.dialect.hear(text))));
+    this.fromClient(this.wireVersion.speak(encodeClientRequest(request)), (text) => {
+      answer(text === null ? null : understood(decodeClientReply(this.wireVersion.hear(text))));
     });
   }
 

@@ -130,14 +130,14 @@ export class SimSql implements Sql {
     this.#database = other.#database;
   }
 
-  /** Gives the database to `heir`, and continues with a copy. */
-  leaveTo(heir: SimSql): void {
+  /** Gives the database to `successor`, and continues with a copy. */
+  leaveTo(successor: SimSql): void {
     const mine = this.#database;
-    heir.#database.close();
-    heir.#forget();
+    successor.#database.close();
+    successor.#forget();
     this.#database = this.copy().#database;
     this.#forget();
-    heir.#database = mine;
+    successor.#database = mine;
   }
 
   #forget(): void {

@@ -27,7 +27,7 @@ export interface PlainState {
   readonly modRevision: number;
 }
 
-interface Said {
+interface ReportedStatus {
   readonly status: CheckStatus;
   readonly entry: Entry;
 }
@@ -39,7 +39,7 @@ const worst = (statuses: readonly CheckStatus[]): CheckStatus =>
   statuses.includes("critical") ? "critical" : statuses.includes("warning") ? "warning" : "passing";
 
 /** The service, node and name of an instance, with its entry. */
-interface Stand {
+interface LocatedInstance {
   readonly service: string;
   readonly node: string;
   readonly instance: string;
@@ -50,20 +50,24 @@ export class PlainRegistry {
   readonly #keys: Keys;
   readonly #suspects: ReadonlySet<string>;
   /** In the order of their keys. */
-  readonly stands: readonly Stand[];
+  readonly stands: readonly LocatedInstance[];
   /** By service, node, instance and check. */
-  readonly #said = new Map<string, Said>();
+  readonly #said = new Map<string, ReportedStatus>();
 
   constructor(keys: Keys, suspects: ReadonlySet<string>) {
     this.#keys = keys;
     this.#suspects = suspects;
-    const stands: Stand[] = [];
+    const stands: LocatedInstance[] = [];
     const own = [...keys.values()].filter(({ key }) => key.startsWith("s") && !key.startsWith("s!"));
     for (const entry of own.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
       const [service = "", node = "", instance = "", check] = entry.key.slice(1).split("\0");
       const place = { service, node: node.slice(1), instance, entry };
       if (node.startsWith("i")) stands.push(place);
-      else this.#said.set(`${service} ${node.slice(1)} ${instance} ${check}`, { ...valueOf<Said>(entry), entry });
+      else
+        this.#said.set(`${service} ${node.slice(1)} ${instance} ${check}`, {
+          ...valueOf<ReportedStatus>(entry),
+          entry,
+        });
     }
     this.stands = stands;
   }
@@ -78,11 +82,11 @@ export class PlainRegistry {
     return stand === undefined ? null : this.#view(stand);
   }
 
-  #find(node: string, instance: string): Stand | undefined {
+  #find(node: string, instance: string): LocatedInstance | undefined {
     return this.stands.find((one) => one.node === node.toLowerCase() && one.instance === instance);
   }
 
-  #view(stand: Stand): PlainInstance {
+  #view(stand: LocatedInstance): PlainInstance {
     const { service, node, instance, entry } = stand;
     // `storesExpiry` is a storage detail and does not appear in results.
     const { storesExpiry: _, ...record } = valueOf<InstanceRecord & { readonly storesExpiry?: true }>(entry);
@@ -110,7 +114,7 @@ export class PlainRegistry {
 
   /** A check without a result or with an expired one is critical. An alias check has the status of its target. */
   #statesOf(
-    { service, node, instance, entry }: Stand,
+    { service, node, instance, entry }: LocatedInstance,
     checks: readonly CheckDefinition[],
     withAliases = true,
   ): readonly PlainState[] {

@@ -374,9 +374,11 @@ export class PlainStore {
   }
 
   #group(name: string): NonNullable<LeaseEnd["group"]> {
-    const herded = [...this.leases.values()].filter(({ group }) => group === name);
-    const missing = herded.filter((lease) => lease.heldUntil !== null || this.now >= lease.renewedAt + lease.ttlMs / 2);
-    return { leases: herded.length, missing: missing.length };
+    const groupLeases = [...this.leases.values()].filter(({ group }) => group === name);
+    const missing = groupLeases.filter(
+      (lease) => lease.heldUntil !== null || this.now >= lease.renewedAt + lease.ttlMs / 2,
+    );
+    return { leases: groupLeases.length, missing: missing.length };
   }
 
   #end(lease: LeaseId, by: LeaseEnd["by"], leaves?: Remainder): number {

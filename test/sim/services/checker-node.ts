@@ -14,7 +14,7 @@ import type { World } from "../world.ts";
 /** How the process at a host currently responds to a connection. */
 export type Targets = (host: string) => "answers" | "hangs" | "refuses";
 
-export interface Surroundings {
+export interface CheckerEnvironment {
   readonly world: World;
   /** The object's isolate. Its restart ends all calls and timers of the object. */
   readonly isolate: GatewayNode;
@@ -24,14 +24,14 @@ export interface Surroundings {
 
 export class CheckerNode {
   readonly address: ObjectAddress;
-  readonly around: Surroundings;
+  readonly around: CheckerEnvironment;
   readonly #sql = new SimSql();
   #executor: CheckerExecutor | null = null;
   /** An alarm stays stored until its handler has ended, so it fires again after a crash. */
   #alarm: { readonly at: number; isRunning: boolean } | null = null;
   #up = true;
 
-  constructor(address: ObjectAddress, around: Surroundings) {
+  constructor(address: ObjectAddress, around: CheckerEnvironment) {
     this.address = address;
     this.around = around;
   }

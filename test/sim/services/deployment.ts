@@ -11,7 +11,7 @@ import { AcceptorNode } from "../nodes/acceptor-node.ts";
 import { GatewayNode } from "../nodes/gateway-node.ts";
 import type { Wire } from "../nodes/replica-instance.ts";
 import { ReplicaNode } from "../nodes/replica-node.ts";
-import { fairWeather } from "../swarm.ts";
+import { faultFree } from "../swarm.ts";
 import type { World } from "../world.ts";
 import { CheckerNode } from "./checker-node.ts";
 import type { Targets } from "./checker-node.ts";
@@ -48,8 +48,13 @@ export class Deployment {
   constructor(world: World, regions: readonly LocationHint[], targets: Targets) {
     this.world = world;
     this.regions = regions;
-    const weather = { loss: 0, duplication: 0, delayMs: world.pick([1, 10, 40]), jitterMs: world.pick([0, 5]) };
-    this.network = new Network(world, regions, weather);
+    const networkConditions = {
+      loss: 0,
+      duplication: 0,
+      delayMs: world.pick([1, 10, 40]),
+      jitterMs: world.pick([0, 5]),
+    };
+    this.network = new Network(world, regions, networkConditions);
     this.sites = regions.map((name) => this.#build(name, targets));
   }
 
@@ -71,7 +76,7 @@ export class Deployment {
       name,
       process,
       acceptor: new AcceptorNode(world, name, 0, ignore),
-      replica: new ReplicaNode(world, name, { ...fairWeather, regions }, wires, tuning, ignore),
+      replica: new ReplicaNode(world, name, { ...faultFree, regions }, wires, tuning, ignore),
       gateway: isolate(),
       checkers: [own, ...covered.map((standbyFor) => ({ ...own, standbyFor }))].map(
         (address) => new CheckerNode(address, { world, isolate: isolate(), targets, contextOf }),
@@ -175,9 +180,9 @@ export class Deployment {
         if (!process.up) return resolve(null);
         return gateway.serve(
           async (context) => work(this.#withCheckers(region, context)),
-          (heard) => {
+          (received) => {
             this.world.stir();
-            resolve(heard?.type === "answer" ? heard.answer : null);
+            resolve(received?.type === "answer" ? received.answer : null);
           },
         );
       });

@@ -9,7 +9,7 @@ import type { Setup } from "./registrations.ts";
 import type { Span, Truth } from "./truth.ts";
 
 /** After this time without an answer a request is also sent to the next region. */
-const patienceMs = 1_500;
+const timeLimitMs = 1_500;
 /** A write with an unknown outcome may be applied for this long (X2). */
 const commandLifeMs = 16_000;
 
@@ -53,7 +53,7 @@ export class Instance {
     if (setup.check !== this.#setup.check) world.count("check-changed-kind");
     this.#setup = setup;
     if (works) await this.#work(true);
-    else await this.#insist(registration(setup));
+    else await this.#retryUntilDone(registration(setup));
   }
 
   /** The process hangs or dies. */
@@ -76,7 +76,7 @@ export class Instance {
     const span = this.#span;
     this.#isInMaintenance = true;
     this.#endSpan();
-    await this.#insist(maintenance(this.#setup));
+    await this.#retryUntilDone(maintenance(this.#setup));
     world.count("instance-maintenance", this.#setup.address);
     if (span !== null) span.maintainedAt = world.now;
   }
@@ -90,8 +90,8 @@ export class Instance {
     const setup = this.#setup;
     this.#state = "answers";
     this.#span = this.#isInMaintenance ? null : this.#truth.begin(setup);
-    if (registers) await this.#insist(registration(setup));
-    if (setup.check === "ttl") await this.#insist(heartbeat(setup));
+    if (registers) await this.#retryUntilDone(registration(setup));
+    if (setup.check === "ttl") await this.#retryUntilDone(heartbeat(setup));
     if (this.#span !== null) this.#span.acknowledgedAt = this.#deployment.world.now;
     if (setup.renews) this.#repeat(registration(setup), this.#run);
     if (setup.check === "ttl") this.#repeat(heartbeat(setup), this.#run);
@@ -105,7 +105,7 @@ export class Instance {
     });
   }
 
-  async #insist(call: Call): Promise<void> {
+  async #retryUntilDone(call: Call): Promise<void> {
     while (!(await this.#send(call, this.#run))) await this.#deployment.sleep(1_000);
   }
 
@@ -119,9 +119,9 @@ export class Instance {
       if (run !== this.#run || sent.isAcknowledged) break;
       const attempt = this.#attempt(region, call).then((isDone) => (sent.isAcknowledged ||= isDone));
       attempts.push(attempt);
-      await Promise.race([attempt, this.#deployment.sleep(patienceMs)]);
+      await Promise.race([attempt, this.#deployment.sleep(timeLimitMs)]);
     }
-    if (!sent.isAcknowledged) await Promise.race([Promise.all(attempts), this.#deployment.sleep(patienceMs)]);
+    if (!sent.isAcknowledged) await Promise.race([Promise.all(attempts), this.#deployment.sleep(timeLimitMs)]);
     return sent.isAcknowledged;
   }
 

@@ -66,7 +66,7 @@ const wrongClock: Begin = ({ acceptor, replica, gateway, checkers }, { world }) 
 /** The other regions refuse the messages of this one (W1). */
 const nextVersion: Begin = ({ acceptor, replica }) => {
   const set = (next: boolean): void => {
-    for (const { dialect } of [acceptor, replica]) dialect.next = next;
+    for (const { wireVersion } of [acceptor, replica]) wireVersion.next = next;
   };
   set(true);
   return () => set(false);

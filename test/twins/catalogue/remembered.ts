@@ -3,7 +3,7 @@ import type { Twin } from "../twin.ts";
 
 const area = "remembered";
 const file = "src/store/keys.ts";
-const unit = "test/unit/store/remembered-keys.test.ts";
+const unit = "test/unit/store/key-cache.test.ts";
 
 export const remembered: readonly Twin[] = [
   {

@@ -21,7 +21,7 @@ const passing: Result = { status: "passing", output: "up" };
 const failing: Result = { status: "critical", output: "down" };
 type Sent = Report & Pick<Check, "version">;
 
-class Scene {
+class Fixture {
   checks: readonly Check[];
   isDown = false;
   result = (): Result => passing;
@@ -57,45 +57,45 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 it("renews all checks with one request, reports a change at once, and ends when it is closed", async () => {
-  const scene = new Scene(web, { ...web, id: "ready" });
-  expect((await scene.during(59.5)).map((one) => one.length)).toEqual(Array(10).fill(2));
-  await scene.during(1);
-  scene.result = () => failing;
-  expect(await scene.during(1)).toMatchObject([[failing, failing]]);
-  scene.transport.lifetime.close("stopped");
-  await scene.ended;
-  expect(await scene.during(60)).toEqual([]);
+  const fixture = new Fixture(web, { ...web, id: "ready" });
+  expect((await fixture.during(59.5)).map((one) => one.length)).toEqual(Array(10).fill(2));
+  await fixture.during(1);
+  fixture.result = () => failing;
+  expect(await fixture.during(1)).toMatchObject([[failing, failing]]);
+  fixture.transport.lifetime.close("stopped");
+  await fixture.ended;
+  expect(await fixture.during(60)).toEqual([]);
 });
 
 it("waits for a Synod that is down, and then reports only the newest result", async () => {
-  const scene = new Scene(web);
-  scene.isDown = true;
-  await scene.during(60);
-  scene.isDown = false;
-  expect(await scene.during(4)).toMatchObject([[passing]]);
-  scene.isDown = true;
-  await scene.during(60);
-  scene.result = () => failing;
-  await scene.during(2);
-  scene.isDown = false;
-  expect((await scene.during(3))[0]).toMatchObject([failing]);
+  const fixture = new Fixture(web);
+  fixture.isDown = true;
+  await fixture.during(60);
+  fixture.isDown = false;
+  expect(await fixture.during(4)).toMatchObject([[passing]]);
+  fixture.isDown = true;
+  await fixture.during(60);
+  fixture.result = () => failing;
+  await fixture.during(2);
+  fixture.isDown = false;
+  expect((await fixture.during(3))[0]).toMatchObject([failing]);
 });
 
 it("reads the list again when a result is outdated", async () => {
-  const scene = new Scene(web);
-  await scene.during(1);
-  scene.checks = [{ ...web, version: "2" }];
-  expect((await scene.during(10)).at(-1)).toMatchObject([{ version: "2" }]);
+  const fixture = new Fixture(web);
+  await fixture.during(1);
+  fixture.checks = [{ ...web, version: "2" }];
+  expect((await fixture.during(10)).at(-1)).toMatchObject([{ version: "2" }]);
 });
 
 it("[S7] repeats a run during which the machine slept", async () => {
-  const scene = new Scene(web);
-  scene.result = () => {
+  const fixture = new Fixture(web);
+  fixture.result = () => {
     vi.setSystemTime(Date.now() + 60_000);
-    scene.result = () => passing;
+    fixture.result = () => passing;
     return failing;
   };
-  expect(await scene.during(2)).toMatchObject([[passing]]);
+  expect(await fixture.during(2)).toMatchObject([[passing]]);
 });
 
 function reportsOf(check: Check, runs: readonly (readonly [number, Result])[]): readonly (Report | null)[] {

@@ -24,13 +24,13 @@ function bridgeOf(ask: AskUpstream, datagramBytes = 65_535) {
   return { bridge: new Bridge({ ask, now: () => time.now, datagramBytes }), time };
 }
 
-interface Asked {
+interface QueryOptions {
   readonly id?: number;
   readonly name?: string;
   readonly udp?: number;
   readonly dnssecOk?: boolean;
 }
-const questionOf = ({ id = 7, name = "web.service.synod", udp, dnssecOk = false }: Asked = {}) =>
+const questionOf = ({ id = 7, name = "web.service.synod", udp, dnssecOk = false }: QueryOptions = {}) =>
   packet.encode({
     type: "query",
     id,

@@ -53,8 +53,8 @@ describe("the hybrid logical clock", () => {
           const sent = clocks[from]?.now();
           if (sent === undefined) continue;
           follows(from, sent);
-          const heard = clocks[to]?.update(sent);
-          if (heard !== undefined && !("refusal" in heard)) follows(to, heard, sent);
+          const received = clocks[to]?.update(sent);
+          if (received !== undefined && !("refusal" in received)) follows(to, received, sent);
         }
       }),
     );

@@ -1,6 +1,6 @@
 /** The pusher of a replica on a real store, in virtual time. `test/runtime/push.test.ts` has its HTTP requests. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Said } from "../../../src/store/jobs/commands.ts";
+import type { AttemptUpdate } from "../../../src/store/jobs/commands.ts";
 import type { QueueSettings } from "../../../src/store/jobs/record.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { seededRandom } from "../../../src/support/random.ts";
@@ -21,7 +21,7 @@ function pushed(settings: Partial<QueueSettings> = {}): Jobs {
 
 /** A replica with its pusher. `faults` says what happens to its next writes. */
 function replicaOf(jobs: Jobs, follows = false) {
-  const open: { readonly job: string; readonly answer: (said: Said) => void }[] = [];
+  const open: { readonly job: string; readonly answer: (said: AttemptUpdate) => void }[] = [];
   const faults = { lostAnswers: 0, isCutOff: false };
   const unknown = { type: "failed", failure: "no-quorum", outcome: "unknown", detail: "" } as const;
   const pusher: Pusher = new Pusher({

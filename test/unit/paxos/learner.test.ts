@@ -11,8 +11,8 @@ import { high, low, members, vote } from "./builders.ts";
 /** Gives these votes to a new learner. @returns what it learned from each. */
 function learned(votes: readonly (readonly [acceptor: string, vote: Vote])[]): readonly (Chosen | null)[] {
   let tallies: Tallies = new Map();
-  return votes.map(([acceptor, heard]) => {
-    const counted = countVote(tallies, members, acceptor, heard);
+  return votes.map(([acceptor, received]) => {
+    const counted = countVote(tallies, members, acceptor, received);
     tallies = counted.tallies;
     return counted.chosen;
   });

@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 
 describe("an instance that is critical for too long", () => {
-  const mortal: Http = { ...front, deregisterAfterMs: 60_000 };
+  const expiring: Http = { ...front, deregisterAfterMs: 60_000 };
 
   /** Advances time with this check listed. @returns the time until the removal, or null. */
   function dies(place: () => LocatedCheck, result: CheckState, atMost: number, sleeps = true): number | null {
@@ -28,24 +28,24 @@ describe("an instance that is critical for too long", () => {
   }
 
   it.each([true, false])("is removed then and not before (it sleeps between: %s)", (sleeps) => {
-    shell.begin(placed(mortal, critical));
+    shell.begin(placed(expiring, critical));
     shell.answer(critical);
-    const after = dies(() => placed(mortal, critical), critical, 300_000, sleeps);
+    const after = dies(() => placed(expiring, critical), critical, 300_000, sleeps);
     expect(after).toBeGreaterThanOrEqual(60_000);
     expect(after).toBeLessThanOrEqual(70_000);
     expect(shell.dead).toMatchObject([{ of: { service: "web", instance: "web-1" } }]);
   });
 
   it("[S7] stays if it was unchecked for longer than that and has recovered", () => {
-    shell.begin(placed(mortal, critical));
-    expect(dies(() => placed(mortal, critical), critical, 50_000)).toBeNull();
+    shell.begin(placed(expiring, critical));
+    expect(dies(() => placed(expiring, critical), critical, 50_000)).toBeNull();
     shell.sleep();
     shell.now += 3_600_000;
-    expect(dies(() => placed(mortal, critical), passing, 50_000)).toBeNull();
+    expect(dies(() => placed(expiring, critical), passing, 50_000)).toBeNull();
   });
 
   it.each([
-    ["http", mortal],
+    ["http", expiring],
     ["plain", { ...checks[4], deregisterAfterMs: 60_000 }],
   ] as const)("[S7] is removed after that time, not counting the time without checks (%s)", (_, definition) => {
     const place = () => placed(definition, critical);
@@ -59,9 +59,9 @@ describe("an instance that is critical for too long", () => {
   });
 
   it("[S7] stays while its recovery cannot be written", () => {
-    shell.begin(placed(mortal, critical));
+    shell.begin(placed(expiring, critical));
     for (const from = shell.now; shell.now < from + 300_000;) {
-      if (shell.ring().list !== null) shell.list(placed(mortal, critical));
+      if (shell.ring().list !== null) shell.list(placed(expiring, critical));
       for (const { name } of shell.answer(passing))
         shell.step({ type: "written", name, state: passing, revision: null });
       expect(shell.dead).toEqual([]);
@@ -89,7 +89,7 @@ describe("an instance that is critical for too long", () => {
       };
       const place = () => {
         modified += 1;
-        return placed(mortal, { ...failure }, { modified });
+        return placed(expiring, { ...failure }, { modified });
       };
       shell.begin(place());
       shell.answer(failure);
@@ -100,28 +100,28 @@ describe("an instance that is critical for too long", () => {
   );
 
   it("stays if it recovered in between", () => {
-    shell.begin(placed(mortal, critical));
-    expect(dies(() => placed(mortal, critical), critical, 50_000)).toBeNull();
-    if (shell.ring().list !== null) shell.list(placed(mortal, passing));
+    shell.begin(placed(expiring, critical));
+    expect(dies(() => placed(expiring, critical), critical, 50_000)).toBeNull();
+    if (shell.ring().list !== null) shell.list(placed(expiring, passing));
     expect(shell.kept.size).toBe(0);
-    expect(dies(() => placed(mortal, critical), critical, 50_000)).toBeNull();
+    expect(dies(() => placed(expiring, critical), critical, 50_000)).toBeNull();
   });
 
   it("gets the whole time again if it registered again between two polls", () => {
-    shell.begin(placed(mortal, critical));
-    expect(dies(() => placed(mortal, critical), critical, 50_000)).toBeNull();
-    const anew = () => placed(mortal, critical, { created: 40, modified: 40 });
+    shell.begin(placed(expiring, critical));
+    expect(dies(() => placed(expiring, critical), critical, 50_000)).toBeNull();
+    const anew = () => placed(expiring, critical, { created: 40, modified: 40 });
     expect(dies(anew, critical, 50_000)).toBeNull();
     expect(dies(anew, critical, 30_000)).not.toBeNull();
   });
 
   it("is tried again when it could not be removed, not at once", () => {
-    shell.begin(placed(mortal, critical));
-    expect(dies(() => placed(mortal, critical), critical, 300_000, false)).not.toBeNull();
+    shell.begin(placed(expiring, critical));
+    expect(dies(() => placed(expiring, critical), critical, 300_000, false)).not.toBeNull();
     const name = shell.dead[0]?.name ?? "";
     const failedAt = shell.now;
     shell.step({ type: "removed", name, done: false });
-    expect(dies(() => placed(mortal, critical), critical, 300_000, false)).not.toBeNull();
+    expect(dies(() => placed(expiring, critical), critical, 300_000, false)).not.toBeNull();
     expect(shell.now - failedAt).toBeGreaterThanOrEqual(limits.checkAgainMs - 50);
     shell.step({ type: "removed", name, done: true });
     expect(shell.kept.size).toBe(0);
@@ -149,7 +149,7 @@ describe("an instance that is critical for too long", () => {
   });
 
   it("is never removed for a node's check, or for a ttl check, which has a lease", () => {
-    const ofNode = { ...placed(mortal, critical), service: null, instance: null, region: null };
+    const ofNode = { ...placed(expiring, critical), service: null, instance: null, region: null };
     const beat: CheckDefinition = { ...checks[0], deregisterAfterMs: 60_000 };
     shell.begin(ofNode, placed(beat, critical));
     expect(dies(() => ofNode, critical, 300_000)).toBeNull();

@@ -49,11 +49,11 @@ describe("keys", () => {
   const place = placeOf("Web", "i-1", nodeOf("Host"));
 
   test("encode names in any alphabet", () => {
-    const abroad = placeOf("größe", "日本/1", nodeOf("host"));
+    const nonAscii = placeOf("größe", "日本/1", nodeOf("host"));
     const check = checkOf("prüfung");
-    expect(keys.serviceKeyOf(keys.stateKey(abroad, check))).toEqual({ type: "state", place: abroad, check });
-    expect(keys.indexedCheck(keys.checkIndexKey(abroad.node, check))).toBe(check);
-    expect(keys.nodeCheckOf(keys.nodeCheckKey(abroad.node, check))).toEqual({ node: "host", check });
+    expect(keys.serviceKeyOf(keys.stateKey(nonAscii, check))).toEqual({ type: "state", place: nonAscii, check });
+    expect(keys.indexedCheck(keys.checkIndexKey(nonAscii.node, check))).toBe(check);
+    expect(keys.nodeCheckOf(keys.nodeCheckKey(nonAscii.node, check))).toEqual({ node: "host", check });
   });
 
   test("name their place, and nothing else does", () => {

@@ -52,6 +52,6 @@ it("waits twice the usual latency of the slowest acceptor, plus a margin", () =>
   acceptorLatency.answered("wnam", 100);
   acceptorLatency.answered("wnam", 200);
   acceptorLatency.answered("enam", 3);
-  expect(acceptorLatency.patienceMs(["enam"])).toBe(limits.nearestPatienceMs + 6);
-  expect(acceptorLatency.patienceMs(["wnam", "enam"])).toBe(limits.nearestPatienceMs + 250);
+  expect(acceptorLatency.hedgeDelayMs(["enam"])).toBe(limits.nearestTimeoutMs + 6);
+  expect(acceptorLatency.hedgeDelayMs(["wnam", "enam"])).toBe(limits.nearestTimeoutMs + 250);
 });

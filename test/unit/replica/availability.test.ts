@@ -27,7 +27,7 @@ function replicaWith(instances: number) {
     const asks = availability.drive(times, null);
     availability.drive(times, now);
     // A replica that has only learned from peers needs a second to find the acceptors.
-    for (const region of silent) availability.heard(region, false, now + 1_000);
+    for (const region of silent) availability.observe(region, false, now + 1_000);
     const expiry = new Expiry(guard, availability);
     const due = driver.store.dueLeases(now, 500);
     const commands = due.flatMap((lease) => expiry.commandsFor(lease, now, driver.store, random));

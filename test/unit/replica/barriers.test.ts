@@ -126,7 +126,7 @@ describe("a read barrier", () => {
     barriers.join("second");
     const step = start(20);
     expect(asked(step)).toEqual(["wnam", "weur"]);
-    const late = 20 + limits.nearestPatienceMs + 60;
+    const late = 20 + limits.nearestTimeoutMs + 60;
     expect(step.effects(null).wakeAt).toBe(late);
     expect(asked(others(late - 1))).toEqual([]);
     expect(asked(others(late))).toEqual(["enam"]);

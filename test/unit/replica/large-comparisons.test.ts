@@ -5,26 +5,26 @@ import { limits } from "../../../src/support/limits.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { prefixRange } from "../../../src/store/transaction.ts";
 import { Driver, key, put, txn } from "../store/driver.ts";
-import { Bench, members, write } from "./bench.ts";
+import { ReplicaHarness, members, write } from "./harness.ts";
 
 it("a transaction may compare the values of a range only up to a number of bytes", () => {
-  const bench = new Bench(undefined, members);
+  const harness = new ReplicaHarness(undefined, members);
   const source = new Driver();
   const value = "x".repeat(limits.valueBytes);
   const most = limits.comparedBytes / limits.valueBytes;
   for (let count = 0; count < most; count += 1) {
     const name = `${count % 2 === 0 ? "even" : "odd"}-${count}`;
-    bench.learn(source.batch([source.command(put(name, value))]));
+    harness.learn(source.batch([source.command(put(name, value))]));
   }
   const compare = (handle: number, prefix: string): void => {
     const operand = { type: "value", value: utf8(value) } as const;
     const compares = [{ range: prefixRange(key(prefix)), result: "equal", operand }] as const;
     const operation = txn({ compares, success: [], failure: [] });
-    bench.ask(handle, { ...write, id: requestId(`t${handle}`), operation });
+    harness.ask(handle, { ...write, id: requestId(`t${handle}`), operation });
   };
   compare(1, "even");
-  expect(bench.answer(1)).toBeNull();
+  expect(harness.answer(1)).toBeNull();
   // The keys themselves count, too.
   compare(2, "");
-  expect(bench.answer(2)).toMatchObject({ type: "failed", failure: "too-large", outcome: "not-applied" });
+  expect(harness.answer(2)).toMatchObject({ type: "failed", failure: "too-large", outcome: "not-applied" });
 }, 60_000);

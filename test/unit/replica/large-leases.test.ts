@@ -4,7 +4,7 @@ import { leaseId, requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { Command } from "../../../src/store/command.ts";
 import { Driver, enqueue, expire, grant, key, put, renew, revoke } from "../store/driver.ts";
-import { Bench, members, write } from "./bench.ts";
+import { ReplicaHarness, members, write } from "./harness.ts";
 
 const atMost = limits.expiredKeysPerBatch;
 const tied = (from: number, count: number) =>
@@ -22,15 +22,15 @@ function* largeLease(source: Driver): Generator<string> {
 describe("a lease with very many keys", () => {
   it("[E5] is revoked in parts if all replicas support that", () => {
     const revoked = (knows: number): string => {
-      const bench = new Bench(undefined, members);
-      bench.learn(...largeLease(new Driver()));
+      const harness = new ReplicaHarness(undefined, members);
+      harness.learn(...largeLease(new Driver()));
       for (const from of ["enam", "weur"]) {
-        const request = { type: "digest", applied: bench.store.appliedSlot, knows } as const;
-        bench.step({ type: "peer", handle: 0, from, request });
+        const request = { type: "digest", applied: harness.store.appliedSlot, knows } as const;
+        harness.step({ type: "peer", handle: 0, from, request });
       }
-      bench.ask(1, { ...write, id: requestId("r"), operation: revoke("L") });
-      bench.acceptorsHaveNothing();
-      const forwarded = bench.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
+      harness.ask(1, { ...write, id: requestId("r"), operation: revoke("L") });
+      harness.acceptorsHaveNothing();
+      const forwarded = harness.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
       return forwarded.join();
     };
     expect(revoked(2)).toContain(`["r","L",${atMost}]`);

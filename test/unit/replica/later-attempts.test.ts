@@ -6,7 +6,7 @@ import type { WriteRequest } from "../../../src/replica/messages.ts";
 import { decodeCommand } from "../../../src/store/command-codec.ts";
 import type { Command } from "../../../src/store/command.ts";
 import { Driver, enqueue, startTime } from "../store/driver.ts";
-import { Bench, members } from "./bench.ts";
+import { ReplicaHarness, members } from "./harness.ts";
 
 const operation = enqueue("l", "mine");
 const attempt = (number: number): WriteRequest => ({
@@ -18,26 +18,26 @@ const attempt = (number: number): WriteRequest => ({
 });
 
 /** A replica that has applied the refusal of the first attempt. */
-function refused(): Bench {
+function refused(): ReplicaHarness {
   const source = new Driver();
   const places = Array.from({ length: limits.queuePlaces }, (_, n) => source.command(enqueue("l", `lease-${n}`)));
   const { type: _, ...named } = attempt(1);
-  const bench = new Bench(undefined, members);
-  bench.now = startTime;
-  bench.learn(source.batch(places), source.batch([source.command(operation, named)]));
-  return bench;
+  const harness = new ReplicaHarness(undefined, members);
+  harness.now = startTime;
+  harness.learn(source.batch(places), source.batch([source.command(operation, named)]));
+  return harness;
 }
 
-function know(bench: Bench, knows: number): void {
+function know(harness: ReplicaHarness, knows: number): void {
   for (const region of ["enam", "weur"]) {
-    bench.step({ type: "peer", handle: 0, from: region, request: { type: "digest", applied: slot(0), knows } });
+    harness.step({ type: "peer", handle: 0, from: region, request: { type: "digest", applied: slot(0), knows } });
   }
 }
 
 /** The commands that the replica sends to the leader or to the acceptors. */
-function passedOn(bench: Bench): readonly Command[] {
-  bench.acceptorsHaveNothing();
-  const forwarded = bench.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
+function passedOn(harness: ReplicaHarness): readonly Command[] {
+  harness.acceptorsHaveNothing();
+  const forwarded = harness.sent.flatMap(({ message }) => (message.type === "forward" ? message.commands : []));
   return forwarded.map((text) => {
     const command = decodeCommand(text);
     if ("type" in command) throw new Error(command.type);
@@ -47,37 +47,37 @@ function passedOn(bench: Bench): readonly Command[] {
 
 describe("a replica with a stored temporary rejection", () => {
   it("[X6] proposes a later attempt to the log again", () => {
-    const bench = refused();
-    know(bench, 2);
-    bench.ask(1, attempt(2));
-    expect(bench.answer(1)).toBeNull();
-    expect(passedOn(bench)).toMatchObject([{ id: "key/k", again: true }]);
+    const harness = refused();
+    know(harness, 2);
+    harness.ask(1, attempt(2));
+    expect(harness.answer(1)).toBeNull();
+    expect(passedOn(harness)).toMatchObject([{ id: "key/k", again: true }]);
   });
 
   it("[U1] answers a copy of the refused attempt itself", () => {
-    const bench = refused();
-    know(bench, 2);
-    bench.ask(1, attempt(1));
-    expect(bench.answer(1)).toMatchObject({ type: "outcome", outcome: { type: "refused", why: "queue-full" } });
+    const harness = refused();
+    know(harness, 2);
+    harness.ask(1, attempt(1));
+    expect(harness.answer(1)).toMatchObject({ type: "outcome", outcome: { type: "refused", why: "queue-full" } });
   });
 
   it("[L10] proposes a later attempt in the old form while another replica is older", () => {
-    const bench = refused();
-    know(bench, 1);
-    bench.ask(1, attempt(2));
+    const harness = refused();
+    know(harness, 1);
+    harness.ask(1, attempt(2));
     // If this replica answered `not-applied` itself, the attempt could still be applied through another replica.
-    expect(bench.answer(1)).toBeNull();
-    const [command] = passedOn(bench);
+    expect(harness.answer(1)).toBeNull();
+    const [command] = passedOn(harness);
     expect(command).toMatchObject({ id: "key/k" });
     expect(command).not.toHaveProperty("again");
   });
 
   it("[U1] keeps two attempts apart that wait at the same time", () => {
-    const bench = new Bench(undefined, members);
-    bench.now = startTime;
-    bench.learn(new Driver().batch([]));
-    bench.ask(1, attempt(1));
-    bench.ask(2, attempt(2));
-    expect(passedOn(bench)).toHaveLength(2);
+    const harness = new ReplicaHarness(undefined, members);
+    harness.now = startTime;
+    harness.learn(new Driver().batch([]));
+    harness.ask(1, attempt(1));
+    harness.ask(2, attempt(2));
+    expect(passedOn(harness)).toHaveLength(2);
   });
 });

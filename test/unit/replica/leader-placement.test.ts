@@ -4,22 +4,22 @@ import { instant, requestId } from "../../../src/support/brand.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { LeaderPlacement } from "../../../src/replica/leader-placement.ts";
 import type { PlacementRule } from "../../../src/replica/leader-placement.ts";
-import { Bench, members, write } from "./bench.ts";
+import { ReplicaHarness, members, write } from "./harness.ts";
 
 const rule: PlacementRule = { windowMs: 1_000, commands: 20, share: 0.75, restMs: 3_000 };
 const began = 1_800_000_000_000;
 
 it("a leader counts direct writes by their gateway's region, and tells that region to take over", () => {
-  const bench = new Bench(seededRandom(1), members, { windowMs: 100, commands: 10, share: 0.9, restMs: 0 });
-  bench.ask(1, write);
-  bench.acceptorsHaveNothing();
-  bench.acceptorsPromise();
-  expect(["enam", "weur"].map((region) => bench.replica.leaderFor(region))).toEqual(["wnam", "wnam"]);
+  const harness = new ReplicaHarness(seededRandom(1), members, { windowMs: 100, commands: 10, share: 0.9, restMs: 0 });
+  harness.ask(1, write);
+  harness.acceptorsHaveNothing();
+  harness.acceptorsPromise();
+  expect(["enam", "weur"].map((region) => harness.replica.leaderFor(region))).toEqual(["wnam", "wnam"]);
   for (let handle = 2; handle < 22; handle += 1) {
-    if (handle === 21) bench.now += 100;
-    bench.step({ type: "client", handle, request: { ...write, id: requestId(`w${handle}`) }, from: "enam" });
+    if (handle === 21) harness.now += 100;
+    harness.step({ type: "client", handle, request: { ...write, id: requestId(`w${handle}`) }, from: "enam" });
   }
-  expect(["enam", "weur"].map((region) => bench.replica.leaderFor(region))).toEqual(["enam", "wnam"]);
+  expect(["enam", "weur"].map((region) => harness.replica.leaderFor(region))).toEqual(["enam", "wnam"]);
 });
 
 let placement: LeaderPlacement;

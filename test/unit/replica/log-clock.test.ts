@@ -13,7 +13,7 @@ beforeEach(() => {
 
 /** An acceptor with the clock error `offMs` answers after 40 ms. `at` is this machine's time. */
 const hear = (region: string, offMs: number, at = now, truth = at): void =>
-  clock.heard(region, truth - 20 + offMs, { sentAt: instant(at - 40), now: instant(at), clock: instant(at) });
+  clock.observe(region, truth - 20 + offMs, { sentAt: instant(at - 40), now: instant(at), clock: instant(at) });
 
 describe("stamps", () => {
   it("[T4] are this machine's time, where a majority of the acceptors' clocks agrees with it", () => {
@@ -58,7 +58,7 @@ describe("a time counts as past", () => {
 describe("an acceptor that does not report its clock", () => {
   it("[W1] is assumed to have the local time, or its previous offset", () => {
     const silent = (region: string, at: number): void =>
-      clock.heard(region, null, { sentAt: instant(at), now: instant(at), clock: instant(at - 7) });
+      clock.observe(region, null, { sentAt: instant(at), now: instant(at), clock: instant(at - 7) });
     silent("a", now);
     silent("b", now);
     expect(clock.passed).toBe(now - 7);

@@ -25,7 +25,7 @@ import { readArchive, unpack } from "../../released/archive.ts";
 import { NodeSql } from "../../support/node-sql.ts";
 import { checkOf, checks, placeOf, recordOf } from "../registry/examples.ts";
 import { Driver } from "../store/driver.ts";
-import { Bench, members } from "./bench.ts";
+import { ReplicaHarness, members } from "./harness.ts";
 
 const archive = readArchive("0.1.0", "stale-registry");
 const random = seededRandom(1);
@@ -171,8 +171,8 @@ it("sets no timer without a majority, and proposes again when the log moves", ()
 });
 
 it("[S12] is proposed by a replica without a client", () => {
-  const [bench, driver] = [new Bench(random, members), new Driver()];
-  bench.learn(driver.batch([driver.command(orphan("gone"))]));
-  bench.acceptorsHaveNothing();
-  expect(JSON.stringify(bench.sent)).toContain("repair/");
+  const [harness, driver] = [new ReplicaHarness(random, members), new Driver()];
+  harness.learn(driver.batch([driver.command(orphan("gone"))]));
+  harness.acceptorsHaveNothing();
+  expect(JSON.stringify(harness.sent)).toContain("repair/");
 });

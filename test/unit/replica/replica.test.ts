@@ -6,58 +6,58 @@ import { seededRandom } from "../../../src/support/random.ts";
 import type { Random } from "../../../src/support/random.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import type { ClientRequest } from "../../../src/replica/messages.ts";
-import { Bench, members, read, regions, write } from "./bench.ts";
+import { ReplicaHarness, members, read, regions, write } from "./harness.ts";
 
 describe("a replica of an unfounded namespace", () => {
   it("[F6] answers a read as empty once all were heard and a majority knows of no set, and writes nothing", () => {
-    const bench = new Bench();
-    bench.ask(1, read);
-    bench.identify("wnam", { type: "empty" });
-    bench.identify("enam", { type: "empty" });
-    expect(bench.answered).toEqual([]);
-    bench.identify("weur", null);
-    expect(bench.replies).toMatchObject([
+    const harness = new ReplicaHarness();
+    harness.ask(1, read);
+    harness.identify("wnam", { type: "empty" });
+    harness.identify("enam", { type: "empty" });
+    expect(harness.answered).toEqual([]);
+    harness.identify("weur", null);
+    expect(harness.replies).toMatchObject([
       { handle: 1, body: { type: "result", result: { type: "entry", entry: null } } },
     ]);
-    expect(bench.sql.tables).toEqual([]);
+    expect(harness.sql.tables).toEqual([]);
   });
 
   it("[R2] [F6] a read that arrives after the lookup was sent does not use its answer", () => {
-    const bench = new Bench();
-    bench.ask(1, read);
-    bench.identify("wnam", { type: "empty" });
-    bench.identify("enam", { type: "empty" });
-    bench.ask(2, read);
-    bench.identify("weur", { type: "empty" });
-    expect(bench.answered).toEqual([1]);
-    expect(bench.sent.filter((s) => s.to.region === "weur")).toHaveLength(2);
+    const harness = new ReplicaHarness();
+    harness.ask(1, read);
+    harness.identify("wnam", { type: "empty" });
+    harness.identify("enam", { type: "empty" });
+    harness.ask(2, read);
+    harness.identify("weur", { type: "empty" });
+    expect(harness.answered).toEqual([1]);
+    expect(harness.sent.filter((s) => s.to.region === "weur")).toHaveLength(2);
   });
 
   it("[F6] fails a read if no acceptor is reachable, instead of returning an empty result", () => {
-    const bench = new Bench();
-    bench.ask(1, read);
-    for (const region of regions) bench.identify(region, null);
-    expect(bench.replies).toMatchObject([{ handle: 1, body: { type: "failed", failure: "no-quorum" } }]);
+    const harness = new ReplicaHarness();
+    harness.ask(1, read);
+    for (const region of regions) harness.identify(region, null);
+    expect(harness.replies).toMatchObject([{ handle: 1, body: { type: "failed", failure: "no-quorum" } }]);
   });
 
   it("[U1] a write without all acceptors initializes nothing and returns not-applied", () => {
-    const bench = new Bench();
-    bench.ask(1, write);
-    for (const region of regions) bench.identify(region, region === "weur" ? null : { type: "empty" });
-    expect(bench.replies).toMatchObject([
+    const harness = new ReplicaHarness();
+    harness.ask(1, write);
+    for (const region of regions) harness.identify(region, region === "weur" ? null : { type: "empty" });
+    expect(harness.replies).toMatchObject([
       { handle: 1, body: { type: "failed", failure: "founding-incomplete", outcome: "not-applied" } },
     ]);
-    expect(bench.sent.filter((s) => s.message.type === "protocol")).toEqual([]);
+    expect(harness.sent.filter((s) => s.message.type === "protocol")).toEqual([]);
   });
 });
 
 describe("a replica that starts again", () => {
   /** The replica's first ballot, after a majority has reported no promise. */
   function firstBallot(random: Random): Ballot {
-    const bench = new Bench(random, members);
-    bench.ask(1, write);
-    bench.acceptorsHaveNothing();
-    for (const { message } of bench.sent)
+    const harness = new ReplicaHarness(random, members);
+    harness.ask(1, write);
+    harness.acceptorsHaveNothing();
+    for (const { message } of harness.sent)
       if (message.type === "protocol" && message.body.type === "prepare") return message.body.ballot;
     throw new Error("it does not take over");
   }
@@ -72,84 +72,84 @@ describe("a replica that starts again", () => {
 
 describe("an idle replica", () => {
   it("asks for no wake-up and no alarm", () => {
-    const bench = new Bench();
-    expect(bench.step({ type: "wake" })).toMatchObject({ send: [], wakeAt: null, alarmAt: null });
+    const harness = new ReplicaHarness();
+    expect(harness.step({ type: "wake" })).toMatchObject({ send: [], wakeAt: null, alarmAt: null });
   });
 
   it("times out an unanswered request", () => {
-    const bench = new Bench();
-    bench.ask(1, read);
-    for (let i = 0; i < 100 && bench.answered.length === 0; i += 1) {
-      bench.now += 100;
-      const open = bench.sent.splice(0);
-      for (const { call } of open) bench.step({ type: "acceptor-answer", call, reply: null });
-      bench.step({ type: "wake" });
+    const harness = new ReplicaHarness();
+    harness.ask(1, read);
+    for (let i = 0; i < 100 && harness.answered.length === 0; i += 1) {
+      harness.now += 100;
+      const open = harness.sent.splice(0);
+      for (const { call } of open) harness.step({ type: "acceptor-answer", call, reply: null });
+      harness.step({ type: "wake" });
     }
-    expect(bench.answered).toEqual([1]);
+    expect(harness.answered).toEqual([1]);
   });
 });
 
 describe("a replica that loads a snapshot", () => {
   /** A replica that is behind a peer, cannot get the missing batches, and has received the first snapshot page. */
-  function loading(): Bench {
-    const bench = new Bench();
-    bench.step({ type: "peer", handle: 1, from: "enam", request: { type: "digest", applied: slot(9), knows: 1 } });
-    bench.peerAnswers({ type: "gone", applied: slot(9) });
-    bench.peerAnswers({ type: "snapshot-page", id: "s", slot: slot(9), rows: '[["b",9,1,0,1,null]]', next: "more" });
-    return bench;
+  function loading(): ReplicaHarness {
+    const harness = new ReplicaHarness();
+    harness.step({ type: "peer", handle: 1, from: "enam", request: { type: "digest", applied: slot(9), knows: 1 } });
+    harness.peerAnswers({ type: "gone", applied: slot(9) });
+    harness.peerAnswers({ type: "snapshot-page", id: "s", slot: slot(9), rows: '[["b",9,1,0,1,null]]', next: "more" });
+    return harness;
   }
 
   it("[L7] sends readers elsewhere meanwhile", () => {
-    const bench = loading();
-    expect(bench.sent.map((s) => s.message.type)).toEqual(["catch-up", "snapshot", "snapshot"]);
-    bench.ask(2, read);
-    expect(bench.replies.at(-1)).toMatchObject({ handle: 2, body: { type: "failed", failure: "catching-up" } });
+    const harness = loading();
+    expect(harness.sent.map((s) => s.message.type)).toEqual(["catch-up", "snapshot", "snapshot"]);
+    harness.ask(2, read);
+    expect(harness.replies.at(-1)).toMatchObject({ handle: 2, body: { type: "failed", failure: "catching-up" } });
   });
 
   it("[L5] [L7] returns to its previous state if the peer stops sending pages", () => {
-    const bench = loading();
-    expect(bench.store.loading).toBe(true);
-    bench.peerAnswers(null);
-    expect([bench.store.loading, bench.store.exists, bench.sql.tables]).toEqual([false, false, ["formats"]]);
+    const harness = loading();
+    expect(harness.store.loading).toBe(true);
+    harness.peerAnswers(null);
+    expect([harness.store.loading, harness.store.exists, harness.sql.tables]).toEqual([false, false, ["formats"]]);
   });
 });
 
 describe("a replica that was away", () => {
   /** Sends a read. The acceptors report votes for `slots` slots. */
-  function asked(bench: Bench, handle: number, slots: number): void {
-    bench.ask(handle, read);
-    for (const { call, message } of bench.sent.splice(0)) {
+  function asked(harness: ReplicaHarness, handle: number, slots: number): void {
+    harness.ask(handle, read);
+    for (const { call, message } of harness.sent.splice(0)) {
       if (message.type !== "protocol" || message.body.type !== "inquire") continue;
       const extent = { floor: slot(0), highest: slot(slots), next: null };
       const body = { type: "standing", promised: null, votes: [], ...extent } as const;
-      bench.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } });
+      harness.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } });
     }
   }
-  function lacking(slots: number): Bench {
-    const bench = new Bench(undefined, members);
-    asked(bench, 1, slots);
-    return bench;
+  function lacking(slots: number): ReplicaHarness {
+    const harness = new ReplicaHarness(undefined, members);
+    asked(harness, 1, slots);
+    return harness;
   }
 
   it("sends readers elsewhere while it lacks much, and goes on fetching that", () => {
-    const bench = lacking(limits.readBehindSlots + 1);
-    expect(bench.answer(1)).toMatchObject({ type: "failed", failure: "catching-up", outcome: "not-applied" });
-    expect(bench.sent.map(({ message }) => message.type)).toContain("catch-up");
+    const harness = lacking(limits.readBehindSlots + 1);
+    expect(harness.answer(1)).toMatchObject({ type: "failed", failure: "catching-up", outcome: "not-applied" });
+    expect(harness.sent.map(({ message }) => message.type)).toContain("catch-up");
   });
 
   it("fetches it from the acceptors for the next reader, if no other replica has it", () => {
-    const bench = lacking(limits.readBehindSlots + 1);
-    const isCatchUp = ({ message }: (typeof bench.sent)[number]): boolean => message.type === "catch-up";
-    for (let asking = bench.sent.find(isCatchUp); asking !== undefined; asking = bench.sent.find(isCatchUp)) {
-      bench.sent.length = 0;
+    const harness = lacking(limits.readBehindSlots + 1);
+    const isCatchUp = ({ message }: (typeof harness.sent)[number]): boolean => message.type === "catch-up";
+    for (let asking = harness.sent.find(isCatchUp); asking !== undefined; asking = harness.sent.find(isCatchUp)) {
+      harness.sent.length = 0;
       const reply = { type: "entries", entries: [], applied: slot(0) } as const;
-      bench.step({ type: "replica-answer", call: asking.call, reply });
+      harness.step({ type: "replica-answer", call: asking.call, reply });
     }
-    asked(bench, 2, limits.readBehindSlots + 1);
-    expect(bench.answer(2)).toBeNull();
-    for (const end = bench.now + limits.readMs; bench.now < end; bench.now += 100)
-      bench.step({ type: "wake", lateMs: 0 });
-    expect(bench.sent.map(({ message }) => message.type === "protocol" && message.body.type)).toContain("prepare");
+    asked(harness, 2, limits.readBehindSlots + 1);
+    expect(harness.answer(2)).toBeNull();
+    for (const end = harness.now + limits.readMs; harness.now < end; harness.now += 100)
+      harness.step({ type: "wake", lateMs: 0 });
+    expect(harness.sent.map(({ message }) => message.type === "protocol" && message.body.type)).toContain("prepare");
   });
 
   it("lets readers wait if it is only slightly behind", () => {
@@ -159,66 +159,66 @@ describe("a replica that was away", () => {
 
 describe("a replica whose clock is set back by an hour", () => {
   it("times out a write after the usual time", () => {
-    const bench = new Bench();
-    bench.ask(1, write);
-    bench.now -= 3_600_000;
+    const harness = new ReplicaHarness();
+    harness.ask(1, write);
+    harness.now -= 3_600_000;
     let wakes = 0;
-    for (; bench.answered.length === 0 && wakes < 100; wakes += 1) {
-      bench.now += 100;
-      const { wakeAt } = bench.step({ type: "wake" });
-      expect(wakeAt ?? bench.now).toBeLessThan(bench.now + 10_000);
+    for (; harness.answered.length === 0 && wakes < 100; wakes += 1) {
+      harness.now += 100;
+      const { wakeAt } = harness.step({ type: "wake" });
+      expect(wakeAt ?? harness.now).toBeLessThan(harness.now + 10_000);
     }
     expect(wakes).toBeLessThan(50);
   });
 
   it("[R4] no longer says how old its state is (seed 100590)", () => {
-    const bench = new Bench(seededRandom(1), members);
+    const harness = new ReplicaHarness(seededRandom(1), members);
     const local: ClientRequest = { ...read, consistency: { type: "local", maxAgeMs: null } };
-    bench.ask(1, read);
-    bench.acceptorsHaveNothing();
-    bench.ask(2, local);
-    bench.now -= 3_600_000;
-    bench.ask(3, local);
-    expect(bench.replies.map(({ body }) => body)).toMatchObject([{ ageMs: 0 }, { ageMs: 0 }, { ageMs: null }]);
+    harness.ask(1, read);
+    harness.acceptorsHaveNothing();
+    harness.ask(2, local);
+    harness.now -= 3_600_000;
+    harness.ask(3, local);
+    expect(harness.replies.map(({ body }) => body)).toMatchObject([{ ageMs: 0 }, { ageMs: 0 }, { ageMs: null }]);
   });
 });
 
 describe("a leader that has applied a batch", () => {
-  const start = (): Bench => {
-    const bench = new Bench(seededRandom(1), members, undefined, { keptSlots: 0, step: 1 });
-    bench.ask(1, write);
-    bench.acceptorsHaveNothing();
-    bench.acceptorsPromise();
-    return bench;
+  const start = (): ReplicaHarness => {
+    const harness = new ReplicaHarness(seededRandom(1), members, undefined, { keptSlots: 0, step: 1 });
+    harness.ask(1, write);
+    harness.acceptorsHaveNothing();
+    harness.acceptorsPromise();
+    return harness;
   };
 
   it("[D1] reports the outcomes of writes before its own rows are written", () => {
-    const bench = start();
-    expect(bench.acceptorsVote()).toMatchObject({ reply: [{ handle: 1 }], restsOnRows: false });
+    const harness = start();
+    expect(harness.acceptorsVote()).toMatchObject({ reply: [{ handle: 1 }], restsOnRows: false });
   });
 
   it("[D1] says nothing else before that", () => {
-    const bench = start();
-    bench.acceptorsVote();
+    const harness = start();
+    harness.acceptorsVote();
     const local = { ...read, consistency: { type: "local", maxAgeMs: null } } as const;
-    expect(bench.ask(2, local)).toMatchObject({ reply: [{ handle: 2 }], restsOnRows: true });
+    expect(harness.ask(2, local)).toMatchObject({ reply: [{ handle: 2 }], restsOnRows: true });
     const digest = { type: "digest", applied: slot(1), knows: 1 } as const;
-    expect(bench.step({ type: "peer", handle: 3, from: "enam", request: digest })).toMatchObject({
+    expect(harness.step({ type: "peer", handle: 3, from: "enam", request: digest })).toMatchObject({
       reply: [{ body: { type: "progress" } }],
       restsOnRows: true,
     });
   });
 
   it("[L5] writes its rows before it lets votes go", () => {
-    const bench = start();
-    bench.acceptorsVote();
-    bench.step({
+    const harness = start();
+    harness.acceptorsVote();
+    harness.step({
       type: "peer",
       handle: 2,
       from: "enam",
       request: { type: "digest", applied: slot(1), knows: 1 },
     });
-    bench.ask(3, { ...write, id: requestId("again") });
-    expect(bench.acceptorsVote()).toMatchObject({ reply: [{ handle: 3 }], restsOnRows: true });
+    harness.ask(3, { ...write, id: requestId("again") });
+    expect(harness.acceptorsVote()).toMatchObject({ reply: [{ handle: 3 }], restsOnRows: true });
   });
 });

@@ -9,7 +9,7 @@ import { Leadership } from "../../../src/replica/leadership.ts";
 import { Log } from "../../../src/replica/log.ts";
 import { AcceptorLatency } from "../../../src/replica/acceptor-latency.ts";
 import { Calls, Step } from "../../../src/replica/step.ts";
-import { Bench, members, read, regions } from "./bench.ts";
+import { ReplicaHarness, members, read, regions } from "./harness.ts";
 
 const place = { cluster: "c", namespace: "n", region: "wnam", acceptorRegions: regions, replicaRegions: regions };
 const reached = { applied: slot(0), logTime: logTime(0), caughtUp: true, wanted: false };
@@ -93,17 +93,17 @@ it("with a near leader, commands wait for the call in flight unless there are ve
 });
 
 it("a read that waits for those who were answered is asked for after its gap at the latest", () => {
-  const bench = new Bench(seededRandom(1), members);
-  bench.ask(1, read);
-  bench.ask(2, read);
-  bench.now += 1;
-  bench.acceptorsHaveNothing();
-  expect([bench.answered, bench.sent]).toEqual([[1], []]);
-  const { wakeAt } = bench.step({ type: "wake" });
-  expect(bench.sent).toEqual([]);
-  expect(wakeAt).toBeLessThanOrEqual(bench.now + limits.barrierGapMs);
-  bench.now = wakeAt ?? 0;
-  bench.step({ type: "wake" });
-  bench.acceptorsHaveNothing();
-  expect(bench.answered).toEqual([1, 2]);
+  const harness = new ReplicaHarness(seededRandom(1), members);
+  harness.ask(1, read);
+  harness.ask(2, read);
+  harness.now += 1;
+  harness.acceptorsHaveNothing();
+  expect([harness.answered, harness.sent]).toEqual([[1], []]);
+  const { wakeAt } = harness.step({ type: "wake" });
+  expect(harness.sent).toEqual([]);
+  expect(wakeAt).toBeLessThanOrEqual(harness.now + limits.barrierGapMs);
+  harness.now = wakeAt ?? 0;
+  harness.step({ type: "wake" });
+  harness.acceptorsHaveNothing();
+  expect(harness.answered).toEqual([1, 2]);
 });

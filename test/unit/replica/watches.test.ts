@@ -13,7 +13,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { compact, Driver, loadFrom, put, remove, smallLimits, txn } from "../store/driver.ts";
 import { putStep, rangeFrom, transaction } from "../store/transactions.ts";
-import { Bench, members, read } from "./bench.ts";
+import { ReplicaHarness, members, read } from "./harness.ts";
 
 const place = (at: number, index = 0): EventPlace => ({ revision: revision(at), index });
 
@@ -42,25 +42,25 @@ function told(reply: ClientReply | null): readonly [string, EventPlace] | string
   return [shown.join(" "), result.next];
 }
 
-let bench: Bench;
+let harness: ReplicaHarness;
 /** Builds the batches that the replica learns, on a store with the same contents. */
 let source: Driver;
 
 /** Lets the replica learn one batch with these operations. */
 function chosen(...operations: readonly Operation[]): void {
-  source.now = bench.now;
+  source.now = harness.now;
   const text = source.batch(operations.map((operation) => source.command(operation)));
   source.applyText(text);
-  bench.learn(text);
+  harness.learn(text);
 }
-const answered = (handle: number) => told(bench.answer(handle));
+const answered = (handle: number) => told(harness.answer(handle));
 const passes = (ms: number) => {
-  bench.now += ms;
-  return bench.step({ type: "wake" });
+  harness.now += ms;
+  return harness.step({ type: "wake" });
 };
 
 beforeEach(() => {
-  bench = new Bench(seededRandom(1), members);
+  harness = new ReplicaHarness(seededRandom(1), members);
   source = new Driver();
 });
 
@@ -68,15 +68,15 @@ describe("a watch at a replica", () => {
   it("[N1] gets the events since its position at once", () => {
     chosen(put("a", "1"));
     chosen(put("b", "1"), put("a", "2"), remove("a"));
-    bench.ask(1, watch("a", place(1)));
+    harness.ask(1, watch("a", place(1)));
     expect(answered(1)).toEqual(["a@2 a@4 -a@5", place(6)]);
-    bench.ask(2, watch("a", place(5)));
+    harness.ask(2, watch("a", place(5)));
     expect(answered(2)).toEqual(["-a@5", place(6)]);
   });
 
   it("[N1] [N4] waits for the first batch that changes its range, and gets all its matching events", () => {
-    bench.ask(1, watch("a", place(2)));
-    bench.ask(2, watch("a", place(2), { query: { ...watch("a", place(2)).query, range: rangeFrom("b", "d") } }));
+    harness.ask(1, watch("a", place(2)));
+    harness.ask(2, watch("a", place(2), { query: { ...watch("a", place(2)).query, range: rangeFrom("b", "d") } }));
     chosen(put("x", "1"));
     chosen(put("y", "1"));
     expect([answered(1), answered(2)]).toEqual([null, null]);
@@ -89,7 +89,7 @@ describe("a watch at a replica", () => {
   it("[N1] of several ranges is woken by each, and gets a key in overlapping ranges once", () => {
     const also = [rangeFrom("c", "d"), rangeFrom("a"), rangeFrom("c1")];
     const query = { range: rangeFrom("a"), also, from: place(2), puts: true, deletes: true, previous: false };
-    bench.ask(1, watch("a", place(2), { query }));
+    harness.ask(1, watch("a", place(2), { query }));
     chosen(put("b", "1"), put("d", "1"));
     expect(answered(1)).toBeNull();
     chosen(put("b", "2"), put("c1", "1"), put("a", "1"));
@@ -97,8 +97,8 @@ describe("a watch at a replica", () => {
   });
 
   it("[N4] returns no events and its new position after a timeout", () => {
-    const { wakeAt } = bench.ask(1, watch("a", place(2), { waitMs: 500 }));
-    expect(wakeAt).toBeLessThanOrEqual(bench.now + 500);
+    const { wakeAt } = harness.ask(1, watch("a", place(2), { waitMs: 500 }));
+    expect(wakeAt).toBeLessThanOrEqual(harness.now + 500);
     chosen(put("b", "1"));
     passes(499);
     expect(answered(1)).toBeNull();
@@ -108,15 +108,15 @@ describe("a watch at a replica", () => {
 
   it("[N4] that does not want to wait is answered at once", () => {
     chosen(put("b", "1"));
-    bench.ask(1, watch("a", place(1), { waitMs: 0 }));
+    harness.ask(1, watch("a", place(1), { waitMs: 0 }));
     expect(answered(1)).toEqual(["", place(3)]);
-    bench.ask(2, watch("a", place(9), { waitMs: 0 }));
+    harness.ask(2, watch("a", place(9), { waitMs: 0 }));
     expect(answered(2)).toEqual(["", place(9)]);
   });
 
   it("[N2] is not woken by a kind of event that it excludes", () => {
     const onlyDeletes = watch("a", place(2));
-    bench.ask(1, { ...onlyDeletes, query: { ...onlyDeletes.query, puts: false } });
+    harness.ask(1, { ...onlyDeletes, query: { ...onlyDeletes.query, puts: false } });
     chosen(put("a", "1"));
     expect(answered(1)).toBeNull();
     chosen(remove("a"));
@@ -127,7 +127,7 @@ describe("a watch at a replica", () => {
     const names = Array.from({ length: 7 }, (_, n) => `k${n}`);
     const request = watch("k", place(2));
     const wide = { ...request, query: { ...request.query, range: rangeFrom("k", "l") }, maxBytes: 200 };
-    bench.ask(1, wide);
+    harness.ask(1, wide);
     chosen(
       txn(
         transaction(
@@ -143,7 +143,7 @@ describe("a watch at a replica", () => {
       parts.push(answer[0]);
       if (answer[1].revision > 2) break;
       expect(answer[1].index).toBeGreaterThan(0);
-      bench.ask(handle + 1, { ...wide, query: { ...wide.query, from: answer[1] } });
+      harness.ask(handle + 1, { ...wide, query: { ...wide.query, from: answer[1] } });
     }
     expect(parts.length).toBeGreaterThan(2);
     expect(parts.join(" ")).toBe(names.map((name) => `${name}@2`).join(" "));
@@ -151,9 +151,9 @@ describe("a watch at a replica", () => {
 
   it("[N3] resumes at another replica without duplicates", () => {
     chosen(put("a", "1"));
-    bench.ask(1, watch("a", place(1)));
+    harness.ask(1, watch("a", place(1)));
     const [, next] = answered(1) ?? [];
-    const other = new Bench(seededRandom(2), members);
+    const other = new ReplicaHarness(seededRandom(2), members);
     // This replica is behind and has not applied the events that the first one returned.
     other.ask(1, watch("a", next as EventPlace));
     const first = source.store.batchesFrom(slot(1), 1_000_000, 10);
@@ -169,15 +169,15 @@ describe("a watch at a replica", () => {
   it("[N3] from a compacted position gets the first retained revision", () => {
     for (let n = 0; n < 5; n += 1) chosen(put("a", String(n)));
     chosen(compact(4));
-    bench.ask(1, watch("a", place(3)));
+    harness.ask(1, watch("a", place(3)));
     expect(answered(1)).toBe("compacted 4");
-    bench.ask(2, watch("a", place(4)));
+    harness.ask(2, watch("a", place(4)));
     expect(answered(2)).toEqual(["a@4 a@5 a@6", place(7)]);
   });
 
   it("[N3] that waits misses nothing when history is compacted meanwhile", () => {
     chosen(put("a", "1"));
-    bench.ask(1, watch("a", place(3)));
+    harness.ask(1, watch("a", place(3)));
     for (let n = 0; n < 5; n += 1) chosen(put("b", String(n)));
     chosen(compact(7));
     expect(answered(1)).toBeNull();
@@ -187,14 +187,14 @@ describe("a watch at a replica", () => {
 
   it("scans a bounded amount and then yields", () => {
     for (let n = 0; n < 11; n += 1) chosen(...Array.from({ length: 1000 }, (_, i) => put(`b${i}`, String(n))));
-    bench.ask(1, watch("a", place(1)));
+    harness.ask(1, watch("a", place(1)));
     expect(answered(1)).toEqual(["", place(10_002)]);
-    bench.ask(2, watch("a", place(10_002), { waitMs: 0 }));
+    harness.ask(2, watch("a", place(10_002), { waitMs: 0 }));
     expect(answered(2)).toEqual(["", place(11_002)]);
   });
 
   it("is rejected if the replica has the maximum of waiting watches", () => {
-    const watches = new Watches(bench.store);
+    const watches = new Watches(harness.store);
     const step = new Step(instant(1));
     for (let handle = 1; handle <= limits.waitingWatches; handle += 1)
       watches.ask(step, handle, watch("a", place(2)), 0);
@@ -211,47 +211,48 @@ describe("a watch at a replica", () => {
 
 describe("whether a replica with watches is behind", () => {
   const inquiries = (): number =>
-    bench.sent.splice(0).filter(({ message }) => message.type === "protocol" && message.body.type === "inquire").length;
+    harness.sent.splice(0).filter(({ message }) => message.type === "protocol" && message.body.type === "inquire")
+      .length;
 
   it("is checked with the acceptors after some time without news", () => {
-    bench.ask(1, watch("a", place(2)));
+    harness.ask(1, watch("a", place(2)));
     expect(inquiries()).toBe(3);
-    bench.ask(2, read);
-    bench.acceptorsHaveNothing();
+    harness.ask(2, read);
+    harness.acceptorsHaveNothing();
     inquiries();
-    bench.now += limits.watchConfirmMs + 1;
-    bench.ask(3, watch("a", place(2)));
+    harness.now += limits.watchConfirmMs + 1;
+    harness.ask(3, watch("a", place(2)));
     expect(inquiries()).toBe(3);
   });
 
   it("is not checked after a recent confirmation, or for watches that return at once", () => {
-    bench.ask(1, read);
-    bench.acceptorsHaveNothing();
-    expect(bench.answered).toEqual([1]);
-    bench.sent.splice(0);
-    bench.ask(2, watch("a", place(2)));
+    harness.ask(1, read);
+    harness.acceptorsHaveNothing();
+    expect(harness.answered).toEqual([1]);
+    harness.sent.splice(0);
+    harness.ask(2, watch("a", place(2)));
     expect(inquiries()).toBe(0);
-    bench.now += limits.watchConfirmMs + 1;
-    bench.ask(3, watch("a", place(2), { waitMs: 0 }));
+    harness.now += limits.watchConfirmMs + 1;
+    harness.ask(3, watch("a", place(2), { waitMs: 0 }));
     expect(inquiries()).toBe(0);
   });
 
   it("[N3] waiting watches get changes learned from the acceptors' votes, even if no peer sends them", () => {
-    bench.ask(1, watch("a", place(2)));
+    harness.ask(1, watch("a", place(2)));
     const text = source.batch([source.command(put("a", "1"))]);
     const ballot = { round: 1, proposer: "enam", incarnation: "x" };
     const votes = [{ slot: slot(1), ballot, value: text }];
-    for (const { call } of bench.sent.splice(0)) {
+    for (const { call } of harness.sent.splice(0)) {
       const extent = { floor: slot(0), highest: slot(1), next: null };
       const body = { type: "standing", promised: ballot, votes, ...extent } as const;
-      bench.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } });
+      harness.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } });
     }
     expect(answered(1)).toEqual(["a@2", place(3)]);
   });
 
   it("without a majority, watches keep waiting and get the changes that peers send", () => {
-    bench.ask(1, watch("a", place(2)));
-    for (const { call } of bench.sent.splice(0)) bench.step({ type: "acceptor-answer", call, reply: null });
+    harness.ask(1, watch("a", place(2)));
+    for (const { call } of harness.sent.splice(0)) harness.step({ type: "acceptor-answer", call, reply: null });
     expect(answered(1)).toBeNull();
     chosen(put("a", "1"));
     expect(answered(1)).toEqual(["a@2", place(3)]);
@@ -260,13 +261,13 @@ describe("whether a replica with watches is behind", () => {
 
 describe("a watch at a replica that cannot answer", () => {
   it("[L7] is sent elsewhere while a snapshot is loaded, whether it comes or waits", () => {
-    bench.ask(1, watch("a", place(2)));
-    bench.step({ type: "peer", handle: 0, from: "enam", request: { type: "digest", applied: slot(9), knows: 1 } });
-    bench.peerAnswers({ type: "gone", applied: slot(9) });
-    bench.peerAnswers({ type: "snapshot-page", id: "s", slot: slot(9), rows: '[["b",9,1,0,1,null]]', next: "more" });
-    expect(bench.store.loading).toBe(true);
+    harness.ask(1, watch("a", place(2)));
+    harness.step({ type: "peer", handle: 0, from: "enam", request: { type: "digest", applied: slot(9), knows: 1 } });
+    harness.peerAnswers({ type: "gone", applied: slot(9) });
+    harness.peerAnswers({ type: "snapshot-page", id: "s", slot: slot(9), rows: '[["b",9,1,0,1,null]]', next: "more" });
+    expect(harness.store.loading).toBe(true);
     expect(answered(1)).toBe("catching-up");
-    bench.ask(2, watch("a", place(2)));
+    harness.ask(2, watch("a", place(2)));
     expect(answered(2)).toBe("catching-up");
   });
 
@@ -286,8 +287,8 @@ describe("a watch at a replica that cannot answer", () => {
   });
 
   it("[L4] fails when the replica stops before a batch that it does not understand", () => {
-    bench.ask(1, watch("a", place(2)));
-    bench.learn(encodeBatch(source.store.logTime, [], 99));
+    harness.ask(1, watch("a", place(2)));
+    harness.learn(encodeBatch(source.store.logTime, [], 99));
     expect(answered(1)).toBe("unknown-semantics");
     expect(passes(5_000).wakeAt).toBeNull();
   });

@@ -186,10 +186,10 @@ describe("a dead region", () => {
 
   it("is reached at its socket, again once it is back", async () => {
     const directory = mkdtempSync(join(tmpdir(), "synod-network-"));
-    const door = join(directory, "enam");
-    const straight = await Network.open(["wnam", "enam"], new Map(), () => door);
+    const socketPath = join(directory, "enam");
+    const straight = await Network.open(["wnam", "enam"], new Map(), () => socketPath);
     for (let life = 0; life < 2; life += 1) {
-      const region = createServer((socket) => socket.pipe(socket)).listen(door);
+      const region = createServer((socket) => socket.pipe(socket)).listen(socketPath);
       await once(region, "listening");
       const socket = open("wnam", "enam", straight);
       socket.write("ping");

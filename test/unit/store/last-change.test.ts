@@ -39,9 +39,9 @@ test("[S5] is never too early for deleted keys, even after their rows were clear
   expect([last(driver, "a", "c"), last(driver, "b"), last(driver, "a"), last(driver, "d", "b")]).toEqual([4, 4, 2, 0]);
   driver.reopen();
   expect(last(driver, "a", "c")).toBe(4);
-  const heir = loadFrom(driver);
-  expect(last(heir, "b")).toBeGreaterThanOrEqual(4);
-  expect(last(heir, "b")).toBeLessThan(driver.store.compactedRevision);
+  const successor = loadFrom(driver);
+  expect(last(successor, "b")).toBeGreaterThanOrEqual(4);
+  expect(last(successor, "b")).toBeLessThan(driver.store.compactedRevision);
 });
 
 test("[S5] is tracked separately for different name prefixes", () => {

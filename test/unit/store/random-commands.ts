@@ -11,14 +11,14 @@ import type { CommandParts } from "./driver.ts";
 import { queryOf, rangeFrom } from "./transactions.ts";
 
 /** The position of the store for which a command is generated. */
-export interface Stand {
+export interface StorePosition {
   /** The slot of the batch. Expiry commands name a slightly earlier one. */
   readonly slot: number;
   /** The approximate store revision. Compactions and guards name a slightly earlier one. */
   readonly revision: number;
 }
 
-export function randomOperation(random: Random, { slot, revision }: Stand): Operation {
+export function randomOperation(random: Random, { slot, revision }: StorePosition): Operation {
   const draw = (high: number) => integerBetween(random, 1, high);
   const name = `key${draw(5)}`;
   const lease = `lease${draw(3)}`;
@@ -55,7 +55,7 @@ export function randomOperation(random: Random, { slot, revision }: Stand): Oper
   }
 }
 
-export function randomParts(random: Random, now: number, stand: Stand): CommandParts {
+export function randomParts(random: Random, now: number, stand: StorePosition): CommandParts {
   const draw = (high: number) => integerBetween(random, 1, high);
   const deadline = now + draw(300) - 20;
   const known = { id: `id${draw(8)}`, deadline };

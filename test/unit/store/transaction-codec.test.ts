@@ -214,9 +214,9 @@ describe("limits of a transaction", () => {
     expect(readBack(deep(limits.transactionDepth + 1))).toBeNull();
     const deepest = JSON.stringify(packTransaction(deep(limits.transactionDepth)));
     // Deep enough to endanger a recursive decoder, but still accepted by `JSON.parse`.
-    const abyss = `${'[[],[["t",'.repeat(3_000)}[[],[],[]]${"]],[]]".repeat(3_000)}`;
-    expect(deepest.length).toBeLessThan(abyss.length);
-    expect(readTransaction(JSON.parse(abyss))).toBeNull();
+    const deeplyNested = `${'[[],[["t",'.repeat(3_000)}[[],[],[]]${"]],[]]".repeat(3_000)}`;
+    expect(deepest.length).toBeLessThan(deeplyNested.length);
+    expect(readTransaction(JSON.parse(deeplyNested))).toBeNull();
   });
 });
 

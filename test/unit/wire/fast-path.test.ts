@@ -33,7 +33,7 @@ const replies: readonly ClientReply[] = [
 type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 
 /** Variants of `value` with one part omitted, renamed, duplicated under another name or replaced. */
-function* spoilt(value: Json): Generator<Json> {
+function* corrupted(value: Json): Generator<Json> {
   for (const other of [null, true, -1, 0.5, "", "\u0100", [], {}]) yield other;
   if (typeof value !== "object" || value === null) return;
   const parts = Object.entries(value);
@@ -43,7 +43,7 @@ function* spoilt(value: Json): Generator<Json> {
     yield isList ? others.map(([, one]) => one) : (Object.fromEntries(others) as Json);
     if (!isList) yield { ...Object.fromEntries(others), other: part } as Json;
     if (!isList) yield { ...(value as object), other: part } as Json;
-    for (const wrong of spoilt(part)) {
+    for (const wrong of corrupted(part)) {
       yield isList
         ? parts.map(([one, kept]) => (one === name ? wrong : (kept as Json)))
         : ({ ...(value as object), [name]: wrong } as Json);
@@ -57,7 +57,7 @@ const repliesIn = (body: Json): string => envelope(JSON.stringify({ type: "batch
 describe.each(requests)("[W1] a request in a batch: $type", (request) => {
   const body = JSON.parse(encodeClientBody(request)) as Json;
 
-  it.each([...new Set([body, ...spoilt(body)].map((one) => JSON.stringify(one)))])("%s", (text) => {
+  it.each([...new Set([body, ...corrupted(body)].map((one) => JSON.stringify(one)))])("%s", (text) => {
     const alone = decodeClientRequest(envelope(text));
     const isSingle = alone.ok && (alone.body.type === "write" || alone.body.type === "read");
     // A batch of one is sent as a single request, so add a second request.
@@ -72,7 +72,7 @@ describe.each(requests)("[W1] a request in a batch: $type", (request) => {
 describe.each(replies)("[W1] a reply in a batch: $type", (reply) => {
   const body = bodyIn(encodeClientReply(reply));
 
-  it.each([...new Set([body, ...spoilt(body)].map((one) => JSON.stringify(one)))])("%s", (text) => {
+  it.each([...new Set([body, ...corrupted(body)].map((one) => JSON.stringify(one)))])("%s", (text) => {
     const alone = decodeClientReply(envelope(text));
     const together = decodeClientReply(repliesIn(JSON.parse(text) as Json));
     expect(together.ok).toBe(alone.ok);

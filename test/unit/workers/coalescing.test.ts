@@ -7,7 +7,7 @@ import { logTime, requestId, revision } from "../../../src/support/brand.ts";
 import { byteString, utf8 } from "../../../src/support/bytes.ts";
 import { askTogether } from "../../../workers/replicas/coalescing.ts";
 import { askReplicas } from "../../../workers/replicas/replicas.ts";
-import { settled, Stage } from "./stage.ts";
+import { settled, Fixture } from "./fixture.ts";
 
 const put = (name: string, bytes = 1): ClientRequest => ({
   type: "write",
@@ -38,7 +38,7 @@ function answerTo(request: ClientRequest): ClientReply {
   return { type: "failed", failure: "too-large", outcome: "not-applied", detail: "too much at once" };
 }
 
-class GatheringStage extends Stage {
+class CoalescingFixture extends Fixture {
   ask(request: ClientRequest): Promise<ClientReply | null> {
     return askTogether(this.context, "wnam", request, 100);
   }
@@ -56,159 +56,159 @@ class GatheringStage extends Stage {
 const revisionIn = (reply: ClientReply | null): number | null => (reply?.type === "outcome" ? reply.revision : null);
 
 /** Calls are known to take longer than the gap between them, and one is under way. */
-async function busy(): Promise<GatheringStage> {
-  const stage = new GatheringStage();
+async function busy(): Promise<CoalescingFixture> {
+  const fixture = new CoalescingFixture();
   for (let i = 0; i < 40; i += 1) {
-    const asked = stage.ask(put("warm"));
-    await stage.pass(limits.coalescingMs + 5);
-    await stage.answer(stage.calls.length - 1);
+    const asked = fixture.ask(put("warm"));
+    await fixture.pass(limits.coalescingMs + 5);
+    await fixture.answer(fixture.calls.length - 1);
     await asked;
   }
-  stage.calls.length = 0;
-  void stage.ask(put("a"));
+  fixture.calls.length = 0;
+  void fixture.ask(put("a"));
   await settled();
-  expect(stage.sizes).toEqual([1]);
-  return stage;
+  expect(fixture.sizes).toEqual([1]);
+  return fixture;
 }
 
 describe("requests to one replica", () => {
   it("leave at once, as long as few are under way", async () => {
-    const stage = new GatheringStage();
-    const asked = stage.ask(put("abc"));
+    const fixture = new CoalescingFixture();
+    const asked = fixture.ask(put("abc"));
     await settled();
-    await stage.answer(0);
+    await fixture.answer(0);
     expect(revisionIn(await asked)).toBe(3);
   });
 
   it("[U1] gather while one is under way, and each is told its own answer", async () => {
-    const stage = await busy();
-    const asked = ["b".repeat(3), "b".repeat(4), "b".repeat(5)].map((name) => stage.ask(put(name)));
-    await stage.pass(limits.coalescingMs - 1);
-    expect(stage.sizes).toEqual([1]);
-    await stage.pass(1);
-    expect(stage.sizes).toEqual([1, 3]);
-    await stage.answer(1);
+    const fixture = await busy();
+    const asked = ["b".repeat(3), "b".repeat(4), "b".repeat(5)].map((name) => fixture.ask(put(name)));
+    await fixture.pass(limits.coalescingMs - 1);
+    expect(fixture.sizes).toEqual([1]);
+    await fixture.pass(1);
+    expect(fixture.sizes).toEqual([1, 3]);
+    await fixture.answer(1);
     expect((await Promise.all(asked)).map((reply) => revisionIn(reply))).toEqual([3, 4, 5]);
   });
 
   it("gather by kind: an answer waits for no other kind", async () => {
-    const stage = await busy();
-    void stage.ask(get("a"));
-    void stage.ask(get("a", "local"));
+    const fixture = await busy();
+    void fixture.ask(get("a"));
+    void fixture.ask(get("a", "local"));
     await settled();
-    expect(stage.sizes).toEqual([1, 1, 1]);
+    expect(fixture.sizes).toEqual([1, 1, 1]);
   });
 
   it("do not gather with those who are near another replica", async () => {
-    const stage = await busy();
-    void askTogether({ ...stage.context, regions: ["enam", "wnam", "weur"] }, "wnam", put("b"), 100);
-    void stage.ask(put("c"));
+    const fixture = await busy();
+    void askTogether({ ...fixture.context, regions: ["enam", "wnam", "weur"] }, "wnam", put("b"), 100);
+    void fixture.ask(put("c"));
     await settled();
-    expect(stage.sizes).toEqual([1, 1]);
+    expect(fixture.sizes).toEqual([1, 1]);
   });
 
   it("do not gather when they are large, or may wait, or answer much", async () => {
-    const stage = await busy();
-    void stage.ask(put("large", limits.coalescedBytes));
+    const fixture = await busy();
+    void fixture.ask(put("large", limits.coalescedBytes));
     const range = { key: byteString(utf8("ka")), end: null };
-    void stage.ask({
+    void fixture.ask({
       type: "write",
       id: requestId("t"),
       deadline: logTime(1),
       operation: { type: "txn", transaction: { compares: [], success: [], failure: [] } },
     });
-    void stage.ask({
+    void fixture.ask({
       type: "watch",
       query: { range, from: { revision: revision(1), index: 0 }, puts: true, deletes: true, previous: false },
       maxBytes: 1,
       waitMs: 1,
     });
     await settled();
-    expect(stage.sizes).toEqual([1, 1, 1, 1]);
+    expect(fixture.sizes).toEqual([1, 1, 1, 1]);
   });
 
   it("leave without waiting any longer once one call can carry no more", async () => {
-    const stage = await busy();
-    for (let i = 0; i < limits.coalescedRequests; i += 1) void stage.ask(put(`n${i}`));
+    const fixture = await busy();
+    for (let i = 0; i < limits.coalescedRequests; i += 1) void fixture.ask(put(`n${i}`));
     await settled();
-    expect(stage.sizes).toEqual([1, limits.coalescedRequests]);
+    expect(fixture.sizes).toEqual([1, limits.coalescedRequests]);
   });
 
   it("are asked again alone, when together they are answered that it is too much", async () => {
-    const stage = await busy();
-    void stage.ask(get("x"));
-    const crowd = ["v", "w"].map((name) => stage.ask(get(name)));
-    await stage.pass(limits.coalescingMs);
-    const before = stage.calls.length;
-    await stage.answer(before - 1);
-    expect(stage.sizes.slice(before)).toEqual([1, 1]);
-    await stage.answer(before);
-    await stage.answer(before + 1);
+    const fixture = await busy();
+    void fixture.ask(get("x"));
+    const crowd = ["v", "w"].map((name) => fixture.ask(get(name)));
+    await fixture.pass(limits.coalescingMs);
+    const before = fixture.calls.length;
+    await fixture.answer(before - 1);
+    expect(fixture.sizes.slice(before)).toEqual([1, 1]);
+    await fixture.answer(before);
+    await fixture.answer(before + 1);
     expect((await Promise.all(crowd)).map((reply) => reply?.type)).toEqual(["failed", "failed"]);
   });
 
   it("hear nothing when the call fails, and ask elsewhere", async () => {
-    const stage = await busy();
-    const asked = [stage.ask(put("b")), stage.ask(put("bb"))];
-    await stage.pass(limits.coalescingMs);
-    stage.call(1).end(null);
+    const fixture = await busy();
+    const asked = [fixture.ask(put("b")), fixture.ask(put("bb"))];
+    await fixture.pass(limits.coalescingMs);
+    fixture.call(1).end(null);
     expect(await Promise.all(asked)).toEqual([null, null]);
   });
 
   it("are given up in their own time, when whoever took them along was cut off", async () => {
-    const stage = await busy();
-    const asked = askReplicas({ ...stage.context, regions: ["wnam"] }, put("b"));
+    const fixture = await busy();
+    const asked = askReplicas({ ...fixture.context, regions: ["wnam"] }, put("b"));
     const problem = asked.catch((error: unknown) => error);
-    await stage.pass(limits.coalescingMs);
-    expect(stage.sizes).toEqual([1, 1]);
-    await stage.pass(limits.gatewayMs);
+    await fixture.pass(limits.coalescingMs);
+    expect(fixture.sizes).toEqual([1, 1]);
+    await fixture.pass(limits.gatewayMs);
     expect(await problem).toMatchObject({ code: "no-quorum", particulars: { outcome: "unknown" } });
   });
 
   it("are taken along by the second, when the first of them was cut off before it left", async () => {
-    const stage = await busy();
-    const asked = [stage.ask(put("b")), stage.ask(put("bb")), stage.ask(put("bbb"))];
+    const fixture = await busy();
+    const asked = [fixture.ask(put("b")), fixture.ask(put("bb")), fixture.ask(put("bbb"))];
     // The first one's timer never rings.
-    stage.cutOff(limits.coalescingMs);
-    await stage.pass(limits.coalescingWaitMs);
-    expect(stage.sizes).toEqual([1]);
-    await stage.pass(1);
-    expect(stage.sizes).toEqual([1, 3]);
-    await stage.answer(1);
+    fixture.cutOff(limits.coalescingMs);
+    await fixture.pass(limits.coalescingWaitMs);
+    expect(fixture.sizes).toEqual([1]);
+    await fixture.pass(1);
+    expect(fixture.sizes).toEqual([1, 3]);
+    await fixture.answer(1);
     expect((await Promise.all(asked)).map((reply) => revisionIn(reply))).toEqual([1, 2, 3]);
   });
 
   it("are taken along by the next, when the first two of them were cut off", async () => {
-    const stage = await busy();
-    const asked = [stage.ask(put("b")), stage.ask(put("bb"))];
-    stage.cutOff(limits.coalescingMs);
-    stage.cutOff(limits.coalescingWaitMs + 1);
-    await stage.pass(limits.coalescingWaitMs + 2);
-    expect(stage.sizes).toEqual([1]);
-    const next = stage.ask(put("bbb"));
+    const fixture = await busy();
+    const asked = [fixture.ask(put("b")), fixture.ask(put("bb"))];
+    fixture.cutOff(limits.coalescingMs);
+    fixture.cutOff(limits.coalescingWaitMs + 1);
+    await fixture.pass(limits.coalescingWaitMs + 2);
+    expect(fixture.sizes).toEqual([1]);
+    const next = fixture.ask(put("bbb"));
     await settled();
-    expect(stage.sizes).toEqual([1, 3]);
-    await stage.answer(1);
+    expect(fixture.sizes).toEqual([1, 3]);
+    await fixture.answer(1);
     expect((await Promise.all([...asked, next])).map((reply) => revisionIn(reply))).toEqual([1, 2, 3]);
   });
 
   it("last until they are answered, whatever becomes of their clients: others may depend on them", async () => {
-    const stage = await busy();
+    const fixture = await busy();
     const lasting: Promise<unknown>[] = [];
-    const context = { ...stage.context, afterwards: (work: Promise<unknown>) => void lasting.push(work) };
+    const context = { ...fixture.context, afterwards: (work: Promise<unknown>) => void lasting.push(work) };
     const asked = ["b", "c"].map((name) => askTogether(context, "wnam", put(name), 100));
     expect(lasting).toHaveLength(2);
-    await stage.pass(limits.coalescingMs);
-    await stage.answer(1);
+    await fixture.pass(limits.coalescingMs);
+    await fixture.answer(1);
     expect(await Promise.all(lasting)).toEqual(await Promise.all(asked));
   });
 
   it("go on at once, when calls that never ended are long past their time", async () => {
-    const stage = await busy();
-    await stage.pass(101);
-    void stage.ask(put("b"));
+    const fixture = await busy();
+    await fixture.pass(101);
+    void fixture.ask(put("b"));
     await settled();
-    expect(stage.sizes).toEqual([1, 1]);
+    expect(fixture.sizes).toEqual([1, 1]);
   });
 });
 
@@ -227,50 +227,50 @@ describe("linearizable reads of a quiet store", () => {
 
   /** Both keys were read at revision 7 long ago, and two readers of them wait behind a third, who asks for another key. */
   async function waiting() {
-    const stage = new GatheringStage();
+    const fixture = new CoalescingFixture();
     for (const name of ["a", "b"]) {
-      const asked = stage.ask(get(name));
-      await stage.reply(stage.calls.length - 1, found(name, 7));
+      const asked = fixture.ask(get(name));
+      await fixture.reply(fixture.calls.length - 1, found(name, 7));
       await asked;
     }
-    await stage.pass(limits.quietStoreMs);
-    stage.calls.length = 0;
-    const first = stage.ask(get("c"));
-    const asked = [stage.ask(get("a")), stage.ask(get("b"))];
-    await stage.reply(0, found("c", 7));
+    await fixture.pass(limits.quietStoreMs);
+    fixture.calls.length = 0;
+    const first = fixture.ask(get("c"));
+    const asked = [fixture.ask(get("a")), fixture.ask(get("b"))];
+    await fixture.reply(0, found("c", 7));
     await first;
-    await stage.pass(limits.coalescingMs);
-    return { stage, asked };
+    await fixture.pass(limits.coalescingMs);
+    return { fixture, asked };
   }
 
   it("[R5] are asked for by one of them", async () => {
-    const { stage, asked } = await waiting();
-    expect(stage.sizes).toEqual([1, 1]);
-    await stage.reply(1, found("b", 7));
+    const { fixture, asked } = await waiting();
+    expect(fixture.sizes).toEqual([1, 1]);
+    await fixture.reply(1, found("b", 7));
     expect(await Promise.all(asked)).toMatchObject([found("a", 7), found("b", 7)]);
-    expect(stage.calls).toHaveLength(2);
+    expect(fixture.calls).toHaveLength(2);
   });
 
   it("[R5] ask for themselves, once it has changed", async () => {
-    const { stage, asked } = await waiting();
-    await stage.reply(1, found("b", 8));
-    expect(stage.sizes).toEqual([1, 1, 1]);
-    await stage.reply(2, found("a", 9));
+    const { fixture, asked } = await waiting();
+    await fixture.reply(1, found("b", 8));
+    expect(fixture.sizes).toEqual([1, 1, 1]);
+    await fixture.reply(2, found("a", 9));
     expect(await Promise.all(asked)).toMatchObject([{ revision: 9 }, { revision: 8 }]);
   });
 
   it("[R5] do not share the answer to a call that was sent before they arrived", async () => {
-    const { stage } = await waiting();
-    const late = stage.ask(get("a"));
-    await stage.reply(1, found("b", 7));
-    await stage.pass(limits.coalescingWaitMs);
-    await stage.reply(2, found("a", 8));
+    const { fixture } = await waiting();
+    const late = fixture.ask(get("a"));
+    await fixture.reply(1, found("b", 7));
+    await fixture.pass(limits.coalescingWaitMs);
+    await fixture.reply(2, found("a", 8));
     expect(await late).toMatchObject({ revision: 8 });
   });
 
   it("hear nothing when the one who asks hears nothing", async () => {
-    const { stage, asked } = await waiting();
-    stage.call(1).end(null);
+    const { fixture, asked } = await waiting();
+    fixture.call(1).end(null);
     expect(await Promise.all(asked)).toEqual([null, null]);
   });
 });

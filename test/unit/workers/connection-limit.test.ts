@@ -13,7 +13,7 @@ describe("the places of connections", () => {
 
   it("are given up by the one that was silent longest, when all are taken", () => {
     const { places, gone, take, taken } = full();
-    taken[0]?.heard();
+    taken[0]?.markActive();
     take("d");
     take("e");
     expect(gone).toEqual(["b", "c"]);
@@ -27,7 +27,7 @@ describe("the places of connections", () => {
     expect(places.size).toBe(2);
     take("d");
     // A message after the end of a connection does not count it again.
-    taken[1]?.heard();
+    taken[1]?.markActive();
     expect(places.size).toBe(3);
     expect(gone).toEqual([]);
   });

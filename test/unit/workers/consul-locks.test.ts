@@ -8,14 +8,14 @@ import { txnEndpoints } from "../../../workers/compat/consul/txn.ts";
 import { compact } from "../store/driver.ts";
 import { OneStore } from "./one-store.ts";
 
-const doors: Endpoints = { ...kvEndpoints, ...sessionEndpoints, ...txnEndpoints };
+const endpoints: Endpoints = { ...kvEndpoints, ...sessionEndpoints, ...txnEndpoints };
 
 async function ask(store: OneStore, method: Method, path: string, body?: unknown): Promise<unknown> {
-  const name = Object.keys(doors).find((one) => path.startsWith(one)) ?? "";
+  const name = Object.keys(endpoints).find((one) => path.startsWith(one)) ?? "";
   const sent = body === undefined ? {} : { body: typeof body === "string" ? body : JSON.stringify(body) };
   const request = new Request(`http://synod.test/v1/${path}`, { method, ...sent });
   const [rest = ""] = path.slice(name.length).split("?");
-  const handler = doors[name]?.[method];
+  const handler = endpoints[name]?.[method];
   if (handler === undefined) throw new Error(`${method} ${path}`);
   return (await handler(new Call(store.context, request, rest))).json();
 }

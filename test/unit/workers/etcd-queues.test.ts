@@ -11,7 +11,7 @@ import { Message } from "../../../workers/compat/etcd/message.ts";
 import { NumberText } from "../../../workers/compat/etcd/json.ts";
 import { grant, key, put, remove, revoke } from "../store/driver.ts";
 import { OneStore } from "./one-store.ts";
-import type { Fate } from "./one-store.ts";
+import type { Handling } from "./one-store.ts";
 
 const callIn = (store: OneStore, signal = new AbortController().signal): Call => ({
   context: store.context,
@@ -104,7 +104,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     const store = storeWithLeases("17", "18");
     store.do(put("l/12", "", { tie: "18" }));
     let lost = 0;
-    store.before = (_, number): Fate => {
+    store.before = (_, number): Handling => {
       if (number === 3) store.do(remove("l/12"));
       // The replicas are unreachable for a while, both for the request and for its cleanup.
       if (number < failing || lost >= 12) return "answered";
@@ -122,7 +122,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     async (lease) => {
       const store = storeWithLeases("17");
       let lost = 0;
-      store.before = (request): Fate => {
+      store.before = (request): Handling => {
         const takes = request.type === "write" && request.operation.type === "txn";
         if (!takes || lost >= 6) return "answered";
         lost += 1;
@@ -142,7 +142,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
   ])("[K2] removes an unreported place after an outage of %s", async (_, outageMs) => {
     const store = new OneStore();
     store.do(grant("17", 86_400_000));
-    store.before = (_request, number): Fate => {
+    store.before = (_request, number): Handling => {
       if (number === 5) store.skip(outageMs);
       if (number === 1) return "answer lost";
       return number <= 6 ? "unreachable" : "answered";
@@ -174,7 +174,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     store.do(put("l/12", "", { tie: "18" }));
     const client = new AbortController();
     const removals: ClientRequest[] = [];
-    store.before = (request): Fate => {
+    store.before = (request): Handling => {
       if (request.type === "watch") client.abort();
       if (!client.signal.aborted || request.type !== "write") return "answered";
       removals.push(request);

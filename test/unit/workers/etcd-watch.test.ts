@@ -28,7 +28,7 @@ const last: QueryResult = { type: "events", events: [event], next: { revision: r
 const followed = { range: userRange, puts: true, deletes: true, previous: false };
 
 /** A watch with scripted answers. Its pauses advance the clock. */
-function scene(answers: (number: number) => QueryResult) {
+function fixture(answers: (number: number) => QueryResult) {
   const pauses: number[] = [];
   let asked = 0;
   const client = new AbortController();
@@ -52,7 +52,9 @@ function scene(answers: (number: number) => QueryResult) {
 }
 
 it("[N2] waits for a replica that is behind, and tells the revision as a whole", async () => {
-  const { watch, lines, client, pauses, asked } = scene((number) => (number === 1 ? part : number < 5 ? behind : last));
+  const { watch, lines, client, pauses, asked } = fixture((number) =>
+    number === 1 ? part : number < 5 ? behind : last,
+  );
   const reader = (lines.response().body as ReadableStream<Uint8Array>).getReader();
   const running = watch.run();
   const { value } = await reader.read();
@@ -66,7 +68,7 @@ it("[N2] waits for a replica that is behind, and tells the revision as a whole",
 });
 
 it("asks no more once the client has left", async () => {
-  const { watch, client, asked } = scene((number) => {
+  const { watch, client, asked } = fixture((number) => {
     if (number === 4) client.abort();
     return number === 1 ? part : number < 50 ? behind : last;
   });

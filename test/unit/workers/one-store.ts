@@ -16,7 +16,7 @@ import { Driver, expire, startTime } from "../store/driver.ts";
 import { contextWith, regions } from "./context.ts";
 
 /** How the store handles a request. */
-export type Fate =
+export type Handling =
   | "answered"
   /** The request is not applied, and the call fails. */
   | "unreachable"
@@ -43,7 +43,7 @@ export class OneStore {
   /** Whether leases expire when they are due, as with a leader. */
   endsLeases = false;
   /** Decides the fate of each request and of each part of a batch. It may change the store first. */
-  before: (request: ClientRequest, number: number) => Fate = () => "answered";
+  before: (request: ClientRequest, number: number) => Handling = () => "answered";
   #now = startTime;
   #timers: readonly Timer[] = [];
   #ticking = false;
@@ -103,11 +103,11 @@ export class OneStore {
     if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
     const request = decoded.body;
     this.asked.push(request);
-    const fate = this.before(request, this.asked.length);
-    if (fate === "unreachable") return null;
-    if (fate === "refused") return encodeClientReply(refused);
+    const handling = this.before(request, this.asked.length);
+    if (handling === "unreachable") return null;
+    if (handling === "refused") return encodeClientReply(refused);
     const reply = encodeClientReply(request.type === "watch" ? await this.#watch(request) : this.#answer(request));
-    return fate === "answered" ? reply : null;
+    return handling === "answered" ? reply : null;
   }
 
   async #watch(request: WatchRequest): Promise<ClientReply> {

@@ -93,20 +93,20 @@ describe("a write that the first replica refused and the next may have applied",
 });
 
 /** The ways in which a replica can fail to acknowledge a write. */
-const fates = {
+const handlings = {
   lost,
   "no-quorum": toAll(failed("no-quorum")),
   "passed on in vain": toAll(failed("no-quorum", "unknown")),
   overloaded: toAll(failed("overloaded")),
 } as const;
-type Fate = keyof typeof fates;
-const allFates = Object.keys(fates) as Fate[];
-const orders = allFates.flatMap((a) => allFates.flatMap((b) => allFates.map((c) => [a, b, c] as const)));
+type Handling = keyof typeof handlings;
+const allHandlings = Object.keys(handlings) as Handling[];
+const orders = allHandlings.flatMap((a) => allHandlings.flatMap((b) => allHandlings.map((c) => [a, b, c] as const)));
 
 /** After `overloaded`, the gateway asks no further replica. */
-function plainOutcome(order: readonly Fate[]): string {
+function plainOutcome(order: readonly Handling[]): string {
   const asked = order.includes("overloaded") ? order.slice(0, order.indexOf("overloaded")) : order;
-  return asked.some((fate) => fate === "lost" || fate === "passed on in vain") ? "unknown" : "not-applied";
+  return asked.some((handling) => handling === "lost" || handling === "passed on in vain") ? "unknown" : "not-applied";
 }
 
 describe("a write that no replica acknowledges, for any combination of failures", () => {
@@ -121,7 +121,7 @@ describe("a write that no replica acknowledges, for any combination of failures"
 
   it.each(Object.entries(askers))("[U1] is not applied only if nobody may apply it yet (%s)", async (_, ask) => {
     for (const order of orders) {
-      const { context } = replicas(order.map((fate) => fates[fate]));
+      const { context } = replicas(order.map((handling) => handlings[handling]));
       const error: unknown = await ask(context).catch((thrown: unknown) => thrown);
       const outcome = error instanceof Problem ? error.particulars.outcome : error;
       expect([order, outcome]).toEqual([order, plainOutcome(order)]);

@@ -31,7 +31,7 @@ function answerTo(request: Single): Extract<ClientReply, { type: "outcome" | "re
   return { type: "outcome", outcome, revision: at };
 }
 
-class Stage {
+class Fixture {
   readonly calls: Call[] = [];
   readonly frames: Json[] = [];
   closed: number | null = null;
@@ -109,52 +109,52 @@ afterEach(() => void vi.restoreAllMocks());
 
 describe("what is under way", () => {
   it("[U1] is told under the id of its own request, whichever is answered first", async () => {
-    const stage = new Stage();
-    await stage.take(put(7));
-    await stage.take(put(9), get(4), put(3));
-    expect(stage.sizes).toEqual([1, 2, 1]);
-    await stage.answer(1);
-    expect(stage.told).toEqual([
+    const fixture = new Fixture();
+    await fixture.take(put(7));
+    await fixture.take(put(9), get(4), put(3));
+    expect(fixture.sizes).toEqual([1, 2, 1]);
+    await fixture.answer(1);
+    expect(fixture.told).toEqual([
       [9, 9],
       [3, 3],
     ]);
-    await stage.answer(2);
-    await stage.answer(0);
-    expect(stage.told.slice(2)).toEqual([
+    await fixture.answer(2);
+    await fixture.answer(0);
+    expect(fixture.told.slice(2)).toEqual([
       [4, 404],
       [7, 7],
     ]);
   });
 
   it("[X1] leaves once and is told once, what comes meanwhile together with the rest", async () => {
-    const stage = new Stage();
-    for (let id = 0; id < 30; id += 1) await stage.take(put(id));
-    expect(stage.sizes).toEqual([1, 1]);
-    await stage.answer(0);
-    expect(stage.sizes).toEqual([1, 1, 28]);
-    await stage.answer(2);
-    await stage.answer(1);
-    expect(stage.calls.flatMap(({ requests }) => requests)).toHaveLength(30);
-    expect(stage.told.map(([id, at]) => [id, at]).toSorted((a, b) => Number(a[0]) - Number(b[0]))).toEqual(
+    const fixture = new Fixture();
+    for (let id = 0; id < 30; id += 1) await fixture.take(put(id));
+    expect(fixture.sizes).toEqual([1, 1]);
+    await fixture.answer(0);
+    expect(fixture.sizes).toEqual([1, 1, 28]);
+    await fixture.answer(2);
+    await fixture.answer(1);
+    expect(fixture.calls.flatMap(({ requests }) => requests)).toHaveLength(30);
+    expect(fixture.told.map(([id, at]) => [id, at]).toSorted((a, b) => Number(a[0]) - Number(b[0]))).toEqual(
       Array.from({ length: 30 }, (_, id) => [id, id]),
     );
   });
 
   it("leaves in parts, where it is much: one is read while another is carried out", async () => {
-    const stage = new Stage();
+    const fixture = new Fixture();
     const many = 2 * limits.pipelineTogether;
-    await stage.take(...Array.from({ length: many }, (_, id) => put(id)));
-    expect(stage.sizes).toEqual([limits.pipelineTogether, limits.pipelineTogether]);
-    await stage.answerAll();
-    expect(stage.told).toHaveLength(many);
+    await fixture.take(...Array.from({ length: many }, (_, id) => put(id)));
+    expect(fixture.sizes).toEqual([limits.pipelineTogether, limits.pipelineTogether]);
+    await fixture.answerAll();
+    expect(fixture.told).toHaveLength(many);
   });
 
   it("[U1] is unknown of all who left together, when nobody answers", async () => {
-    const stage = new Stage();
-    await stage.take(put(1), put(2));
-    stage.calls[0]?.end(null);
+    const fixture = new Fixture();
+    await fixture.take(put(1), put(2));
+    fixture.calls[0]?.end(null);
     await settled();
-    const [frame] = stage.frames;
+    const [frame] = fixture.frames;
     expect(frame?.["results"]).toMatchObject([
       { id: 1, status: 503, problem: { outcome: "unknown" } },
       { id: 2, status: 503, problem: { outcome: "unknown" } },
@@ -162,32 +162,32 @@ describe("what is under way", () => {
   });
 
   it("is told to nobody once the client is gone", async () => {
-    const stage = new Stage();
-    await stage.take(put(1));
-    stage.pipeline.end();
-    await stage.answerAll();
-    expect(stage.frames).toEqual([]);
+    const fixture = new Fixture();
+    await fixture.take(put(1));
+    fixture.pipeline.end();
+    await fixture.answerAll();
+    expect(fixture.frames).toEqual([]);
   });
 });
 
 describe("an id", () => {
   it("ends the socket when it comes again before its answer, and neither is told twice", async () => {
-    const stage = new Stage();
-    await stage.take(put(1));
-    await stage.take(put(1, 2));
-    expect(stage.closed).toBe(1008);
-    await stage.answerAll();
-    expect([stage.sizes, stage.frames]).toEqual([[1], []]);
+    const fixture = new Fixture();
+    await fixture.take(put(1));
+    await fixture.take(put(1, 2));
+    expect(fixture.closed).toBe(1008);
+    await fixture.answerAll();
+    expect([fixture.sizes, fixture.frames]).toEqual([[1], []]);
   });
 
   it("is free again once it was answered, or refused", async () => {
-    const stage = new Stage();
-    await stage.take(put(1));
-    await stage.answer(0);
-    await stage.take({ id: 1, put: { key: "k" } });
-    await stage.take(put(1, 5));
-    await stage.answer(1);
-    expect([stage.closed, stage.told]).toEqual([
+    const fixture = new Fixture();
+    await fixture.take(put(1));
+    await fixture.answer(0);
+    await fixture.take({ id: 1, put: { key: "k" } });
+    await fixture.take(put(1, 5));
+    await fixture.answer(1);
+    expect([fixture.closed, fixture.told]).toEqual([
       null,
       [
         [1, 1],
@@ -201,12 +201,12 @@ describe("an id", () => {
 describe("what waits is bounded", () => {
   it("by its number: one more is refused, and as many are taken again as were answered", async () => {
     vi.spyOn(limits, "pipelineUnanswered" as never, "get" as never).mockReturnValue(3 as never);
-    const stage = new Stage();
-    await stage.take(put(1), put(2), put(3), put(4));
-    expect(stage.told).toEqual([[4, 503]]);
-    await stage.answer(0);
-    await stage.take(put(5), put(6), put(7), put(8));
-    expect(stage.told.slice(1)).toEqual([
+    const fixture = new Fixture();
+    await fixture.take(put(1), put(2), put(3), put(4));
+    expect(fixture.told).toEqual([[4, 503]]);
+    await fixture.answer(0);
+    await fixture.take(put(5), put(6), put(7), put(8));
+    expect(fixture.told.slice(1)).toEqual([
       [1, 1],
       [2, 2],
       [3, 3],
@@ -216,13 +216,13 @@ describe("what waits is bounded", () => {
 
   it("by the bytes of its values, for as long as they wait", async () => {
     vi.spyOn(limits, "pipelineBytes" as never, "get" as never).mockReturnValue(1_000 as never);
-    const stage = new Stage();
+    const fixture = new Fixture();
     const large = (id: number): Json => put(id, String(id).padEnd(600));
-    await stage.take(large(1), large(2), large(3));
-    expect(stage.told).toEqual([[3, 503]]);
-    await stage.answer(0);
-    await stage.take(large(4), large(5), large(6));
-    expect(stage.told.slice(1)).toEqual([
+    await fixture.take(large(1), large(2), large(3));
+    expect(fixture.told).toEqual([[3, 503]]);
+    await fixture.answer(0);
+    await fixture.take(large(4), large(5), large(6));
+    expect(fixture.told.slice(1)).toEqual([
       [1, 1],
       [2, 2],
       [6, 503],
@@ -231,53 +231,53 @@ describe("what waits is bounded", () => {
 
   it("by its calls in all: then the client is asked to go on over another socket", async () => {
     vi.spyOn(limits, "pipelineCallsInAll" as never, "get" as never).mockReturnValue(3 as never);
-    const stage = new Stage();
+    const fixture = new Fixture();
     for (let id = 1; id <= 4; id += 1) {
-      await stage.take(put(id));
-      await stage.answer(id - 1);
+      await fixture.take(put(id));
+      await fixture.answer(id - 1);
     }
-    expect(stage.frames.map(({ last }) => last)).toEqual([undefined, undefined, true, true]);
+    expect(fixture.frames.map(({ last }) => last)).toEqual([undefined, undefined, true, true]);
   });
 });
 
 describe("a client that does not read its answers", () => {
-  const stalled = async (): Promise<Stage> => {
-    const stage = new Stage();
-    stage.client.unread = limits.pipelineUnreadBytes + 1;
-    await stage.take(put(1));
-    expect(stage.calls).toHaveLength(0);
-    return stage;
+  const stalled = async (): Promise<Fixture> => {
+    const fixture = new Fixture();
+    fixture.client.unread = limits.pipelineUnreadBytes + 1;
+    await fixture.take(put(1));
+    expect(fixture.calls).toHaveLength(0);
+    return fixture;
   };
 
   it("is asked nothing for until it reads", async () => {
-    const stage = await stalled();
-    await stage.look(limits.pipelineStallMs - 1);
-    expect(stage.calls).toHaveLength(0);
-    stage.client.unread = 0;
-    await stage.look(1);
-    expect(stage.calls).toHaveLength(1);
-    expect(stage.closed).toBeNull();
+    const fixture = await stalled();
+    await fixture.look(limits.pipelineStallMs - 1);
+    expect(fixture.calls).toHaveLength(0);
+    fixture.client.unread = 0;
+    await fixture.look(1);
+    expect(fixture.calls).toHaveLength(1);
+    expect(fixture.closed).toBeNull();
   });
 
   it("keeps its connection as long as it reads something", async () => {
-    const stage = await stalled();
+    const fixture = await stalled();
     for (let times = 0; times < 5; times += 1) {
-      stage.client.unread -= 1 / 8;
-      await stage.look(limits.pipelineStallMs);
+      fixture.client.unread -= 1 / 8;
+      await fixture.look(limits.pipelineStallMs);
     }
-    expect(stage.closed).toBeNull();
+    expect(fixture.closed).toBeNull();
   });
 
   it("is closed after a while", async () => {
-    const stage = await stalled();
-    await stage.look(limits.pipelineStallMs);
-    expect(stage.closed).toBe(4408);
+    const fixture = await stalled();
+    await fixture.look(limits.pipelineStallMs);
+    expect(fixture.closed).toBe(4408);
   });
 
   it("is closed at once when it leaves too much, refusals included", async () => {
-    const stage = new Stage();
-    stage.client.unread = limits.pipelineUnreadMostBytes + 1;
-    await stage.take({ id: 1, get: { key: "" } });
-    expect(stage.closed).toBe(4408);
+    const fixture = new Fixture();
+    fixture.client.unread = limits.pipelineUnreadMostBytes + 1;
+    await fixture.take({ id: 1, get: { key: "" } });
+    expect(fixture.closed).toBe(4408);
   });
 });

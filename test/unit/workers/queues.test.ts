@@ -12,7 +12,7 @@ import type { Wanted } from "../../../workers/operations/queues.ts";
 import { Problem } from "../../../workers/http/problems.ts";
 import { enqueue, queue } from "../store/driver.ts";
 import { OneStore } from "./one-store.ts";
-import type { Fate } from "./one-store.ts";
+import type { Handling } from "./one-store.ts";
 
 const anHour = 3_600_000;
 
@@ -64,7 +64,7 @@ describe("taking a lock", () => {
     async (_, fails) => {
       const store = new OneStore();
       let lost = 0;
-      store.before = (request): Fate => {
+      store.before = (request): Handling => {
         if (lost === 0 && !fails(request)) return "answered";
         if (lost >= 9) return "answered";
         lost += 1;
@@ -79,7 +79,7 @@ describe("taking a lock", () => {
   it("[X1] [K2] removes a place under an id of its own after an outage that outlasts the outcome", async () => {
     const store = new OneStore();
     let lost = 0;
-    store.before = (request): Fate => {
+    store.before = (request): Handling => {
       if (!isOf(request, "enqueue")) return "answered";
       lost += 1;
       if (lost === 3) store.skip(60_000);
@@ -96,7 +96,7 @@ describe("taking a lock", () => {
     store.do(enqueue("l", "another", { ttlMs: anHour }));
     const client = new AbortController();
     let lost = 0;
-    store.before = (request): Fate => {
+    store.before = (request): Handling => {
       if (request.type === "watch") client.abort();
       if (!client.signal.aborted || !isOf(request, "delete") || lost >= 9) return "answered";
       lost += 1;
@@ -142,7 +142,7 @@ describe("taking a lock", () => {
   it("keeps the place for a retry under the same key", async () => {
     const store = new OneStore();
     let lost = 0;
-    store.before = (request): Fate => {
+    store.before = (request): Handling => {
       if (!isOf(request, "enqueue") || lost >= 3) return "answered";
       lost += 1;
       return "answer lost";

@@ -305,9 +305,9 @@ describe("asking the replicas", () => {
       [10, limits.leaderHedgeMs],
       [150, 600],
       [4_000, limits.leaderHedgeMostMs],
-    ])("wait for a leader that usually takes %i ms for %i", async (tookMs, patienceMs) => {
+    ])("wait for a leader that usually takes %i ms for %i", async (tookMs, timeLimitMs) => {
       const { context, calls } = crowded(limits.straightWrites, tookMs);
-      expect(await ask(context, writing)).toEqual({ end: ["wnam", deleted], tookMs: patienceMs + 10 });
+      expect(await ask(context, writing)).toEqual({ end: ["wnam", deleted], tookMs: timeLimitMs + 10 });
       expect(regionsOf(calls)).toEqual(["enam", "wnam"]);
     });
   });

@@ -160,8 +160,8 @@ describe("strict JSON", () => {
       fc.property(document, fc.nat(), fc.nat(3), piece, (document, seed, length, piece) => {
         const text = written(document, "");
         const at = seed % (text.length + 1);
-        const spoilt = text.slice(0, at) + piece + text.slice(at + length);
-        if (alike(spoilt).ok) stillJson += 1;
+        const corrupted = text.slice(0, at) + piece + text.slice(at + length);
+        if (alike(corrupted).ok) stillJson += 1;
       }),
       { numRuns: 3_000 },
     );

@@ -1,7 +1,7 @@
 /** Reports of workers at `/attempts`, and single jobs at `/jobs/{id}`. */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
-import type { Report, Reported, Said } from "../../../src/store/jobs/commands.ts";
+import type { Report, Reported, AttemptUpdate } from "../../../src/store/jobs/commands.ts";
 import { jsonAnswer } from "../../http/answers.ts";
 import { json, jsonBodyOf, noBodyOf } from "../../http/bodies.ts";
 import { invalid, wholeSchema } from "../../http/members.ts";
@@ -137,7 +137,7 @@ function writesIn(attempts: readonly Attempt[]): { readonly writes?: Transaction
 }
 
 /** @throws {Problem} if the members exclude each other. */
-function saidBy(attempt: Attempt, at: string): Said {
+function saidBy(attempt: Attempt, at: string): AttemptUpdate {
   const { progress, checkpoint, failed, released } = attempt;
   const ends = ["done", "failed", "released"].filter((name) => Object.hasOwn(attempt, name));
   const beats = ["progress", "checkpoint"].filter((name) => Object.hasOwn(attempt, name));

@@ -5,7 +5,7 @@ import { byteString, bytesOf, textOf, utf8, utf8Length } from "../../../src/supp
 import { limits } from "../../../src/support/limits.ts";
 import { isQueueName } from "../../../src/store/jobs/keys.ts";
 import { decodeCursor, encodeCursor } from "../../http/cursors.ts";
-import type { Asked } from "../../http/identity.ts";
+import type { RequestParts } from "../../http/identity.ts";
 import { wholeSchema } from "../../http/members.ts";
 import { readParameter, textParameter, wholeParameter } from "../../http/parameters.ts";
 import { Problem } from "../../http/problems.ts";
@@ -59,7 +59,7 @@ export const recordSchema = <Value>(
     v.record(name, value),
   );
 
-export const askedOf = (method: string, path: string, body: Uint8Array = new Uint8Array(0)): Asked => ({
+export const askedOf = (method: string, path: string, body: Uint8Array = new Uint8Array(0)): RequestParts => ({
   method,
   path,
   condition: "always",

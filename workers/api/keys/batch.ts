@@ -10,7 +10,7 @@ import { clientOf } from "../../http/fair-queue.ts";
 import { guardIn } from "../../http/guards.ts";
 import { idempotencyKey, partIdentity } from "../../http/identity.ts";
 import { askedIn, fingerprinted, operationSchema, shown } from "../../operations/operations.ts";
-import type { Asked } from "../../operations/operations.ts";
+import type { ParsedOperation } from "../../operations/operations.ts";
 import { invalidQuery } from "../../http/parameters.ts";
 import type { Query } from "../../http/query.ts";
 import { route, served } from "../../http/routes.ts";
@@ -60,7 +60,7 @@ async function carryOut({ req, var: { context } }: RouteContext, query: Query): 
 }
 
 /** @throws {Problem} if a consistency is given but no operation reads. */
-function consistencyFor(query: Query, operations: readonly Asked[]): Consistency {
+function consistencyFor(query: Query, operations: readonly ParsedOperation[]): Consistency {
   const named = consistencyParameters.find((one) => query.has(one));
   if (named !== undefined && operations.every(({ type }) => type !== "get")) {
     throw invalidQuery(`${named.name} applies only to batches with a get`);

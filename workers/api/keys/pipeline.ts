@@ -16,7 +16,7 @@ import type { WriteIdentity } from "../../http/identity.ts";
 import { faultText, readBy } from "../../http/member-faults.ts";
 import { wholeSchema } from "../../http/members.ts";
 import { askedIn, fingerprinted, operationSchema, shown } from "../../operations/operations.ts";
-import type { Asked } from "../../operations/operations.ts";
+import type { ParsedOperation } from "../../operations/operations.ts";
 import { Problem, problemDocument, problemOf } from "../../http/problems.ts";
 import type { Conversation, Outlet } from "../../http/outlet.ts";
 import { strictJson } from "../../http/strict-json.ts";
@@ -38,7 +38,7 @@ type Kind = "write" | "read" | "local";
 interface Waiting {
   readonly id: number;
   readonly kind: Kind;
-  readonly asked: Asked;
+  readonly asked: ParsedOperation;
   readonly consistency: Consistency;
   readonly idempotencyKey: string | null;
   /** The size of the value in bytes. */

@@ -97,7 +97,7 @@ type InstanceBody = v.InferOutput<typeof instanceSchema>;
 const ms = (seconds: number): number => Math.round(seconds * 1000);
 
 /** The default timeout of an active check in seconds, if its interval is not shorter. */
-const usualTimeout = 10;
+const defaultTimeout = 10;
 
 /** @param at the member's path in the body, or "" for the body itself. @throws {Problem} */
 export function registrationOf(
@@ -160,7 +160,7 @@ function definitionOf(
     return { ...others, ...common, ttlMs: ms(ttl) };
   }
   if (rest.kind === "alias" || rest.kind === "plain") return { ...rest, ...common };
-  const { interval, timeout = Math.min(interval, usualTimeout), ...others } = rest;
+  const { interval, timeout = Math.min(interval, defaultTimeout), ...others } = rest;
   return { ...others, ...common, intervalMs: ms(interval), timeoutMs: ms(timeout) };
 }
 

@@ -78,7 +78,7 @@ async function carryOutBulk({ req, var: { context } }: RouteContext): Promise<Re
   return jsonAnswer(answer, 200, { "cache-control": "no-store" });
 }
 
-interface Asked {
+interface BulkItem {
   readonly task: Task;
   /** Its path in the body. */
   readonly at: string;
@@ -93,14 +93,14 @@ const placeIn = (task: Task): InstancePlace => (task.type === "register" ? task.
 const pathOf = ({ service, instance }: InstancePlace): string => `/services/${service}/${instance}`;
 
 /** @throws {Problem} if an instance is invalid or appears twice. */
-function tasksIn(context: RequestContext, body: Body): readonly Asked[] {
-  const registered = body.register.map(({ service, instance, ...said }, index): Asked => {
+function tasksIn(context: RequestContext, body: Body): readonly BulkItem[] {
+  const registered = body.register.map(({ service, instance, ...said }, index): BulkItem => {
     const at = `register.${index}`;
     const registration = registrationOf(context, named(service, instance, at), said, at);
     return { task: { type: "register", registration }, at, said };
   });
   const others = (["renew", "deregister"] as const).flatMap((type) =>
-    body[type].map((said, index): Asked => {
+    body[type].map((said, index): BulkItem => {
       const at = `${type}.${index}`;
       return { task: { type, place: named(said.service, said.instance, at) }, at, said };
     }),

@@ -88,14 +88,14 @@ function seenIn(headers: Headers): Revision | null {
 }
 
 /** The last sent state of an instance. */
-interface Told {
+interface SentInstance {
   readonly placed: string;
   readonly health: string;
   readonly suspect: boolean;
 }
 
 /** The state of a service at one read. */
-interface Look {
+interface ServiceSnapshot {
   readonly service: ServiceName;
   readonly instances: ReadonlyMap<string, InstanceView>;
   readonly index: Revision;
@@ -105,7 +105,11 @@ interface Look {
 
 const nameOf = ({ node, instance }: InstanceView): string => `${node}\0${instance}`;
 
-async function lookAt(context: RequestContext, service: ServiceName, consistency: Consistency): Promise<Look> {
+async function lookAt(
+  context: RequestContext,
+  service: ServiceName,
+  consistency: Consistency,
+): Promise<ServiceSnapshot> {
   const instances = new Map<string, InstanceView>();
   let after: ReturnType<typeof wholeService>["after"] = null;
   for (let level = consistency; ;) {
@@ -140,7 +144,7 @@ class Follower {
   readonly #context: RequestContext;
   readonly #scope: Scope;
   /** The last sent state of each service, by instance. */
-  readonly #told = new Map<ServiceName, ReadonlyMap<string, Told>>();
+  readonly #told = new Map<ServiceName, ReadonlyMap<string, SentInstance>>();
   readonly #ranges = new Map<ServiceName, readonly KeyRange[]>();
   #instances = 0;
 
@@ -156,7 +160,7 @@ class Follower {
     const query = { type: "services", after: null, limit: 1, prefix: this.#prefix } as const;
     const { revision: at } = await read(this.#context, linearizable, query, "services");
     const session = { type: "session", atLeast: at } as const;
-    const looks: Look[] = [];
+    const looks: ServiceSnapshot[] = [];
     for (const service of await servicesIn(this.#context, this.#scope, session)) {
       const look = await lookAt(this.#context, service, session);
       this.#remember(look);
@@ -205,7 +209,7 @@ class Follower {
     const events: ServerEvent[] = [];
     for (const service of touched) {
       const look = await lookAt(this.#context, service, { type: "session", atLeast });
-      events.push(...changesIn(this.#told.get(service) ?? new Map<string, Told>(), look));
+      events.push(...changesIn(this.#told.get(service) ?? new Map<string, SentInstance>(), look));
       this.#remember(look);
     }
     return events;
@@ -225,7 +229,7 @@ class Follower {
     return this.#scope.type === "prefix" ? service.startsWith(this.#scope.prefix) : service === this.#scope.service;
   }
 
-  #remember({ service, instances, ranges }: Look): void {
+  #remember({ service, instances, ranges }: ServiceSnapshot): void {
     this.#instances += instances.size - (this.#told.get(service)?.size ?? 0);
     if (this.#instances > limits.instancesPerService) {
       throw new Problem("result-too-large", `one stream can follow at most ${limits.instancesPerService} instances`);
@@ -240,20 +244,23 @@ class Follower {
   }
 }
 
-const toldOf = (view: InstanceView): Told => ({
+const toldOf = (view: InstanceView): SentInstance => ({
   placed: JSON.stringify([shownPlaced(view), view.createRevision]),
   health: JSON.stringify([view.status, shownHealth(view).checks, shownHealth(view).nodeChecks]),
   suspect: view.suspect,
 });
 
-const stateOf = ({ service, instances, index, revision: at }: Look) => ({
+const stateOf = ({ service, instances, index, revision: at }: ServiceSnapshot) => ({
   service,
   instances: [...instances.values()].map(shownInstance),
   index,
   revision: at,
 });
 
-function changesIn(before: ReadonlyMap<string, Told>, { service, instances, revision: at }: Look): ServerEvent[] {
+function changesIn(
+  before: ReadonlyMap<string, SentInstance>,
+  { service, instances, revision: at }: ServiceSnapshot,
+): ServerEvent[] {
   const events: ServerEvent[] = [];
   for (const [name, view] of instances) {
     const old = before.get(name);

@@ -45,17 +45,17 @@ const membersSchema = v.strictObject({
 
 export const questionSchema = v.pipe(v.unknown(), noList, membersSchema);
 
-type Asked = Readonly<Partial<v.InferOutput<typeof membersSchema>>>;
+type RequestMembers = Readonly<Partial<v.InferOutput<typeof membersSchema>>>;
 
 /** Reads a parsed JSON text. @throws {Problem} for unknown members and for members that are not strings. */
-export function readQuestion(value: unknown): Asked {
+export function readQuestion(value: unknown): RequestMembers {
   const read = readBy(questionSchema, value);
   if (read.ok) return read.value;
   throw new Problem("invalid-body", faultText(read.fault, "the question"));
 }
 
 /** @throws {Problem} for an unknown region, an invalid nonce and an invalid hash. */
-export function questionOf({ t1, region, nonce, previous }: Asked, config: Config): Question {
+export function questionOf({ t1, region, nonce, previous }: RequestMembers, config: Config): Question {
   if (nonce !== undefined && !isNonce(nonce)) {
     throw new Problem("invalid-query", "nonce must have 1 to 128 letters, digits, hyphens or underscores");
   }

@@ -51,14 +51,14 @@ export const watchParameters: readonly Parameter<unknown>[] = [
   previousParameter,
 ];
 
-export interface Asked {
+export interface ParsedWatch {
   readonly followed: WatchFilter;
   /** Null: the watch begins now. */
   readonly start: EventPlace | null;
 }
 
 /** @throws {Problem} if a parameter is invalid. */
-export function askedIn(query: Query, headers: Headers): Asked {
+export function askedIn(query: Query, headers: Headers): ParsedWatch {
   const events = query.get(eventsParameter) ?? { puts: true, deletes: true };
   const followed = { range: rangeIn(query), ...events, previous: query.get(previousParameter) ?? false };
   return { followed, start: startIn(query, headers) };

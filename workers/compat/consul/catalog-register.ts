@@ -35,7 +35,7 @@ import { catalogCheckOf, refuseDuplicates, serviceOf } from "./register-body.ts"
 import type { NewCheck, NewService } from "./register-body.ts";
 import { instanceNow, registrationIn, removeCheck, removeOne, retryOnConflict, withChecks } from "./registering.ts";
 
-interface Asked {
+interface CatalogRequest {
   readonly node: NodeName;
   /** Null: the node is not changed. */
   readonly record: NodeRecord | null;
@@ -89,7 +89,7 @@ async function removeFormerName(context: RequestContext, { name, id }: NodeRecor
   if (former !== undefined) await deregisterNode(context, former.name);
 }
 
-function askedIn(from: Members, call: Call): Asked {
+function askedIn(from: Members, call: Call): CatalogRequest {
   const node = nodeNamed(from);
   refuseDatacenter(from, call);
   const address = from.text("Address") ?? "";

@@ -20,10 +20,10 @@ export class ConsulError extends Error {
 /** Consul's clients retry after this error. */
 const noLeader = "No cluster leader";
 
-type Said = readonly [status: number, text: string];
+type StatusAndText = readonly [status: number, text: string];
 
 /** Problems for which Consul has its own text. */
-const known: Readonly<Partial<Record<ProblemCode, Said>>> = {
+const known: Readonly<Partial<Record<ProblemCode, StatusAndText>>> = {
   unauthorized: [403, "Permission denied: send the deployment's token as X-Consul-Token"],
   "no-quorum": [500, noLeader],
   "too-stale": [500, noLeader],

@@ -16,12 +16,12 @@ import type { ReadResult } from "./reading.ts";
 
 type Type = RegistryResult["type"];
 type QueryOf<Of extends Type> = ReadRequest["query"] & { readonly type: Of };
-type Seen = Pick<Read<Type>, "revision" | "headers"> & { readonly result: AnswerBasis };
+type LookupRead = Pick<Read<Type>, "revision" | "headers"> & { readonly result: AnswerBasis };
 
 export class LookupReads {
   readonly context: RequestContext;
   readonly #consistency: Consistency;
-  readonly #seen: Seen[] = [];
+  readonly #seen: LookupRead[] = [];
 
   constructor(context: RequestContext, consistency: Consistency) {
     this.context = context;
@@ -33,7 +33,7 @@ export class LookupReads {
     const [first] = this.#seen;
     const how = first === undefined ? this.#consistency : ({ type: "session", atLeast: first.revision } as const);
     const found = await read(this.context, how, query, query.type);
-    this.#seen.push(found as Seen);
+    this.#seen.push(found as LookupRead);
     return found.result;
   }
 

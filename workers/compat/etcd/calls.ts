@@ -4,7 +4,7 @@ import type { Operation } from "../../../src/store/command.ts";
 import { freshIdentity } from "../../http/identity.ts";
 import type { RequestContext } from "../../context.ts";
 import { write, writeAs } from "../../replicas/writes.ts";
-import type { Carried, Written } from "../../replicas/writes.ts";
+import type { AppliedOutcome, Written } from "../../replicas/writes.ts";
 
 export interface Call {
   readonly context: RequestContext;
@@ -27,7 +27,7 @@ export const consistencyOf = (serializable: boolean): Consistency =>
  * The only write of a call. `Idempotency-Key` and `If-Lock` have the same effect as in Synod's own API. @throws
  * {Problem}
  */
-export async function writeOnce<Type extends Carried>(
+export async function writeOnce<Type extends AppliedOutcome>(
   { context, headers, path, body }: Call,
   operation: Operation,
   type: Type,
@@ -36,7 +36,7 @@ export async function writeOnce<Type extends Carried>(
 }
 
 /** One of several writes of a call. @throws {Problem} */
-export async function writeFresh<Type extends Carried>(
+export async function writeFresh<Type extends AppliedOutcome>(
   { context }: Pick<Call, "context">,
   operation: Operation,
   type: Type,

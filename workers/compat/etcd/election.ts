@@ -37,13 +37,13 @@ export async function campaign(call: Call, from: Message): Promise<Handover> {
   return { answer, refused: async () => giveUp(context, place) };
 }
 
-interface Spoken {
+interface ParsedLeaderKey {
   readonly stored: ByteString;
   readonly created: number;
   readonly lease: bigint;
 }
 
-async function say(call: Call, { stored, created, lease }: Spoken, value: Uint8Array) {
+async function say(call: Call, { stored, created, lease }: ParsedLeaderKey, value: Uint8Array) {
   const tie = leaseId(String(lease));
   const said = await ifStill(call, stored, created, { type: "put", key: stored, value, lease: tie, previous: false });
   if (!said.held) throw notLeader();

@@ -1,6 +1,6 @@
 /** Builds the commands of job queues, and reads the records of jobs. */
 import type { Command, Operation } from "../../../../src/store/command.ts";
-import type { JobAnswer, JobCommand, NewJob, Report, Said } from "../../../../src/store/jobs/commands.ts";
+import type { JobAnswer, JobCommand, NewJob, Report, AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
 import { recordKey, stateKey } from "../../../../src/store/jobs/keys.ts";
 import { defaultSettings, readJob, readQueue } from "../../../../src/store/jobs/record.ts";
 import type { JobRecord, QueueSettings, QueueState } from "../../../../src/store/jobs/record.ts";
@@ -47,7 +47,7 @@ export class Jobs extends Driver {
     return this.claim(max).jobs.map((job) => JSON.parse(this.job(job).data ?? "null") as unknown);
   }
 
-  report(job: string, token: number, said: Said): string {
+  report(job: string, token: number, said: AttemptUpdate): string {
     const reports: readonly Report[] = [{ queue: this.queue, job, token, said }];
     return this.answer({ type: "report", reports }, "reported").reports[0] ?? "";
   }
@@ -83,10 +83,10 @@ export class Jobs extends Driver {
   }
 }
 
-export const beat: Said = { type: "beat", progress: null, checkpoint: null };
-export const done = (result: unknown = null): Said => ({ type: "done", result: JSON.stringify(result) });
-export const failed = (parts: Partial<Extract<Said, { readonly type: "failed" }>> = {}): Said => ({
+export const beat: AttemptUpdate = { type: "beat", progress: null, checkpoint: null };
+export const done = (result: unknown = null): AttemptUpdate => ({ type: "done", result: JSON.stringify(result) });
+export const failed = (parts: Partial<Extract<AttemptUpdate, { readonly type: "failed" }>> = {}): AttemptUpdate => ({
   ...{ type: "failed", message: "no", retry: true, afterMs: null },
   ...parts,
 });
-export const released: Said = { type: "released" };
+export const released: AttemptUpdate = { type: "released" };

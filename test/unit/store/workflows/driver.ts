@@ -1,6 +1,6 @@
 /** Defines a workflow as a client would write it, starts runs, and works on their jobs. */
 import * as v from "valibot";
-import type { Said } from "../../../../src/store/jobs/commands.ts";
+import type { AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
 import { dataKey } from "../../../../src/store/jobs/keys.ts";
 import { storedText } from "../../../../src/store/jobs/record.ts";
 import type { RunAnswer, RunCommand } from "../../../../src/store/workflows/commands.ts";
@@ -67,13 +67,13 @@ export class Flows extends Jobs {
     });
   }
 
-  end(task: Task | undefined, said: Said = done()): string {
+  end(task: Task | undefined, said: AttemptUpdate = done()): string {
     if (task === undefined) throw new Error("no job was claimed");
     return this.report(task.job, task.token, said);
   }
 
   /** Works until no job is ready. @returns the last job. */
-  work(handler: (task: Task) => Said = () => done()): Task | undefined {
+  work(handler: (task: Task) => AttemptUpdate = () => done()): Task | undefined {
     for (let last: Task | undefined; ;) {
       this.wake();
       const tasks = this.tasks();

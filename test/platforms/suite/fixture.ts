@@ -1,8 +1,8 @@
 /** The fixtures and assertions of the suite's cases. Uses only web standards, because it runs in every runtime. */
 import type { Synod } from "synod";
 
-/** Faults and observations of the network between `client` and Synod. `../stage.ts` implements it. */
-export interface Stage {
+/** Faults and observations of the network between `client` and Synod. `../fault-control.ts` implements it. */
+export interface FaultControl {
   open(): Promise<{ readonly url: string; readonly direct: string; readonly namespace: string }>;
   /** @param times the number of requests that fail. Default: all. */
   fail(fault: "lose" | "refuse" | "hang", times?: number): Promise<void>;
@@ -20,15 +20,15 @@ export interface Stage {
   restart(data: "kept" | "emptied"): Promise<void>;
 }
 
-export interface Scene extends Awaited<ReturnType<Stage["open"]>> {
-  readonly stage: Stage;
+export interface Fixture extends Awaited<ReturnType<FaultControl["open"]>> {
+  readonly control: FaultControl;
   readonly client: Synod;
   /** Reaches Synod without faults, as `ask` does. */
   readonly other: Synod;
   readonly ask: (method: string, path: string, body?: object) => Promise<Readonly<Record<string, unknown>>>;
 }
 
-export type Cases = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
+export type Cases = Readonly<Record<string, (fixture: Fixture) => Promise<void>>>;
 
 export function same(actual: unknown, expected: unknown): void {
   const [is, should] = [actual, expected].map((value) => JSON.stringify(value));

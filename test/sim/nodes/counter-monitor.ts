@@ -13,21 +13,21 @@ const asked = v.object({
 });
 const answered = v.object({ type: v.literal("protocol"), counter: v.number() });
 
-export class Witness {
+export class CounterMonitor {
   /** The highest counter by incarnation. Each incarnation has its own counter. */
-  readonly #heard = new Map<string, number>();
+  readonly #received = new Map<string, number>();
 
   /** @returns a callback for the reply. @throws {Error} if the message has a lower counter than its sender has seen. */
   asks(message: string): (reply: string | null) => void {
     const request = decode(asked, message);
     if (!request.ok) return () => undefined;
     const { region, incarnation, seen } = request.body.address;
-    const heard = this.#heard.get(incarnation) ?? 0;
-    if (seen < heard) violated("F5", `${heard} was seen of the acceptor in ${region}, and it was told ${seen}`);
+    const received = this.#received.get(incarnation) ?? 0;
+    if (seen < received) violated("F5", `${received} was seen of the acceptor in ${region}, and it was told ${seen}`);
     return (text) => {
       const reply = text === null ? null : decode(answered, text);
       if (reply?.ok !== true) return;
-      this.#heard.set(incarnation, Math.max(reply.body.counter, this.#heard.get(incarnation) ?? 0));
+      this.#received.set(incarnation, Math.max(reply.body.counter, this.#received.get(incarnation) ?? 0));
     };
   }
 }

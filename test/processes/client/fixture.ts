@@ -20,7 +20,7 @@ afterEach(() => {
 });
 afterAll(async () => synod?.stop());
 
-export interface Ground {
+export interface Fixture {
   readonly namespace: string;
   readonly proxy: FaultyProxy;
   /** Reaches Synod through the proxy. */
@@ -31,7 +31,7 @@ export interface Ground {
   readonly ask: (method: string, path: string, body?: object) => Promise<Readonly<Record<string, unknown>>>;
 }
 
-export async function ground(options: SynodOptions = {}): Promise<Ground> {
+export async function createFixture(options: SynodOptions = {}): Promise<Fixture> {
   const url = synod?.url ?? "";
   count += 1;
   const namespace = `client-${count}`;
@@ -39,7 +39,7 @@ export async function ground(options: SynodOptions = {}): Promise<Ground> {
   const client = new Synod(proxy.url, { namespace, ...options });
   const other = new Synod(url, { namespace });
   for (const one of [client, other, proxy]) opened.add(one);
-  const ask: Ground["ask"] = async (method, path, body) => {
+  const ask: Fixture["ask"] = async (method, path, body) => {
     const headers = { "content-type": "application/json" };
     const init = body === undefined ? { method } : { method, headers, body: JSON.stringify(body) };
     const answer = await fetch(`${url}/ns/${namespace}${path}`, init);

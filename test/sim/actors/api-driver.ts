@@ -4,14 +4,14 @@
  * `Idempotency-Key` is retried at any gateway.
  */
 import { utf8 } from "../../../src/support/bytes.ts";
-import { Dice } from "../dice.ts";
+import { RandomStream } from "../random-stream.ts";
 import type { HttpAnswer } from "../http.ts";
 import type { Interruption } from "../interruptions.ts";
 import type { GatewayNode } from "../nodes/gateway-node.ts";
-import type { Desk } from "./desk.ts";
+import type { Driver } from "./driver.ts";
 
 /** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
-const patienceMs = 6_000;
+const timeLimitMs = 6_000;
 
 export const keyPrefix = "api/";
 /** Keys that all clients share. They fill more than one page of a range. */
@@ -63,7 +63,7 @@ export interface Marked {
 }
 
 /** A read of a key or range, possibly in a transaction. Also a deletion, after which the key must be absent. */
-export interface Looked {
+export interface ApiRead {
   readonly call: ApiCall;
   readonly language: "synod" | "etcd" | "consul";
   /** Without the prefix of the key space. */
@@ -109,7 +109,7 @@ export interface Held {
 }
 
 /** A request that keeps a lease alive for its TTL, if it succeeds. */
-export interface Kept {
+export interface ApiRenewal {
   readonly call: ApiCall;
   readonly lease: string;
   readonly ttlMs: number;
@@ -132,18 +132,18 @@ export interface Followed {
   text: string;
 }
 
-export class ApiDesk {
-  readonly desk: Desk;
-  readonly dice: Dice;
+export class ApiDriver {
+  readonly driver: Driver;
+  readonly rng: RandomStream;
   readonly calls: ApiCall[] = [];
   // The calls by kind, for the checkers.
   readonly marked: Marked[] = [];
-  readonly looked: Looked[] = [];
+  readonly looked: ApiRead[] = [];
   readonly placed: Placed[] = [];
   readonly compared: Compared[] = [];
   readonly found: Found[] = [];
   readonly held: Held[] = [];
-  readonly kept: Kept[] = [];
+  readonly kept: ApiRenewal[] = [];
   readonly proposed: Proposed[] = [];
   readonly compacted: Compacted[] = [];
   readonly followed: Followed[] = [];
@@ -156,22 +156,22 @@ export class ApiDesk {
   readonly #interrupted: number;
   #marks = 0;
 
-  constructor(desk: Desk, seed: number) {
-    this.desk = desk;
-    this.dice = new Dice(seed + 2 ** 30);
-    this.#interrupted = desk.cluster.swarm.faults.size === 0 ? 0 : this.dice.pick([0, 0.05, 0.2]);
+  constructor(driver: Driver, seed: number) {
+    this.driver = driver;
+    this.rng = new RandomStream(seed + 2 ** 30);
+    this.#interrupted = driver.cluster.swarm.faults.size === 0 ? 0 : this.rng.pick([0, 0.05, 0.2]);
   }
 
   get running(): boolean {
-    return this.desk.running;
+    return this.driver.running;
   }
 
   get now(): number {
-    return this.desk.world.now;
+    return this.driver.world.now;
   }
 
   async pause(ms: number): Promise<void> {
-    return this.desk.pause(ms);
+    return this.driver.pause(ms);
   }
 
   /**
@@ -179,7 +179,7 @@ export class ApiDesk {
    * part of another request.
    */
   named(client: string): Pick<Sent, "key"> {
-    if (this.dice.chance(0.5)) return {};
+    if (this.rng.chance(0.5)) return {};
     const names = (this.#names.get(client) ?? 0) + 1;
     this.#names.set(client, names);
     const stem = `${client}-${Math.floor(names / 3)}`;
@@ -188,7 +188,7 @@ export class ApiDesk {
 
   /** One of a few ids that change over time, so that clients compete for the same decisions. */
   decisionId(): string {
-    return `api-${Math.floor(this.now / 4_000)}-${this.dice.whole(1, 4)}`;
+    return `api-${Math.floor(this.now / 4_000)}-${this.rng.whole(1, 4)}`;
   }
 
   /** A unique text for one change. */
@@ -217,10 +217,10 @@ export class ApiDesk {
   }
 
   async call(client: string, sent: Sent): Promise<ApiCall> {
-    const { world } = this.desk;
+    const { world } = this.driver;
     const call = this.note(client, sent);
     for (let attempt = 1; ; attempt += 1) {
-      const gateway = this.desk.cluster.gateway(this.dice.pick(this.desk.regions));
+      const gateway = this.driver.cluster.gateway(this.rng.pick(this.driver.regions));
       const { life } = gateway;
       call.lostItsGateway = () => gateway.life !== life;
       call.askedAt = this.now;
@@ -237,15 +237,15 @@ export class ApiDesk {
       call.inDoubt ||= answer === null || !/"outcome":"not-applied"/.test(answer.text);
       world.count("api-retry", client);
       // Some clients respect `Retry-After`.
-      const isPatient = this.dice.chance(0.5);
+      const isPatient = this.rng.chance(0.5);
       const afterSeconds = isPatient ? Number(answer?.headers.get("retry-after") ?? 0) : 0;
-      await this.pause(afterSeconds * 1_000 + this.dice.between(1, 300));
+      await this.pause(afterSeconds * 1_000 + this.rng.between(1, 300));
     }
   }
 
   /** Reads an event stream for `forMs`, then disconnects. @param after the last event id of an earlier stream. */
   async follow(client: string, path: string, after: string | null, forMs: number): Promise<Followed> {
-    const gateway = this.desk.cluster.gateway(this.dice.pick(this.desk.regions));
+    const gateway = this.driver.cluster.gateway(this.rng.pick(this.driver.regions));
     const stream: Followed = { client, path, after, calledAt: this.now, returnedAt: null, text: "" };
     this.followed.push(stream);
     const hangUp = new AbortController();
@@ -256,7 +256,7 @@ export class ApiDesk {
     });
     await this.pause(forMs);
     stream.returnedAt = this.now;
-    this.desk.world.stir();
+    this.driver.world.stir();
     hangUp.abort();
     // This keeps `request` reachable. Node does not propagate the abort to a garbage-collected request.
     if (!request.signal.aborted) throw new Error(`${client} did not hang up`);
@@ -267,9 +267,9 @@ export class ApiDesk {
     const { method, path, headers = {}, body, key } = call.sent;
     const upload = body === undefined ? {} : this.#upload(typeof body === "string" ? body : JSON.stringify(body));
     call.isIncomplete = "duplex" in upload;
-    const { desk, dice } = this;
-    const { network, swarm } = desk.cluster;
-    const loss = network.isCalm ? 0 : swarm.weather.loss;
+    const { driver, rng } = this;
+    const { network, swarm } = driver.cluster;
+    const loss = network.isCalm ? 0 : swarm.networkConditions.loss;
     const hangUp = new AbortController();
     const request = new Request(`http://synod${path}`, {
       method,
@@ -279,26 +279,26 @@ export class ApiDesk {
     });
     // Without a media type, the route assumes the type that it expects.
     request.headers.delete("content-type");
-    const [requestLost, answerLost] = [dice.chance(loss), dice.chance(loss)];
-    const heard = await desk.hear<HttpAnswer>(
+    const [requestLost, answerLost] = [rng.chance(loss), rng.chance(loss)];
+    const received = await driver.hear<HttpAnswer>(
       (tell) => {
         if (requestLost) return;
         gateway.fetch(request, (answer) => (answerLost ? undefined : tell(answer)), this.#interruption(path));
       },
-      dice.chance(0.03) ? dice.between(5, 500) : patienceMs,
+      rng.chance(0.03) ? rng.between(5, 500) : timeLimitMs,
     );
-    if (heard === null) {
-      desk.world.stir();
+    if (received === null) {
+      driver.world.stir();
       hangUp.abort();
     }
-    return heard?.type === "answer" ? heard.answer : null;
+    return received?.type === "answer" ? received.answer : null;
   }
 
   /** Truncates some bodies. The client still receives the response. */
   #upload(text: string): RequestInit & { readonly duplex?: "half" } {
-    const { desk, dice } = this;
-    if (desk.cluster.network.isCalm || !dice.chance(0.02)) return { body: text };
-    desk.world.count("api-upload-broken");
+    const { driver, rng } = this;
+    if (driver.cluster.network.isCalm || !rng.chance(0.02)) return { body: text };
+    driver.world.count("api-upload-broken");
     const half = utf8(text.slice(0, text.length / 2));
     const sent = [half];
     const body = new ReadableStream<Uint8Array>({
@@ -312,15 +312,15 @@ export class ApiDesk {
   }
 
   #interruption(path: string): Interruption | null {
-    const { dice } = this;
+    const { rng } = this;
     // A decision needs up to four rounds of calls to the acceptors, and fails differently after each.
     const steps = path.startsWith("/decisions/") ? 12 : 5;
     // Requests for etcd's locks are rare, and must clean up after a failure.
     const chance = this.#interrupted * (/^\/(decisions\/|v3\/lock\/lock|v3\/election\/campaign)/.test(path) ? 3 : 1);
-    if (this.desk.cluster.network.isCalm || !dice.chance(chance)) return null;
+    if (this.driver.cluster.network.isCalm || !rng.chance(chance)) return null;
     // Short failures let the request's cleanup succeed. The longest one outlasts every request.
-    const forMs = dice.pick([100, 1_000, 8_000]);
-    return { at: dice.whole(1, steps), how: dice.pick(["refused", "unanswered"] as const), forMs };
+    const forMs = rng.pick([100, 1_000, 8_000]);
+    return { at: rng.whole(1, steps), how: rng.pick(["refused", "unanswered"] as const), forMs };
   }
 }
 

@@ -1,6 +1,6 @@
 /** What the log did, in the terms that clients of the public API know: by marks, by keys at a revision, and by time. */
 import type { Entry } from "../../../src/store/command.ts";
-import type { ApiCall } from "../actors/api-desk.ts";
+import type { ApiCall } from "../actors/api-driver.ts";
 import type { ChosenLog } from "./chosen-log.ts";
 import { replayOf } from "./replay.ts";
 import type { Replay } from "./replay.ts";

@@ -18,7 +18,7 @@ const worker = `export default {
 };`;
 
 /** @param door the path of the entrypoint's socket. */
-const config = (door: string): string => `using Workerd = import "/workerd/workerd.capnp";
+const config = (socketPath: string): string => `using Workerd = import "/workerd/workerd.capnp";
 const config :Workerd.Config = (
   services = [
     (name = "main", worker = (
@@ -26,35 +26,36 @@ const config :Workerd.Config = (
       compatibilityDate = "${compatibilityDate()}",
       bindings = [(name = "DOOR", service = "door")],
     )),
-    (name = "door", external = (address = "unix:${door}", ${remoteCalls})),
+    (name = "door", external = (address = "unix:${socketPath}", ${remoteCalls})),
     (name = "${storageName}", disk = (path = "objects", writable = true)),
   ],
   sockets = [(name = "stranger", address = "127.0.0.1:0", http = (), service = "main")],
 );
 `;
 
-export interface Said {
+export interface CallResult {
   readonly answer?: unknown;
   readonly refused?: string;
 }
 
-export interface Stranger {
-  readonly say: (method: string, ...said: readonly unknown[]) => Promise<Said>;
+export interface RegionCaller {
+  readonly say: (method: string, ...said: readonly unknown[]) => Promise<CallResult>;
   readonly stop: () => Promise<void>;
 }
 
 /** @param directory an empty one, for its files. */
-export async function strangerAt(door: string, directory: string): Promise<Stranger> {
+export async function startRegionCaller(socketPath: string, directory: string): Promise<RegionCaller> {
   writeFileSync(join(directory, "stranger.js"), worker);
   const configFile = join(directory, "stranger.capnp");
-  writeFileSync(configFile, config(door));
+  writeFileSync(configFile, config(socketPath));
   const keeper = await Keeper.lock(join(directory, "lock"), directory);
   const log = (line: string): void => void process.stderr.write(`stranger: ${line}\n`);
   const sockets = ["stranger"];
   const runtime = await RuntimeProcess.start({ configFile, storageDirectory: directory, sockets, keeper, log });
   const url = `http://127.0.0.1:${runtime.port("stranger")}/`;
   return {
-    say: async (...said) => (await fetch(url, { method: "POST", body: JSON.stringify(said) })).json() as Promise<Said>,
+    say: async (...said) =>
+      (await fetch(url, { method: "POST", body: JSON.stringify(said) })).json() as Promise<CallResult>,
     stop: async () => {
       await runtime.stop();
       await keeper.release();

@@ -11,45 +11,45 @@ import { allOf, rangeStart } from "../../../src/store/ranges.ts";
 import { changesKeyTwice, prefixRange } from "../../../src/store/transaction.ts";
 import type { Compare, KeyRange, RangeQuery, Transaction, TxnOperation } from "../../../src/store/transaction.ts";
 import type { World } from "../world.ts";
-import type { Desk } from "./desk.ts";
+import type { Driver } from "./driver.ts";
 
-export const tinkeredRange: KeyRange = prefixRange(userKey(utf8("t/")));
+export const transactionRange: KeyRange = prefixRange(userKey(utf8("t/")));
 const keys: readonly ByteString[] = [0, 1, 2, 3].map((n) => userKey(utf8(`t/${n}`)));
 /** Shared leases that any of these clients may grant, use and revoke. */
 const leases: readonly LeaseId[] = ["71", "72"].map((id) => leaseId(id));
 /** A lease that exists only while keys are attached to it. */
 const fleeting = leaseId("fleeting");
 
-export class Tinkerers {
-  readonly #desk: Desk;
+export class TransactionClients {
+  readonly #driver: Driver;
   readonly #world: World;
   #count = 0;
   /** The entries of the last read. */
   #seen: readonly Entry[] = [];
   #at = 1;
 
-  constructor(desk: Desk, clients: number) {
-    this.#desk = desk;
-    this.#world = desk.world;
-    for (let i = 0; i < clients; i += 1) desk.begin(async () => this.#live(`tinker${i}`));
+  constructor(driver: Driver, clients: number) {
+    this.#driver = driver;
+    this.#world = driver.world;
+    for (let i = 0; i < clients; i += 1) driver.begin(async () => this.#live(`tinker${i}`));
   }
 
   async #live(client: string): Promise<void> {
-    const desk = this.#desk;
-    while (desk.running) {
-      await desk.pause(this.#world.between(150, 1_200));
+    const driver = this.#driver;
+    while (driver.running) {
+      await driver.pause(this.#world.between(150, 1_200));
       switch (this.#world.pick(["txn", "txn", "txn", "lease", "put", "read", "batch"] as const)) {
         case "txn":
-          await desk.write(client, { type: "txn", transaction: this.#drawn(false) });
+          await driver.write(client, { type: "txn", transaction: this.#drawn(false) });
           break;
         case "lease": {
           const lease = this.#world.pick(leases);
           const type = this.#world.pick(["grant", "grant", "renew", "revoke"] as const);
-          await desk.write(client, type === "grant" ? { type, lease, ttlMs: 3_000 } : { type, lease });
+          await driver.write(client, type === "grant" ? { type, lease, ttlMs: 3_000 } : { type, lease });
           break;
         }
         case "put":
-          await desk.write(client, {
+          await driver.write(client, {
             type: "put",
             key: this.#world.pick(keys),
             value: this.#value(),
@@ -60,18 +60,18 @@ export class Tinkerers {
           });
           break;
         case "read":
-          await desk.read(client, { type: "transaction", transaction: this.#drawn(true) }, "transaction");
+          await driver.read(client, { type: "transaction", transaction: this.#drawn(true) }, "transaction");
           break;
         case "batch":
-          await desk.batch(client, [
+          await driver.batch(client, [
             { type: "txn", transaction: this.#drawn(false) },
             { type: "txn", transaction: this.#drawn(false) },
             { type: "transaction", transaction: this.#drawn(true) },
           ]);
           break;
       }
-      const query = { type: "range", range: allOf(tinkeredRange), place: rangeStart } as const;
-      const looked = this.#world.chance(0.4) ? await desk.read(client, query, "range") : null;
+      const query = { type: "range", range: allOf(transactionRange), place: rangeStart } as const;
+      const looked = this.#world.chance(0.4) ? await driver.read(client, query, "range") : null;
       if (looked === null) continue;
       this.#seen = looked.result.range.entries;
       this.#at = looked.revision;
@@ -135,7 +135,7 @@ export class Tinkerers {
 
   #range(): KeyRange {
     const world = this.#world;
-    if (world.chance(0.2)) return tinkeredRange;
+    if (world.chance(0.2)) return transactionRange;
     const key = world.pick(keys);
     return { key, end: world.chance(0.5) ? null : world.pick(keys) };
   }

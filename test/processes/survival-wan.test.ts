@@ -10,7 +10,7 @@ import { ask, eventually, leaderAt, put, statusOf, urlOf } from "./support/gatew
 import { converged, nothingLost } from "./support/survivors.ts";
 import { Writers } from "./support/writers.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "synod-afar-"));
+const directory = mkdtempSync(join(tmpdir(), "synod-wan-"));
 const rtt = { "wnam-enam": 60, "enam-weur": 80, "wnam-weur": 100 };
 const all = ["wnam", "enam", "weur"] as const;
 

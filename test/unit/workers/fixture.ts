@@ -17,7 +17,7 @@ interface Timer {
   readonly ring: () => void;
 }
 
-export class Stage {
+export class Fixture {
   readonly calls: Call[] = [];
   readonly context: RequestContext;
   readonly #timers = new Set<Timer>();

@@ -1,6 +1,6 @@
 /**
  * The server side of `suite/`: a real Synod, a faulty proxy for each case, and an HTTP interface through which a case
- * in any runtime injects faults. The path names a method of `Stage`, and the body has its arguments.
+ * in any runtime injects faults. The path names a method of `FaultControl`, and the body has its arguments.
  */
 import { rmSync } from "node:fs";
 import { createServer } from "node:http";
@@ -10,16 +10,16 @@ import { startSingle } from "../../scripts/runtime/single.ts";
 import { FaultyProxy } from "../processes/support/faulty-proxy.ts";
 import { served } from "../support/served.ts";
 import type { Served } from "../support/served.ts";
-import type { Stage } from "./suite/scene.ts";
+import type { FaultControl } from "./suite/fixture.ts";
 
-export async function startStage(dataDir: string): Promise<Served> {
+export async function startFaultControl(dataDir: string): Promise<Served> {
   const options = { dataDir, port: await findPort(), environment: { SYNOD_ORIGINS: "*" } };
   let synod = await startSingle(options);
   let proxy = await FaultyProxy.start(synod.url);
   const proxies = [proxy];
   // A browser's preflight requests are not the client's.
   const requests = (text: string) => proxy.to(text).filter(({ method }) => method !== "OPTIONS");
-  const stage: Stage = {
+  const control: FaultControl = {
     async open() {
       // Earlier proxies stay open: closing them would hide a connection that the client has leaked.
       proxy = await FaultyProxy.start(synod.url);
@@ -48,9 +48,9 @@ export async function startStage(dataDir: string): Promise<Served> {
       synod = await startSingle(options);
     },
   };
-  const control = await served(
+  const server = await served(
     createServer((request, response) => {
-      const method = stage[request.url?.slice(1) as keyof Stage] as (...args: unknown[]) => Promise<unknown>;
+      const method = control[request.url?.slice(1) as keyof FaultControl] as (...args: unknown[]) => Promise<unknown>;
       void json(request).then(async (args) => {
         const result = await method(...(args as unknown[]));
         response
@@ -60,10 +60,10 @@ export async function startStage(dataDir: string): Promise<Served> {
     }),
   );
   return {
-    url: control.url,
+    url: server.url,
     async stop() {
       for (const one of proxies) one.close();
-      await Promise.all([control.stop(), synod.stop()]);
+      await Promise.all([server.stop(), synod.stop()]);
     },
   };
 }

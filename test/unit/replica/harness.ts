@@ -36,7 +36,7 @@ export const write: WriteRequest = {
   operation: { type: "put", key, value: utf8("1"), condition: { type: "always" } },
 };
 
-export class Bench {
+export class ReplicaHarness {
   now = 1_800_000_000_000;
   readonly sql = new NodeSql();
   readonly store = new Store(this.sql);

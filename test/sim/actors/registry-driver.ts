@@ -12,40 +12,40 @@ import { read } from "../../../workers/replicas/reads.ts";
 import { waitForChange } from "../../../workers/operations/registry.ts";
 import type { Author, Result } from "../../../workers/operations/registry.ts";
 import type { RequestContext } from "../../../workers/context.ts";
-import { Dice } from "../dice.ts";
+import { RandomStream } from "../random-stream.ts";
 import { nameOfCommand } from "../history.ts";
-import type { Heard } from "../nodes/gateway-node.ts";
-import type { Desk } from "./desk.ts";
+import type { ClientResult } from "../nodes/gateway-node.ts";
+import type { Driver } from "./driver.ts";
 
 /** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
-export const patienceMs = 6_000;
+export const timeLimitMs = 6_000;
 
 /** The outcome of a change. An `unknown` change may have been applied, or may be applied later. */
-export type Came =
+export type ChangeOutcome =
   { readonly type: "done" } | { readonly type: "refused"; readonly code: string } | { type: "unknown" };
 
 /** A command and the reply that its client received. The log must agree with it. */
-export interface ToldOfRegistry {
+export interface RegistryReply {
   readonly id: string | null;
   readonly reply: ClientReply | null;
 }
 
-type Asked = Extract<Query, { readonly type: "instances" | "instance" | "services" }>;
+type RegistryQuery = Extract<Query, { readonly type: "instances" | "instance" | "services" }>;
 type Answer<Type extends QueryResult["type"]> = Extract<QueryResult, { readonly type: Type }>;
 
 /** One lookup and its result. */
-export interface Look {
+export interface RecordedLookup {
   readonly who: string;
-  readonly query: Asked;
+  readonly query: RegistryQuery;
   readonly consistency: Consistency;
   readonly calledAt: number;
   readonly returnedAt: number;
-  readonly result: Answer<Asked["type"]>;
+  readonly result: Answer<RegistryQuery["type"]>;
   readonly revision: Revision;
 }
 
 /** An owner's lookup of its own instance. `expected` follows from the owner's acknowledged writes. */
-export interface Sight {
+export interface OwnerLookup {
   readonly who: string;
   readonly instance: string;
   readonly service: string;
@@ -58,7 +58,7 @@ export interface Sight {
 }
 
 /** One long poll. */
-export interface Waited {
+export interface LongPoll {
   readonly who: string;
   readonly ranges: readonly KeyRange[];
   readonly since: number;
@@ -69,45 +69,45 @@ export interface Waited {
 }
 
 /** An instance name was registered for a second service. That is an error before `dueAt`. */
-export interface Doubled {
+export interface DuplicateName {
   readonly instance: string;
   readonly returnedAt: number;
   readonly dueAt: number;
 }
 
-export class RegistryDesk {
-  readonly desk: Desk;
-  readonly dice: Dice;
-  readonly told: ToldOfRegistry[] = [];
-  readonly looks: Look[] = [];
-  readonly sights: Sight[] = [];
-  readonly waits: Waited[] = [];
-  readonly doubled: Doubled[] = [];
+export class RegistryDriver {
+  readonly driver: Driver;
+  readonly rng: RandomStream;
+  readonly told: RegistryReply[] = [];
+  readonly looks: RecordedLookup[] = [];
+  readonly sights: OwnerLookup[] = [];
+  readonly waits: LongPoll[] = [];
+  readonly doubled: DuplicateName[] = [];
   #changes = 0;
 
-  constructor(desk: Desk, seed: number) {
-    this.desk = desk;
-    this.dice = new Dice(seed + 2 ** 31);
+  constructor(driver: Driver, seed: number) {
+    this.driver = driver;
+    this.rng = new RandomStream(seed + 2 ** 31);
   }
 
   get now(): number {
-    return this.desk.world.now;
+    return this.driver.world.now;
   }
 
   async pause(ms: number): Promise<void> {
-    return this.desk.pause(ms);
+    return this.driver.pause(ms);
   }
 
   anyRegion(): string {
-    return this.dice.pick(this.desk.regions);
+    return this.rng.pick(this.driver.regions);
   }
 
   async #at<T>(
     region: string,
     work: (context: RequestContext) => Promise<T>,
-    withinMs = patienceMs,
-  ): Promise<Heard<T>> {
-    return this.desk.hear<T>((tell) => this.desk.cluster.gateway(region).serve(work, tell), withinMs);
+    withinMs = timeLimitMs,
+  ): Promise<ClientResult<T>> {
+    return this.driver.hear<T>((tell) => this.driver.cluster.gateway(region).serve(work, tell), withinMs);
   }
 
   // --- writes ---
@@ -118,25 +118,25 @@ export class RegistryDesk {
     region: string,
     count: number,
     work: (context: RequestContext, author: Author) => Promise<readonly Result[]>,
-  ): Promise<readonly Came[]> {
+  ): Promise<readonly ChangeOutcome[]> {
     this.#changes += 1;
     const own = `${client}.${this.#changes}`;
     const idOf = (index: number): string => `${own}.${index}`;
     const author: Author = { guard: null, identify: (index) => ({ id: requestId(idOf(index)) }) };
-    const heard = await this.#at(region, async (context) => work(context, author));
-    if (heard?.type !== "answer") {
-      const came: Came =
-        heard?.type === "problem" && heard.outcome === "not-applied"
-          ? { type: "refused", code: heard.code }
+    const received = await this.#at(region, async (context) => work(context, author));
+    if (received?.type !== "answer") {
+      const came: ChangeOutcome =
+        received?.type === "problem" && received.outcome === "not-applied"
+          ? { type: "refused", code: received.code }
           : { type: "unknown" };
-      this.desk.world.count(`registry-${came.type === "refused" ? came.code : "unknown"}`);
+      this.driver.world.count(`registry-${came.type === "refused" ? came.code : "unknown"}`);
       return Array.from({ length: count }, () => came);
     }
-    return heard.answer.map((result, index): Came => {
+    return received.answer.map((result, index): ChangeOutcome => {
       if (result.type === "problem") return this.#refused(result.problem);
       const { id, outcome, revision } = result;
       this.told.push({ id: nameOfCommand(id, null), reply: { type: "outcome", outcome, revision } });
-      this.desk.world.count("registry-changed", `${idOf(index)} ${revision}`);
+      this.driver.world.count("registry-changed", `${idOf(index)} ${revision}`);
       return { type: "done" };
     });
   }
@@ -146,31 +146,31 @@ export class RegistryDesk {
     client: string,
     region: string,
     work: (context: RequestContext, author: Author) => Promise<Result>,
-  ): Promise<Came> {
+  ): Promise<ChangeOutcome> {
     const [came] = await this.changeAll(client, region, 1, async (context, author) => [await work(context, author)]);
     return came ?? { type: "unknown" };
   }
 
-  #refused({ code, particulars }: Problem): Came {
-    this.desk.world.count(`registry-${code}`);
+  #refused({ code, particulars }: Problem): ChangeOutcome {
+    this.driver.world.count(`registry-${code}`);
     return particulars.outcome === "unknown" ? { type: "unknown" } : { type: "refused", code };
   }
 
   // --- reads ---
 
-  async look<Type extends Asked["type"]>(
+  async look<Type extends RegistryQuery["type"]>(
     who: string,
     region: string,
     consistency: Consistency,
-    query: Asked & { readonly type: Type },
-  ): Promise<(Look & { readonly result: Answer<Type> }) | null> {
+    query: RegistryQuery & { readonly type: Type },
+  ): Promise<(RecordedLookup & { readonly result: Answer<Type> }) | null> {
     const calledAt = this.now;
-    const heard = await this.#at(region, async (context) => read(context, consistency, query, query.type));
-    if (heard?.type !== "answer") return null;
-    const { result, revision } = heard.answer;
+    const received = await this.#at(region, async (context) => read(context, consistency, query, query.type));
+    if (received?.type !== "answer") return null;
+    const { result, revision } = received.answer;
     const look = { who, query, consistency, calledAt, returnedAt: this.now, result: result as Answer<Type>, revision };
     this.looks.push(look);
-    this.desk.world.count("registry-look", `${who} ${consistency.type} ${revision}`);
+    this.driver.world.count("registry-look", `${who} ${consistency.type} ${revision}`);
     return look;
   }
 
@@ -187,14 +187,14 @@ export class RegistryDesk {
     waitMs: number,
   ): Promise<Revision | null | undefined> {
     const calledAt = this.now;
-    const heard = await this.#at(
+    const received = await this.#at(
       region,
       async (context) => waitForChange(context, ranges, since, waitMs),
-      waitMs + 2 * patienceMs,
+      waitMs + 2 * timeLimitMs,
     );
-    if (heard?.type !== "answer") return undefined;
-    this.waits.push({ who, ranges, since, calledAt, returnedAt: this.now, told: heard.answer });
-    this.desk.world.count("registry-wait", `${who} ${heard.answer}`);
-    return heard.answer;
+    if (received?.type !== "answer") return undefined;
+    this.waits.push({ who, ranges, since, calledAt, returnedAt: this.now, told: received.answer });
+    this.driver.world.count("registry-wait", `${who} ${received.answer}`);
+    return received.answer;
   }
 }

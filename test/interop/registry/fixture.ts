@@ -19,7 +19,7 @@ const program = resolve(import.meta.dirname, "../../../src/cli/main.ts");
 /** The host name of the TLS proxy that clients of DNS over HTTPS use. */
 export const proxyHost = "doh.synod.test";
 
-export class Stage {
+export class Fixture {
   /** A temporary directory for the tests' files. */
   directory = "";
   /** Synod's URL. */
@@ -136,7 +136,7 @@ export async function maintain(url: string, id: string, enable: boolean): Promis
 
 /** The input of each client's test. */
 export interface Setting {
-  readonly stage: Stage;
+  readonly fixture: Fixture;
   /** Includes the slow cases, and uses larger counts. */
   readonly long: boolean;
   /** The mistake that the proxy makes. */

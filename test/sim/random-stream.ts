@@ -5,7 +5,7 @@
 import { seededRandom } from "../../src/support/random.ts";
 import type { Random } from "../../src/support/random.ts";
 
-export class Dice {
+export class RandomStream {
   readonly #random: Random;
 
   constructor(seed: number) {

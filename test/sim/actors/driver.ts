@@ -16,14 +16,14 @@ import type {
 import type { Guard, Operation, Outcome } from "../../../src/store/command.ts";
 import type { Cluster } from "../cluster.ts";
 import { isDeadlineRejection, nameOfCommand } from "../history.ts";
-import type { Heard } from "../nodes/gateway-node.ts";
+import type { ClientResult } from "../nodes/gateway-node.ts";
 import type { World } from "../world.ts";
 
 /** The client timeout, in virtual ms. It exceeds the gateway's timeout. */
-const patienceMs = 6_000;
+const timeLimitMs = 6_000;
 
 /** One request and its result. */
-export interface AskedAtDesk {
+export interface RecordedRequest {
   readonly client: string;
   readonly request: WriteRequest | ReadRequest;
   /** The command's id with its fingerprint. Null for reads. */
@@ -43,8 +43,8 @@ export interface ReadAt<Type extends QueryResult["type"]> {
   readonly revision: number;
 }
 
-export class Desk {
-  readonly asked: AskedAtDesk[] = [];
+export class Driver {
+  readonly asked: RecordedRequest[] = [];
   readonly #cluster: Cluster;
   #commands = 0;
   #running = true;
@@ -89,12 +89,12 @@ export class Desk {
   }
 
   /** Waits for a response. @returns null after `withinMs`. */
-  async hear<T>(ask: (tell: (heard: Heard<T>) => void) => void, withinMs: number): Promise<Heard<T>> {
+  async hear<T>(ask: (tell: (received: ClientResult<T>) => void) => void, withinMs: number): Promise<ClientResult<T>> {
     const { world } = this;
-    const { promise, resolve } = Promise.withResolvers<Heard<T>>();
-    const tell = (heard: Heard<T>): void => {
+    const { promise, resolve } = Promise.withResolvers<ClientResult<T>>();
+    const tell = (received: ClientResult<T>): void => {
       world.stir();
-      resolve(heard);
+      resolve(received);
     };
     world.after(withinMs, () => tell(null));
     ask(tell);
@@ -149,8 +149,8 @@ export class Desk {
     };
   }
 
-  #note(client: string, request: AskedAtDesk["request"]): AskedAtDesk {
-    const asked: AskedAtDesk = {
+  #note(client: string, request: RecordedRequest["request"]): RecordedRequest {
+    const asked: RecordedRequest = {
       client,
       request,
       id: request.type === "write" ? nameOfCommand(request.id, null) : null,
@@ -164,7 +164,7 @@ export class Desk {
     return asked;
   }
 
-  async #send(asked: readonly AskedAtDesk[], where?: string): Promise<void> {
+  async #send(asked: readonly RecordedRequest[], where?: string): Promise<void> {
     const { world } = this;
     const gateway = this.#cluster.gateway(where ?? world.pick(this.regions));
     const requests = asked.map(({ request }) =>
@@ -172,21 +172,21 @@ export class Desk {
     );
     const [only] = requests;
     const request: ClientRequest = requests.length === 1 && only !== undefined ? only : { type: "batch", requests };
-    const heard = await this.hear<ClientReply>((tell) => gateway.ask(request, tell), patienceMs);
-    if (heard === null) return;
-    for (const [at, one] of asked.entries()) this.#end(one, asked.length === 1 ? heard : memberOf(heard, at));
+    const received = await this.hear<ClientReply>((tell) => gateway.ask(request, tell), timeLimitMs);
+    if (received === null) return;
+    for (const [at, one] of asked.entries()) this.#end(one, asked.length === 1 ? received : memberOf(received, at));
   }
 
-  #end(asked: AskedAtDesk, heard: Exclude<Heard<ClientReply>, null>): void {
+  #end(asked: RecordedRequest, received: Exclude<ClientResult<ClientReply>, null>): void {
     const { world } = this;
     asked.returnedAt = world.now;
-    if (heard.type === "problem") {
-      asked.problem = heard.code;
-      asked.notApplied = heard.outcome === "not-applied";
-      return world.count(`desk-${heard.code}`);
+    if (received.type === "problem") {
+      asked.problem = received.code;
+      asked.notApplied = received.outcome === "not-applied";
+      return world.count(`driver-${received.code}`);
     }
-    const { answer } = heard;
-    world.count(`desk-${answer.type}`, "revision" in answer ? `${asked.client} ${answer.revision}` : asked.client);
+    const { answer } = received;
+    world.count(`driver-${answer.type}`, "revision" in answer ? `${asked.client} ${answer.revision}` : asked.client);
     if (answer.type === "failed") {
       // One request of a batch failed. Record it as the gateway would report it.
       asked.problem = answer.failure;
@@ -214,9 +214,12 @@ const isOfType = <Type extends QueryResult["type"]>(
   type: Type,
 ): result is Extract<QueryResult, { type: Type }> => result.type === type;
 
-function memberOf(heard: Exclude<Heard<ClientReply>, null>, at: number): Exclude<Heard<ClientReply>, null> {
-  if (heard.type === "problem" || heard.answer.type !== "batch") return heard;
-  const reply = heard.answer.replies[at];
+function memberOf(
+  received: Exclude<ClientResult<ClientReply>, null>,
+  at: number,
+): Exclude<ClientResult<ClientReply>, null> {
+  if (received.type === "problem" || received.answer.type !== "batch") return received;
+  const reply = received.answer.replies[at];
   if (reply === undefined) throw new Error(`a batch was answered without its request ${at}`);
   return { type: "answer", answer: reply };
 }
