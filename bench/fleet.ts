@@ -35,7 +35,7 @@ const must = (what: string, holds: boolean): void => {
   console.error(`WRONG: ${what}`);
 };
 const missed = (where: string, missing: number, { failed }: Fleet): void => {
-  must(`${where}: ${missing} times somebody was missing in a look`, missing === 0);
+  must(`${where}: a lookup missed an instance ${missing} times`, missing === 0);
   must(`${where}: ${failed} tasks failed`, failed === 0);
 };
 const progress = (what: string): void => void process.stderr.write(`${what} ...\n`);
@@ -51,17 +51,17 @@ const steady = await renewed(half, minutes * 60_000);
 missed("renewing", steady.missing, half);
 add(`renewing for ${minutes} min`, steady, `${number(steady.renewals)} renewals, ${steady.looks} looks, none missing`);
 
-progress("waking those who wait");
+progress("waking blocked lookups");
 const told = await woken(half, watchers);
-must("a renewal woke somebody", told.byRenewals === 0);
+must("a renewal woke a client", told.byRenewals === 0);
 must("a change woke others than its own", told.ofOne.own === told.ofOne.expected && told.ofOne.all === told.ofOne.own);
-must("a change woke somebody twice", told.ofOne.times === told.ofOne.own && told.ofAll.times === watchers);
-must("a change left somebody asleep", told.ofAll.waiters === watchers);
+must("a change woke a client twice", told.ofOne.times === told.ofOne.own && told.ofAll.times === watchers);
+must("a change did not wake a client", told.ofAll.waiters === watchers);
 
 progress("the leader's region goes down");
 const lost = await lostLeader(half, 20_000);
 missed("the leader's region goes down", lost.missing, half);
-must("nobody else leads", lost.moved);
+must("no other replica leads", lost.moved);
 add(
   "the leader's region is down for 20 s",
   lost,
@@ -84,7 +84,7 @@ await registered(most);
 await most.pass(3 * renewEveryMs);
 const held = await mostDied(most, 0.9);
 missed("nine tenths die", held.missing, most);
-must("nine tenths die: somebody was suspected who renews", held.wronged === 0);
+must("nine tenths die: a renewing instance became suspect", held.wronged === 0);
 must("nine tenths die: not all were suspected", held.allSuspectMs !== null);
 must("nine tenths die: not all of them went", held.allGoneMs !== null && held.leasesLeft === instances - held.silenced);
 add(

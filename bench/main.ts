@@ -96,7 +96,7 @@ class Results {
     const series = await compare(resources, options, { load: "batch", connections: 1, systems });
     const [batch, transactions, pipelined, puts] = series;
     if (batch === undefined || transactions === undefined || pipelined === undefined || puts === undefined) {
-      throw new Error("somebody had no turn");
+      throw new Error("a system was not measured");
     }
     this.all.push(...series);
     for (const [title, subject] of [
@@ -133,7 +133,7 @@ class Results {
       }
     }
     const [subject, rival] = both.map(({ series }) => series);
-    if (subject === undefined || rival === undefined) throw new Error("somebody had no turn");
+    if (subject === undefined || rival === undefined) throw new Error("a system was not measured");
     this.all.push(subject, rival);
     const title = "watch fan-out: events told; from a write to the last watcher";
     this.#rows.push({ title, connections: `1 writer, ${options.watchers} watchers`, subject, rival });

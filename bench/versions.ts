@@ -43,7 +43,7 @@ async function run(resources: Resources, root: string): Promise<void> {
   ];
   for (const [load, connections] of contests) {
     const [before, after] = await compare(resources, turns, { load, connections, systems });
-    if (before === undefined || after === undefined) throw new Error("somebody had no turn");
+    if (before === undefined || after === undefined) throw new Error("a version was not measured");
     const of = (read: (turn: Trial) => number, digits = 0): readonly string[] =>
       [before, after].map((series) => median(series.turns.map(read)).toFixed(digits));
     const ratio = (read: (turn: Trial) => number): string => {

@@ -1,7 +1,7 @@
 /**
- * The module `synod/worker`: Synod in a Worker of somebody else. Gives the bindings defaults, so that a configuration
- * needs only the classes. Their names are part of every deployment's storage and must never change. The types for users
- * are in `scripts/package/worker.d.ts`.
+ * The module `synod/worker`: Synod in a user's own Worker. Gives the bindings defaults, so that a configuration needs
+ * only the classes. Their names are part of every deployment's storage and must never change. The types for users are
+ * in `scripts/package/worker.d.ts`.
  */
 import type { Bindings } from "./bindings.ts";
 import gateway from "./gateway.ts";

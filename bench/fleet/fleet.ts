@@ -197,7 +197,7 @@ export class Fleet {
   /** Changes the registration of one instance of a service. */
   change(service: ServiceName): void {
     const member = this.members.find((one) => one.place.service === service);
-    if (member === undefined) throw new Error(`nobody offers ${service}`);
+    if (member === undefined) throw new Error(`no instance offers ${service}`);
     member.record = { ...member.record, meta: { ...member.record.meta, changedAt: String(this.at) } };
     const { place, record } = member;
     this.cluster.gateway(record.region).serve(

@@ -25,8 +25,8 @@ export interface RegisterOptions {
   /** Health checks, as the HTTP API takes them. */
   readonly checks?: readonly object[] | undefined;
   /**
-   * Called with `lost` when the instance could not be renewed within its ttl, and with `registered` when it was
-   * registered anew, after that or because somebody had removed it.
+   * Called with `lost` when the instance could not be renewed within its ttl. Called with `registered` when it was
+   * registered again, after a loss or after another client removed it.
    */
   readonly onState?: ((state: RegistrationState) => void) | undefined;
   readonly signal?: AbortSignal | undefined;

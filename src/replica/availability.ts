@@ -14,7 +14,7 @@ import type { Step } from "./step.ts";
 interface Observed {
   /** Leases that became missing up to this time are accounted for. */
   readonly until: number;
-  /** The latest times in which a lease was missing, and this replica heard no majority. */
+  /** The latest periods in which a lease was missing and this replica reached no majority. */
   readonly outages: readonly (readonly [from: number, until: number])[];
   /** Regions whose acceptors have not answered since a lease became missing. */
   readonly silent: readonly string[];

@@ -1,6 +1,6 @@
 /**
  * Commands that wait at a replica, in order of arrival, with the clients and replicas that wait for their outcomes.
- * Decides what they are told when the time is over (U1). Knows neither Paxos nor the network.
+ * Decides the outcome of a timeout (U1). Knows neither Paxos nor the network.
  */
 import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
@@ -70,7 +70,7 @@ export interface Pending {
   readonly bytes: number;
   /** The keys that it examines (L11). 0 if a peer has forwarded it, because that peer counts them. */
   cost: number;
-  /** When its clients are told that the time is over. */
+  /** When its clients receive a timeout. */
   readonly until: Instant;
   /** Handles of clients that wait at this replica. */
   readonly clients: number[];

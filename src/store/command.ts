@@ -217,7 +217,7 @@ export interface Entry {
 }
 
 /**
- * The outcome of a command. Refusals are stored like all other outcomes (SPEC X1). A client that is told `not-applied`
+ * The outcome of a command. Refusals are stored like all other outcomes (SPEC X1). A client that receives `not-applied`
  * relies on the fact that no other copy of the command is applied later (SPEC U1). So a client needs a new id to try
  * again after a refusal, for example when the condition holds.
  */

@@ -1,6 +1,7 @@
 /**
- * The living entries of recently used queues, in memory. A busy lock leaves many deleted entries in the history, and each
- * guarded write would pass over all of them. Used by `operations.ts`. Must hear of every key that is created or deleted.
+ * The living entries of recently used queues, in memory. A busy lock leaves many deleted entries in the history, and
+ * each guarded write would pass over all of them. Used by `operations.ts`. Must be notified of every key that is
+ * created or deleted.
  */
 import type { ByteString, Revision } from "../support/brand.ts";
 import { Lru } from "../support/lru.ts";

@@ -1,7 +1,7 @@
 /**
  * Compares our monotonic clock with the machine's wall clock. When the machine sleeps, the monotonic clock may stand
- * still; when somebody sets the wall clock, it jumps. Both change the difference of the two clocks, and nothing local
- * tells which of the two happened. So every measurement from before can be off by up to that change. Pure.
+ * still. When the wall clock is set, it jumps. Both change the difference of the two clocks, and nothing local tells
+ * which of the two happened. So every measurement from before can be off by up to that change. Pure.
  */
 import { intersection } from "./causality.ts";
 import type { Interval } from "./causality.ts";

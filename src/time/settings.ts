@@ -8,7 +8,7 @@ export interface TimeSettings extends RateAssumptions {
   readonly stepUpdates: number;
   /** Larger errors are corrected by a step forward. The clock is never stepped back. */
   readonly stepThresholdMs: number;
-  /** Larger errors are believed only after several rounds in a row have confirmed them. */
+  /** Larger errors are accepted only after several rounds in a row have confirmed them. */
   readonly panicMs: number;
   /** The usual limit for gradual corrections. */
   readonly slewPpm: number;

@@ -1,7 +1,6 @@
 /**
- * Reads the rest of a request's body that nobody needs, because the request was refused. Otherwise the runtime closes
- * the connection, and clients that send everything before they read see a broken connection instead of the answer. The
- * bytes are not kept.
+ * Reads the rest of the body of a refused request. Otherwise the runtime closes the connection, and clients that send
+ * everything before they read see a broken connection instead of the answer. The bytes are not kept.
  */
 import { limits } from "../../src/support/limits.ts";
 import { partsOf } from "./paths.ts";

@@ -84,7 +84,7 @@ function end(work: JobWork, queue: OpenQueue, job: JobName, after: JobRecord): v
   work.list(queue, after.group);
 }
 
-/** A job that did not end is cancelled if somebody asked for it, and waits otherwise. */
+/** A job that did not end is cancelled if a client requested that, and waits otherwise. */
 const afterwards = (record: JobRecord, now: number): JobRecord =>
   record.cancelling
     ? { ...record, state: "cancelled", endedAt: now, cancelling: false }

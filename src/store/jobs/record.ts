@@ -50,7 +50,7 @@ export interface JobRecord {
   readonly result: string | null;
   readonly progress: number | null;
   readonly errors: readonly JobError[];
-  /** Somebody has cancelled the job while it was running. */
+  /** A client cancelled the job while it was running. */
   readonly cancelling: boolean;
   readonly part: PartOfRun | null;
 }

@@ -45,7 +45,9 @@ export const jobLimits = {
   /** The errors that a job keeps, and the size of each, in characters. */
   jobErrors: 5,
   jobErrorCharacters: 1000,
-  /** How many ended jobs a queue keeps, and how long. Dead ones stay longer, because somebody has to look at them. */
+  /**
+   * How many ended jobs a queue keeps, and how long. Dead ones stay longer, because an operator has to inspect them.
+   */
   endedJobs: 10_000,
   endedJobsMs: 7 * day,
   deadJobsMs: 30 * day,

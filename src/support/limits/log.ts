@@ -131,7 +131,7 @@ export const logLimits = {
   driftShare: 0.9,
   /** The shortest time between two moves, in ms. */
   driftRestMs: 20_000,
-  /** The new leader must have heard from a majority of acceptors within this time, in ms. */
+  /** The new leader must have had replies from a majority of acceptors within this time, in ms. */
   majorityContactMs: 1_000,
   /** How often it may ask the acceptors for that, in ms. Each answer costs them a row. */
   majorityAskedMs: 5_000,

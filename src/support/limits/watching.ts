@@ -9,8 +9,8 @@ export const watchLimits = {
   /** How long one request for events waits at a replica, in ms. Then it gets an answer without events. */
   watchWaitMs: 20_000,
   /**
-   * A replica with waiting watches asks the acceptors whether it is behind, if it has heard nothing for this long, in
-   * ms.
+   * A replica with waiting watches asks the acceptors whether it is behind, if it has received nothing for this long,
+   * in ms.
    */
   watchConfirmMs: 10_000,
   /** The events in one answer, and the bytes of their keys and values. */

@@ -130,7 +130,7 @@ function writesIn(attempts: readonly Attempt[]): { readonly writes?: Transaction
   if (attempt?.writes === undefined) return {};
   if (attempts.length > 1) throw invalid(`attempts.${at}.writes`, "a report with writes needs a request of its own");
   if (!Object.hasOwn(attempt, "done")) throw invalid(`attempts.${at}.writes`, "writes go with done only");
-  // oxlint-disable-next-line unicorn/no-thenable -- a list, which nobody takes for a promise
+  // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
   const writes = transactionIn({ if: [], then: attempt.writes, else: [] });
   if (readsThePast(writes)) throw invalid(`attempts.${at}.writes`, "writes cannot read past revisions");
   return { writes };

@@ -69,6 +69,6 @@ export const plainText = (text: string, status: number, headers: Readonly<Record
     },
   });
 
-/** Many clients send Consul's default `dc1` unless they are told otherwise. */
+/** Many clients send Consul's default `dc1` unless configured otherwise. */
 export const otherDatacenter = (own: string): ConsulError =>
   new ConsulError(500, `No path to datacenter: this one is ${JSON.stringify(own)}, and SYNOD_DATACENTER renames it`);

@@ -121,7 +121,7 @@ async function takeOnce(
 
 // --- giving a place up ---
 
-/** Removes an entry that no client was told of. Settles when that is done or no longer possible. */
+/** Removes an entry that was never returned to a client. Settles when that is done or no longer possible. */
 export async function giveUp(
   context: RequestContext,
   place: Pick<QueueEntry, "stored" | "created" | "session" | "ours">,
