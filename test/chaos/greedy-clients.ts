@@ -82,7 +82,7 @@ const idle: Participant = async (_, isOver) => {
 
 /** The first participant is the baseline. */
 export const participants: ReadonlyMap<string, Participant> = new Map([
-  ["nobody else", idle],
+  ["no other client", idle],
   ["one client sends all it can", flood(16, async (gateway, name) => put(gateway, name, "x"))],
   ["one client writes the largest values", flood(4, async (gateway, name) => put(gateway, name, largest))],
   ["clients disconnect during requests", leave],

@@ -105,7 +105,7 @@ function report(calm: readonly Sample[], apart: number, memory: readonly Memory[
     calm.flatMap(({ beside, tookMs }) => (beside === name ? [tookMs] : [])).toSorted((a, b) => a - b);
   const share = (times: readonly number[], part: number): number =>
     times[Math.floor(times.length * part)] ?? Number.NaN;
-  const usual = share(took("nobody else"), 0.5);
+  const usual = share(took("no other client"), 0.5);
   const rows = [...participants.keys()].map((name) => {
     const times = took(name);
     const [p50, p99] = [share(times, 0.5), share(times, 0.99)];

@@ -105,7 +105,7 @@ export interface Acquisition extends Made {
   readonly token: number;
 }
 
-/** How long a client believed that it held the lock. */
+/** The period in which a client acted as the lock holder. */
 export interface Hold {
   readonly client: string;
   readonly token: number;

@@ -23,7 +23,7 @@ are at when a fault comes is this machine's own.`,
   ]);
   print(`Writes that failed because a disk was full: ${received.diskFull} (lines printed by the regions).`);
   print(
-    `Takeovers seen: ${takeovers}. The leader was killed while somebody held the lock: ${leaderKillsUnderLock} times.`,
+    `Takeovers seen: ${takeovers}. The leader was killed while a client held the lock: ${leaderKillsUnderLock} times.`,
   );
   const { acquisitions, guarded } = recording;
   print(

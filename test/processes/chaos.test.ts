@@ -81,7 +81,7 @@ describe("a short chaos run", () => {
     for (const { judged } of findings) expect(judged).toBeGreaterThan(0);
   });
 
-  it("is judged by a checker that notices local reads taken for linearizable ones", () => {
+  it("is verified by a checker that detects local reads posing as linearizable ones", () => {
     expect(judgeLinearizability(withLocalReadsAsOthers(result.recording)).verdict).toBe("violated");
   });
 
@@ -252,7 +252,7 @@ describe("the checks of a chaos run", () => {
     ["a lost write", { reads: [get(20, 2, null)] }, "every read shows the newest"],
     ["a read of the past", { reads: [get(20, 1, "1")] }, "revisions follow real time"],
     ["the same, in the order of calls", { reads: [get(20, 1, "1")] }, "keys and values are linearizable"],
-    ["a write that was refused, and happened", { reads: [get(20, 3, "3")] }, "what was told not-applied never shows"],
+    ["a write that was refused, and happened", { reads: [get(20, 3, "3")] }, "a not-applied write is never visible"],
     [
       "a write that happened twice",
       { writes: [put(0, "1", made(1)), put(9, "1", made(2))] },
@@ -268,7 +268,7 @@ describe("the checks of a chaos run", () => {
       { reads: [get(22, 1, "1", { consistency: "local", ageMs: 3 })] },
       "a state is no older",
     ],
-    ["another outcome", { repeats: [{ client: "c", key: "k", first: made(1), again: made(2) }] }, "a retry is told"],
+    ["another outcome", { repeats: [{ client: "c", key: "k", first: made(1), again: made(2) }] }, "a retry returns"],
     [
       "two decisions",
       { decisions: [...honest.decisions, decision(3, "c", { type: "decided", value: "c", yours: true })] },

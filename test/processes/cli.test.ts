@@ -167,7 +167,7 @@ async function deploymentOf(ahead: Readonly<Record<string, number>>, token?: str
   return served(server);
 }
 
-it("a receipt's hash does not depend on who reads it", async () => {
+it("a receipt's hash does not depend on its reader", async () => {
   const answer = (await (await fetch(`${synod.url}/time?nonce=a`)).json()) as { readonly receipt: unknown };
   const receipt = decodeReceipt(answer.receipt);
   expect(receipt === null ? "" : await receiptHash(receipt)).toMatch(/^[0-9a-f]{64}$/);

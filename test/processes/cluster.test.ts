@@ -142,7 +142,7 @@ describe("the links of a cluster", () => {
     return response.ok;
   }
 
-  it("are the only way between regions: a write from afar pays the round trip, one from nearby does not", async () => {
+  it("are the only way between regions: a remote write pays the round trip, a local one does not", async () => {
     const start = performance.now();
     expect(await write("wnam", "far")).toBe(true);
     expect(performance.now() - start).toBeGreaterThanOrEqual(rttMs - 2);

@@ -111,7 +111,7 @@ describe("synod dns", () => {
     expect(await ended(team)).toBe(0);
   });
 
-  it("goes on with the next deployment, and says SERVFAIL without any", async () => {
+  it("tries the next deployment, and returns SERVFAIL if none answers", async () => {
     const some = await bridgeTo(["--from", `http://127.0.0.1:1,${synod.url}`]);
     expect(await ask(some.port, "web.service.synod")).toMatchObject({ rcode: "NOERROR" });
     expect(some.said()).toContain("http://127.0.0.1:1/dns-query cannot be reached");

@@ -83,7 +83,7 @@ const revisionsOf = ({ told }: Watcher): readonly number[] => told.map(({ modRev
 
 async function allTold(watchers: readonly Watcher[], expected: readonly number[]): Promise<void> {
   const last = expected.at(-1);
-  await eventually("all are told", async () =>
+  await eventually("all watchers have the event", async () =>
     Promise.resolve(watchers.every(({ told }) => told.at(-1)?.modRevision === last) ? true : null),
   );
   for (const watcher of watchers) expect(revisionsOf(watcher)).toEqual(expected);

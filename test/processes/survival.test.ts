@@ -253,7 +253,7 @@ describe("a cut between two regions", () => {
 describe("a leader", () => {
   it.each([
     ["hears nobody", true, false],
-    ["is heard by nobody", false, true],
+    ["cannot send", false, true],
     ["is quite alone", true, true],
   ])(
     "that %s is replaced, and does no harm when it is back",
@@ -292,7 +292,7 @@ describe("a decision", () => {
       }),
     );
     const told = answers.filter(({ status }) => status < 300);
-    print(`${told.length} of 100 clients were told what was decided`);
+    print(`${told.length} of 100 clients received the decision`);
     expect(told.length).toBeGreaterThan(50);
     const [decided] = told.map(({ value }) => value);
     expect(decided).toMatch(/^v\d+$/);

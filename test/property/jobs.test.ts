@@ -1,6 +1,6 @@
 /**
- * Random histories of one queue, against a plain list of jobs: who gets which job, which reports count, and that no job
- * is lost or runs after its end. Restarts and snapshots in between must change nothing.
+ * Random histories of one queue, against a plain list of jobs: which worker gets which job, which reports count, and
+ * that no job is lost or runs after its end. Restarts and snapshots in between must change nothing.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -113,7 +113,7 @@ class Judge {
     return running.filter((one) => group === undefined || one.group === group).length;
   }
 
-  /** Takes the jobs one by one, and asks each time whether that one might come next. */
+  /** Removes the jobs one by one, and checks that each was allowed to come next. */
   #claim(max: number): void {
     const { jobs: names, token } = this.jobs.claim(max);
     for (const name of names) {
@@ -130,7 +130,7 @@ class Judge {
       taken.token = token;
       this.#claims += 1;
     }
-    // Nobody is kept from a job that might run.
+    // No claim misses a runnable job.
     if (names.length < max) expect(this.#free()).toEqual([]);
   }
 
@@ -163,7 +163,7 @@ class Judge {
     expect(this.jobs.store.appliedSlot).toBe(slot(loaded.store.appliedSlot));
   }
 
-  /** After each step: follows what the records say, and checks what must never happen. */
+  /** Updates the model from the records after each step, and checks the invariants. */
   look(): void {
     const counts = { waiting: 0, running: 0, done: 0, dead: 0, cancelled: 0 };
     for (const one of [...this.plain.values()]) {

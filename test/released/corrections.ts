@@ -39,7 +39,7 @@ export const corrections: readonly AnyCorrection[] = [
   {
     request: "consul registry: register under another service",
     now: { status: 200, "headers.content-type": gone, "headers.x-content-type-options": gone, body: null },
-    reason: "a service that got a new name could not be registered until somebody removed the old one",
+    reason: "a service that got a new name could not be registered until a client removed the old one",
   },
   {
     request: "consul registry: register with a script",

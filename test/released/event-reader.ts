@@ -52,7 +52,7 @@ export class EventReader {
     return this.#events[count - 1] ?? null;
   }
 
-  /** Closes the connection and keeps what came. */
+  /** Closes the connection and keeps the received events. */
   close(): void {
     this.#response.destroy();
     this.#keep([...this.#events]);

@@ -9,7 +9,7 @@ import type { Requests } from "./requests/all.ts";
 /** How often a group of requests starts again in a fresh namespace, on a machine that is too busy. */
 const attempts = 5;
 
-/** Groups under way at once: they wait more than they compute. */
+/** The number of concurrent groups. They mostly wait. */
 const atOnce = 4;
 
 /** The answers by request. */

@@ -83,7 +83,7 @@ const killed: StoredSet = {
     const found: [string, Json][] = [];
     for (const [writer, value] of isObject(notes) ? Object.entries(notes) : []) {
       const { body } = await client.send(writer, `GET /kv/${writer}`);
-      // The write that was under way may have been carried out, or not.
+      // The write that was in flight may have been applied.
       const isThere = Number(body) === value || Number(body) === Number(value) + 1;
       found.push([writer, { isThere }]);
     }

@@ -1,6 +1,5 @@
 /**
- * The gateway as a client sees it, for tests in the runtime. Each test takes a fresh namespace: a Paxos group of its own,
- * so nothing that one test wrote is there for another.
+ * The gateway as a client sees it, for tests in the runtime. Each test uses a fresh namespace, so tests share no data.
  */
 import { exports } from "cloudflare:workers";
 import { expect } from "vitest";

@@ -71,7 +71,7 @@ describe("POST /batch", () => {
     await expectProblem(await batch(ns, [...many, putOf("one more")]), 400, "invalid-body", "not-applied");
   });
 
-  it("[X1] tells a retry the first outcome of each, and the rest of a longer one its own", async () => {
+  it("[X1] repeats each first outcome on a retry, and applies the extra operations of a longer batch", async () => {
     const ns = freshNamespace();
     const key = { "idempotency-key": "k" };
     const operations = [putOf("a", "1"), { put: { key: "b", value: "1", if: "present" } }, { delete: { key: "a" } }];
@@ -134,7 +134,7 @@ describe("a batch that is not understood is refused as a whole:", () => {
     ["malformed base64", [putOf("a"), { put: { key: "b", value: "?", encoding: "base64" } }], 400, "invalid-body"],
     ["an unknown condition", [{ put: { key: "a", value: "x", if: "perhaps" } }], 400, "invalid-body"],
     ["a revision as a float", [{ put: { key: "a", value: "x", if: { modRevision: 1.5 } } }], 400, "invalid-body"],
-    ["a lease that is none", [{ put: { key: "a", value: "x", lease: "0" } }], 400, "invalid-body"],
+    ["an invalid lease", [{ put: { key: "a", value: "x", lease: "0" } }], 400, "invalid-body"],
   ])("%s", async (_, operations, status, code) => {
     const ns = freshNamespace();
     await expectProblem(await batch(ns, operations), status, code, "not-applied");

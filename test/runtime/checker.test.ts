@@ -283,7 +283,7 @@ describe.concurrent("the cost of checks with unchanged results", () => {
 describe("a check that must not be run", () => {
   it.each([
     ["by another scheme", { kind: "http", url: "file:///etc/passwd", interval: 10 }],
-    ["with somebody's password", { kind: "http", url: "http://a:b@example.com/", interval: 10 }],
+    ["with a password", { kind: "http", url: "http://a:b@example.com/", interval: 10 }],
     ["with a host of its own", { kind: "http", url: "http://example.com/", headers: { Host: "a" }, interval: 10 }],
   ])("is refused: one %s", async (_, check) => {
     const ns = freshNamespace();

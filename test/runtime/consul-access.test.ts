@@ -17,7 +17,7 @@ it.each([
   ["", { "x-consul-token": "right" }],
   ["?token=right", {}],
   ["", { authorization: "Bearer right" }],
-])("lets in who sends the token: %j %j", async (query, headers) => {
+])("accepts a request with the token: %j %j", async (query, headers) => {
   expect((await at(`/v1/status/peers${query}`, headers)).status).toBe(200);
 });
 
@@ -25,7 +25,7 @@ it.each([
   ["", {}],
   ["?token=wrong", {}],
   ["", { "x-consul-token": "wrong" }],
-])("keeps out who does not: %j %j", async (query, headers) => {
+])("rejects a request without the token: %j %j", async (query, headers) => {
   const [status, text] = await consulError(await at(`/v1/status/peers${query}`, headers));
   expect([status, text]).toEqual([403, "Permission denied: send the deployment's token as X-Consul-Token"]);
 });

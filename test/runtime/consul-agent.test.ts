@@ -31,7 +31,7 @@ describe("PUT /v1/agent/service/register", () => {
     expect(await consul.json("agent/services?filter=Meta.zone==a+and+v1+in+Tags")).toHaveProperty("web-1");
   });
 
-  it("takes the address that the request came from where none is said", async () => {
+  it("uses the request's source address by default", async () => {
     const consul = new Consul();
     const address = async (id: string) => (await consul.json<Json>(`agent/service/${id}`))["Address"];
     const from = async (ip: string, Name: string) =>
@@ -134,9 +134,9 @@ describe("PUT /v1/agent/service/register", () => {
       ["nothing", {}, 400, "Missing service name"],
       ["no JSON", "nonsense", 400, "Request decode failed"],
       ["an empty name", { Name: "" }, 400, "Missing service name"],
-      ["a name that is none", { Name: "!a" }, 400, "Invalid service name"],
+      ["an invalid name", { Name: "!a" }, 400, "Invalid service name"],
       ["a name too long", { Name: "a".repeat(129) }, 400, "Invalid service name"],
-      ["an id that is none", { ...web, ID: "a\nb" }, 400, "Invalid service ID"],
+      ["an invalid id", { ...web, ID: "a\nb" }, 400, "Invalid service ID"],
       ["an unknown member", { ...web, Colour: 1 }, 400, 'unknown field "Colour"'],
       ["a wrong type", { ...web, EnableTagOverride: "yes" }, 400, "cannot unmarshal string"],
       ["weights out of range", { ...web, Weights: { Passing: 65_536, Warning: 1 } }, 400, "Invalid service: weights"],
@@ -157,7 +157,7 @@ describe("PUT /v1/agent/service/register", () => {
       ["a check of two active kinds", withCheck({ ...http, TCP: "h:1" }), 400, "cannot both be specified"],
       ["no interval", withCheck({ HTTP: "http://checked.invalid/" }), 400, "Interval must be > 0"],
       ["a negative interval", withCheck({ ...http, Interval: "-10s" }), 400, "Interval must be > 0"],
-      ["an interval that is none", withCheck({ ...http, Interval: "soon" }), 400, "invalid duration"],
+      ["an invalid interval", withCheck({ ...http, Interval: "soon" }), 400, "invalid duration"],
       ["an interval too long", withCheck({ ...http, Interval: "2h" }), 400, "Invalid check: a check's interval"],
       ["a negative timeout", withCheck({ ...http, Timeout: "-1s" }), 400, "Timeout must not be negative"],
       ["a check of a file", withCheck({ HTTP: "file:///etc/passwd", Interval: "10s" }), 400, "http:// or https://"],
@@ -175,7 +175,7 @@ describe("PUT /v1/agent/service/register", () => {
         "must not be negative",
       ],
       ["a check's unknown member", withCheck({ TTL: "1s", Colour: 1 }), 400, 'unknown field "Check.Colour"'],
-      ["a check's id that is none", withCheck({ TTL: "1s", CheckID: "a\nb" }), 400, "Invalid check ID"],
+      ["an invalid check id", withCheck({ TTL: "1s", CheckID: "a\nb" }), 400, "Invalid check ID"],
       ["a check's reserved id", withCheck({ TTL: "1s", CheckID: "serfHealth" }), 400, "reserved"],
       [
         "a check twice",

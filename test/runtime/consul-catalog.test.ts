@@ -155,8 +155,8 @@ describe("PUT /v1/catalog/register", () => {
       ["no node", { Address: "10.0.0.1" }, 400, "Must provide node"],
       ["no address", { Node: "n1" }, 400, "Must provide address if SkipNodeUpdate is not set"],
       ["a node that DNS cannot name", { ...node, Node: "n 1" }, 400, "Invalid node name"],
-      ["an address that is none", { ...node, Address: "10.0.0.256" }, 400, "Invalid node: a node's address"],
-      ["an id that is none", { ...node, ID: "x" }, 400, "Invalid node: a node's id"],
+      ["an invalid address", { ...node, Address: "10.0.0.256" }, 400, "Invalid node: a node's address"],
+      ["an invalid id", { ...node, ID: "x" }, 400, "Invalid node: a node's id"],
       [
         "too much meta",
         { ...node, NodeMeta: Object.fromEntries(texts(65).map((t) => [t, t])) },
@@ -181,12 +181,7 @@ describe("PUT /v1/catalog/register", () => {
       ["10,000 tags", { ...node, Service: { ...web, Tags: texts(10_000) } }, 413, "too large"],
       ["65 tags", { ...node, Service: { ...web, Tags: texts(65) } }, 400, "Invalid service: tags"],
       ["tags that are none", { ...node, Service: { ...web, Tags: [1] } }, 400, "Request decode failed"],
-      [
-        "an address of a service that is none",
-        { ...node, Service: { ...web, Address: "a b" } },
-        400,
-        "Invalid service: address",
-      ],
+      ["an invalid service address", { ...node, Service: { ...web, Address: "a b" } }, 400, "Invalid service: address"],
       ["a service of the mesh", { ...node, Service: { ...web, Kind: "connect-proxy" } }, 400, "Invalid service Kind"],
       ["a proxy", { ...node, Service: { ...web, Proxy: { DestinationServiceName: "x" } } }, 400, "Invalid Proxy"],
       ["a sidecar", { ...node, Service: { ...web, Connect: { SidecarService: { Port: 1 } } } }, 400, "Invalid Connect"],
@@ -200,7 +195,12 @@ describe("PUT /v1/catalog/register", () => {
       ["an unknown status", { ...node, Check: { ...check, Status: "bad" } }, 400, "Status for checks must"],
       ["a check twice", { ...node, Checks: [check, check] }, 400, "appears twice"],
       ["a check of another node", { ...node, Check: { ...check, Node: "n2" } }, 400, "does not match node"],
-      ["a check of nobody", { ...node, Check: { ...check, ServiceID: "nope" } }, 500, "Missing service registration"],
+      [
+        "a check of an unknown service",
+        { ...node, Check: { ...check, ServiceID: "nope" } },
+        500,
+        "Missing service registration",
+      ],
       [
         "a check of a maintenance's name",
         { ...node, Check: { ...check, CheckID: "_node_maintenance" } },
@@ -247,7 +247,7 @@ describe("PUT /v1/catalog/deregister", () => {
     }
   });
 
-  it("does not remember what a removed check said when it is registered again", async () => {
+  it("discards the result of a removed check when it is registered again", async () => {
     const consul = new Consul();
     const passing = { ...check, Status: "passing" };
     await consul.done("catalog/register", { ...node, Service: web, Check: passing });

@@ -183,7 +183,7 @@ describe("a blocking query", () => {
   });
 
   it.each(["health/service/web", "health/checks/web", "catalog/service/web"])(
-    "of %s is woken by its own service, and by nobody else",
+    "of %s is woken only by its own service",
     async (path) => {
       const consul = new Consul();
       await register(consul, "web", "a", { Check: { TTL: "1h", Status: "passing" } });

@@ -281,7 +281,7 @@ describe("bad input", () => {
     expect(text).toContain("Request body(524289 bytes) too large, max size: 524288 bytes.");
   });
 
-  it("is a namespace that is none, and a page of another origin", async () => {
+  it("is an invalid namespace, and a page of another origin", async () => {
     expect(await consulError(await get("/ns/-/v1/kv/a"))).toEqual([400, expect.stringContaining("a namespace has")]);
     const foreign = await send("PUT", "/v1/kv/a", { body: "x", headers: { origin: "http://evil.test" } });
     expect(await consulError(foreign)).toEqual([403, expect.stringContaining("Permission denied")]);

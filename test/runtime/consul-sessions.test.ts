@@ -227,7 +227,7 @@ describe("many large events", () => {
   });
 });
 
-describe("who is here", () => {
+describe("cluster status", () => {
   it("is reported as leader, peers, members and self", async () => {
     const ns = freshNamespace();
     await consul("PUT", `${ns}/v1/kv/a`, "x");

@@ -32,7 +32,7 @@ describe("an election", () => {
     expect(await jsonIn(await get(election(ns)))).toMatchObject({ ...bytes, token: 2 });
   });
 
-  it("passes to the next in order when a leader resigns, who then cannot proclaim any more", async () => {
+  it("passes to the next candidate when the leader resigns, and the old leader cannot proclaim", async () => {
     const ns = freshNamespace();
     const first = await elected(await campaign(ns, "one"));
     const waiting = campaign(ns, "two", { wait: 30 });
@@ -80,7 +80,7 @@ describe("an election", () => {
     await expectProblem(await get(election(ns)), 404, "no-leader");
   });
 
-  it("refuses a name or a token that is none, and other methods", async () => {
+  it("refuses an invalid name or token, and other methods", async () => {
     const ns = freshNamespace();
     await expectProblem(await get(`${ns}/elections/${"n".repeat(513)}`), 400, "invalid-name");
     await expectProblem(await get(`${ns}/elections/%00`), 400, "invalid-name");

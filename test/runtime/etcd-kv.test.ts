@@ -58,7 +58,7 @@ describe("a range", () => {
 });
 
 describe("a put", () => {
-  it("is there for everybody", async () => {
+  it("is visible to all clients", async () => {
     const ns = freshNamespace();
     expect(await etcd(`${ns}/v3/kv/put`, { key: b64("a"), value: b64("1") })).toEqual({ header: header(2) });
     expect(await valueOf(await get(`${ns}/kv/a`))).toBe("1");
@@ -163,7 +163,7 @@ describe("bad input", () => {
       "etcdserver: value is provided",
     ],
     [
-      "a value to keep of nobody",
+      "keeping the value of a missing key",
       "put",
       { key: b64("nobody"), ignore_value: true },
       400,

@@ -35,7 +35,7 @@ describe("paths and methods", () => {
 });
 
 describe("members and maintenance", () => {
-  it("shows one member for each region, behind the address the client came by", async () => {
+  it("shows one member for each region, with the address of the request", async () => {
     const ns = freshNamespace();
     const { members } = await etcd(`${ns}/v3/cluster/member/list`);
     expect(members).toHaveLength(3);

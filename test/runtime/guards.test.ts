@@ -132,7 +132,7 @@ describe("If-Lock", () => {
     await expectProblem(await put(`${ns}/kv/a`, "x", { "if-lock": header }), 400, "invalid-header", "not-applied");
   });
 
-  it("is refused where it guards nothing, or is said by the path", async () => {
+  it("is refused where it guards nothing, or where the path names the lock", async () => {
     const ns = freshNamespace();
     const token = await take(ns);
     const reading = { then: [{ get: { key: "a" } }] };

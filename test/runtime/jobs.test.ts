@@ -205,7 +205,7 @@ describe("a queue", () => {
     expect(rest).toMatchObject({ jobs: [{ id: claimed[1]?.id }], cursor: null });
   });
 
-  it("refuses what it does not understand, and names the place", async () => {
+  it("rejects invalid input, and names the member", async () => {
     const ns = freshNamespace();
     const refused = async (body: string, path = "queues/encode/jobs") =>
       (await problem(await sendJson("POST", `${ns}/${path}`, body), 400))["detail"];

@@ -44,7 +44,7 @@ const waitingFor = async (
     .catch(() => null);
 
 describe("POST /locks/{name}", () => {
-  it("takes a free lock with 201, and says who holds it", async () => {
+  it("takes a free lock with 201, and returns its holder", async () => {
     const ns = freshNamespace();
     const response = await postJson(lock(ns), { ttl: 60, owner: "one" });
     expect(response.headers.get("synod-revision")).toMatch(/^\d+$/);

@@ -30,7 +30,7 @@ it("[N1] [N2] tells each of many every write, one after the other, and each once
   for (const socket of sockets) expect(await socket.progress()).toMatchObject({ type: "progress", next: "5" });
 });
 
-it("[N1] [N3] tells nobody again what it had told before it slept, acknowledged or not", async () => {
+it("[N1] [N3] repeats no event after hibernation, acknowledged or not", async () => {
   const ns = freshNamespace();
   const sockets = await crowd(ns);
   await put(`${ns}/kv/a`, "1");
@@ -40,7 +40,7 @@ it("[N1] [N3] tells nobody again what it had told before it slept, acknowledged 
   for (const socket of sockets) expect(valuesIn(await socket.next())).toEqual(["2"]);
 });
 
-it("[N4] says how far it has told only after it has, though that still waits for its timer", async () => {
+it("[N4] reports progress only after the events that wait for their timer", async () => {
   const ns = freshNamespace();
   const sockets = await crowd(ns);
   const last = sockets.at(-1) as Socket;

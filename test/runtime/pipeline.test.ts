@@ -36,7 +36,7 @@ const putOf = (id: number, key: string, value: string, more: Json = {}, own: Jso
 });
 
 describe("a pipeline", () => {
-  it("answers each request as the door of a single key would, under its id", async () => {
+  it("answers each request as the route of a single key would, under its id", async () => {
     const ns = freshNamespace();
     const client = await Client.open(ns);
     client.ask(putOf(1, "a", "one"), { id: 2, put: { key: "/w==", keyEncoding: "base64", value: "two" } });

@@ -90,7 +90,7 @@ describe("the answer to a push", () => {
     });
   });
 
-  it("is not asked for from a private host, unless the deployment allows it", async () => {
+  it("is not requested from a private host, unless the deployment allows it", async () => {
     const { url, seen } = await target({});
     expect([(await sent(url, 60_000, false)).type, await seen()]).toEqual(["failed", []]);
   });

@@ -83,7 +83,7 @@ describe("checks", () => {
     await expectProblem(await putJson("/services/web/i1/checks/beat", body), status, code, "not-applied");
   });
 
-  it("are set only where they are, and only by whom they wait for", async () => {
+  it("can be set only if they exist and accept reports", async () => {
     const ns = freshNamespace();
     const path = (service: string, name: string, check: string) => `${ns}/services/${service}/${name}/checks/${check}`;
     const passing = { status: "passing" };

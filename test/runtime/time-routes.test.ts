@@ -245,7 +245,7 @@ describe("measureRegions", () => {
   });
 
   it.each([0, 30_000])(
-    "tells the time again at once when its clock is set back by an hour, %d ms later",
+    "returns the time again at once when its clock is set back by an hour, %d ms later",
     async (ms) => {
       const hour = 3_600_000;
       const { context } = await measured({ wnam: -hour, enam: -hour, weur: -hour });

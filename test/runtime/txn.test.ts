@@ -111,7 +111,7 @@ describe("POST /txn", () => {
     expect((await get(`${ns}/kv/b`)).status).toBe(404);
   });
 
-  it("nests, and keeps what it is told to keep", async () => {
+  it("nests, and keeps a value or lease on request", async () => {
     const ns = freshNamespace();
     await postJson(`${ns}/leases`, { ttl: 60, id: "7" });
     await put(`${ns}/kv/a?lease=7`, "1");
@@ -139,7 +139,7 @@ describe("POST /txn", () => {
     await expectProblem(other, 422, "idempotency-key-reused", "not-applied");
   });
 
-  it("tells a retry that it was carried out when its answer was too large to keep", async () => {
+  it("reports a retry as applied when its result was too large to store", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/large`, new Uint8Array(100_000).fill(65));
     const body = { then: [{ get: { key: "large" } }, putOf("a")] };
@@ -181,7 +181,7 @@ describe("a transaction that is not understood changes nothing:", () => {
     ["an unknown member", { when: [] }, 400, "invalid-body"],
     ["an unknown operation", { then: [{ increment: { key: "a" } }] }, 400, "invalid-body"],
     ["two operations in one", { then: [{ ...putOf("a"), get: { key: "a" } }] }, 400, "invalid-body"],
-    ["an operation that is none", { then: [{}] }, 400, "invalid-body"],
+    ["an invalid operation", { then: [{}] }, 400, "invalid-body"],
     ["an unknown member of a put", { then: [{ put: { key: "a", value: "x", ttl: 1 } }] }, 400, "invalid-body"],
     ["an empty key", { then: [putOf("")] }, 400, "invalid-key"],
     ["a key too long", { then: [putOf("k".repeat(1025))] }, 400, "invalid-key"],

@@ -301,7 +301,7 @@ describe("invalid client messages", () => {
     ["nothing", "", 1008],
     ["no JSON", "hello", 1008],
     ["no message", "{}", 1008],
-    ["a place that is none", '{"type":"ack","next":"x"}', 1008],
+    ["an invalid position", '{"type":"ack","next":"x"}', 1008],
     ["a place it was never sent", '{"type":"ack","next":"99"}', 1008],
     ["more than was asked", '{"type":"progress","x":1}', 1008],
     ["bytes", Uint8Array.of(1, 2, 3), 1003],

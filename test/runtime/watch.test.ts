@@ -93,7 +93,7 @@ describe("GET /watch", () => {
     ["from=b/1", ["b/1", "b/2", "c"]],
     ["from=b&to=b/2", ["b", "b/1"]],
     ["from=&to=b", ["a"]],
-  ])("%j is told of %j", async (query, keys) => {
+  ])("%j receives %j", async (query, keys) => {
     const ns = freshNamespace();
     for (const key of ["c", "b/2", "b", "b/1", "a"]) await put(`${ns}/kv/${key}`, "x");
     const stream = await Stream.open(ns, `?revision=1&${query}`);

@@ -1,4 +1,6 @@
-/** Clients of the public API in simulated clusters: whole requests fail between their steps, and are told the truth. */
+/**
+ * Clients of the public API in simulated clusters: requests fail between their steps, and must report true outcomes.
+ */
 import { expect, it } from "vitest";
 import { exercise } from "./exercise.ts";
 

@@ -1,7 +1,4 @@
-/**
- * Small simulated clusters in which nothing is wrong but clocks: whoever's they are, requests are served and leases end
- * when their time is over, by true time.
- */
+/** Small simulated clusters whose only faults are wrong clocks. Requests must succeed, and leases must end on time. */
 import { describe, expect, it } from "vitest";
 import { leaseId } from "../../src/support/brand.ts";
 import { utf8 } from "../../src/support/bytes.ts";
@@ -43,7 +40,7 @@ class Town {
     await this.world.run(ms);
   }
 
-  /** @returns what came of a write through this region, and how long that took. */
+  /** @returns the outcome of a write through this region, and how long that took. */
   async put(region: string): Promise<{ readonly type: Outcome["type"] | null; readonly tookMs: number }> {
     this.#keys += 1;
     const since = this.world.now;
@@ -151,7 +148,7 @@ describe("acceptors whose clocks are wrong", () => {
     const town = new Town(regions);
     const slow = ["wnam", "enam"].map((region) => town.cluster.acceptor(region).clock);
     for (const clock of slow) clock.set(-2 * day);
-    // Those two promise first, and one more makes them a majority before the others have said anything.
+    // Those two promise first, and one more makes them a majority before the others have replied.
     town.cluster.network.slow("eeur", 5);
     for (const region of ["weur", "oc"]) town.cluster.network.slow(region, 15);
     expect(await town.put("wnam")).toMatchObject({ type: "put" });
@@ -197,7 +194,7 @@ describe("leadership", () => {
     const regions = ["wnam", "enam", "weur", "eeur", "oc"];
     const town = new Town(regions, { placement: { windowMs: 1_000, commands: 4, share: 0.75, restMs: 3_000 } });
     await town.put("wnam");
-    // From now on this region knows who leads.
+    // From now on this region knows the leader.
     await town.put("enam");
     for (const region of ["weur", "eeur", "oc"]) {
       town.cluster.network.cut("enam", region);

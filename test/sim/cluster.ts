@@ -113,6 +113,6 @@ const typeOf = (message: string | null): string => /"type":"([a-z-]+)"/.exec(mes
 
 function found<T>(nodes: ReadonlyMap<string, T>, region: string): T {
   const node = nodes.get(region);
-  if (node === undefined) throw new Error(`nobody is in ${region}`);
+  if (node === undefined) throw new Error(`no node is in ${region}`);
   return node;
 }

@@ -1,8 +1,8 @@
-/** Readers who come together, in simulated clusters: some are answered from a gateway's memory, one speaks for others. */
+/** Concurrent reads in simulated clusters: some use a gateway's cache, and some share one request. */
 import { expect, it } from "vitest";
 import { exercise } from "./exercise.ts";
 
-it("[R1] [R3] [R4] [R5] hold for readers who come together, whoever is asked for them", async () => {
+it("[R1] [R3] [R4] [R5] hold for concurrent reads that share requests", async () => {
   const { counts } = await exercise([1, 2, 3, 4], [], () => ({ crowds: true }));
   expect(counts["read-remembered"]).toBeGreaterThan(30);
   expect(counts["read-inferred"]).toBeGreaterThan(30);

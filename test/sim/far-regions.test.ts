@@ -1,4 +1,4 @@
-/** Regions that are far from each other, without faults: nobody takes over from a leader that works. */
+/** Regions that are far from each other, without faults: no replica takes over from a leader that works. */
 import { expect, it } from "vitest";
 import { run } from "./run.ts";
 import { farRegions } from "./swarm.ts";

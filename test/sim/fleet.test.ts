@@ -39,7 +39,7 @@ describe("a fleet", () => {
     expect(fleet.failed).toBe(0);
   });
 
-  it("[H1] of which most fall silent at once is held, shown as suspect, and goes only then", async () => {
+  it("[H1] is held as suspect before its removal when most instances stop renewing at once", async () => {
     const fleet = await livingFleet();
     const died = await mostDied(fleet, 0.9);
     expect(died).toMatchObject({ silenced: 540, missing: 0, wronged: 0, leasesLeft: 60 });
@@ -48,7 +48,7 @@ describe("a fleet", () => {
     expect(fleet.failed).toBe(0);
   });
 
-  it("[H1] of which most fall silent and come back in time loses nobody", async () => {
+  it("[H1] loses no instance when most stop renewing and return in time", async () => {
     const fleet = await livingFleet();
     const back = await mostReturned(fleet, 0.9);
     expect(back).toMatchObject({ silenced: 540, missing: 0, wronged: 0, leasesLeft: instances });
@@ -56,21 +56,21 @@ describe("a fleet", () => {
     expect(fleet.failed).toBe(0);
   });
 
-  it("[E2] loses nobody when the region of the leader goes down and comes back", async () => {
+  it("[E2] loses no instance when the region of the leader goes down and comes back", async () => {
     const fleet = await livingFleet();
     const lost = await lostLeader(fleet, 20_000);
     expect(lost).toMatchObject({ missing: 0, failedAfter: 0, moved: true });
     expect(fleet.leases).toBe(instances);
   });
 
-  it("is judged by looks that see who is missing", async () => {
+  it("is checked by lookups that detect missing instances", async () => {
     const fleet = await livingFleet();
     // As if the guard held them, which it does not: half is not most.
     fleet.graceMs = 2 * ttlMs;
     expect((await fewDied(fleet, 0.5)).missing).toBeGreaterThanOrEqual(instances / 2);
   });
 
-  it("wakes who waits for a service when that changes, once, and nobody else", async () => {
+  it("wakes only the clients of a changed service, once", async () => {
     const told = await woken(await livingFleet(), 180);
     expect(told).toMatchObject({
       byRenewals: 0,

@@ -22,7 +22,7 @@ const surroundings = new WeakMap<Request, RequestContext>();
 
 const answer = routes.answering((request) => {
   const context = surroundings.get(request);
-  if (context === undefined) throw new Error(`nobody sent ${request.url}`);
+  if (context === undefined) throw new Error(`no client sent ${request.url}`);
   return context;
 });
 

@@ -110,7 +110,7 @@ describe("simulated clusters", () => {
     expect(counts["heir-named"]).toBeGreaterThan(50);
   });
 
-  it("[S1] [S2] [S3] [S4] [S5] [S6] [H1] hold for those who live by the registry, among all the others", async () => {
+  it("[S1] [S2] [S3] [S4] [S5] [S6] [H1] hold for registry clients that run next to all other clients", async () => {
     const { missing } = await exercise([2, 4], happenedInRegistry, () => ({ registry: true }));
     expect(missing).toEqual([]);
   });

@@ -23,7 +23,7 @@ describe("broken twins", () => {
     expect(type, verdict.message).toBe("caught");
   });
 
-  it("one that changes nothing is told to survive", async () => {
+  it("one that changes nothing is reported as surviving", async () => {
     expect((await judge(harmless, { seeds: 1, timeoutMs })).type).toBe("survived");
   });
 });

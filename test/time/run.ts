@@ -148,7 +148,7 @@ class Run {
 
   #ask(id: number, name: string): void {
     const source = this.#scenario.sources.find((one) => one.name === name);
-    if (source === undefined) throw new Error(`nobody is called ${name}`);
+    if (source === undefined) throw new Error(`unknown name: ${name}`);
     this.#asked += 1;
     const t1 = this.#base.read(this.#queue.now);
     const random = this.#random;

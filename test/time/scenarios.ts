@@ -304,11 +304,11 @@ export const scenarios: readonly Scenario[] = [
     limits: { syncS: 600, maxMs: 2, rmsMs: 0.5 },
     judge: ({ asked, limited }) => named("keeps to the limit", limited < asked / 10, `${limited} of ${asked} refused`),
   }),
-  scenario("ways of 60 and 20 ms", "20 ms of asymmetry nobody can see: only the promise is judged, and 21 ms", {
+  scenario("ways of 60 and 20 ms", "20 ms of undetectable asymmetry: only the promise is judged, and 21 ms", {
     sources: sources(3, () => fixedWays(60, 20)),
     limits: { syncS: 210, maxMs: 25, rmsMs: 21.5 },
   }),
-  scenario("leap second, announced", "the promise holds throughout; right again when the majority has been heard", {
+  scenario("leap second, announced", "the promise holds throughout; right again when the majority has replied", {
     startUnixMs: Date.UTC(2026, 11, 31, 23),
     sources: sources(3, () => ({ leap: (elapsed) => (elapsed < hour ? 1 : 0) })),
     civil: stepAt(3600, -1000),

@@ -52,7 +52,7 @@ export const twins: readonly TimeTwin[] = [
   ),
   twin(
     "liars-averaged-in",
-    "all who answer count as truechimers",
+    "all sources that answer count as truechimers",
     ["2 liars of 5", "falsetickers named"],
     ["select", "best.some((region) => low <= region.low && high >= region.high)", "low <= high && best.length > 0"],
   ),
@@ -91,7 +91,7 @@ export const twins: readonly TimeTwin[] = [
   ),
   twin(
     "silence-agrees",
-    "who does not answer does not count",
+    "a source that does not answer is not counted",
     ["3 of 5 silent", "no steering without a majority"],
     ["estimator", "      this.sources.length,\n", "      answered.length,\n"],
   ),
@@ -107,7 +107,7 @@ export const twins: readonly TimeTwin[] = [
   ),
   twin(
     "old-answers-again",
-    "a round that nobody answered is steered by what was heard before",
+    "a round without answers steers by earlier samples",
     ["connected 1200 s", "says that it runs free"],
     ["estimator", "if (!truechimers.some(({ answered }) => answered))", "if (truechimers.length === 0)"],
   ),
@@ -125,7 +125,7 @@ export const twins: readonly TimeTwin[] = [
   ),
   twin(
     "no-panic",
-    "whatever two rounds say is believed, however far away it is",
+    "an offset of any size is accepted after two rounds",
     ["world's time +1e8 s", "known again"],
     ["estimator", "this.#clock.started && Math.abs(", "this.#clock.started && 0 * Math.abs("],
   ),
@@ -192,7 +192,7 @@ export const twins: readonly TimeTwin[] = [
   ),
   twin(
     "rate-limit-ignored",
-    "who is told to ask less often does not",
+    "the client ignores RATE",
     ["rate limit of 30 s", "keeps to the limit"],
     ["source", "now >= this.#notBefore && now >= this.#askedAt + ", "0 * "],
     [

@@ -40,7 +40,8 @@ export async function readGroup(
     page.keys.map(({ key, value, modRevision, version }) => [key, { value, modRevision, version }]),
   );
   for (const key of found.keys()) {
-    if (!keys.includes(key)) router.recording.surprises.push(`a listing of ${prefix} holds ${key}, which nobody wrote`);
+    if (!keys.includes(key))
+      router.recording.surprises.push(`a listing of ${prefix} holds ${key}, which no client wrote`);
   }
   const shown = keys.map((key) => ({ key, found: found.get(key) ?? null }));
   return { client, ...seen, listing: true, shown };

@@ -17,12 +17,13 @@ function complaintsAbout(calls: readonly DecisionCall[]): readonly string[] {
   // Values are unique, so a value names its proposal.
   for (const value of values) {
     const proposal = calls.find(({ proposed }) => proposed === value);
-    if (proposal === undefined) complaints.push(`decided as ${value}, which nobody proposed`);
-    if (proposal?.told.type === "not-applied") complaints.push(`decided as ${value}, which was told not-applied`);
+    if (proposal === undefined) complaints.push(`decided as ${value}, which no client proposed`);
+    if (proposal?.told.type === "not-applied")
+      complaints.push(`decided as ${value}, which was reported as not-applied`);
   }
   for (const { client, proposed, told } of calls) {
     if (told.type === "decided" && proposed !== null && told.yours !== (proposed === told.value)) {
-      complaints.push(`${client} proposed ${proposed} and was told ${told.value}, yours: ${told.yours}`);
+      complaints.push(`${client} proposed ${proposed} and received ${told.value}, yours: ${told.yours}`);
     }
   }
   const firstKnownAt = Math.min(
@@ -30,7 +31,7 @@ function complaintsAbout(calls: readonly DecisionCall[]): readonly string[] {
   );
   for (const { client, told, calledAt } of calls) {
     if (told.type === "nothing" && calledAt > firstKnownAt) {
-      complaints.push(`${client} was told that nothing is decided, after somebody had been told what is`);
+      complaints.push(`${client} read that nothing is decided, after another client had read the decision`);
     }
   }
   return complaints;

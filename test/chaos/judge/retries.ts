@@ -7,7 +7,7 @@ export function judgeRetries({ repeats }: Recording): Finding {
   const complaints = answered
     .filter(({ first, again }) => text(first) !== text(again))
     .map(({ client, key, first, again }) => `${client}, ${key}: first ${text(first)}, then ${text(again)}`);
-  return finding("a retry is told the first outcome (X1)", answered.length, complaints);
+  return finding("a retry returns the first outcome (X1)", answered.length, complaints);
 }
 
 function text(told: WriteOutcome): string {

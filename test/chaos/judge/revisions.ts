@@ -14,7 +14,7 @@ export function judgeRevisions(recording: Recording): readonly Finding[] {
     finding("revisions follow real time across all keys (R1)", reads.length + writes.length, outOfOrder(recording)),
     finding("every read shows the newest at its revision (L1, L2)", reads.length, notNewest(recording)),
     finding("one change, one revision (C2, X1)", writes.length, notUnique(recording)),
-    finding("what was told not-applied never shows (U1)", count(writes, "not-applied"), resurrected(recording)),
+    finding("a not-applied write is never visible (U1)", count(writes, "not-applied"), resurrected(recording)),
   ];
 }
 
@@ -121,7 +121,7 @@ function resurrected({ writes, reads }: Recording): readonly string[] {
   const shown = new Set(reads.flatMap((read) => read.shown.map(({ key, found }) => `${key}=${found?.value}`)));
   return writes
     .filter(({ key, value, told }) => told.type === "not-applied" && value !== null && shown.has(`${key}=${value}`))
-    .map((write) => `${nameOf(write)} was told not-applied, and was read`);
+    .map((write) => `${nameOf(write)} was reported as not-applied, and was read`);
 }
 
 const nameOf = ({ client, operation, key, value }: WriteCall): string =>

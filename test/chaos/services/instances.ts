@@ -1,6 +1,6 @@
 /**
  * The instances of one service as HTTP servers on this machine. Half of them have a ttl, which an agent for each region
- * renews. The others have an HTTP check, which Synod runs. They die and come back when they are told.
+ * renews. The others have an HTTP check, which Synod runs. They stop and restart on request.
  */
 import { createServer } from "node:http";
 import type { Server } from "node:http";

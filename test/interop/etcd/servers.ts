@@ -45,7 +45,7 @@ async function untilUp(url: string, what: () => string): Promise<void> {
     if (answer?.ok === true) return;
     await pause(50);
   }
-  throw new Error(`nobody answers at ${url}: ${what()}`);
+  throw new Error(`no response from ${url}: ${what()}`);
 }
 
 export async function startEtcd(): Promise<Server> {

@@ -84,7 +84,7 @@ describe("the bridge", () => {
     expect(Math.abs((asked?.offsetMs ?? 0) - 250)).toBeLessThanOrEqual(asked?.claimedMs ?? 0);
   });
 
-  it("tells whoever floods it to ask less often, and then says nothing", async () => {
+  it("sends RATE to a flooding client, and then drops its requests", async () => {
     const bridge = await bridgeTo(await fakeSynod({ wnam: 0 }));
     await bridge.says("synod: synchronised");
     const answers = await Promise.all(Array.from({ length: 60 }, async () => askBridge(bridge.port)));

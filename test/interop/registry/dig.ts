@@ -149,7 +149,7 @@ async function otherwise(t: Tally, ask: Ask): Promise<void> {
     (await ask(name, "A", "+nocookie", "+dnssec")).text,
     /EDNS: version: 0, flags: do; udp: 1232/,
   );
-  t.like("options that nobody knows", await ask(name, "A", "+ednsopt=65001:cafe", "+subnet=192.0.2.0/24", "+nsid"), {
+  t.like("unknown options", await ask(name, "A", "+ednsopt=65001:cafe", "+subnet=192.0.2.0/24", "+nsid"), {
     status: "NOERROR",
   });
   t.like("+norecurse", (await ask(name, "A", "+norecurse")).flags, ["qr", "aa"]);

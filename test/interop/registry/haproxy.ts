@@ -67,7 +67,7 @@ export async function haproxy(tally: Tally, { fixture, long }: Setting): Promise
     "ha-b": near(0.6, requests),
     "ha-c": near(0.2, requests),
   });
-  tally.like("nobody else is asked", Object.keys(first).length, 3);
+  tally.like("no other server gets requests", Object.keys(first).length, 3);
   tally.like(
     "what the servers counted",
     [a.asked(), b.asked(), c.asked()],
@@ -83,14 +83,14 @@ export async function haproxy(tally: Tally, { fixture, long }: Setting): Promise
   const [ofA, ofC] = [a.asked(), c.asked()];
   const second = await shares(requests);
   tally.like("shares after a change", second, { "ha-b": near(0.5, requests), "ha-d": near(0.5, requests) });
-  tally.like("who left and who is ill get no more", [a.asked(), c.asked()], [ofA, ofC]);
+  tally.like("removed and unhealthy instances get no requests", [a.asked(), c.asked()], [ofA, ofC]);
   tally.notes.push(`${requests} requests by weight 1:3:1 ${JSON.stringify(first)}, then 1:1 ${JSON.stringify(second)}`);
   if (!long) return;
 
   await maintain(url, c.name, false);
   await comes("servers once one is well again", [b, 1], [c, 1], [d, 1]);
   for (const { name } of [b, c, d]) await deregister(url, "ha-web", name);
-  await comes("no server when nobody is registered");
+  await comes("no server when no instance is registered");
   tally.like("then it says so", (await tally.does(async () => fetch(`http://127.0.0.1:${port}/`))).status, 503);
   await enrol(a, 2 * weightUnit, { region: "weur" });
   await comes("the first one that comes", [a, 2]);

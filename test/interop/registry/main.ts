@@ -61,7 +61,7 @@ async function clients(): Promise<void> {
 async function mistakes(): Promise<void> {
   for (const twin of twins.filter(({ name }) => name.includes(values.only))) {
     const part = parts.find(({ client }) => client === twin.client);
-    if (part === undefined) throw new Error(`${twin.name} names nobody who could notice`);
+    if (part === undefined) throw new Error(`${twin.name} names no client that could catch it`);
     fixture = new Fixture();
     await fixture.begin(0, twin);
     const { mismatches, skipped } = await outcomeOf(part, { fixture, long: false, twin });

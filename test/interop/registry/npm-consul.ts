@@ -82,7 +82,7 @@ async function services(t: Tally, { agent, health, catalog }: Client): Promise<v
     "npm-web-2",
   ]);
   const bad = async (): Promise<unknown> => health.service({ service: "npm-web", filter: "Service.Meta.zone ==" });
-  await t.refused("a filter that is none", bad, /Failed to create boolean expression evaluator|Bad Request/i);
+  await t.refused("an invalid filter", bad, /Failed to create boolean expression evaluator|Bad Request/i);
   t.like("catalog.services", await catalog.services(), {
     "npm-web": (tags: unknown) => isLike(textsOf(listOf(tags)), ["blue", "v1", "v2"]),
   });
@@ -101,12 +101,12 @@ async function services(t: Tally, { agent, health, catalog }: Client): Promise<v
   await agent.service.deregister("npm-web-2");
   t.like("health.service after deregister", await ids({ service: "npm-web" }), ["npm-web-1"]);
   await t.refused(
-    "deregister of nobody",
+    "deregister of an unknown instance",
     async () => agent.service.deregister("npm-nobody"),
     /Unknown service|Not Found/i,
   );
   await agent.service.deregister("npm-web-1");
-  t.like("health.service of nobody", await health.service("npm-web"), []);
+  t.like("health.service of an unknown service", await health.service("npm-web"), []);
 }
 
 /** Maintenance of one machine, through its own agent. */
@@ -118,7 +118,7 @@ async function maintenance(t: Tally, url: string): Promise<void> {
   await agent.maintenance({ enable: true, reason: "all" });
   const check = { CheckID: "_node_maintenance", Status: "critical", Notes: "all" };
   t.like("health.state critical", await health.state("critical"), holds(check));
-  t.like("nobody is well", await health.service({ service: "npm-web", passing: true } as never), []);
+  t.like("no instance is healthy", await health.service({ service: "npm-web", passing: true } as never), []);
   await agent.maintenance({ enable: false });
   const well: unknown = await health.service({ service: "npm-web", passing: true } as never);
   t.like("well again", well, [{ Node: { Node: "npm-host" }, Service: { ID: "npm-web" } }]);
@@ -149,7 +149,7 @@ async function checks(t: Tally, { agent, health }: Client, url: string): Promise
   }
   t.like("agent.checks", await agent.checks(), { "npm-beat": { ServiceName: "npm-checked" } });
   t.like("agent.check.list", await agent.check.list(), { "npm-beat": { Status: "critical" } });
-  await t.refused("a check that nobody knows", async () => agent.check.pass("npm-nothing"), /Unknown check|Not Found/i);
+  await t.refused("an unknown check", async () => agent.check.pass("npm-nothing"), /Unknown check|Not Found/i);
   await agent.check.deregister("npm-beat");
   t.like("agent.check.deregister", await health.checks("npm-checked"), []);
 

@@ -137,7 +137,7 @@ async function judged(tally: Tally, fixture: Fixture, long: boolean): Promise<vo
   tally.like("all jobs have series", await scraped(), six === null ? 4 : 5);
   for (const { name } of [b, c, d, ...sixes]) await deregister(url, "prom", name);
   await tally.comes(
-    "no targets when nobody is registered",
+    "no targets when no instance is registered",
     targets,
     { http: [], tagged: [], "dns-a": [], "dns-srv": [] },
     250,

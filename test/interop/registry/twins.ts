@@ -57,10 +57,10 @@ export const twins: readonly Twin[] = [
   twin("answers-who-is-ill", "python3-consul", "passing is ignored", without("passing")),
   twin("never-waits", "python3-consul", "a wait for a change is answered at once", without("index")),
   twin("ignores-tags", "prometheus", "a tag that is asked for is ignored", without("tag")),
-  twin("keeps-who-left", "prometheus", "who was removed stays", undone(/^DELETE \/services/)),
+  twin("keeps-who-left", "prometheus", "a removed instance stays", undone(/^DELETE \/services/)),
   twin("ignores-maintenance", "dig", "maintenance is not carried out", undone(/service\/maintenance/)),
   twin("loses-weights", "haproxy", "all weigh the same", weightless),
-  twin("keeps-who-left-too", "haproxy", "who was removed stays", undone(/^DELETE \/services/)),
+  twin("keeps-who-left-too", "haproxy", "a removed instance stays", undone(/^DELETE \/services/)),
 ];
 
 export const twinNamed = (name: string | undefined): Twin | undefined => twins.find((one) => one.name === name);

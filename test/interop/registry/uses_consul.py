@@ -229,7 +229,7 @@ def services(c):
     # A change of another service does not end the wait.
     agent.service.register("py-other", port=1)
     again, _ = health.service("py-web", passing=True, index=index, wait="1s")
-    like("another service wakes nobody", again, index)
+    like("another service wakes no client", again, index)
     timer = later(lambda: agent.check.ttl_fail("service:py-web-1", notes="ill"))
     index, found = health.service("py-web", passing=True, index=index, wait="20s")
     timer.join()
@@ -240,7 +240,7 @@ def services(c):
     like("told of an instance", sorted(one["Service"]["ID"] for one in found), ["py-web-2", "py-web-3"])
     for one in ("py-web-1", "py-web-2", "py-web-3", "py-other"):
         like("agent.service.deregister", agent.service.deregister(one), True)
-    like("nobody is left", health.service("py-web")[1], [])
+    like("no instance is left", health.service("py-web")[1], [])
 
 
 def checks(c, url):
@@ -274,7 +274,7 @@ def catalog(c):
     like("catalog.nodes", catalog.nodes()[1], holds({"Node": "py-db1", "Address": "10.4.0.1"}))
     like("catalog.node", catalog.node("py-db1")[1], {
         "Node": {"Node": "py-db1"}, "Services": {"py-pg-1": {"Service": "py-pg", "Port": 5432}}})
-    like("catalog.node of nobody", catalog.node("py-nobody")[1], None)
+    like("catalog.node of an unknown node", catalog.node("py-nobody")[1], None)
     like("catalog.service", catalog.service("py-pg")[1], [{"Node": "py-db1", "Address": "10.4.0.1"}])
     like("health.node", health.node("py-db1")[1], [{"CheckID": "service:py-pg-1", "Status": "passing"}])
     index, _ = catalog.service("py-pg")
@@ -320,7 +320,7 @@ def slow(c):
     index, _ = c.kv.get(TREE + "ends")
     began = time.monotonic()
     _, data = c.kv.get(TREE + "ends", index=index, wait="60s")
-    like("told of a session that nobody renewed", data, None)
+    like("woken by the expiry of a session", data, None)
     like("it lived twice its TTL", 19 < time.monotonic() - began, True)
     c.agent.service.register("py-silent", check=consul.Check.ttl("2s"))
     c.agent.check.ttl_pass("service:py-silent")

@@ -138,7 +138,7 @@ export const invariants = {
         a.memory.enrolment === null ||
         !outranks(a.told, a.memory.subjectStates[subject]?.promised ?? null),
     ),
-  "C1 what is believed chosen is chosen": (s: State) =>
+  "C1 a learned value is chosen": (s: State) =>
     s.proposers.every((p) => p.believes === null || s.chosen.includes(p.believes)),
   "P3 nothing is answered only before a choice": (s: State) => s.proposers.every((p) => !p.missedChoice),
 } as const;

@@ -1,7 +1,7 @@
 /**
  * Broken: a refused proposer raises the round of the ballot object that it holds, and asks again. The promises that it
- * has collected share that object, so they now read as promises of a ballot that nobody promised. Violates B1 and P1.
- * (The attempt is copied first, only so that the explorer's other branches are left alone.)
+ * has collected share that object, so they now read as promises of a ballot that no acceptor promised. Violates B1 and
+ * P1. (The attempt is copied first, only so that the explorer's other branches are left alone.)
  */
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import { stepAttempt } from "../../../src/paxos/decision.ts";

@@ -5,7 +5,7 @@
 import { stepAttempt } from "../../../src/paxos/decision.ts";
 import { twin } from "./twin.ts";
 
-export const quorumOfOne = twin("quorum of one", "P1, C1", "C1 what is believed chosen is chosen", {
+export const quorumOfOne = twin("quorum of one", "P1, C1", "C1 a learned value is chosen", {
   stepAttempt(state, acceptor, reply) {
     const alone = state.members.filter((member) => member.region === acceptor);
     const step = stepAttempt({ ...state, members: alone }, acceptor, reply);

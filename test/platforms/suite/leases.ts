@@ -5,7 +5,11 @@ import type { Cases } from "./fixture.ts";
 const instance = { instance: "web-1", address: "10.0.0.1", port: 80, ttl: 6 } as const;
 
 export const leases: Cases = {
-  async "a holder that is cut off is told before its rival has the lock, and cannot write"({ client, other, control }) {
+  async "a holder that is cut off is notified before its rival has the lock, and cannot write"({
+    client,
+    other,
+    control,
+  }) {
     await other.put("first", "");
     const lock = await client.lock("a", { ttl: 8 });
     // A derived signal follows the event, not the getter.

@@ -57,7 +57,7 @@ describe("a worker", () => {
     await work.stop();
   });
 
-  it("gives its jobs back when it has to end at once, and hears of cancelled ones", async () => {
+  it("releases its jobs on an immediate stop, and is notified of cancelled ones", async () => {
     const { client, other } = await createFixture();
     await other.queue("q").put({ lease: 5 });
     const [one, two] = [await client.enqueue("q", 1), await client.enqueue("q", 2)];

@@ -17,7 +17,7 @@ const worker = `export default {
   },
 };`;
 
-/** @param door the path of the entrypoint's socket. */
+/** @param socketPath the path of the entrypoint's socket. */
 const config = (socketPath: string): string => `using Workerd = import "/workerd/workerd.capnp";
 const config :Workerd.Config = (
   services = [

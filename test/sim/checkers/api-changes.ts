@@ -1,6 +1,6 @@
 /**
- * U1, X1 for whole requests: what a client of the public API was told is what the log did. Done: once, at the revision that
- * was named. Not applied: never, not later either. Whatever its answer: never twice, and never a part of it.
+ * U1, X1 for whole requests: each response of the public API agrees with the log. A successful request is applied once,
+ * at the reported revision. A `not-applied` request is never applied. No request is applied twice or in part.
  */
 import { claimIn, claimOf, json } from "../actors/api-answers.ts";
 import type { Claim } from "../actors/api-answers.ts";
@@ -15,7 +15,7 @@ export const apiChanges: CheckerOf = ({ cluster, chosen, api, healthyFrom }) => 
     const replay = replayOf(chosen);
     const revisions = revisionsByMark(replay);
     const partial = partialRevisions(replay);
-    /** Sent in parts, and rightly: not yet was every replica known to take it as a whole. */
+    /** Correctly sent in parts, because not every replica was known to support the combined command. */
     const isInParts = ({ call, mark }: Marked): boolean =>
       call.calledAt < healthyFrom() && revisions.get(mark)?.some((revision) => partial.has(revision)) === true;
     for (const { client, sent, body } of api.calls) {
@@ -30,7 +30,7 @@ export const apiChanges: CheckerOf = ({ cluster, chosen, api, healthyFrom }) => 
       judgeClaim(marked, claim, revisions.get(marked.mark) ?? []);
     }
     const firstParts = registryPuts(replay);
-    /** The same, but the other parts were lost. The client was told that the outcome is unknown. */
+    /** The same, but the other parts were lost. The reported outcome is unknown. */
     const isCutShort = ({ call, mark }: Marked): boolean =>
       call.calledAt < healthyFrom() &&
       claimOf(call).type === "unknown" &&
@@ -47,29 +47,28 @@ const named = ({ call: { client, sent, status }, mark }: Marked): string =>
 
 function judgeRefusal(marked: Marked, made: readonly number[]): void {
   if (made.length > 0 && claimOfPart(marked).type === "none")
-    violated("U1", `${named(marked)} was told to be not applied, and made revision ${made.join(" and ")}`);
+    violated("U1", `${named(marked)} was reported as not applied, and made revision ${made.join(" and ")}`);
 }
 
 function judgeClaim(marked: Marked, claim: Claim, made: readonly number[]): void {
   const { again = false } = marked;
   const what = named(marked);
-  if (made.length > 1 && !again)
-    violated("X1", `${what} was carried out ${made.length} times, at ${made.join(" and ")}`);
+  if (made.length > 1 && !again) violated("X1", `${what} was applied ${made.length} times, at ${made.join(" and ")}`);
   if (claim.type !== "done") return;
   const [revision] = made;
-  if (revision === undefined) violated("U1", `${what} was told to be done, and changed nothing`);
+  if (revision === undefined) violated("U1", `${what} was reported as done, and changed nothing`);
   if (claim.revision !== null && claim.revision !== revision)
-    violated("X1", `${what} was told to have made ${claim.revision}, and made ${revision}`);
+    violated("X1", `${what} was reported to have made ${claim.revision}, and made ${revision}`);
 }
 
-/** What one request writes is written at once, or not at all; but the parts of a batch are requests of their own. */
+/** The writes of one request are atomic. The parts of a batch count as separate requests. */
 function judgeWholes(marked: readonly Marked[], revisions: ReadonlyMap<string, readonly number[]>): void {
   const wholes = Map.groupBy(
     marked.filter(({ part }) => part === null),
     ({ call }) => call,
   );
   for (const [{ client, sent }, marks] of wholes) {
-    // Who asks for the same again finds some of it still there, perhaps: only the first time all of it is written.
+    // A repeated request may find some of its keys unchanged. Only the first one writes all of them.
     const madeBy = ({ mark, again = false }: Marked): string => {
       const made = revisions.get(mark) ?? [];
       return (again ? made.slice(0, 1) : made).join() || "never";
@@ -77,7 +76,7 @@ function judgeWholes(marked: readonly Marked[], revisions: ReadonlyMap<string, r
     const [first = "", ...others] = marks.map(madeBy);
     const other = others.find((one) => one !== first);
     if (other !== undefined)
-      violated("X1", `${client}'s ${sent.method} ${sent.path} was carried out in parts, at ${first} and ${other}`);
+      violated("X1", `${client}'s ${sent.method} ${sent.path} was applied in parts, at ${first} and ${other}`);
   }
 }
 

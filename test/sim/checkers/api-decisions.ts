@@ -1,4 +1,4 @@
-/** C2, U1 for whole requests: what a client of the public API was told of a decision is what the acceptors chose. */
+/** C2, U1 for whole requests: the public API returns the decision that the acceptors chose. */
 import { textOf } from "../../../src/support/bytes.ts";
 import { decodeProposal } from "../../../src/wire/decision-value.ts";
 import { claimOf, json } from "../actors/api-answers.ts";
@@ -15,14 +15,14 @@ export const apiDecisions: CheckerOf = ({ cluster, chosen, api }) => ({
       const what = `${call.client} ${value === null ? "asked" : `proposed ${value}`} for ${id}`;
       cluster.world.count(`api-decision-${value === null ? "asked" : claim.type}`);
       if (value === null && call.status === 404 && chosen.decidedAt(subject) < call.calledAt)
-        violated("R1", `${what}, and was told that nothing is decided; ${decided} was`);
+        violated("R1", `${what}, and got the reply that nothing is decided; ${decided} was`);
       if (value !== null && claim.type === "none" && decided === value)
-        violated("U1", `${what}, was told that it is not applied, and it is decided`);
+        violated("U1", `${what}, got the reply that it is not applied, and it is decided`);
       if (claim.type !== "done") continue;
       const { value: told, yours = false } = json(call.body);
-      if (told !== decided) violated("C2", `${what}, was told ${String(told)}, and ${decided} is decided`);
+      if (told !== decided) violated("C2", `${what}, received ${String(told)}, and ${decided} is decided`);
       if (yours !== (decided === value))
-        violated("C2", `${what}, was told that its own is decided: ${String(yours)}; ${decided} is`);
+        violated("C2", `${what}, got the reply that its own is decided: ${String(yours)}; ${decided} is`);
     }
   },
 });

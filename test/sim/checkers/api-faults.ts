@@ -1,11 +1,8 @@
-/**
- * No request of the public API ends in an unexpected error, whatever is lost: neither one between whose steps all calls fail,
- * nor one whose body breaks off.
- */
+/** No request of the public API ends in an internal error, even if its calls fail or its body is cut off. */
 import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 
-/** In the words of Synod's own API, of etcd's and of Consul's. */
+/** The error texts of the native, etcd and Consul APIs. */
 const unexpected = /"code":"internal"|etcdserver: internal error|an unexpected error/;
 
 export const apiFaults: CheckerOf = ({ api }) => ({

@@ -1,6 +1,6 @@
 /**
- * E1, E2 for whole requests: a lease that a client was told of was granted, and what was told to live on for its time to live
- * is not ended before. Who is told that a lease is gone hears of one that ended.
+ * E1, E2 for whole requests: every returned lease was granted, and a renewed lease lasts for its TTL. A lease that is
+ * reported as gone has ended.
  */
 import { claimOf, json, numberOf } from "../actors/api-answers.ts";
 import type { ApiCall, ApiRenewal } from "../actors/api-driver.ts";
@@ -21,13 +21,13 @@ export const apiLeases: CheckerOf = (runState) => ({
       const { ID, id } = json(call.body);
       const lease = String(ID ?? id);
       cluster.world.count("api-lease-checked");
-      if (!leases.has(lease)) violated("X1", `${call.client} was told of the lease ${lease}, which nobody granted`);
+      if (!leases.has(lease)) violated("X1", `${call.client} received the lease ${lease}, which was never granted`);
     }
     for (const kept of api.kept) judgeLife(runState, kept);
   },
 });
 
-/** From its acknowledgement on a renewal counts: it may have come after an end that the client had not seen. */
+/** Only an acknowledged renewal counts. Others may have arrived after the lease ended. */
 function judgeLife({ cluster, chosen }: RunState, { call, lease, ttlMs }: ApiRenewal): void {
   const { calledAt, returnedAt } = call;
   if (returnedAt === null) return;
@@ -35,7 +35,7 @@ function judgeLife({ cluster, chosen }: RunState, { call, lease, ttlMs }: ApiRen
   if (isGone(call)) {
     cluster.world.count("api-end-checked");
     if (!ends.some(({ slot }) => chosen.votedAt(slot) <= returnedAt))
-      violated("E1", `${call.client} was told at ${returnedAt} that ${lease} is gone, which had not ended`);
+      violated("E1", `${call.client} got the reply at ${returnedAt} that ${lease} is gone, which had not ended`);
   }
   // Nothing is promised about when leases end as long as clocks are wrong (E2).
   if (isGone(call) || claimOf(call).type !== "done" || cluster.swarm.clocks !== "true") return;

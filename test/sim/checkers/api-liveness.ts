@@ -1,4 +1,4 @@
-/** Some time after healing, no client of the public API is told any more that a majority, or time, is missing. */
+/** Some time after the faults end, no request of the public API fails with a missing majority or a timeout. */
 import { json } from "../actors/api-answers.ts";
 import type { ApiCall } from "../actors/api-driver.ts";
 import type { CheckerOf } from "./checker.ts";
@@ -16,7 +16,7 @@ export const apiLiveness: CheckerOf = ({ cluster, api, healthyFrom }) => ({
   },
 });
 
-/** Consul's clients are told other things by a 500, too; and a queue may be full. */
+/** The Consul API also uses 500 for other errors, and a queue may be full. */
 function isOutage({ sent, status, body }: ApiCall): boolean {
   if (status === null || json(body)["code"] === "queue-full") return false;
   if (sent.path.startsWith("/v1/")) return status >= 500 && /cluster leader|carried out/.test(String(body));

@@ -1,7 +1,6 @@
 /**
- * K1, K2 for whole requests: whoever was told by the public API that it, or another one, holds a lock or leads, was told
- * so of a revision within the request at which that was so. What was written under a lock was written while that token
- * held it. A request that failed leaves no place behind, which would keep everybody else waiting.
+ * K1, K2 for whole requests: a reported holder or leader was correct at some revision during the request. A guarded
+ * write was applied while its token held the lock. A failed request leaves no queue entry that blocks other clients.
  */
 import { bytesOfBase64, textOf } from "../../../src/support/bytes.ts";
 import { oldestSemantics } from "../../../src/store/command.ts";
@@ -21,7 +20,7 @@ export const apiLocks: CheckerOf = ({ cluster, chosen, api }) => ({
     const { model } = replayOf(chosen);
     // The exceptions of X6: a clock that jumps, and a replica that is not known to support later attempts.
     const retriedFrom = ["true", "skewed"].includes(cluster.swarm.clocks) ? upgradedAt(chosen) : Infinity;
-    /** X6: a retry is told that a queue is full only if it is full during that attempt. */
+    /** X6: a retry fails with a full queue only if the queue is full during that attempt. */
     const judgeFullness = ({ call, queue }: Held): void => {
       if (json(call.body)["code"] !== "queue-full") return;
       cluster.world.count("api-queue-full");
@@ -30,7 +29,7 @@ export const apiLocks: CheckerOf = ({ cluster, chosen, api }) => ({
       if (Math.max(...places) < limits.queuePlaces)
         violated(
           "X6",
-          `${call.client}'s ${call.sent.path} was told that the queue is full: ${Math.max(...places)} waited`,
+          `${call.client}'s ${call.sent.path} got the reply that the queue is full: ${Math.max(...places)} waited`,
         );
     };
     for (const held of api.held) judgePlace(held, model.keys);
@@ -40,12 +39,11 @@ export const apiLocks: CheckerOf = ({ cluster, chosen, api }) => ({
       const told = holderTold(held);
       if (told === undefined) continue;
       const what = `${call.client}'s ${call.sent.method} ${call.sent.path}`;
-      if (how === "guarded" && held.by === null)
-        violated("K1", `${what} was carried out although a lock cannot guard it`);
+      if (how === "guarded" && held.by === null) violated("K1", `${what} was applied although a lock cannot guard it`);
       const revisions = revisionsOf(held, presentOf(chosen, call));
       cluster.world.count(`api-held-${how}`);
       if (!revisions.some((at) => holderAt(held, model.past[at] ?? new Map()) === told))
-        violated("K1", `${what}: ${told} was told to hold ${queue} at ${revisions.join()}, and did not`);
+        violated("K1", `${what}: ${told} was reported to hold ${queue} at ${revisions.join()}, and did not`);
     }
   },
 });
@@ -58,7 +56,7 @@ function upgradedAt(chosen: Parameters<CheckerOf>[0]["chosen"]): number {
   return Infinity;
 }
 
-/** A gateway that died leaves places behind, and so does a client that did not hear of its success. */
+/** Entries may remain if the gateway crashed, or if the client did not receive the successful response. */
 function judgePlace({ call, how, queue, by }: Held, keys: Keys): void {
   if (how !== "etcd" || call.status === null || claimOf(call).type === "done" || call.lostItsGateway()) return;
   const left = [...keys.values()].find(({ key, lease }) => key.startsWith(queue) && lease === by);
@@ -69,7 +67,7 @@ function judgePlace({ call, how, queue, by }: Held, keys: Keys): void {
     );
 }
 
-/** Null: nobody; undefined: the answer does not say. */
+/** Null: no holder. Undefined: the response does not include the holder. */
 function holderTold({ call, how, by }: Held): string | null | undefined {
   const { holder, token, key, leader, kv } = json(call.body);
   if (how === "shown") return shownHolder(call, { holder, token, kv });
@@ -99,7 +97,7 @@ function shownHolder(
   return status === 200 ? String(token ?? json(holder)["token"]) : undefined;
 }
 
-/** At one of which it was so. */
+/** The holder must be correct at one of these revisions. */
 function revisionsOf({ call, how }: Held, present: readonly number[]): readonly number[] {
   const { sent, body, headers } = call;
   const { revision, header } = json(body);
@@ -111,7 +109,7 @@ function revisionsOf({ call, how }: Held, present: readonly number[]): readonly 
   if (named === null) return present;
   // A guarded write is judged by the state that it found.
   if (how === "guarded") return [named - 1];
-  // A campaign names the revision at which its place was taken.
+  // A campaign returns the revision that created its entry.
   return sent.path === "/v3/election/campaign" ? present.filter((at) => at >= named) : [named];
 }
 

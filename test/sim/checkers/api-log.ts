@@ -1,4 +1,4 @@
-/** What the log did, in the terms that clients of the public API know: by marks, by keys at a revision, and by time. */
+/** Views of the chosen log for the API checkers: by mark, by keys at a revision, and by time. */
 import type { Entry } from "../../../src/store/command.ts";
 import type { ApiCall } from "../actors/api-driver.ts";
 import type { ChosenLog } from "./chosen-log.ts";
@@ -10,14 +10,14 @@ const marks = /#[a-z]+\d+\.\d+#/g;
 
 const marksIn = ({ value }: Entry): ReadonlySet<string> => new Set(decoder.decode(value).match(marks) ?? []);
 
-/** By mark: the revisions that wrote it. What keeps a value, or renews it, writes nothing of its own. */
+/** The revisions that wrote each mark. Commands that keep or renew a value do not count. */
 export function revisionsByMark({ model }: Replay): ReadonlyMap<string, readonly number[]> {
   const found = new Map<string, number[]>();
   for (const [revision, changes] of model.changes.entries()) {
     const written = new Set<string>();
     for (const { entry, previous } of changes) {
       if (entry === null) continue;
-      // Keys of a lease are written anew when it is in doubt, and places when they are confirmed.
+      // The store rewrites the keys of a suspect lease, and queue entries that are confirmed.
       const before = previous !== null && entry.lease !== null ? marksIn(previous) : new Set();
       for (const mark of marksIn(entry)) if (!before.has(mark)) written.add(mark);
     }
@@ -75,8 +75,8 @@ function momentsOf(chosen: ChosenLog): readonly Moment[] {
 }
 
 /**
- * The revisions that an answer may be of which shows the present (R1): none older than what was chosen when the request
- * began, and none that nobody had voted for when the answer came.
+ * The revisions that a linearizable read may return (R1): from the last one chosen before the request to the last one
+ * with a vote before the response.
  */
 export function presentOf(
   chosen: ChosenLog,

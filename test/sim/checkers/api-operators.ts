@@ -1,6 +1,5 @@
 /**
- * V3, L2 for operators: history is compacted as they were told, and is gone if they are told so. Replicas at the same revision
- * have the same hash.
+ * V3, L2 for operators: responses to compactions agree with the log. Replicas at the same revision have the same hash.
  */
 import type { Operation } from "../../../src/store/command.ts";
 import { claimOf, json, numberOf } from "../actors/api-answers.ts";
@@ -22,14 +21,14 @@ export const apiOperators: CheckerOf = ({ cluster, chosen, api }) => ({
       const done = compactions.find(({ command: { operation } }) => isOf(operation, revision))?.slot ?? Infinity;
       const slot = isDone ? done : stands.findIndex(({ compacted }) => compacted >= revision);
       if (!stands.some((_, at) => at === slot && chosen.votedAt(at) <= (call.returnedAt ?? Infinity)))
-        violated("V3", `${call.client} compacted to ${revision}, and was told ${JSON.stringify(call.body)}`);
+        violated("V3", `${call.client} compacted to ${revision}, and received ${JSON.stringify(call.body)}`);
     }
     const hashes = new Map<number, number>();
     for (const call of api.states) {
       const revision = revisionIn(call);
       if (call.status !== 200 || revision === null) continue;
       if (revision > (presentOf(chosen, call).at(-1) ?? 0))
-        violated("L1", `${call.client} was told of revision ${revision}, which nobody had made`);
+        violated("L1", `${call.client} received revision ${revision}, which is not in the log`);
       const hash = numberOf(json(call.body)["hash"]);
       if (hash === null) continue;
       cluster.world.count("api-hash-checked");

@@ -1,7 +1,6 @@
 /**
- * R1, V3 for whole requests: what the public API shows of some keys, and that a deleted one is gone, is so at the revision that
- * the answer names, and that revision is of the present. Where no revision is named, some revision of the present will do.
- * History that is compacted meanwhile spoils no read of the present.
+ * R1, V3 for whole requests: returned and deleted keys match the log at the reported revision, which must be current.
+ * If the response has no revision, any current one may match. A concurrent compaction must not fail a current read.
  */
 import { bytesOfBase64, textOf } from "../../../src/support/bytes.ts";
 import { json, listOf, numberOf } from "../actors/api-answers.ts";
@@ -11,11 +10,11 @@ import type { CheckerOf } from "./checker.ts";
 import { violated } from "./checker.ts";
 import { replayOf } from "./replay.ts";
 
-/** What an answer shows: keys with their values, and the revision that it says they are of. */
+/** The keys and values of a response, and its revision. */
 interface Shown {
   readonly revision: number | null;
   readonly keys: readonly string[];
-  /** Only so many of them, or those from a place on. */
+  /** The response has a limit or a start key. */
   readonly isPart: boolean;
 }
 
@@ -27,14 +26,14 @@ export const apiReads: CheckerOf = ({ cluster, chosen, api }) => ({
       const what = `${call.client}'s ${call.sent.method} ${call.sent.path}`;
       const isLaterPage = call.sent.path.includes("cursor=");
       if (!isLaterPage && JSON.stringify(call.body).includes("compacted"))
-        violated("V3", `${what} asks for no revision, and was told: ${JSON.stringify(call.body)}`);
+        violated("V3", `${what} asks for no revision, and received: ${JSON.stringify(call.body)}`);
       const shown = shownBy(looked);
       if (shown === null) continue;
       const present = presentOf(chosen, call);
       const { revision, keys: told, isPart } = shown;
       cluster.world.count(isPart ? "api-page-checked" : `api-read-checked-${looked.language}`);
       if (revision !== null && !isLaterPage && !present.includes(revision))
-        violated("R1", `${what} was told of revision ${revision}, and not of ${present[0]} to ${present.at(-1)}`);
+        violated("R1", `${what} received revision ${revision}, and not of ${present[0]} to ${present.at(-1)}`);
       const isTrueAt = (at: number): boolean => {
         const there = (userKeysAt(replay, at, prefix) ?? []).map(({ key, value }) => `${key}=${value}`);
         const from = isPart ? Math.max(0, there.indexOf(told[0] ?? "")) : 0;

@@ -1,4 +1,4 @@
-/** S4 for whole requests: a lookup by the public API shows the instances that the log has at a revision of the present. */
+/** S4 for whole requests: a lookup returns the instances that the log has at a current revision. */
 import { json, listOf, numberOf } from "../actors/api-answers.ts";
 import type { Found } from "../actors/api-driver.ts";
 import { presentOf } from "./api-log.ts";
@@ -26,7 +26,7 @@ export const apiRegistry: CheckerOf = ({ cluster, chosen, api }) => ({
       cluster.world.count(`api-lookup-checked-${found.language}`);
       if (told.length > 9) cluster.world.count("api-lookup-of-many");
       if (named !== null && !present.includes(named))
-        violated("S4", `${what} was told of revision ${named}, and not of ${present[0]} to ${present.at(-1)}`);
+        violated("S4", `${what} received revision ${named}, and not of ${present[0]} to ${present.at(-1)}`);
       if (!(named === null ? present : [named]).some(isShownAt))
         violated("S4", `${what} was shown ${told.join()}, which is not what ${named ?? "any revision then"} holds`);
     }

@@ -1,4 +1,4 @@
-/** V2 for whole requests: a transaction takes the branch that the state before it calls for. */
+/** V2 for whole requests: the state before a transaction determines its branch. */
 import { json, numberOf } from "../actors/api-answers.ts";
 import { userKeysAt } from "./api-log.ts";
 import type { CheckerOf } from "./checker.ts";

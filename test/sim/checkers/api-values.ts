@@ -1,6 +1,6 @@
 /**
- * U1 for whole requests that may change nothing: whoever was told that a key has a value, or has none, was told so of a
- * revision of the present. Whoever was refused because the key exists, too.
+ * U1 for requests that may change nothing: the reported value or absence of a key is correct at a current revision.
+ * This includes requests that are rejected because the key exists.
  */
 import { claimOf } from "../actors/api-answers.ts";
 import { presentOf, userKeysAt } from "./api-log.ts";
@@ -23,7 +23,7 @@ export const apiValues: CheckerOf = ({ cluster, chosen, api }) => ({
       const told = isRefused ? "some value" : (value ?? noValue);
       violated(
         "U1",
-        `${call.client}'s ${call.sent.method} ${call.sent.path} was told that ${key} has ${told}: ${values.join()}`,
+        `${call.client}'s ${call.sent.method} ${call.sent.path} got the reply that ${key} has ${told}: ${values.join()}`,
       );
     }
   },

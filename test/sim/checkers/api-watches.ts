@@ -1,6 +1,6 @@
 /**
- * N1-N3 for event streams of the public API: each holds exactly the changes of its keys, in order, between the place where it
- * begins and the last one that it names. One that goes on begins where the last event's id says.
+ * N1-N3 for event streams: each stream has exactly the changes of its keys, in order, from its first position to its
+ * last. A resumed stream starts at the id of the last event.
  */
 import { userRange } from "../../../src/store/key-space.ts";
 import type { EventPlace } from "../../../src/store/events.ts";
@@ -28,7 +28,7 @@ export const apiWatches: CheckerOf = ({ cluster, chosen, api }) => ({
       const from = placeOf(ready.id);
       const until = placeOf(events.findLast(({ id }) => id !== null)?.id ?? ready.id);
       const what = `${client} followed from ${ready.id} to ${until.revision}.${until.index}`;
-      if (after !== null && ready.id !== after) violated("N3", `${what}, and was to go on after ${after}`);
+      if (after !== null && ready.id !== after) violated("N3", `${what}, but should resume after ${after}`);
       if (after === null && !presentOf(chosen, { calledAt, returnedAt }).includes(from.revision - 1))
         violated("N3", `${what}, which is not "from now on"`);
       const told = events.flatMap(({ data }) => listOf(json(data)["events"]).map((one) => asText(json(one))));
@@ -37,7 +37,7 @@ export const apiWatches: CheckerOf = ({ cluster, chosen, api }) => ({
         .map(changeAsText);
       cluster.world.count(told.length === 0 ? "api-stream-silent" : "api-stream-checked");
       if (told.join() !== expected.join())
-        violated("N1", `${what}, and was told of ${told.join()}, instead of ${expected.join()}`);
+        violated("N1", `${what}, and received ${told.join()}, instead of ${expected.join()}`);
     }
   },
 });

@@ -34,12 +34,12 @@ export const compaction: CheckerOf = (runState) => ({
       if (at !== null) {
         const gone = lines.find(({ to, after }) => revision < to && at > after);
         if (gone !== undefined)
-          violated("V3", `${who} was told of revision ${revision} at ${at}, compacted to ${gone.to} at ${gone.after}`);
+          violated("V3", `${who} received revision ${revision} at ${at}, compacted to ${gone.to} at ${gone.after}`);
       }
       if (kept === null) continue;
       if (kept <= revision) violated("N3", `${who} asked for ${revision}, and was refused though ${kept} is kept`);
       const first = mayBeginAt(runState, replay, returnedAt);
-      if (kept > first) violated("V3", `${who} was told that ${kept} is the first kept; ${first} may be, at most`);
+      if (kept > first) violated("V3", `${who} got the reply that ${kept} is the first kept; ${first} may be, at most`);
     }
   },
 });
@@ -52,7 +52,7 @@ function askedIn({ driver, watchers }: RunState): readonly RevisionRequest[] {
     if (revision === null || returnedAt === null) return [];
     if (result.type === "compacted") return [{ who, revision, returnedAt, at: null, kept: result.compactedRevision }];
     if (result.type === "future" && revision <= reply.revision)
-      violated("V3", `${who} asked at ${reply.revision} for ${revision}, and was told that nobody has it`);
+      violated("V3", `${who} asked at ${reply.revision} for ${revision}, and it was rejected as a future revision`);
     return result.type === "range" ? [{ who, revision, returnedAt, at: reply.revision, kept: null }] : [];
   });
   const watched = watchers.questions.flatMap(({ watcher: who, from, told, returnedAt }): readonly RevisionRequest[] => {

@@ -15,10 +15,10 @@ export const decisions: CheckerOf = ({ cluster, chosen, decisions: actor }) => (
       const made = new Set(all.map(({ proposal }) => proposal));
       const winner = chosen.decided(`decision/${id}`);
       const decided = winner === null ? null : (decodeProposal(winner)?.id ?? null);
-      if (decided !== null && !made.has(decided)) violated("P3", `${id} became ${decided}, which nobody proposed`);
+      if (decided !== null && !made.has(decided)) violated("P3", `${id} became ${decided}, which no client proposed`);
       for (const { told, notApplied, proposal, calledAt } of all) {
         if (notApplied && proposal !== null && proposal === decided)
-          violated("U1", `${id}: ${proposal} was told to be not applied, and is decided`);
+          violated("U1", `${id}: ${proposal} was reported as not applied, and is decided`);
         if (told === null) continue;
         cluster.world.count("decision-checked");
         if (told !== "nothing") {

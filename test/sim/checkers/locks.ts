@@ -98,10 +98,7 @@ function judgeGuards(runState: RunState): void {
     const wasDone = reply.outcome.type === "put";
     cluster.world.count(wasDone ? "guard-held" : "guard-refused");
     if (wasDone !== wasHeld)
-      violated(
-        "K1",
-        `${id} with token ${token} was ${wasDone ? "carried out" : "refused"} while ${holder} held ${queue}`,
-      );
+      violated("K1", `${id} with token ${token} was ${wasDone ? "applied" : "refused"} while ${holder} held ${queue}`);
   }
 }
 
@@ -118,7 +115,7 @@ function judgeWaiting({ cluster, lockHolders, healthyFrom }: RunState): void {
     if (endedAt - from > lapseMs)
       violated(
         "liveness",
-        `${client} waited from ${from} to ${endedAt} for ${lock.queue}, and everybody before it is silent`,
+        `${client} waited from ${from} to ${endedAt} for ${lock.queue}, and all clients ahead of it have stopped`,
       );
   }
 }

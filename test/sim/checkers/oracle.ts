@@ -28,7 +28,7 @@ export const oracle: CheckerOf = (runState) => ({
       const says = canonical(mismatch.outcome);
       violated(
         ruleOf(mismatch, mismatch.told, says),
-        `${mismatch.name} was told ${mismatch.told}; the log says ${says}`,
+        `${mismatch.name} received ${mismatch.told}; the log says ${says}`,
       );
     }
     for (const { id, reply } of allReplies(runState)) {
@@ -38,14 +38,14 @@ export const oracle: CheckerOf = (runState) => ({
       // A replica can answer `id-reused` without a log entry. The log must then have that id for another request.
       if (reply.outcome.type === "id-reused" && !outcomes.has(id)) {
         const taken = [...outcomes.keys()].some((name) => name !== id && plainId(name) === plainId(id));
-        if (!taken) violated("X1", `${id} was told that its id is taken, and it is not`);
+        if (!taken) violated("X1", `${id} got the reply that its id is taken, and it is not`);
         continue;
       }
       // X4: a replica rejects such a command before it enters the log.
       if (isDeadlineRejection(reply.outcome) && !outcomes.has(id)) continue;
       const had = outcomes.get(id);
       const told = canonical(reply.outcome);
-      if (had?.has(told) !== true) violated("X1", `${id} was told ${told}; the log says ${[...(had ?? [])].join()}`);
+      if (had?.has(told) !== true) violated("X1", `${id} received ${told}; the log says ${[...(had ?? [])].join()}`);
     }
     const expected = [...rowsOf(entriesIn(model.keys, everything)), ...leasesOf(model)].join(" ");
     for (const { region, store } of cluster.replicas.values()) {

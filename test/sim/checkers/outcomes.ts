@@ -16,7 +16,7 @@ export const outcomes: CheckerOf = ({ cluster, chosen, keys, pipelines, driver }
       cluster.world.count("refusal-checked");
       const done = carried.get(id);
       if (done !== undefined && done.after > done.before)
-        violated("U1", `${id} was told to be not applied, and made revision ${done.after}`);
+        violated("U1", `${id} was reported as not applied, and made revision ${done.after}`);
     }
   },
 });

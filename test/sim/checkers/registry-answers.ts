@@ -80,5 +80,5 @@ export function judgeServices(
     { services: right, more: names.length > limit },
   ].map(canonical);
   if (shown !== expected)
-    violated("S4", `${where} the services after ${after} are told as ${shown}; the log says ${expected}`);
+    violated("S4", `${where} the services after ${after} are listed as ${shown}; the log says ${expected}`);
 }

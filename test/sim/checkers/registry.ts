@@ -51,7 +51,7 @@ function judgeReads({ cluster, registry: { sights, doubled } }: RunState): void 
     if (expected.status === null) continue;
     cluster.world.count("status-checked", instance);
     if (expected.status !== found.status)
-      violated("S1", `${where}: it is ${found.status}, and was told to be ${expected.status}`);
+      violated("S1", `${where}: it is ${found.status}, and was reported as ${expected.status}`);
   }
   for (const { instance, returnedAt, dueAt } of doubled) {
     if (returnedAt <= dueAt)
@@ -72,7 +72,7 @@ function judgeLooks(runState: RunState): void {
       violated("R3", `${who} asked for ${consistency.atLeast} and was served at ${revision}`);
     const [keys, suspects] = [model.past[revision], model.suspects[revision]];
     if (keys === undefined || suspects === undefined)
-      violated("S4", `${who} was served at ${revision}, of which nobody knows`);
+      violated("S4", `${who} was served at ${revision}, which is not in the log`);
     const known = plain.get(revision) ?? new PlainRegistry(keys, suspects);
     plain.set(revision, known);
     runState.cluster.world.count("lookup-checked", who);
@@ -97,7 +97,7 @@ function judgeLooks(runState: RunState): void {
 function judgeIndex(runState: RunState, replay: Replay, { who, result, revision, returnedAt }: RecordedLookup): void {
   const newest = lastChange(replay.model, result.ranges, revision);
   const { index } = result;
-  const where = `${who} at revision ${revision} was told the index ${index}`;
+  const where = `${who} at revision ${revision} received the index ${index}`;
   if (index < newest) violated("S5", `${where}; there was a change at ${newest}`);
   if (index > Math.max(1, newest) && index >= mayBeginAt(runState, replay, returnedAt))
     violated("S5", `${where}; nothing changed after ${newest}`);

@@ -118,7 +118,7 @@ function replay(chosen: ChosenLog): Replay {
       const isAnew = known !== undefined && isMomentary(known.outcome) && !isEqual(known.outcome, outcome);
       const earlier = isAnew ? undefined : known;
       if (earlier !== undefined && after > before)
-        violated("X1", `${name} was carried out at revisions ${earlier.after} and ${after}`);
+        violated("X1", `${name} was applied at revisions ${earlier.after} and ${after}`);
       const copy = { command, outcome, slot, before, after };
       if (!first.has(name)) first.set(name, copy);
       if (earlier === undefined && !["past-deadline", "id-reused"].includes(outcome.type)) carried.set(name, copy);

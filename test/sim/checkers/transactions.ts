@@ -58,7 +58,8 @@ function judgeRead(
   reply: Extract<ClientReply, { readonly type: "result" }>,
 ): void {
   const { result, revision } = reply;
-  if (revision > model.revision) violated("R1", `${client} was served at revision ${revision}, which nobody made`);
+  if (revision > model.revision)
+    violated("R1", `${client} was served at revision ${revision}, which is not in the log`);
   const at = query.type === "range" ? (query.range.revision ?? revision) : revision;
   const keys = model.past[at];
   if (keys === undefined) return;

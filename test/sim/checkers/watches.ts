@@ -50,7 +50,7 @@ export const watches: CheckerOf = (runState) => ({
       const [missed] = toldFrom(model, { ...last, from: next });
       // After clock jumps, leases may expire when the watchers have already stopped.
       if (missed !== undefined && chosenAtOf(chosen, missed) < watchers.stoppedAt)
-        violated("N4", `${name} was told of everything before ${next.revision}, not of ${canonical(missed)}`);
+        violated("N4", `${name} received everything before ${next.revision}, except ${canonical(missed)}`);
     }
   },
 });
@@ -61,8 +61,8 @@ const isBefore = (a: EventPlace, b: EventPlace): boolean =>
 function judgeAnswer(model: PlainStore, { watcher, followed, from, told }: Question): void {
   if (told === null || typeof told === "number") return;
   const { events, next, revision } = told;
-  const where = `${watcher} asked from ${from.revision}.${from.index}, was told to go on from ${next.revision}.${next.index}`;
-  if (revision > model.revision) violated("N1", `${where}, at revision ${revision}, which nobody made`);
+  const where = `${watcher} asked from ${from.revision}.${from.index}, and received the next position ${next.revision}.${next.index}`;
+  if (revision > model.revision) violated("N1", `${where}, at revision ${revision}, which is not in the log`);
   if (isBefore(next, from)) violated("N3", `${where}, which is before`);
   if (next.revision > Math.max(from.revision, revision + 1)) violated("N4", `${where}, at revision ${revision}`);
   const expected = toldFrom(model, { followed, from }, next).map((change) =>
@@ -75,7 +75,7 @@ function judgeAnswer(model: PlainStore, { watcher, followed, from, told }: Quest
   const missing = expected.find((one) => !shown.includes(one));
   if (missing !== undefined) violated("N2", `${where}, and was not told of ${missing}; but of ${shown.join(" ")}`);
   const invented = shown.find((one) => !expected.includes(one));
-  if (invented !== undefined) violated("N1", `${where}, and was told of ${invented}`);
+  if (invented !== undefined) violated("N1", `${where}, and received ${invented}`);
   if (shown.join() !== expected.join()) violated("N1", `${where}, in the wrong order: ${shown.join(" ")}`);
 }
 
@@ -129,7 +129,10 @@ function judgeBeginnings({ cluster, driver, keys, watchers }: RunState): void {
     for (const { reply, returnedAt } of [...driver.asked, ...keys.history]) {
       if (returnedAt === null || returnedAt >= calledAt || reply === null || !("revision" in reply)) continue;
       if (reply.revision >= place.revision)
-        violated("N3", `from now on began at ${place.revision}, though ${reply.revision} was told at ${returnedAt}`);
+        violated(
+          "N3",
+          `a watch from now began at ${place.revision}, though ${reply.revision} was returned at ${returnedAt}`,
+        );
     }
     cluster.world.count("beginning-checked");
   }

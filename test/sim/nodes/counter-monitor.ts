@@ -23,7 +23,7 @@ export class CounterMonitor {
     if (!request.ok) return () => undefined;
     const { region, incarnation, seen } = request.body.address;
     const received = this.#received.get(incarnation) ?? 0;
-    if (seen < received) violated("F5", `${received} was seen of the acceptor in ${region}, and it was told ${seen}`);
+    if (seen < received) violated("F5", `${received} was seen of the acceptor in ${region}, and it received ${seen}`);
     return (text) => {
       const reply = text === null ? null : decode(answered, text);
       if (reply?.ok !== true) return;

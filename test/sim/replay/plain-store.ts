@@ -1,6 +1,6 @@
 /**
- * The whole store, written down as plainly as possible from SPEC and from what a command says: one map of keys for each
- * revision there ever was, one map of leases, no rows, no clearing. Shares no code with the store that it judges.
+ * The reference model of the store, written from SPEC.md: one map of keys for each revision and one map of leases. It
+ * has no rows and no cleanup, and shares no code with the store under test.
  */
 import type {
   Batch,
@@ -33,9 +33,9 @@ interface Remembered {
 
 export class PlainStore {
   readonly #limits: PlainLimits;
-  /** By revision: the keys after it. None at 0; nothing at 1, where every store begins. */
+  /** The keys after each revision. Revision 0 does not exist. Every store starts empty at revision 1. */
   readonly past: Keys[] = [new Map(), new Map()];
-  /** By revision: the leases that are suspect after it (H1). Whoever becomes suspect, or is it no more, makes one. */
+  /** The suspect leases after each revision (H1). Every change of this set creates a revision. */
   readonly suspects: ReadonlySet<string>[] = [new Set(), new Set()];
   /** By revision: what it changed, in order. */
   readonly changes: (readonly PlainChange[])[] = [[], []];
@@ -47,7 +47,7 @@ export class PlainStore {
   now = 0;
   slot = 0;
   #keys = new Map<ByteString, Entry>();
-  /** Of the command being carried out. */
+  /** Of the command being applied. */
   #changed: PlainChange[] = [];
   readonly #remembered = new Map<string, Remembered>();
   readonly #sessions = new Map<string, { readonly next: number; readonly expires: number }>();
@@ -65,7 +65,7 @@ export class PlainStore {
     return this.#keys;
   }
 
-  /** @param each told after every command. */
+  /** @param each called after every command. */
   apply(batch: Batch, each: (command: Command, outcome: Outcome) => void = () => {}): readonly Outcome[] {
     this.now = Math.max(this.now, batch.stamp);
     this.slot += 1;
@@ -76,7 +76,7 @@ export class PlainStore {
     });
   }
 
-  /** The token of the queue's first place; null when nobody has one. */
+  /** The token of the queue's first entry, or null if the queue is empty. */
   firstOf(queue: ByteString): number | null {
     return firstPlace(this.#keys, queue)?.createRevision ?? null;
   }
@@ -251,7 +251,7 @@ export class PlainStore {
     return isOut ? this.#refused("lease-elsewhere") : null;
   }
 
-  /** @param suspects gathers the leases that are none any more. */
+  /** @param suspects collects the leases that are no longer suspect. */
   #carryPart(part: Part, branch: Branch | undefined, suspects: LeaseId[]): Outcome {
     if (part.type === "txn") {
       if (branch === undefined) throw new Error("a transaction was not judged");
@@ -327,7 +327,7 @@ export class PlainStore {
 
   // --- leases and rows ---
 
-  /** @returns the keys that are to be written once more: those of a suspect, which is none any more. */
+  /** @returns the keys to rewrite because their lease is no longer suspect. */
   #renew(lease: string, said: Partial<PlainLease> = {}): readonly ByteString[] {
     const known = this.leases.get(lease) ?? { ttlMs: 0, granted: false, group: null, heldUntil: null };
     this.leases.set(lease, { ...known, ...said, renewal: this.slot, renewedAt: this.now, heldUntil: null });
@@ -366,7 +366,7 @@ export class PlainStore {
     return { type: "expired", deletedKeys: this.#end(id, "expire", leaves), revision: this.revision };
   }
 
-  /** H1: nobody is held twice, nobody alone, and none unless most of its herd have not renewed for half their time. */
+  /** H1: a lease is held at most once, and only if most of its group have not renewed for half their TTL. */
   #isHeldBack({ group, heldUntil }: PlainLease, { percent, atLeast }: ExpiryGuard): boolean {
     if (group === null || heldUntil !== null) return false;
     const { leases, missing } = this.#group(group);
@@ -403,7 +403,7 @@ export class PlainStore {
     return tied.length;
   }
 
-  /** All changes of one command are one revision; a lease that nobody granted goes with its last key. */
+  /** All changes of one command share a revision. An implicit lease ends with its last key. */
   #change(edit: () => void): void {
     this.#changed = [];
     edit();

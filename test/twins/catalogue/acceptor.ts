@@ -9,8 +9,7 @@ export const acceptor: readonly Twin[] = [
     name: "promises-below-its-promise",
     area,
     rule: "A1",
-    wrong:
-      "A lower ballot is promised, and lowers the promise: its proposer settles a past that a higher one is settling.",
+    wrong: "A lower ballot lowers the promise, so two proposers recover the same slots.",
     file,
     find: `is completing.
   if (subjectState.promised !== null && outranks(subjectState.promised, request.ballot)) {`,
@@ -77,7 +76,7 @@ export const acceptor: readonly Twin[] = [
     name: "leaves-its-vote-unwritten",
     area,
     rule: "D1",
-    wrong: "The answer says that a vote is durable which is nowhere, so that no later proposer can find it.",
+    wrong: "The acceptor acknowledges a vote that it has not stored, so no later proposer can find it.",
     file,
     find: `persist.push({ type: "voted", subject, vote: { slot: request.slot, ballot, value: request.value } });`,
     replace: "",
@@ -118,7 +117,7 @@ export const acceptor: readonly Twin[] = [
     expected: /\[L6\]/,
   },
   {
-    name: "nobody-looks-at-the-floor",
+    name: "ignores-the-floor-everywhere",
     area,
     rule: "L6",
     wrong: "A proposer that is far behind fills trimmed slots as if they were free.",

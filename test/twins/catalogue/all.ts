@@ -88,7 +88,7 @@ export const catalogue: readonly Twin[] = [
   ...pages,
 ];
 
-/** Changes nothing that anybody could notice. It must survive: a table that calls it caught would call anything caught. */
+/** Changes no behaviour. It must survive, which shows that the runner does not report every twin as caught. */
 export const harmless: Twin = {
   name: "changes-nothing",
   area: "control",

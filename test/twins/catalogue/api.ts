@@ -1,4 +1,4 @@
-/** Twins of whole requests: what a client of the public API is told is not what the log did. */
+/** Twins of whole requests: responses of the public API disagree with the log. */
 import type { Twin } from "../twin.ts";
 import { gateway } from "./gateway.ts";
 import { log } from "./log.ts";
@@ -7,7 +7,7 @@ import { outcomes } from "./outcomes.ts";
 const area = "API";
 const check = "API simulation";
 
-/** A mistake that a test of its own area catches: clients of whole clusters notice it, too. */
+/** Reuses a twin of another area, which the API simulation must also catch. */
 function noticed(twins: readonly Twin[], name: string, expected: RegExp): Twin {
   const twin = twins.find((one) => one.name === name);
   if (twin === undefined) throw new Error(`no twin is called ${name}`);
@@ -22,7 +22,7 @@ export const api: readonly Twin[] = [
     name: "draws-another-lease-for-each-retry",
     area,
     rule: "X1",
-    wrong: "Whoever repeats a grant under its key is told the id of a lease that nobody granted.",
+    wrong: "A retried grant returns the id of a lease that was never granted.",
     file: "workers/operations/lease-ids.ts",
     find: "return key === null ? drawLeaseId(random)",
     replace: "return key !== undefined ? drawLeaseId(random)",
@@ -30,10 +30,10 @@ export const api: readonly Twin[] = [
     expected: /\[X1\] apiLeases/,
   },
   {
-    name: "forgets-who-else-was-given-a-batch",
+    name: "ignores-other-copies-of-a-batch",
     area,
     rule: "U1",
-    wrong: "A part of a batch that one replica refuses is called not applied, although another one carries it out.",
+    wrong: "A part of a batch that one replica refuses is reported as not applied, although another one applies it.",
     file: "workers/replicas/batches.ts",
     find: "failureOf(failed, copies.outcome)",
     replace: `(void copies, failureOf(failed, "not-applied"))`,
@@ -44,7 +44,7 @@ export const api: readonly Twin[] = [
     name: "tells-readers-of-compactions",
     area,
     rule: "R6",
-    wrong: "Whoever reads a range as it is now is refused because history was compacted between two pages.",
+    wrong: "A read of the current range fails because history was compacted between two pages.",
     file: "workers/replicas/whole-ranges.ts",
     find: "if (!isGone || namesRevision) throw error;",
     replace: "if (error !== null) throw error;",
@@ -55,7 +55,7 @@ export const api: readonly Twin[] = [
     name: "sweeps-the-lock-that-its-transaction-takes",
     area,
     rule: "K1",
-    wrong: "A Consul client is told that it holds a key, and anybody else can take it.",
+    wrong: "A Consul client acquires a key that any other client can still acquire.",
     file: "workers/compat/consul/writing.ts",
     find: "(isSwept || before.pair?.session !== session.id)",
     replace: "(before.pair?.session !== session.id)",
@@ -66,7 +66,7 @@ export const api: readonly Twin[] = [
     name: "leaves-the-place-of-a-failed-request",
     area,
     rule: "K2",
-    wrong: "An etcd lock's request fails, and its place keeps everybody else waiting for as long as its lease lives.",
+    wrong: "The entry of a failed etcd lock request blocks the lock until its lease ends.",
     file: "workers/compat/etcd/concurrency.ts",
     find: "const givingUp = giveUp(context, place);",
     replace: "const givingUp = Promise.resolve(giveUp === null);",
@@ -77,7 +77,7 @@ export const api: readonly Twin[] = [
     name: "registers-in-several-commands",
     area,
     rule: "U2",
-    wrong: "Others see an instance without its checks, and where a part is refused, half of the registration stays.",
+    wrong: "Lookups show an instance without its checks, and a rejected part leaves half a registration.",
     file: forms,
     find: oldReplicas,
     replace: `const inParts = !JSON.stringify(request).includes('"order"');
@@ -101,7 +101,7 @@ export const api: readonly Twin[] = [
     name: "takes-a-request-for-a-part-of-another",
     area,
     rule: "X5",
-    wrong: "A client's key is the key of a batch with a number behind it: its request is refused as another one.",
+    wrong: "A request is rejected because its idempotency key collides with that of a batch's part.",
     file: "workers/http/identity.ts",
     find: "requestId(`batch/${key}/${index}`)",
     replace: "requestId(`key/${key}/${index}`)",
@@ -112,7 +112,7 @@ export const api: readonly Twin[] = [
     name: "calls-a-proposal-that-was-sent-not-applied",
     area,
     rule: "U1",
-    wrong: "A decision is made just before the deadline, and its client is told that it never will be.",
+    wrong: "A decision is made just before the deadline, but reported as not applied.",
     file: "workers/operations/decide.ts",
     find: `throw new Problem("no-quorum", detail, { outcome: copies.outcome });`,
     replace: `throw new Problem("no-quorum", detail, { outcome: "not-applied" });`,
@@ -123,7 +123,7 @@ export const api: readonly Twin[] = [
     name: "gives-the-lock-to-a-session-that-ended",
     area,
     rule: "K1",
-    wrong: "An etcd client whose lease ended while it waited is told that it holds the lock, or leads.",
+    wrong: "An etcd client acquires a lock or leadership although its lease ended while it waited.",
     file: "workers/compat/etcd/concurrency.ts",
     find: "const isThere = result.entries[0]?.createRevision === place.created;",
     replace: "const isThere = result.entries.length >= 0;",
@@ -134,7 +134,7 @@ export const api: readonly Twin[] = [
     name: "names-the-leader-by-its-lease",
     area,
     rule: "K1",
-    wrong: "Clients of etcd's elections are told of a candidate that does not lead.",
+    wrong: "An etcd election returns a candidate that is not the leader.",
     file: "workers/compat/etcd/concurrency.ts",
     find: "{ ...allOf(range), sort: byCreation(false), limit: 1 }",
     replace: "{ ...allOf(range), limit: 1 }",
@@ -145,8 +145,7 @@ export const api: readonly Twin[] = [
     name: "believes-a-stale-replica-that-nothing-changes",
     area,
     rule: "U1",
-    wrong:
-      "A Consul client is told that its value is written, because a replica that is behind still has it from before.",
+    wrong: "A Consul write is skipped and acknowledged because a lagging replica still has the same value.",
     file: "workers/compat/consul/writing.ts",
     find: "if (sure) return {",
     replace: "if (sure || changesNothing(decision)) return {",

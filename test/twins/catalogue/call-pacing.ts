@@ -1,4 +1,4 @@
-/** Twins of spacing: nothing wrong is ever said, but somebody waits for nothing, or for ever. */
+/** Twins of call pacing: responses stay correct, but requests wait needlessly or forever. */
 import type { Twin } from "../twin.ts";
 
 const area = "pace";
@@ -8,10 +8,10 @@ const unit = "test/unit/support/call-pacing.test.ts";
 
 export const pace: readonly Twin[] = [
   {
-    name: "waits-for-whoever-was-there-before",
+    name: "waits-forever-for-earlier-clients",
     area,
     rule,
-    wrong: "Whoever comes while those of the last call stay away has no last moment to leave at.",
+    wrong: "A new request has no latest send time while the clients of the last call are absent.",
     file,
     find: "return Math.max(this.#leftAt + this.#gapMs, this.#endedAt + this.#maxWaitMs);",
     replace: "return Infinity;",
@@ -19,21 +19,21 @@ export const pace: readonly Twin[] = [
     expected: /\[liveness\]/,
   },
   {
-    name: "waits-in-each-round-for-who-left",
+    name: "waits-in-each-round-for-absent-clients",
     area,
     rule,
-    wrong: "Who does not come again is never counted as staying away, and all others wait for them again and again.",
+    wrong: "A client that has left is never counted as absent, so every call waits for it.",
     file,
     find: "if (this.#returning > 0) this.#learnReturn(now - this.#endedAt);",
     replace: "",
     check: unit,
-    expected: /who does not come again within a whole round counts as staying away/,
+    expected: /a client that does not return within a round counts as absent/,
   },
   {
     name: "never-expects-fewer",
     area,
     rule,
-    wrong: "After a crowd a single client is held up with each of its requests, for ever.",
+    wrong: "After a burst, every request of a single client is delayed.",
     file,
     find: "this.#expected = Math.max(1, this.#carried + waiting);",
     replace: "this.#expected = Math.max(this.#expected, this.#carried + waiting);",
@@ -44,34 +44,33 @@ export const pace: readonly Twin[] = [
     name: "waits-the-longer-the-later-it-gets",
     area,
     rule,
-    wrong: "Where a process is stopped for a minute, those who wait are held up for minutes more.",
+    wrong: "After a process is suspended for a minute, waiting requests are delayed for further minutes.",
     file,
     find: "return Math.min(longestGaps * this.#defaultGapMs, this.#defaultGapMs + busyMs);",
     replace: "return this.#defaultGapMs + busyMs;",
     check: unit,
-    expected: /nobody is held up for ever, however late it gets/,
+    expected: /no client is delayed forever, however late it gets/,
   },
   {
-    name: "sets-no-timer-for-who-waits",
+    name: "sets-no-timer-for-delayed-requests",
     area,
     rule,
-    wrong: "What waits for companions, or for its gap, leaves only when something else happens.",
+    wrong: "A delayed request is sent only when another event occurs.",
     file: "src/replica/request-pacing.ts",
     find: "if (at < Infinity) step.wakeBy(at);",
     replace: "",
     check: "test/unit/replica/spacing.test.ts",
-    expected: /a command that waits for those who were answered is forwarded/,
+    expected: /a command that waits for returning clients is forwarded/,
   },
   {
-    name: "waits-for-those-who-cannot-come",
+    name: "waits-for-blocked-clients",
     area,
     rule,
-    wrong:
-      "Whenever a gateway leaves without all of its clients, everybody's next batch waits out its gap for nothing.",
+    wrong: "When a gateway's call lacks some of its clients, the next batch needlessly waits for the whole gap.",
     file: "src/replica/request-pacing.ts",
     find: "if (step.counted.includes(this)) return;",
     replace: "",
     check: "test/unit/replica/spacing.test.ts",
-    expected: /whoever was answered is there again with one message/,
+    expected: /a caller counts as returned after one message/,
   },
 ];

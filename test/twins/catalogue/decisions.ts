@@ -31,7 +31,7 @@ export const decisions: readonly Twin[] = [
     name: "insists-on-its-own-value",
     area,
     rule: "P3",
-    wrong: "The value found may have been chosen and told to others.",
+    wrong: "The value found may have been chosen and returned to other clients.",
     file: "src/paxos/decision.ts",
     find: "? { proposer: outcome.state, value: adopted.value }",
     replace: "? { proposer: outcome.state, value: state.own ?? adopted.value }",
@@ -64,7 +64,7 @@ export const decisions: readonly Twin[] = [
     name: "forgets-that-its-value-left",
     area,
     rule: "U1",
-    wrong: "A proposal that an acceptor was sent can be completed by anybody at any later time.",
+    wrong: "Any proposer can later complete a proposal that was sent to an acceptor.",
     file,
     find: "if (value === own) copies.sent();",
     replace: "void value;",
@@ -75,7 +75,7 @@ export const decisions: readonly Twin[] = [
     name: "takes-a-promise-for-a-vote",
     area,
     rule: "P1",
-    wrong: "The value leaves before a majority has promised, past values that others have had chosen.",
+    wrong: "The value is sent before a majority has promised, and can replace a chosen value.",
     file: "src/paxos/decision.ts",
     find: "const outcome = receivePromise(state.proposer, state.members, acceptor, reply, null);",
     replace:
@@ -87,15 +87,14 @@ export const decisions: readonly Twin[] = [
     name: "asks-again-after-it-decided",
     area,
     rule: "U1",
-    wrong:
-      "The decision is made, and its client is told an error because nobody answers a question that only the cache needs.",
+    wrong: "A successful decision returns an error because a request that only the cache needs fails.",
     file: "workers/operations/decisions.ts",
     find: "return kept ?? keep(context, id, await propose(context, id, proposal, until));",
     replace: `if (kept !== null) return kept;
   const decided = await propose(context, id, proposal, until);
   await knownSet(context, "lookup", until);
   return keep(context, id, decided);`,
-    // A cluster shows it too seldom: one acceptor lost its rows, and the others fall silent just after they voted.
+    // Too rare for the simulation: one acceptor loses its rows, and the others fail just after they vote.
     check: "test/runtime/decide.test.ts",
     expected: /\[U1\]/,
   },
@@ -103,7 +102,7 @@ export const decisions: readonly Twin[] = [
     name: "takes-one-missing-vote-for-no-decision",
     area,
     rule: "C1",
-    wrong: "Whoever asks for a decision that one acceptor has missed is told that there is none.",
+    wrong: "A decision that one acceptor has missed is reported as undecided.",
     file: "workers/operations/decide.ts",
     find: "if (without >= majority)",
     replace: "if (without >= members.length - majority)",

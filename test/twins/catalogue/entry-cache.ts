@@ -1,4 +1,4 @@
-/** Twins of what a gateway remembers of single keys (SPEC R5). */
+/** Twins of the gateway's cache of single keys (SPEC R5). */
 import type { Twin } from "../twin.ts";
 
 const area = "entry-cache";
@@ -10,7 +10,7 @@ export const entryCache: readonly Twin[] = [
     name: "remembers-across-revisions",
     area,
     rule: "R5",
-    wrong: "The key may have been written since: what it was at another revision says nothing.",
+    wrong: "An entry from another revision is returned, although the key may have changed.",
     file,
     find: "known !== null && known.revision === revision && known.until",
     replace: "known !== null && known.until",
@@ -18,10 +18,10 @@ export const entryCache: readonly Twin[] = [
     expected: /\[(R1|R3|V2)\]/,
   },
   {
-    name: "lets-a-read-speak-for-those-who-came-later",
+    name: "shares-a-read-with-later-requests",
     area,
     rule: "R5",
-    wrong: "Who came after the question had left may know of a write that its answer does not show.",
+    wrong: "A read joins a request that was already sent, and misses an acknowledged write.",
     file: "workers/replicas/coalescing.ts",
     find: "const unanswered = toInfer.filter(",
     replace: "const unanswered = [...toInfer, ...(toInfer.length > 0 ? lane.take() : [])].filter(",
@@ -32,7 +32,7 @@ export const entryCache: readonly Twin[] = [
     name: "infers-from-whatever-was-said",
     area,
     rule: "R5",
-    wrong: "What is remembered is told although the one who asked was told of a newer revision.",
+    wrong: "A cached entry is returned although the shared read reported a newer revision.",
     file,
     find: "return this.#resultAt(replica, request.query.key, told.revision, told.ageMs);",
     replace:
@@ -52,7 +52,7 @@ export const entryCache: readonly Twin[] = [
     name: "does-not-age-what-it-remembers",
     area,
     rule: "R4",
-    wrong: "Time goes on at the gateway, too.",
+    wrong: "The age of an entry omits its time in the cache.",
     file,
     find: "position.ageMs + heldMs",
     replace: "position.ageMs",
@@ -63,7 +63,7 @@ export const entryCache: readonly Twin[] = [
     name: "remembers-through-a-clock-that-was-set-back",
     area,
     rule: "R4",
-    wrong: "How long ago it was said cannot be told any more, so a state is called younger than it is.",
+    wrong: "An entry of unknown age is reported as newer than it is.",
     file,
     find: "return position === null || position.askedAt < this.#time.setBackAt ? null : position;",
     replace: "return position;",
@@ -74,7 +74,7 @@ export const entryCache: readonly Twin[] = [
     name: "tells-a-session-what-it-remembers-however-old",
     area,
     rule: "R3",
-    wrong: "The client has seen a later state, and goes back.",
+    wrong: "A client reads an older state than it has already seen.",
     file,
     find: 'if (consistency.type === "session" && position.revision < consistency.atLeast) return null;',
     replace: "",
@@ -85,7 +85,7 @@ export const entryCache: readonly Twin[] = [
     name: "believes-an-answer-that-a-write-has-overtaken",
     area,
     rule: "R5",
-    wrong: "Who wrote through this gateway is shown the state before, though the replica has the new one.",
+    wrong: "A client reads the old value after a write through this gateway, although the replica has the new one.",
     file,
     find: "} else if (position.since < askedAt) {",
     replace: "} else {",
@@ -96,7 +96,7 @@ export const entryCache: readonly Twin[] = [
     name: "remembers-the-nearest-replica-through-a-write-elsewhere",
     area,
     rule: "R5",
-    wrong: "Who wrote many keys straight through the leader is shown what they were before.",
+    wrong: "A client reads old values after it wrote many keys directly through the leader.",
     file: "workers/replicas/coalescing.ts",
     find: 'if (region !== nearest && reply.type !== "result")',
     replace: "if (isAfar && reply.type === null)",

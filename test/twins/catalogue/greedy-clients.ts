@@ -1,4 +1,4 @@
-/** Twins of what keeps one client, or one region, from harming the others: limits, places, and whose fault a silence is. */
+/** Twins of the limits and timeouts that keep one client or region from harming the others. */
 import type { Twin } from "../twin.ts";
 
 const area = "greedy-clients";
@@ -31,7 +31,7 @@ export const greedyClients: readonly Twin[] = [
     name: "takes-the-place-of-a-client-that-spoke",
     area,
     rule: "liveness",
-    wrong: "When all places are taken, the oldest connection is closed instead of the one that was silent longest.",
+    wrong: "At the connection limit, the oldest connection is closed instead of the one that was idle longest.",
     file: "workers/http/connection-limit.ts",
     find: "if (this.#taken.delete(place)) this.#taken.set(place, giveWay);",
     replace: "",
@@ -64,7 +64,7 @@ export const greedyClients: readonly Twin[] = [
     name: "ends-with-the-client-what-others-wait-for",
     area,
     rule: "liveness",
-    wrong: "A client that disconnects takes the requests along that had joined its own.",
+    wrong: "A client that disconnects cancels the requests that were coalesced with its own.",
     file: "workers/replicas/coalescing.ts",
     find: "context.afterwards(work);",
     replace: "",
@@ -152,7 +152,7 @@ export const greedyClients: readonly Twin[] = [
     name: "counts-characters-in-a-close-reason",
     area,
     rule: "bounds",
-    wrong: "A reason with letters beyond ASCII is too long for its frame, and the client is told nothing at all.",
+    wrong: "A close reason with non-ASCII characters exceeds its frame, and the client receives nothing.",
     file: "workers/http/close-reason.ts",
     find: "return text.slice(0, read);",
     replace: "return text.slice(0, read && mostBytes);",
@@ -179,7 +179,7 @@ export const greedyClients: readonly Twin[] = [
     find: 'if (String(error).includes("SQLITE_FULL")) failedAt.set(region, now);',
     replace: "",
     check: "test/unit/adapters/full-disks.test.ts",
-    expected: /a full disk is told/,
+    expected: /a full disk is reported/,
   },
   {
     name: "lets-readers-wait-for-a-replica-that-was-away",
@@ -196,7 +196,7 @@ export const greedyClients: readonly Twin[] = [
     name: "sends-all-readers-away-when-no-replica-is-ahead",
     area,
     rule: "liveness",
-    wrong: "The only replica that had applied everything is lost. All others refuse reads until somebody writes.",
+    wrong: "The only replica that had applied everything is lost. All others refuse reads until the next write.",
     file: "src/replica/readers.ts",
     find: "if (!othersMayHelp) return;",
     replace: "",
@@ -207,7 +207,7 @@ export const greedyClients: readonly Twin[] = [
     name: "says-everything-to-a-silent-region",
     area,
     rule: "bounds",
-    wrong: "A region that returns is busy for seconds with a thousand messages that nobody waits for any more.",
+    wrong: "A region that returns is busy for seconds with a thousand messages that have timed out.",
     file: "workers/adapters/unanswered.ts",
     find: "lateCalls >= limits.unansweredLateCalls;",
     replace: "lateCalls === Infinity;",

@@ -1,4 +1,4 @@
-/** Twins of health checks: whose results count, for which registration, and who runs the checks. */
+/** Twins of health checks: which results count for a registration, and which Checker runs the checks. */
 import type { Twin } from "../twin.ts";
 
 const area = "health checks";
@@ -8,7 +8,7 @@ const gateway = "workers/operations/check-states.ts";
 
 export const healthChecks: readonly Twin[] = [
   {
-    name: "counts-the-time-in-which-nobody-checked",
+    name: "counts-time-without-checks",
     area,
     rule: "S7",
     wrong: "After an outage, healthy instances are removed at their first check.",
@@ -212,13 +212,13 @@ export const healthChecks: readonly Twin[] = [
     find: `check.kind !== "ttl" || state.status === "critical"`,
     replace: `check.kind !== "ttl" || state.status !== "passing"`,
     check: "test/unit/registry/registry.test.ts",
-    expected: /whoever reported warning and falls silent is critical/,
+    expected: /a check that reported warning and then expires is critical/,
   },
   {
     name: "counts-anew-from-each-failure",
     area,
     rule: "S2",
-    wrong: "An instance that fails in other words each time is never removed.",
+    wrong: "An instance whose check fails with a different output each time is never removed.",
     file: "src/registry/check-plan.ts",
     find: `definition.kind === "plain" ? modRevision : createRevision`,
     replace: `definition.kind === "alias" ? createRevision : modRevision`,

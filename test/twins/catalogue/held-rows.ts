@@ -1,4 +1,4 @@
-/** Twins of rows that are held back until several turns are written together. */
+/** Twins of rows that are buffered so that several steps are written together. */
 import type { Twin } from "../twin.ts";
 
 const area = "held-rows";
@@ -8,7 +8,7 @@ export const heldRows: readonly Twin[] = [
     name: "holds-back-half-a-turn",
     area,
     rule: "L2",
-    wrong: "Who read in the middle of a turn had its first half written; the rest dies with the process.",
+    wrong: "A read in the middle of a step flushes half of its rows, and a crash loses the rest.",
     file: "src/support/buffered-sql.ts",
     find: "if (this.#event.wrote) this.flush();",
     replace: "",
@@ -19,7 +19,7 @@ export const heldRows: readonly Twin[] = [
     name: "reads-past-held-rows",
     area,
     rule: "L2",
-    wrong: "What was written a moment ago is not there yet for who reads the table.",
+    wrong: "A read of the table misses buffered rows.",
     file: "src/support/buffered-sql.ts",
     find: "for (const table of this.#tables) if (statement.includes(table)) return false;",
     replace: "",
@@ -30,7 +30,7 @@ export const heldRows: readonly Twin[] = [
     name: "says-how-far-it-is-before-it-is-written",
     area,
     rule: "L5",
-    wrong: "Others let votes go because this replica has applied them, and it forgets that with its process.",
+    wrong: "Acceptors delete votes that this replica has applied only in memory.",
     file: "src/replica/step.ts",
     find: "this.replies.some(({ body }) => !isOutcome(body)) ||",
     replace: "",
@@ -41,7 +41,7 @@ export const heldRows: readonly Twin[] = [
     name: "reads-old-batches-one-by-one",
     area,
     rule: "bounds",
-    wrong: "A store with its full history reads what it has just written with each batch: nothing can be held back.",
+    wrong: "A store with a full history reads its own rows after each batch, so nothing stays buffered.",
     file: "src/store/oldest-batches.ts",
     find: "const readAtOnce = 16;",
     replace: "const readAtOnce = 1;",

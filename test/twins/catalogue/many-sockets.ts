@@ -1,4 +1,4 @@
-/** Twins of a replica's WebSockets: some, or all of very many, are told too early, too often, or not at all. */
+/** Twins of a replica's WebSockets: messages are sent too early, twice or never. */
 import type { Twin } from "../twin.ts";
 
 const area = "many-sockets";
@@ -11,18 +11,18 @@ export const manySockets: readonly Twin[] = [
     name: "says-how-far-before-it-has-told",
     area,
     rule: "N4",
-    wrong: "While many still wait for their timer, one that asks hears where the store stands before what happened.",
+    wrong: "While events wait for their timer, a progress message overtakes them.",
     file: replica,
     find: "if (this.#sentSlot !== running.store.appliedSlot) this.#sendEvents(running);",
     replace: "",
     check: unit,
-    expected: /\[N4\] says how far it has told only after it has/,
+    expected: /\[N4\] reports progress only after the events/,
   },
   {
     name: "tells-only-as-many-as-at-once",
     area,
     rule: "N2",
-    wrong: "Of more sockets than are told within the turn, the others are told nothing at all.",
+    wrong: "Sockets beyond the limit of one step receive no events.",
     file,
     find: "for (const watcher of this.#watchers.values()) {\n      const upToDate =",
     replace:
@@ -34,7 +34,7 @@ export const manySockets: readonly Twin[] = [
     name: "tells-many-no-more-than-once",
     area,
     rule: "N2",
-    wrong: "A timer that rang is taken for one that will: the next write is told to nobody.",
+    wrong: "A timer that has fired counts as pending, so the next write is not sent to any socket.",
     file: replica,
     find: "this.#willSendEvents = false;\n      this.#sendEvents(running);",
     replace: "this.#sendEvents(running);",
@@ -45,7 +45,7 @@ export const manySockets: readonly Twin[] = [
     name: "sets-no-timer-for-many",
     area,
     rule: "N2",
-    wrong: "Many are told once the next write comes, and not of this one.",
+    wrong: "With many sockets, events are sent only after the next write.",
     file: replica,
     find: "if (this.#sockets.size > limits.watchSocketsNotifiedAtOnce) this.#sendEventsSoon(running);\n    else this.#sendEvents(running);",
     replace: "if (this.#sockets.size <= limits.watchSocketsNotifiedAtOnce) this.#sendEvents(running);",
@@ -56,11 +56,11 @@ export const manySockets: readonly Twin[] = [
     name: "tells-again-what-it-told-before-it-slept",
     area,
     rule: "N1",
-    wrong: "A place that is not written down with what was sent is, to the woken object, still to be told from.",
+    wrong: "The position is not stored after a send, so the object repeats events after hibernation.",
     file,
     find: "        this.#save(watcher);\n        if (!this.#sendText(watcher, page.text)) return;",
     replace: "        if (!this.#sendText(watcher, page.text)) return;",
     check: unit,
-    expected: /\[N1\] \[N3\] tells nobody again what it had told before it slept/,
+    expected: /\[N1\] \[N3\] repeats no event after hibernation/,
   },
 ];

@@ -19,7 +19,7 @@ export const order: readonly Twin[] = [
     name: "lets-a-session-go-back",
     area,
     rule: "X3",
-    wrong: "A command whose place in the order has passed is carried out after its successors.",
+    wrong: "A command whose place in the order has passed is applied after its successors.",
     file: "src/store/rules.ts",
     find: "=> sequence === expected;",
     replace: "=> sequence <= expected;",

@@ -1,4 +1,4 @@
-/** Twins of what is told page by page: something at a page's edge is lost, or told too early. */
+/** Twins of paging: data at a page boundary is lost or returned too early. */
 import type { Twin } from "../twin.ts";
 
 const area = "pages";
@@ -24,7 +24,7 @@ export const pages: readonly Twin[] = [
     find: `const isSwept = needsKeys(at)`,
     replace: `const isSwept = cursor !== null && needsKeys(at)`,
     check: "test/unit/store/snapshot-compaction.test.ts",
-    expected: /\[L7\] a snapshot that several share/,
+    expected: /\[L7\] a shared snapshot is also gone/,
   },
   {
     name: "goes-on-after-half-a-revision",
@@ -35,7 +35,7 @@ export const pages: readonly Twin[] = [
     find: "wholeRevisions(answer).next;",
     replace: "answer.next;",
     check: "test/unit/workers/watch-stream.test.ts",
-    expected: /\[N2\] goes on with the whole of a revision/,
+    expected: /\[N2\] continues a revision that did not fit/,
   },
   {
     name: "makes-a-deleted-key-again",

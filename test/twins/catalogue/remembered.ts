@@ -1,4 +1,4 @@
-/** Twins of what is remembered of keys: answers from memory that the table would not give. */
+/** Twins of the store's key cache: cached results differ from the table. */
 import type { Twin } from "../twin.ts";
 
 const area = "remembered";
@@ -10,7 +10,7 @@ export const remembered: readonly Twin[] = [
     name: "keeps-the-value-of-a-deleted-key",
     area,
     rule: "R1",
-    wrong: "A deletion changes the row that is remembered, and not the value beside it: the key reads as if it lived.",
+    wrong: "A deletion updates the cached row but not its value, so the key still appears to exist.",
     file,
     find: "value: isSmall ? value : undefined",
     replace: "value: isSmall ? (value ?? this.#newest.get(key)?.value ?? null) : undefined",
@@ -21,7 +21,7 @@ export const remembered: readonly Twin[] = [
     name: "keeps-a-small-value-below-a-large-one",
     area,
     rule: "R1",
-    wrong: "A value too large to be remembered leaves the one before it in its place.",
+    wrong: "A value that is too large to cache leaves the previous value in the cache.",
     file,
     find: "value: isSmall ? value : undefined",
     replace: "value: isSmall ? value : this.#newest.get(key)?.value",
@@ -32,7 +32,7 @@ export const remembered: readonly Twin[] = [
     name: "remembers-what-was-read-first",
     area,
     rule: "L2",
-    wrong: "A write to a key that is remembered goes to the table alone.",
+    wrong: "A write to a cached key updates only the table.",
     file,
     find: "if (known === undefined || known.row.modRevision <= row.modRevision) this.#remember(key, row, value);",
     replace:
@@ -44,7 +44,7 @@ export const remembered: readonly Twin[] = [
     name: "answers-the-past-with-the-present",
     area,
     rule: "V3",
-    wrong: "What is remembered is the newest value: before that revision the key held another one.",
+    wrong: "A read of an earlier revision returns the newest cached value.",
     file,
     find: "if (newest?.value !== undefined && newest.row.modRevision <= at) return",
     replace: "if (newest?.value !== undefined) return",
@@ -55,7 +55,7 @@ export const remembered: readonly Twin[] = [
     name: "remembers-keys-across-a-snapshot",
     area,
     rule: "L7",
-    wrong: "A replica that took a peer's state answers with values of its own from before.",
+    wrong: "A replica returns old cached values after it has loaded a snapshot.",
     file: "src/store/tables.ts",
     find: "const keys = new Keys(sql, exists);",
     replace: "const keys = (sql.keys ??= new Keys(sql, exists));",
@@ -77,7 +77,7 @@ export const remembered: readonly Twin[] = [
     name: "remembers-a-row-that-is-gone",
     area,
     rule: "L7",
-    wrong: "The newest row of a key was removed from the table, and is still what it is judged by.",
+    wrong: "The cache still uses a row that was removed from the table.",
     file,
     find: "if (this.#newest.get(key)?.row.modRevision === mod) this.#newest.delete(key);",
     replace: "",
@@ -88,7 +88,7 @@ export const remembered: readonly Twin[] = [
     name: "forgets-rows-before-they-are-written",
     area,
     rule: "V1",
-    wrong: "Once too many keys are remembered, those of the batch under way are neither in memory nor in the table.",
+    wrong: "When the cache is full, keys of the current batch are neither in memory nor in the table.",
     file,
     find: "this.#writeQueued();\n      this.#newest.clear();",
     replace: "this.#newest.clear();",

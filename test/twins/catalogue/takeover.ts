@@ -41,7 +41,7 @@ export const takeover: readonly Twin[] = [
     name: "adopts-and-does-not-propose",
     area,
     rule: "P3",
-    wrong: "What the old leader left half done is never finished, and nothing after it can be applied.",
+    wrong: "The old leader's open slots are never completed, so no later slot can be applied.",
     file: "src/replica/log.ts",
     find: "this.#inFlight.add(outcome.adopted.filter((proposal) => !settled.includes(proposal)));",
     replace: "void settled;",

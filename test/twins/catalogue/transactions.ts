@@ -1,4 +1,4 @@
-/** Twins of transactions: what makes several changes one. */
+/** Twins of transactions and their atomicity. */
 import type { Twin } from "../twin.ts";
 
 const area = "transactions";
@@ -10,7 +10,7 @@ export const transactions: readonly Twin[] = [
     name: "applies-half-a-transaction",
     area,
     rule: "V2",
-    wrong: "Money is taken from one account and given to nobody.",
+    wrong: "Money is debited from one account and never credited to the other.",
     file,
     find: "writer?.put(step);",
     replace: "if (step === chosen.steps[0]) writer?.put(step);",
@@ -21,7 +21,7 @@ export const transactions: readonly Twin[] = [
     name: "compares-with-its-own-changes",
     area,
     rule: "V2",
-    wrong: "A nested comparison is judged after what came before it in the same transaction.",
+    wrong: "A nested comparison sees earlier writes of the same transaction.",
     file,
     find: `one.type === "txn" ? { type: "txn", chosen: choose(view, at, one.transaction) } : one,`,
     replace: `one.type === "txn"
@@ -60,7 +60,7 @@ export const transactions: readonly Twin[] = [
     name: "makes-a-revision-for-nothing",
     area,
     rule: "V1",
-    wrong: "A transaction that changes nothing uses up a revision, and its client is told of a change.",
+    wrong: "A transaction that changes nothing uses up a revision and reports a change.",
     file: operations,
     find: "if (context.changes.length > known) context.revision = at;",
     replace: "if (true) context.revision = at;",
@@ -82,7 +82,7 @@ export const transactions: readonly Twin[] = [
     name: "lets-a-write-read-the-past",
     area,
     rule: "V4",
-    wrong: "What a command is answered depends on how much history this replica happens to keep.",
+    wrong: "The outcome of a command depends on how much history this replica keeps.",
     file: operations,
     find: `unreadable: () => "compacted",`,
     replace: `unreadable: (at) => (at < this.#tables.history.clearedRevision ? "compacted" : null),`,
@@ -93,7 +93,7 @@ export const transactions: readonly Twin[] = [
     name: "judges-only-the-first-of-several-operations",
     area,
     rule: "V5",
-    wrong: "A condition that does not hold leaves its operation out, and the request is carried out in part.",
+    wrong: "A condition that does not hold leaves its operation out, and the request is applied in part.",
     file: operations,
     find: `refused.type !== "condition-failed" || index < required.length`,
     replace: `refused.type !== "condition-failed" || index === 0`,
@@ -116,7 +116,7 @@ export const transactions: readonly Twin[] = [
     name: "writes-a-key-twice-that-is-suspect-no-more",
     area,
     rule: "V1",
-    wrong: "One key has two changes of one revision, and a watch tells both.",
+    wrong: "One key has two changes in one revision, and a watch reports both.",
     file: operations,
     find: "if (current === null || current.modRevision === at) continue;",
     replace: "if (current === null) continue;",
@@ -127,7 +127,7 @@ export const transactions: readonly Twin[] = [
     name: "deletes-a-key-twice",
     area,
     rule: "V1",
-    wrong: "Two parts of one command delete the same key, and a watch is told of it twice.",
+    wrong: "Two parts of one command delete the same key, and a watch reports it twice.",
     file: "src/store/operations.ts",
     find: `{ type: "delete", key: part.key }`,
     replace: `{ type: "delete", key: part.key, current }`,

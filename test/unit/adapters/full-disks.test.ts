@@ -4,7 +4,7 @@ import { fullDiskWarnings } from "../../../workers/api/status/summary.ts";
 import { fullDisks, noteFailure } from "../../../workers/adapters/full-disks.ts";
 import { limits } from "../../../src/support/limits.ts";
 
-test("a full disk is told for a while after the last write that failed for it, and no other error", () => {
+test("a full disk is reported for a while after the last write that failed for it, and no other error", () => {
   noteFailure("weur", new Error("database or disk is full: SQLITE_FULL"), 1_000);
   noteFailure("enam", new Error("Network connection lost."), 1_000);
   expect(fullDisks(3_000)).toEqual({ weur: 2_000 });

@@ -1,4 +1,6 @@
-/** The WAN benchmark's minimum latencies, and its detection of who opened a connection. Uses no network. */
+/**
+ * The WAN benchmark's minimum latencies, and its detection of the process that opened a connection. Uses no network.
+ */
 import { describe, expect, it } from "vitest";
 import { allowed, Floor } from "../../../bench/wan/floor.ts";
 import { wanRegions, wanRoundTrips } from "../../../bench/wan/matrix.ts";

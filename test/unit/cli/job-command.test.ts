@@ -20,7 +20,7 @@ it("names output that cannot be a result", async () => {
   expect(valueIn('\uFEFF[0.30000000000000004,"9007199254740993"]\r\n')).toEqual([0.1 + 0.2, "9007199254740993"]);
 });
 
-it("tells a final failure and a missing command from other failures", async () => {
+it("distinguishes a final failure and a missing command from other failures", async () => {
   await expect(shell("exit 1")).rejects.toMatchObject({ retry: true });
   await expect(shell("exit 65")).rejects.toMatchObject({ retry: false });
   await expect(runCommand(["/no/such/command"], jobOf(), {})).rejects.toBeInstanceOf(CannotStart);

@@ -112,7 +112,7 @@ describe("the client's clock", () => {
     clock.stop();
   });
 
-  it("commit wait: returns only when the instant has passed for everybody", async () => {
+  it("commit wait: returns only when the instant has passed on all clocks", async () => {
     const world = new World();
     const clock = clockIn(world, gateway(world));
     clock.start();
@@ -196,7 +196,7 @@ describe("a source of time over HTTP", () => {
 
   it.each([
     [
-      "somebody else's stamp is bogus",
+      "another client's stamp is bogus",
       200,
       { t1: "x", t2: 5, t3: 6, ...quality },
       { type: "refused", reason: "malformed" },

@@ -206,7 +206,7 @@ test("[L6] prepare and accept at or below the floor are refused and change nothi
   expect(acceptor.ask(members, prepare(high, 3))).toMatchObject({ type: "promise", floor: 2 });
 });
 
-test("[L6] standing starts above the floor and tells it", () => {
+test("[L6] the reported state starts above the floor and includes it", () => {
   const acceptor = acceptorIn();
   for (const at of [1, 2]) acceptor.ask(members, accept(low, at, `v${at}`));
   acceptor.ask(members, accept(low, 3, "v3", { floor: slot(2) }));

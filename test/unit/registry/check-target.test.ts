@@ -219,7 +219,7 @@ describe("allowed targets of a check", () => {
 
 describe("a check that is well-formed", () => {
   it.each(["127.0.0.1", "localhost", "169.254.1.1", "0.0.0.0", "fd00::5", "db.internal"])(
-    "may be registered with the target %s, which nobody calls",
+    "may be registered with the target %s, which is never called",
     (host) => {
       const inUrl = host.includes(":") ? `[${host}]` : host;
       for (const check of [tcp(host), http(`http://${inUrl}:80/health`)]) {

@@ -85,7 +85,7 @@ describe("keys", () => {
     for (const key of nodes) expect([covers(range, key), covers(keys.allServices, key)]).toEqual([false, false]);
   });
 
-  test("of a check's index are told from others", () => {
+  test("of a check's index differ from others", () => {
     expect(keys.indexedCheck(keys.checkIndexKey(nodeOf("n"), checkOf("mine")))).toBe("mine");
     expect(keys.indexedCheck(keys.instanceKey(place))).toBeNull();
     expect(keys.indexedInstance(keys.indexValue(place))).toBe("i-1");

@@ -176,7 +176,7 @@ describe("checks", () => {
     expect(state()).toMatchObject(say("critical", "down"));
   });
 
-  test.each(["passing", "warning"] as const)("whoever reported %s and falls silent is critical", (status) => {
+  test.each(["passing", "warning"] as const)("a check that reported %s and then expires is critical", (status) => {
     const registry = new Registry();
     registry.register(web1, { ...withoutTtl, checks: [ttl] });
     const on = placeOf("web", "web-2", node.name);

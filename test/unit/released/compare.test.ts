@@ -82,7 +82,7 @@ describe.each(released)("what %s answered", (version) => {
         if (isFree(answer, change)) continue;
         changes += 1;
         if (differences(answer, change.answer).length === 0)
-          expect.fail(`${request}: nobody notices that ${change.at}`);
+          expect.fail(`${request}: the comparison misses that ${change.at}`);
       }
       const status = isObject(example) ? { ...example, status: 299 } : null;
       expect(differences(answer, status)).toMatchObject([{ at: "status", now: 299 }]);

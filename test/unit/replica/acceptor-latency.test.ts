@@ -21,7 +21,7 @@ it("asks all as long as no majority was measured", () => {
   expect(nearest(1)).toEqual(regions);
 });
 
-it("asks its own region, and those who answered soonest", () => {
+it("asks its own region, and the fastest acceptors", () => {
   for (const [at, region] of regions.entries()) acceptorLatency.answered(region, 10 * (6 - at));
   nearest(0);
   expect(nearest(1)).toEqual(["apac", "wnam", "weur"]);

@@ -1,4 +1,7 @@
-/** What a replica proposes for a due lease of the registry, depending on what it heard when the lease became missing. */
+/**
+ * What a replica proposes for a due lease of the registry, depending on the replies it had when the lease became
+ * missing.
+ */
 import { expect, it } from "vitest";
 import { Availability } from "../../../src/replica/availability.ts";
 import { Expiry } from "../../../src/replica/expiry.ts";

@@ -17,9 +17,9 @@ const lease: Lease = {
 
 describe("the end of a lease", () => {
   it.each([
-    ["of a herd", lease, guard, { guard }],
-    ["of a herd, where nothing is guarded", lease, null, {}],
-    ["of no herd", { ...lease, group: null }, guard, {}],
+    ["of a lease group", lease, guard, { guard }],
+    ["of a lease group, where nothing is guarded", lease, null, {}],
+    ["of no lease group", { ...lease, group: null }, guard, {}],
     ["that was held before", { ...lease, heldUntil: 120 }, guard, {}],
   ])("[H1] %s is proposed with the conditions for its expiry", (_, one, given, expected) => {
     const store = { logTime: logTime(500), get: () => null, leaseKeys: () => [] };

@@ -131,7 +131,7 @@ describe("a replica that follows a leader", () => {
     expect(kinds(drive())).toEqual(["forward replica enam"]);
   });
 
-  it("finds out at once about a leader that a peer cannot reach, unless it was heard a moment ago", () => {
+  it("finds out at once about a leader that a peer cannot reach, unless it replied a moment ago", () => {
     const step = new Step(instant(now + limits.silenceMinMs + 1));
     leadership.doubted(step);
     expect(kinds(step.sends)).toEqual(["ping replica enam"]);

@@ -9,7 +9,7 @@ import type { ClientRequest } from "../../../src/replica/messages.ts";
 import { ReplicaHarness, members, read, regions, write } from "./harness.ts";
 
 describe("a replica of an unfounded namespace", () => {
-  it("[F6] answers a read as empty once all were heard and a majority knows of no set, and writes nothing", () => {
+  it("[F6] answers a read as empty once all have replied and a majority knows of no set, and writes nothing", () => {
     const harness = new ReplicaHarness();
     harness.ask(1, read);
     harness.identify("wnam", { type: "empty" });

@@ -57,7 +57,7 @@ function follower() {
   };
 }
 
-it("a command that waits for those who were answered is forwarded after its gap at the latest", () => {
+it("a command that waits for returning clients is forwarded after its gap at the latest", () => {
   const replica = follower();
   for (const name of ["a", "b"]) replica.add(name);
   expect(replica.driveAt(start).sends).toHaveLength(1);
@@ -70,7 +70,7 @@ it("a command that waits for those who were answered is forwarded after its gap 
   expect(replica.driveAt(wakeAt ?? 0).sends).toHaveLength(1);
 });
 
-it("whoever was answered is there again with one message, even if it brings less", () => {
+it("a caller counts as returned after one message, even a smaller one", () => {
   const replica = follower();
   replica.add("a", "b");
   expect(replica.driveAt(start).sends).toHaveLength(1);
@@ -92,7 +92,7 @@ it("with a near leader, commands wait for the call in flight unless there are ve
   expect(replica.driveAt(start + 1_000).sends).toHaveLength(1);
 });
 
-it("a read that waits for those who were answered is asked for after its gap at the latest", () => {
+it("a read that waits for returning clients starts its barrier after its gap at the latest", () => {
   const harness = new ReplicaHarness(seededRandom(1), members);
   harness.ask(1, read);
   harness.ask(2, read);

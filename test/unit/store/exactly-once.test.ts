@@ -249,7 +249,7 @@ describe("[X2] a command past its deadline is refused", () => {
   });
 });
 
-test("[T1] log time never goes back, whoever's clock makes the stamps", () => {
+test("[T1] log time never goes back, whichever clock makes the stamps", () => {
   const driver = new Driver();
   driver.one(put("a", "1"));
   driver.now -= 500;

@@ -44,7 +44,7 @@ describe("put", () => {
     expect(names.map((name) => driver.value(name))).toEqual(names);
   });
 
-  test("what was read or written lately is found as it was written, large or small, and gone when it is deleted", () => {
+  test("a recently used key has its written value, large or small, and is gone after its deletion", () => {
     const driver = new Driver();
     const values = ["", "small", "x".repeat(256), "y".repeat(257), "z".repeat(5000)];
     for (const [n, value] of values.entries()) driver.one(put(`k${n}`, value));

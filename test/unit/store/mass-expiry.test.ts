@@ -149,10 +149,10 @@ describe("when most of a lease group is missing", () => {
   });
 
   test.each([
-    ["the herd is small", (driver: Driver) => driver.one(put("n0", "here")), "n1"],
+    ["the lease group is small", (driver: Driver) => driver.one(put("n0", "here")), "n1"],
     ["enough of it is there", (driver: Driver) => all(driver, [join("n8"), join("n9")]), "n1"],
     [
-      "the lease is of another herd",
+      "the lease is of another lease group",
       (driver: Driver) => driver.one(put("x", "", { lease: "x", ttlMs, group: "east" })),
       "x",
     ],

@@ -111,7 +111,7 @@ describe("a lease that is restricted to prefixes", () => {
     expect(driver.one(renew("L", ["api/"]))).toMatchObject({ type: "renewed" });
   });
 
-  test("is told apart by bytes, to the last one", () => {
+  test("is compared byte by byte", () => {
     const driver = new Driver();
     driver.one(put("web\u0000é", "", { lease: "L" }));
     for (const [prefix, type] of [

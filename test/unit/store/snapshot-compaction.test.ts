@@ -25,7 +25,7 @@ test("[L7] a snapshot is gone once a compaction swept what was current in it (se
   expect(snapshot.page('["k","kc",0]')).toEqual({ type: "gone" });
 });
 
-test("[L7] a snapshot that several share is gone for whoever begins it after such a compaction, too", () => {
+test("[L7] a shared snapshot is also gone for a peer that starts it after such a compaction", () => {
   const source = filled();
   const snapshot = source.store.openSnapshot();
   source.one(put("c", "2"));

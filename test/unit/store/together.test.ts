@@ -19,7 +19,7 @@ function changedAt(driver: Driver, at: number): readonly string[] {
 }
 
 describe("operations that are carried out together", () => {
-  test("[V5] make one revision, and are told the first one's outcome", () => {
+  test("[V5] make one revision, and return the first one's outcome", () => {
     const driver = new Driver();
     driver.one(put("c", "1"));
     const step = txn(transaction([], [putStep("d", "1")]));
@@ -116,7 +116,7 @@ describe("how such a command travels", () => {
     expect(decoded(together([remove("a"), step]))).toMatchObject({ type: "malformed" });
   });
 
-  test("what is none of the three kinds is refused, and so is nothing at all", () => {
+  test("refuses other kinds of parts, and an empty list", () => {
     const place = enqueue("q", "L") as ReturnType<typeof put>;
     expect(decoded(together([place]))).toMatchObject({ type: "malformed" });
     expect(decoded(together([], [put("a", "1")]))).toMatchObject({ type: "malformed" });
@@ -128,7 +128,7 @@ describe("how such a command travels", () => {
     expect(decodeBatch(encodeBatch(logTime(1), [text], 2))).toMatchObject({ semantics: 2 });
   });
 
-  test("[L10] the store keeps in mind that everybody knows it, and so does who takes a snapshot", () => {
+  test("[L10] the store records that all replicas support it, also in a snapshot", () => {
     const driver = new Driver();
     driver.one(put("a", "1"));
     expect(driver.store.provenSemantics).toBe(1);

@@ -96,7 +96,7 @@ describe("[L9] keys written behind their batches", () => {
     expect(read()).toEqual(all.map(([, value]) => value));
   });
 
-  test("[L9] are written for who reads a span of keys, and the others wait on", () => {
+  test("[L9] are written when their span of keys is read, and the others stay buffered", () => {
     const pair = new Pair(1_000);
     for (let round = 0; round < 3; round += 1)
       pair.apply(...["a", "ab", "b", "c"].map((name) => put(name, `${round}`)));
@@ -155,7 +155,7 @@ describe("[L9] keys written behind their batches", () => {
     expect(rowCount(pair.behind)).toBe(rowCount(pair.atOnce));
   });
 
-  test("[X1] [L9] wait only where the batch says what came of them", () => {
+  test("[X1] [L9] are deferred only if the batch contains their outcome", () => {
     const { behind } = new Pair(10_000);
     behind.one(put("plain", "x"));
     behind.one(put("keyed", "x"), { fingerprint: "f" });

@@ -71,7 +71,7 @@ describe("with no call in flight", () => {
     expect(pace.nextAt(0, 1)).toBe(ended - 4 + 10);
   });
 
-  test("who does not come again within a whole round counts as staying away", () => {
+  test("a client that does not return within a round counts as absent", () => {
     const pace = paced(4);
     for (let now = 10_000; now < 13_000; now += 100) {
       pace.callSent(now, 3);
@@ -82,7 +82,7 @@ describe("with no call in flight", () => {
 });
 
 describe("when a crowd has left", () => {
-  test("whoever stays is held up once, and then no more than if nobody else had been there", () => {
+  test("a remaining client is delayed once, and then no more than a single client", () => {
     const pace = after(5, 0);
     const first = pace.nextAt(0, 1);
     expect(first).toBeLessThanOrEqual(2_010);
@@ -153,7 +153,7 @@ describe("under CPU load", () => {
     expect(slow(50).nextAt(0, 1)).toBe(-Infinity);
   });
 
-  test("nobody is held up for ever, however late it gets", () => {
+  test("no client is delayed forever, however late it gets", () => {
     const pace = slow(60_000);
     pace.callSent(1_000, 1);
     expect(pace.nextAt(0, 0)).toBeLessThanOrEqual(1_080);

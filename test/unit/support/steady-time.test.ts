@@ -14,7 +14,7 @@ test("[T3] a pause lasts as long as it was to, though the clock is set back by a
   expect(time.read(instant(9 * hourMs + 1_000))).toBeGreaterThanOrEqual(until);
 });
 
-test("[R4] what was before the clock was set back is told apart from what came after", () => {
+test("[R4] distinguishes times before and after the clock was set back", () => {
   const time = new SteadyTime();
   const before = time.read(instant(1_000));
   expect(before).toBeGreaterThan(time.setBackAt);

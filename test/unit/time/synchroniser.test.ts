@@ -138,7 +138,7 @@ describe("the guaranteed time", () => {
     expect(width()).toBe(before);
   });
 
-  it("never steers without a majority, whoever answers what", () => {
+  it("never steers without a majority, whatever the sources answer", () => {
     const kinds = fc.array(fc.constantFrom("honest", "silent", "liar"), { minLength: 1, maxLength: 7 });
     fc.assert(
       fc.property(kinds, (kinds) => {

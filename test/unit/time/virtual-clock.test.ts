@@ -14,7 +14,7 @@ function settled(): VirtualClock {
 }
 
 describe("the virtual clock", () => {
-  it("starts where it is told", () => {
+  it("starts at the given time", () => {
     const clock = new VirtualClock(defaultSettings);
     expect(clock.follow(100, target(5000), false)).toBe("started");
     expect(clock.read(100)).toBe(5100);
@@ -50,7 +50,7 @@ describe("the virtual clock", () => {
     expect(clock.read(1000)).toBe(1_001_001);
   });
 
-  it("never goes back and never stands still, whatever it is told to follow", () => {
+  it("never goes back and never stands still, with any corrections", () => {
     const update = fc.record({
       pause: fc.integer({ min: 1, max: 1_000_000 }),
       offset: fc.integer({ min: -2_000_000, max: 2_000_000 }),

@@ -337,7 +337,7 @@ describe("names", () => {
   });
 
   it.each(["", "..", "a..b", ".a", "a b", "ä", "a\\b", "x".repeat(64), `${"x.".repeat(127)}xx`])(
-    "%s is none",
+    "%s is invalid",
     (text) => {
       expect(nameOf(text)).toBeNull();
     },

@@ -1,4 +1,4 @@
-/** Small requests travel together: each is told its own answer, and nobody waits for one that was cut off. */
+/** Coalescing of small requests: each receives its own response, and none waits for a cancelled request. */
 import { describe, expect, it } from "vitest";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { userKey } from "../../../src/store/key-space.ts";
@@ -72,7 +72,7 @@ async function busy(): Promise<CoalescingFixture> {
 }
 
 describe("requests to one replica", () => {
-  it("leave at once, as long as few are under way", async () => {
+  it("are sent at once while few are in flight", async () => {
     const fixture = new CoalescingFixture();
     const asked = fixture.ask(put("abc"));
     await settled();
@@ -80,7 +80,7 @@ describe("requests to one replica", () => {
     expect(revisionIn(await asked)).toBe(3);
   });
 
-  it("[U1] gather while one is under way, and each is told its own answer", async () => {
+  it("[U1] are coalesced while one is in flight, and each receives its own response", async () => {
     const fixture = await busy();
     const asked = ["b".repeat(3), "b".repeat(4), "b".repeat(5)].map((name) => fixture.ask(put(name)));
     await fixture.pass(limits.coalescingMs - 1);
@@ -99,7 +99,7 @@ describe("requests to one replica", () => {
     expect(fixture.sizes).toEqual([1, 1, 1]);
   });
 
-  it("do not gather with those who are near another replica", async () => {
+  it("are not coalesced with requests for another replica", async () => {
     const fixture = await busy();
     void askTogether({ ...fixture.context, regions: ["enam", "wnam", "weur"] }, "wnam", put("b"), 100);
     void fixture.ask(put("c"));
@@ -147,7 +147,7 @@ describe("requests to one replica", () => {
     expect((await Promise.all(crowd)).map((reply) => reply?.type)).toEqual(["failed", "failed"]);
   });
 
-  it("hear nothing when the call fails, and ask elsewhere", async () => {
+  it("try another replica when the call fails", async () => {
     const fixture = await busy();
     const asked = [fixture.ask(put("b")), fixture.ask(put("bb"))];
     await fixture.pass(limits.coalescingMs);
@@ -155,7 +155,7 @@ describe("requests to one replica", () => {
     expect(await Promise.all(asked)).toEqual([null, null]);
   });
 
-  it("are given up in their own time, when whoever took them along was cut off", async () => {
+  it("time out individually when the request that sent them is cancelled", async () => {
     const fixture = await busy();
     const asked = askReplicas({ ...fixture.context, regions: ["wnam"] }, put("b"));
     const problem = asked.catch((error: unknown) => error);
@@ -225,7 +225,7 @@ describe("linearizable reads of a quiet store", () => {
     return { type: "result", result: { type: "entry", entry }, revision: revision(at), ageMs: 0 };
   };
 
-  /** Both keys were read at revision 7 long ago, and two readers of them wait behind a third, who asks for another key. */
+  /** Both keys were cached at revision 7 long ago. Two reads of them wait behind a read of another key. */
   async function waiting() {
     const fixture = new CoalescingFixture();
     for (const name of ["a", "b"]) {
@@ -268,7 +268,7 @@ describe("linearizable reads of a quiet store", () => {
     expect(await late).toMatchObject({ revision: 8 });
   });
 
-  it("hear nothing when the one who asks hears nothing", async () => {
+  it("get no response when the shared request gets none", async () => {
     const { fixture, asked } = await waiting();
     fixture.call(1).end(null);
     expect(await Promise.all(asked)).toEqual([null, null]);

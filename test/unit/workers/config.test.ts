@@ -16,7 +16,7 @@ describe("the datacenter", () => {
 });
 
 describe("the guard against mass expiry", () => {
-  it("[H1] is there unless it is turned off", () => {
+  it("[H1] is enabled by default", () => {
     expect(configOf(variables).expiryGuard).toEqual({ percent: 85, atLeast: 10, holdTtls: 3 });
     expect(configOf({ ...variables, SYNOD_MASS_EXPIRY_PERCENT: "" }).expiryGuard).toMatchObject({ percent: 85 });
     expect(configOf({ ...variables, SYNOD_MASS_EXPIRY_PERCENT: "100" }).expiryGuard).toBeNull();

@@ -33,7 +33,7 @@ describe("a duration", () => {
   });
 
   it.each(["", "10", "s", "10 s", "ten", "1d", "1s1", ".s", "--1s", "1e3s", "9999999999h", "1".repeat(80)])(
-    "%j is none",
+    "%j is invalid",
     (text) => {
       expect(durationOf(text)).toBeNull();
     },
@@ -93,7 +93,7 @@ describe("a body", () => {
   });
 
   it.each(["{", "[1", '"\\x"', '{"a":1,"a":2}', '{"a":1,"A":2}', "[]", "7", `${"[".repeat(100)}${"]".repeat(100)}`])(
-    "%s is none",
+    "%s is invalid",
     (text) => {
       expect(() => members(text)).toThrow(ConsulError);
     },
@@ -132,7 +132,7 @@ describe("a read", () => {
   });
 
   it.each(["?stale&consistent", "?max_stale=1s&consistent", "?max_stale=-1s", "?max_stale=x"])(
-    "%s is none",
+    "%s is invalid",
     (query) => {
       expect(() => consistencyIn(call(query))).toThrow(ConsulError);
     },

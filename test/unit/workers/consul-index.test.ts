@@ -44,7 +44,7 @@ const questions = [
 ];
 
 describe("the index of", () => {
-  it.each(questions)("%s changes with the answer, and wakes who waits with it", async (question) => {
+  it.each(questions)("%s changes with the answer, and wakes blocking queries", async (question) => {
     const consul = new ConsulGateway();
     const ask = async (more = "") => {
       const path = `/v1/${question}${more === "" ? "" : `${question.includes("?") ? "&" : "?"}${more}`}`;

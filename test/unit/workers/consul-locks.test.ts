@@ -1,4 +1,4 @@
-/** Consul's sessions and locks on a real store: who holds a key after each request, and what index it has. */
+/** Consul's sessions and locks on a real store: which session holds a key after each request, and what index it has. */
 import { describe, expect, it } from "vitest";
 import { Call } from "../../../workers/compat/consul/call.ts";
 import type { Endpoints, Method } from "../../../workers/compat/consul/call.ts";

@@ -107,7 +107,7 @@ describe("a lock", () => {
     expect(whats(decide([lock(two)], world({ a: { delayed: true } }, sessionNamed(two))))).toHaveLength(1);
   });
 
-  it("needs a session that is there", () => {
+  it("needs an existing session", () => {
     expect(decide([lock(one), lock("")], world({})).failures).toEqual([
       { step: 0, what: `invalid session "${one}"`, no: false },
       { step: 1, what: "missing session", no: false },

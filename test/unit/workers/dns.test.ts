@@ -201,7 +201,7 @@ describe("addresses", () => {
     expect(Buffer.from(addressBytes(text) ?? []).toString("hex")).toBe(hex);
   });
 
-  it.each(["", "a.example.com", "1.2.3", "1.2.3.4.5", ":::", "1:2", "10.0.0.256"])("%s is none", (text) => {
+  it.each(["", "a.example.com", "1.2.3", "1.2.3.4.5", ":::", "1:2", "10.0.0.256"])("%s is invalid", (text) => {
     expect(addressBytes(text)).toBeNull();
   });
 

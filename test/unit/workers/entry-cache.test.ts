@@ -99,7 +99,7 @@ describe("a key in the gateway's cache", () => {
     expect(recall(get("a"))).toMatchObject({ ageMs: null });
   });
 
-  it("[R4] answers nobody after the clock was set back: how old it is cannot be told", () => {
+  it("[R4] is not used after the clock was set back, because its age is unknown", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     clock -= limits.cachedEntryMs + 1;
     expect(recall(get("a"))).toBeNull();

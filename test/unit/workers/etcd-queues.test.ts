@@ -56,7 +56,7 @@ function storeWithLeases(...leases: readonly string[]): OneStore {
 }
 
 describe.each(["lock", "campaign"] as const)("%s", (kind) => {
-  it("[K2] is not told that it holds when its lease ends before anything else is asked", async () => {
+  it("[K2] does not acquire the lock when its lease ends before the next read", async () => {
     const store = storeWithLeases("17");
     // The lease ends before any second request.
     store.before = (_, number) => {
@@ -68,7 +68,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     expect([told, store.asked.length]).toEqual(["held", 1]);
   });
 
-  it("[K2] is told that its session is expired when its lease ended while it waited", async () => {
+  it("[K2] fails with an expired session when its lease ended while it waited", async () => {
     const store = storeWithLeases("17", "18");
     store.do(put("l/12", "", { tie: "18" }));
     store.before = (_, number) => {
@@ -82,7 +82,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     expect(placesIn(store)).toEqual([]);
   });
 
-  it("[K1] does not hold by a place that was taken anew under its lease, behind another one", async () => {
+  it("[K1] does not acquire the lock through an entry that was recreated behind another one", async () => {
     const store = storeWithLeases("17", "18", "19");
     store.do(put("l/12", "", { tie: "18" }));
     store.before = (request) => {
@@ -100,7 +100,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     expect(placesIn(store)).toEqual(["l/11", "l/13"]);
   });
 
-  it.each([2, 3, 4])("[K2] leaves no place behind when request %d fails", async (failing) => {
+  it.each([2, 3, 4])("[K2] leaves no entry behind when request %d fails", async (failing) => {
     const store = storeWithLeases("17", "18");
     store.do(put("l/12", "", { tie: "18" }));
     let lost = 0;
@@ -118,7 +118,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
   });
 
   it.each([17, null])(
-    "[K2] leaves no place behind when nobody knows whether it was taken (lease %s)",
+    "[K2] leaves no entry behind when its creation has an unknown outcome (lease %s)",
     async (lease) => {
       const store = storeWithLeases("17");
       let lost = 0;
@@ -152,7 +152,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     expect(placesIn(store)).toEqual([]);
   });
 
-  it("[K2] leaves no place behind when the client hangs up while it waits", async () => {
+  it("[K2] leaves no entry behind when the client hangs up while it waits", async () => {
     const store = storeWithLeases("17", "18");
     store.do(put("l/12", "", { tie: "18" }));
     const client = new AbortController();
@@ -169,7 +169,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
     ["after it was told", null],
     ["before it looks for the place", 3],
     ["before it says that it keeps the place", 4],
-  ])("[K2] a retry that is told that it holds does so if the first attempt gives up %s", async (_, step) => {
+  ])("[K2] a successful retry keeps the lock if the first attempt gives up %s", async (_, step) => {
     const store = storeWithLeases("17", "18");
     store.do(put("l/12", "", { tie: "18" }));
     const client = new AbortController();

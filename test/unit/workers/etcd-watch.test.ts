@@ -51,7 +51,7 @@ function fixture(answers: (number: number) => QueryResult) {
   return { watch, lines, client, pauses, asked: () => asked };
 }
 
-it("[N2] waits for a replica that is behind, and tells the revision as a whole", async () => {
+it("[N2] waits for a replica that is behind, and reports the whole revision", async () => {
   const { watch, lines, client, pauses, asked } = fixture((number) =>
     number === 1 ? part : number < 5 ? behind : last,
   );

@@ -147,7 +147,7 @@ export class OneStore {
         return { type: "batch", replies: request.requests.map((one) => (answered(one) ? this.#answer(one) : refused)) };
       }
       default:
-        throw new Error(`nobody here answers a ${request.type}`);
+        throw new Error(`unsupported request: ${request.type}`);
     }
   }
 

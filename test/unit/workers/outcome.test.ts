@@ -119,7 +119,7 @@ describe("a write that no replica acknowledges, for any combination of failures"
     },
   };
 
-  it.each(Object.entries(askers))("[U1] is not applied only if nobody may apply it yet (%s)", async (_, ask) => {
+  it.each(Object.entries(askers))("[U1] is not applied only if no replica can still apply it (%s)", async (_, ask) => {
     for (const order of orders) {
       const { context } = replicas(order.map((handling) => handlings[handling]));
       const error: unknown = await ask(context).catch((thrown: unknown) => thrown);

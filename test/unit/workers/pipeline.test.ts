@@ -21,7 +21,7 @@ const settled = async (): Promise<void> => {
   for (let turn = 0; turn < 5; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 };
 
-/** A put is told the number that is its value as its revision; a get finds nothing. */
+/** A put returns its numeric value as the revision. A get finds nothing. */
 function answerTo(request: Single): Extract<ClientReply, { type: "outcome" | "result" }> {
   if (request.type === "read") {
     return { type: "result", result: { type: "entry", entry: null }, revision: revision(1), ageMs: 0 };
@@ -90,7 +90,7 @@ class Fixture {
     for (let at = 0; at < this.calls.length; at += 1) await this.answer(at);
   }
 
-  /** What was told so far: the id and, of what was written, its revision, of what was not, the status. */
+  /** The responses so far: the id, with the revision of a successful write or else the status. */
   get told(): readonly (readonly [unknown, unknown])[] {
     return this.frames
       .flatMap(({ results }) => results as readonly Json[])
@@ -108,7 +108,7 @@ const get = (id: number): Json => ({ id, get: { key: "a" } });
 afterEach(() => void vi.restoreAllMocks());
 
 describe("what is under way", () => {
-  it("[U1] is told under the id of its own request, whichever is answered first", async () => {
+  it("[U1] is sent under the id of its own request, whichever is answered first", async () => {
     const fixture = new Fixture();
     await fixture.take(put(7));
     await fixture.take(put(9), get(4), put(3));
@@ -126,7 +126,7 @@ describe("what is under way", () => {
     ]);
   });
 
-  it("[X1] leaves once and is told once, what comes meanwhile together with the rest", async () => {
+  it("[X1] is sent and answered once, and later requests are sent together", async () => {
     const fixture = new Fixture();
     for (let id = 0; id < 30; id += 1) await fixture.take(put(id));
     expect(fixture.sizes).toEqual([1, 1]);
@@ -149,7 +149,7 @@ describe("what is under way", () => {
     expect(fixture.told).toHaveLength(many);
   });
 
-  it("[U1] is unknown of all who left together, when nobody answers", async () => {
+  it("[U1] is unknown for all coalesced requests when no replica answers", async () => {
     const fixture = new Fixture();
     await fixture.take(put(1), put(2));
     fixture.calls[0]?.end(null);
@@ -161,7 +161,7 @@ describe("what is under way", () => {
     ]);
   });
 
-  it("is told to nobody once the client is gone", async () => {
+  it("is not sent after the client has disconnected", async () => {
     const fixture = new Fixture();
     await fixture.take(put(1));
     fixture.pipeline.end();
@@ -171,7 +171,7 @@ describe("what is under way", () => {
 });
 
 describe("an id", () => {
-  it("ends the socket when it comes again before its answer, and neither is told twice", async () => {
+  it("ends the socket when it comes again before its answer, and neither is answered twice", async () => {
     const fixture = new Fixture();
     await fixture.take(put(1));
     await fixture.take(put(1, 2));

@@ -64,7 +64,7 @@ describe("the table of problems in docs/api.md", () => {
   });
 });
 
-it("tells the version of the package", () => {
+it("returns the version of the package", () => {
   const text = readFileSync(new URL("../../../package.json", import.meta.url), "utf8");
   expect(JSON.parse(text)).toMatchObject({ version });
 });

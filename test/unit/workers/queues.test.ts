@@ -60,7 +60,7 @@ describe("taking a lock", () => {
     ["it is taken", (request: ClientRequest) => isOf(request, "enqueue") && !confirms(request)],
     ["it is confirmed", confirms],
   ])(
-    "[K2] leaves no place behind when nobody knows whether %s, and nobody is reached for a while",
+    "[K2] leaves no entry behind when it is unknown whether %s, and no replica is reachable for a while",
     async (_, fails) => {
       const store = new OneStore();
       let lost = 0;
@@ -91,7 +91,7 @@ describe("taking a lock", () => {
     expect([placesIn(store), ids.at(-1) === ids[0]]).toEqual([0, false]);
   });
 
-  it("[K2] leaves no place behind when the client hangs up, and nobody is reached for a while", async () => {
+  it("[K2] leaves no entry behind when the client disconnects, and no replica is reachable for a while", async () => {
     const store = new OneStore();
     store.do(enqueue("l", "another", { ttlMs: anHour }));
     const client = new AbortController();

@@ -158,7 +158,7 @@ describe("watchers that follow the same keys", () => {
     for (const { asked } of all) expect(await asked).toMatchObject({ events: [], next: place(20) });
   });
 
-  it("[N4] are told of the newest state that said so, should a replica that is behind say the rest", async () => {
+  it("[N4] receive the newest reported revision, even if a lagging replica sends the rest", async () => {
     const fixture = new WatchFixture();
     await fixture.watch(place(1_000));
     const { asked } = await fixture.watch(place(10));
@@ -188,7 +188,7 @@ describe("watchers that follow the same keys", () => {
     expect(received(await kept.asked)).toEqual([20]);
   });
 
-  it("look for themselves when their time is over, and ask anew when whoever asked is long past its own", async () => {
+  it("poll individually at their timeout, and replace a shared request that is long overdue", async () => {
     const fixture = new WatchFixture();
     await fixture.watch(place(10));
     await fixture.pass(5_000);
@@ -227,7 +227,7 @@ describe("watchers that follow the same keys", () => {
     expect(fixture.calls.length).toBe(3);
   });
 
-  it("[N4] look for themselves first when the answer is overdue, and then ask anew: it may be lost", async () => {
+  it("[N4] poll individually when the response is overdue, and then repeat the shared request", async () => {
     const fixture = new WatchFixture();
     await fixture.watch(place(10));
     await fixture.pass(limits.watchProgressMs + 1);

@@ -6,7 +6,7 @@ const clock = (region: string, offsetMs: number, delayMs = 10) => ({ region, rea
 const silent = { region: "oc", reachable: false };
 
 describe("the clocks of regions and gateway", () => {
-  it("are told apart by the middle one, and warned of above 500 ms", () => {
+  it("are compared with the median, and cause a warning above 500 ms", () => {
     const { gateway, clocks, warnings } = leadsOf([clock("wnam", 0), clock("enam", 60_000), clock("weur", 60_100)]);
     expect(gateway).toEqual({ clockLeadMs: -60_000 });
     expect(clocks).toMatchObject([{ leadMs: -60_000 }, { leadMs: 0 }, { leadMs: 100 }]);

@@ -43,7 +43,7 @@ describe("a watch's event stream", () => {
     expect(limits.watchProgressMs).toBeLessThan(limits.watchBeatMs);
   });
 
-  it("[N2] goes on with the whole of a revision that had no room on a page", async () => {
+  it("[N2] continues a revision that did not fit on a page", async () => {
     const change = (at: number, name: string) => ({
       type: "delete" as const,
       entry: {

@@ -1,4 +1,4 @@
-/** What claims ask of the database. `npm run bench:jobs -- --backlog 1000000` counts the same in the real runtime. */
+/** The database cost of claims. `npm run bench:jobs -- --backlog 1000000` counts the same in the real runtime. */
 import { expect, it, vi } from "vitest";
 import { Jobs } from "./driver.ts";
 

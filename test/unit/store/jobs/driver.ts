@@ -60,7 +60,7 @@ export class Jobs extends Driver {
     this.answer({ type: "configure", queue: this.queue, settings: { ...defaultSettings, ...settings } }, "configured");
   }
 
-  /** @returns null if the queue has forgotten the job. */
+  /** @returns null if the queue has deleted the job. */
   find(name: string): JobRecord | null {
     const entry = this.store.get(recordKey(this.queue, name));
     return entry === null ? null : readJob(entry.value);

@@ -18,7 +18,7 @@ describe("jobs", () => {
     expect(jobs.report(job, token, done({ out: 8 }))).toBe("ok");
     expect(jobs.job(job)).toMatchObject({ state: "done", result: '{"out":8}' });
     expect(jobs.claim().jobs).toEqual([]);
-    // The answer was lost, and the worker repeats itself.
+    // The response was lost, and the worker retries.
     expect(jobs.report(job, token, done({ out: 9 }))).toBe("ok");
     expect(jobs.job(job).result).toBe('{"out":8}');
     expect(jobs.report(job, token, beat)).toBe("lost");
@@ -237,7 +237,7 @@ describe("the order of jobs", () => {
     expect(jobs.claim(5).jobs).toHaveLength(1);
   });
 
-  test("leaks no place of a worker that is killed, however often that happens", () => {
+  test("leaks no concurrency slot when workers are killed repeatedly", () => {
     const jobs = new Jobs();
     jobs.set({ concurrency: 1, attempts: 1000 });
     const [job] = jobs.add({});
@@ -265,14 +265,14 @@ describe("a job's key", () => {
     expect(jobs.answer(again, "added").jobs).toMatchObject([{ created: false, conflict: false }]);
   });
 
-  test("may stand twice in one request: both get the same job", () => {
+  test("may appear twice in one request: both get the same job", () => {
     const jobs = new Jobs();
     const [one, two] = jobs.add({ key: "same" }, { key: "same" });
     expect(one).toBe(two);
     expect(jobs.claim(5).jobs).toEqual([one]);
   });
 
-  test("is free again when the queue forgets the job", () => {
+  test("is free again when the queue deletes the job", () => {
     const jobs = new Jobs();
     const [job = ""] = jobs.add({ key: "nightly", data: "x".repeat(2000) });
     jobs.report(job, jobs.claim().token, done());
@@ -293,7 +293,7 @@ describe("cancelling", () => {
     expect(jobs.claim(5)).toMatchObject({ jobs: [], next: null });
   });
 
-  test("a job that runs tells its worker, and whatever comes next ends the job", () => {
+  test("a running job notifies its worker, and the next event ends the job", () => {
     const jobs = new Jobs();
     const [one = "", two = "", three = ""] = jobs.add({}, {}, {});
     const { token } = jobs.claim(3);

@@ -54,14 +54,14 @@ describe("a merge", () => {
     });
   });
 
-  test("gets both places filled by the one job of two elements with the same key", () => {
+  test("gets two results from the one job of two elements with the same key", () => {
     const flows = new Flows().define(fanOut({ key: "id" }));
     flows.start([{ id: "ü" }, { id: 2 }, { id: "ü" }]);
     expect(flows.work(({ index }) => done(index))?.results).toEqual({ encode: [0, 1, 0] });
     expect(flows.state.done).toBe(3);
   });
 
-  test("is told of results that are too large for its data", () => {
+  test("gets a notice for results that are too large for its data", () => {
     const flows = new Flows().define(fanOut());
     flows.start(7);
     expect(flows.work(() => done("x".repeat(60_000)))).toMatchObject({ step: "merge", omitted: ["encode"] });
@@ -168,7 +168,7 @@ describe("a run", () => {
     expect([flows.run(early)?.version, flows.run(late)?.version]).toEqual([1, 2]);
   });
 
-  test("[J5] that was cancelled tells its workers, and takes no result from them after a retry", () => {
+  test("[J5] that was cancelled notifies its workers, and takes no result from them after a retry", () => {
     const flows = new Flows().define(fanOut());
     const run = flows.start(2);
     const [task] = flows.tasks(1);
