@@ -51,6 +51,8 @@ it.each([
   ["PUT", "/kv/state?unknown=1", 8, 400],
   ["PUT", "/v1/kv/state", 8, 413],
   ["POST", "/v3/kv/put", 8, 400],
+  ["POST", "/v3/watch", 8, 500],
+  ["POST", "/v3/lease/keepalive", 8, 500],
 ])("%s %s of %i MiB is answered with %i", async (method, path, count, status) => {
   expect(await statusAfter(method, path, length(count), zeros(count))).toBe(status);
 });
@@ -64,10 +66,26 @@ it.each([
   ["PUT", "/kv/state", 413],
   ["PUT", "/nowhere", 404],
   ["POST", "/v3/kv/put", 400],
+  ["POST", "/v3/watch", 500],
 ])("so is a body of unknown length: %s %s", async (method, path, status) => {
   const chunks = zeros(8).flatMap((bytes) => [Buffer.from(`${MiB.toString(16)}\r\n`), bytes, Buffer.from("\r\n")]);
   const body = [...chunks, Buffer.from("0\r\n\r\n")];
   expect(await statusAfter(method, path, ["Transfer-Encoding: chunked"], body)).toBe(status);
+});
+
+it.each([
+  ["/v3/watch", '{"create_request":{"key":"YQ=="}}', 200],
+  ["/v3/watch", '{"create_request":7}', 500],
+  ["/v3/lease/keepalive", '{"ID":1}', 200],
+  ["/v3/kv/range", '{"key":"YQ=="}', 200],
+  ["/v3/kv/range", '{"key":7}', 400],
+])("so is garbage after a message: %s %s", async (path, message, status) => {
+  const headers = [`Content-Length: ${message.length + 8 * MiB}`];
+  expect(await statusAfter("POST", path, headers, [Buffer.from(message), ...zeros(8)])).toBe(status);
+});
+
+it("a client that leaves its body open gets the refusal, too", async () => {
+  expect(await statusAfter("POST", "/v3/watch", ["Transfer-Encoding: chunked"], [Buffer.from("1\r\nx\r\n")])).toBe(500);
 });
 
 it("holds nothing of them in memory", async () => {

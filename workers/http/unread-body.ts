@@ -6,28 +6,54 @@ import { limits } from "../../src/support/limits.ts";
 import { partsOf } from "./paths.ts";
 
 /** The runtime itself accepts this much after an answer. */
-const acceptedBytes = 64 * 1024;
+export const acceptedBytes = 64 * 1024;
 
-/**
- * Whether an early answer to this request could be lost.
- * @param mayStayOpen the client may leave its body open until it has read the answer.
- */
-function sendsMuch({ headers, method }: Request, mayStayOpen: boolean): boolean {
+/** Whether an early answer to this request could be lost. */
+function sendsMuch({ headers, method }: Request): boolean {
   // `Expect: 100-continue` makes no difference: Python sends its body without waiting.
   const announced = headers.get("content-length");
-  if (announced === null) return (method === "PUT" || method === "POST") && !mayStayOpen;
+  if (announced === null) return method === "PUT" || method === "POST";
   return Number(announced) > acceptedBytes && Number(announced) <= limits.discardedBytes;
 }
 
-/** @returns the answer. If it is an error, the rest of the body has arrived before. */
+/**
+ * @param mayStayOpen whether the client may leave its body open until it has read the answer.
+ * @returns the answer. If it is an error, the rest of the body has arrived before.
+ */
 export async function afterBody(
   request: Request,
   answer: Promise<Response> | Response,
   mayStayOpen: (path: string) => boolean,
 ): Promise<Response> {
   const response = await answer;
-  if (response.status >= 400 && sendsMuch(request, mayStayOpen(partsOf(request.url).path))) await discard(request.body);
+  if (response.status < 400 || !sendsMuch(request)) return response;
+  const isOpen = !request.headers.has("content-length") && mayStayOpen(partsOf(request.url).path);
+  await (isOpen ? discardWhileSent : discard)(request.body);
   return response;
+}
+
+/** Like `discard`, for a body that may stay open. A client that sends little is taken to wait for the answer. */
+export async function discardWhileSent(body: ReadableStream<Uint8Array> | null): Promise<void> {
+  if (body === null || body.locked) return;
+  const reader = body.getReader();
+  const stop = (): void => void reader.cancel().catch(() => undefined);
+  let timer = setTimeout(stop, limits.openBodyMs);
+  try {
+    for (let size = 0, expected = acceptedBytes; size <= limits.discardedBytes;) {
+      const { done, value } = await reader.read();
+      if (done) return;
+      size += value.length;
+      if (size < expected) continue;
+      expected = size + acceptedBytes;
+      clearTimeout(timer);
+      timer = setTimeout(stop, limits.largeOpenBodyMs);
+    }
+    stop();
+  } catch {
+    // The time is over, or the client is gone.
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** Reads at most as many bytes as a refused request may have. */

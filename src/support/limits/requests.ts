@@ -14,6 +14,12 @@ export const requestLimits = {
   jsonBodyBytes: 64 * KiB,
   /** A refused body up to this size is read to its end, so that every client gets the answer. Nothing of it is kept. */
   discardedBytes: 64 * MiB,
+  /**
+   * The time for the first 64 KiB of a refused body that may stay open, in ms, and for each further 64 KiB. A client
+   * that keeps its body open waits this long for the refusal.
+   */
+  openBodyMs: 250,
+  largeOpenBodyMs: 5_000,
   /** The nesting of a JSON body: more than any valid body needs, and safe for every parser's stack. */
   jsonDepth: 64,
   /**

@@ -1,15 +1,27 @@
 /** Reads the messages of a client's stream: JSON values in a body that may stay open. */
 import { limits } from "../../../src/support/limits.ts";
 import { chunksOf } from "../../http/bodies.ts";
+import { discardWhileSent } from "../../http/unread-body.ts";
 import { EtcdError } from "./errors.ts";
 import { parseExactly, Values } from "./json.ts";
 import { Message } from "./message.ts";
 
-/** @throws {EtcdError} if a message is invalid. The rest of the body is dropped when the caller stops reading. */
+/**
+ * The rest of the body is dropped when the caller stops reading. If the first message is refused, the gateway does that.
+ * @throws {EtcdError} if a message is invalid.
+ */
 export async function* incoming(body: ReadableStream<Uint8Array> | null): AsyncGenerator<Message, void> {
   const values = new Values(limits.etcdBodyBytes);
-  for await (const bytes of chunksOf(body)) {
-    for (const text of values.take(bytes)) yield new Message(parseExactly(text));
+  let isAccepted = false;
+  try {
+    for await (const bytes of chunksOf(body, true)) {
+      for (const text of values.take(bytes)) {
+        yield new Message(parseExactly(text));
+        isAccepted = true;
+      }
+    }
+  } finally {
+    if (isAccepted) await discardWhileSent(body);
   }
   const last = values.end();
   if (last !== null) yield new Message(parseExactly(last));
@@ -21,6 +33,8 @@ export async function firstOf<T>(messages: AsyncGenerator<Message, void>, read: 
     const first = await messages.next();
     return first.done === true ? null : read(first.value);
   } catch (error) {
+    // Unlocks the body.
+    await messages.return();
     throw error instanceof EtcdError && error.code === 3 ? new EtcdError(2, error.message) : error;
   }
 }

@@ -5,6 +5,7 @@
 import { chunksOf } from "../../http/bodies.ts";
 import { whyNotJson } from "../../http/json-faults.ts";
 import { isUtf16, utf16Fault } from "../../http/strict-json.ts";
+import { acceptedBytes, discard } from "../../http/unread-body.ts";
 import { EtcdError, failing } from "./errors.ts";
 
 /** A number as written in the JSON text. */
@@ -157,9 +158,11 @@ function invalid(rest: Uint8Array): EtcdError {
 export async function firstValue(
   body: ReadableStream<Uint8Array> | null,
   atMost: number,
+  announcedBytes = 0,
 ): Promise<{ readonly text: string; readonly value: unknown }> {
   const text = await firstText(body, new Values(atMost));
   const value = text === "" ? null : parseExactly(text);
+  if (announcedBytes - text.length > acceptedBytes) await discard(body);
   // Until then the runtime does not report that the client has disconnected.
   await body?.cancel().catch(() => undefined);
   return { text, value };

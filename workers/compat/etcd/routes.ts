@@ -139,7 +139,11 @@ function callOf({ req, env, var: variables }: RouteContext, name: string, body: 
 async function answerOnce(c: RouteContext, name: string, handler: Unary): Promise<Response> {
   const { req } = c;
   refuseCompressed(req.raw);
-  const { text, value } = await firstValue(req.raw.body, limits.etcdBodyBytes);
+  const { text, value } = await firstValue(
+    req.raw.body,
+    limits.etcdBodyBytes,
+    Number(req.header("content-length") ?? 0),
+  );
   const answer = await handler(callOf(c, name, utf8(text)), new Message(value));
   return answer instanceof Response ? answer : Response.json(answer, { headers: { "cache-control": "no-store" } });
 }
