@@ -5,6 +5,7 @@
  */
 import type { Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
+import { Lru } from "../support/lru.ts";
 import type { KeyRange } from "../store/transaction.ts";
 import type { InstanceView, NodeView, ServiceName } from "./model.ts";
 import type { StoredInstance } from "./reader.ts";
@@ -22,31 +23,23 @@ export interface ServiceSnapshot {
   readonly ranges: readonly KeyRange[];
 }
 
+/** The entries of all stores in this isolate. Those of an evicted replica are not read, so they are removed first. */
+const entries = new Lru<ServiceSnapshot>(Infinity, limits.cachedInstances);
+let caches = 0;
+
 export class ServiceCache {
-  readonly #known = new Map<ServiceName, ServiceSnapshot>();
-  #instances = 0;
+  readonly #prefix: string;
+
+  constructor() {
+    caches += 1;
+    this.#prefix = `${caches} `;
+  }
 
   get(service: ServiceName): ServiceSnapshot | null {
-    const known = this.#known.get(service);
-    if (known === undefined) return null;
-    // A map keeps the order of insertion: the entry used last is moved to the end, and the first one is removed first.
-    this.#known.delete(service);
-    this.#known.set(service, known);
-    return known;
+    return entries.get(this.#prefix + service);
   }
 
   set(service: ServiceName, whole: ServiceSnapshot): void {
-    this.#delete(service);
-    this.#known.set(service, whole);
-    this.#instances += 1 + whole.found.length;
-    for (const oldest of this.#known.keys()) {
-      if (this.#instances <= limits.cachedInstances || oldest === service) break;
-      this.#delete(oldest);
-    }
-  }
-
-  #delete(service: ServiceName): void {
-    this.#instances -= this.#known.has(service) ? 1 + (this.#known.get(service)?.found.length ?? 0) : 0;
-    this.#known.delete(service);
+    entries.set(this.#prefix + service, whole, 1 + whole.found.length);
   }
 }

@@ -4,6 +4,8 @@
  */
 import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
+import { unshared } from "../support/memory-budget.ts";
+import type { MemoryShare } from "../support/memory-budget.ts";
 import { batchOverheadBytes, commandBytes, decodeCommand, fitsBatch } from "../store/command-codec.ts";
 import type { EncodedCommand } from "../store/command-codec.ts";
 import { semanticsOf } from "../store/command.ts";
@@ -104,6 +106,11 @@ export class CommandQueue {
   #bytes = 0;
   #cost = 0;
   #waiting = 0;
+  readonly #memory: MemoryShare;
+
+  constructor(memory: MemoryShare = unshared) {
+    this.#memory = memory;
+  }
 
   /** The number of commands that were not yet proposed or forwarded. */
   get waiting(): number {
@@ -125,6 +132,7 @@ export class CommandQueue {
   }
 
   #hasRoom(commands: number, bytes: number): boolean {
+    if (this.#memory.isExceeded("commands")) return false;
     return this.#pending.size + commands <= limits.waitingCommands && this.#bytes + bytes <= limits.waitingBytes;
   }
 
@@ -146,6 +154,7 @@ export class CommandQueue {
     this.#pending.set(key, pending);
     this.#order.push(key);
     this.#bytes += pending.bytes;
+    this.#memory.hold("commands", this.#bytes);
     this.#waiting += 1;
     return pending;
   }
@@ -279,6 +288,7 @@ export class CommandQueue {
   #remove(pending: Pending): void {
     this.#pending.delete(pending.key);
     this.#bytes -= pending.bytes;
+    this.#memory.hold("commands", this.#bytes);
     this.#cost -= pending.cost;
     if (pending.waiting) this.#waiting -= 1;
   }

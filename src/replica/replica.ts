@@ -52,7 +52,7 @@ export class Replica {
   readonly #calls = new Calls();
   readonly #group: AcceptorGroup;
   readonly #log: Log;
-  readonly #queue = new CommandQueue();
+  readonly #queue: CommandQueue;
   readonly #leadership: Leadership;
   readonly #acceptorLatency: AcceptorLatency;
   readonly #barriers: Barriers<Reader>;
@@ -75,6 +75,7 @@ export class Replica {
     this.#place = place;
     this.#store = store;
     this.#random = random;
+    this.#queue = new CommandQueue(start.memory);
     this.#group = new AcceptorGroup(place, this.#calls, start.members);
     this.#log = new Log(place, this.#group, randomIdentity(random), start.round);
     this.#acceptorLatency = new AcceptorLatency(place.region);
@@ -84,7 +85,7 @@ export class Replica {
     this.#forms = new NewForms(this.#peers, store);
     this.#known = new KnownOutcomes(store, this.#group.clock);
     this.#timers = new JobTimers(start, this.#leadership, this.#group.clock);
-    this.#shelf = new SnapshotShelf(store);
+    this.#shelf = new SnapshotShelf(store, start.memory);
     this.#applier = new Applier(store, this.#log);
     this.#upkeep = new Upkeep(start, this.#group, this.#barriers, this.#queue, this.#forms, this.#applier);
     this.#readers = new Readers(store, this.#applier, this.#barriers, this.#leadership, this.#upkeep.expiry);

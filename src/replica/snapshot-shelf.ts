@@ -4,6 +4,8 @@
  */
 import type { Instant } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
+import { unshared } from "../support/memory-budget.ts";
+import type { MemoryShare } from "../support/memory-budget.ts";
 import { randomIdentity } from "../support/random.ts";
 import type { Random } from "../support/random.ts";
 import type { Snapshot } from "../store/snapshot.ts";
@@ -17,22 +19,27 @@ const unreadMs = 120_000;
 
 export class SnapshotShelf {
   readonly #store: Store;
+  readonly #memory: MemoryShare;
   #open: { readonly id: string; readonly snapshot: Snapshot; readonly openedAt: Instant } | null = null;
   #readAt = 0;
 
-  constructor(store: Store) {
+  constructor(store: Store, memory: MemoryShare = unshared) {
     this.#store = store;
+    this.#memory = memory;
   }
 
   /** An open snapshot makes writes slower, and its memory grows with them. */
   closeIfUnused(now: Instant): void {
     if (this.#open === null) return;
+    this.#memory.hold("snapshot", this.#open.snapshot.copiedBytes);
+    if (this.#memory.isExceeded("snapshot")) return this.#close();
     if (now - this.#open.openedAt > limits.snapshotLifeMs || now - this.#readAt > unreadMs) this.#close();
   }
 
   #close(): void {
     this.#open?.snapshot.close();
     this.#open = null;
+    this.#memory.hold("snapshot", 0);
   }
 
   /** @param id null: opens a new snapshot or shares a recent one. */

@@ -3,6 +3,7 @@ import type { Members } from "../paxos/membership.ts";
 import type { ExpiryGuard } from "../store/command.ts";
 import type { Store } from "../store/store.ts";
 import type { Random } from "../support/random.ts";
+import type { MemoryShare } from "../support/memory-budget.ts";
 import type { Place } from "./acceptor-group.ts";
 import type { PlacementRule } from "./leader-placement.ts";
 
@@ -20,6 +21,8 @@ export interface Start {
   readonly trimming?: Trimming;
   /** When the leadership moves to the region with the most writes. By default never. */
   readonly placement?: PlacementRule;
+  /** Its share of the isolate's memory. By default it is alone. */
+  readonly memory?: MemoryShare;
 }
 
 export interface Trimming {

@@ -254,6 +254,11 @@ export class Keys {
     this.#behind.endBatch(before, now, characters, most);
   }
 
+  /** The memory of the waiting rows. */
+  get delayedBytes(): number {
+    return this.#behind.bytes;
+  }
+
   /** Writes some of the waiting rows. */
   writeBehind(): void {
     this.#behind.writeSome();

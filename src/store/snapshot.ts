@@ -89,6 +89,11 @@ export class Snapshot {
     this.#others.close();
   }
 
+  /** The memory of the rows that were copied because they changed. */
+  get copiedBytes(): number {
+    return this.#others.earlier.bytes;
+  }
+
   /** @param cursor `next` of the previous page, or null for the first page. A page may be requested again. */
   page(cursor: string | null): SnapshotPage | SnapshotGone | Malformed {
     const at = cursor === null ? firstBatch : readCursor(cursor);

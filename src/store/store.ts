@@ -10,6 +10,8 @@ import type { ByteString, Instant, LeaseId, LogTime, RequestId, Revision, Slot }
 import { prefixEnd } from "../support/bytes.ts";
 import { migrate } from "../support/formats.ts";
 import { limits } from "../support/limits.ts";
+import { unshared } from "../support/memory-budget.ts";
+import type { MemoryShare } from "../support/memory-budget.ts";
 import type { Sql } from "../support/sql.ts";
 import { oldestSemantics, SEMANTICS } from "./command.ts";
 import type { Batch, Command, Entry, Operation, Outcome, Refusal } from "./command.ts";
@@ -90,12 +92,15 @@ export interface Page {
 
 export interface StoreOptions {
   readonly limits?: Partial<StoreLimits>;
+  /** Decides only when delayed rows are written. */
+  readonly memory?: MemoryShare;
 }
 
 export class Store {
   readonly knows = SEMANTICS;
   readonly #sql: Sql;
   readonly #limits: StoreLimits;
+  readonly #memory: MemoryShare;
   #tables: StoreTables;
   #operations: Operations;
   #exists: boolean;
@@ -105,6 +110,7 @@ export class Store {
   constructor(sql: Sql, options: StoreOptions = {}) {
     this.#sql = sql;
     this.#limits = { ...storeLimits, ...options.limits };
+    this.#memory = options.memory ?? unshared;
     if (findTables(sql) !== "nothing") migrate(sql, storeKind);
     // An incomplete snapshot is not a store (L7). The previous tables are restored.
     if (findTables(sql) === "half-loaded") putTablesBack(sql);
@@ -194,7 +200,8 @@ export class Store {
     sessions.flush(now);
     const milestone = { slot: at, stamp: now, before, revision: context.revision };
     history.append(milestone, outcomes.takeAdded(), changes.end(), encoded);
-    keys.endBatch({ slot: slot(at - 1), revision: before }, milestone, encoded.length, this.#limits.unwrittenRows);
+    const mostDelayed = this.#memory.isExceeded("delayedRows") ? 0 : this.#limits.unwrittenRows;
+    keys.endBatch({ slot: slot(at - 1), revision: before }, milestone, encoded.length, mostDelayed);
     const removeRow: RemoveRow = (key, mod, deletion) => {
       // L9: a removed row must not be restored.
       if (mod > (keys.written?.revision ?? Infinity)) keys.settle(milestone);
@@ -219,6 +226,7 @@ export class Store {
    */
   writeBehind(): void {
     if (this.#exists) this.#tables.keys.writeBehind();
+    this.#memory.hold("delayedRows", this.#tables.keys.delayedBytes);
   }
 
   /** True if enough rows are delayed that they should be written while the replica is idle. */
@@ -231,6 +239,7 @@ export class Store {
   rest(): void {
     const { history, keys } = this.#tables;
     if (this.#exists && history.newest !== null) keys.rest(history.newest, this.#limits.unwrittenRows);
+    this.#memory.hold("delayedRows", keys.delayedBytes);
   }
 
   get(key: ByteString): Entry | null {

@@ -63,6 +63,11 @@ const mostCharacters = 16 * 1024 * 1024;
 const restingShare = 1 / 8;
 const restingLeast = 1 / 256;
 
+/** The memory of a delayed row besides its key and value, in bytes: an estimate. */
+const rowBytes = 128;
+
+const sizeOf = ({ key, held }: WaitingRow): number => rowBytes + key.length + held.length;
+
 export class WriteBehind {
   readonly #sql: Sql;
   readonly #write: (rows: readonly WaitingRow[]) => void;
@@ -71,6 +76,7 @@ export class WriteBehind {
   /** The smallest and the largest key with delayed rows. */
   #bounds: readonly [ByteString, ByteString] | null = null;
   #added = 0;
+  #bytes = 0;
   /** The size of the batches that a restart would read. */
   #characters = 0;
   /** The store's position after the restart, while restored rows may still be missing in the table. */
@@ -94,7 +100,13 @@ export class WriteBehind {
     return this.#written;
   }
 
+  /** The memory of the delayed rows. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   add(row: WaitingRow): void {
+    this.#bytes += sizeOf(row);
     this.#added += 1;
     const { key } = row;
     const known = this.#rows.get(key);
@@ -202,6 +214,7 @@ export class WriteBehind {
       this.#rows.set(key, waiting.slice(room));
       keys.push(key);
     }
+    for (const row of rows) this.#bytes -= sizeOf(row);
     if (this.#rows.size === 0) this.#bounds = null;
     if (rows.length > 0) this.#write(rows);
   }

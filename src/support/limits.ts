@@ -7,6 +7,7 @@ import { compatLimits } from "./limits/compat.ts";
 import { gatewayLimits } from "./limits/gateway.ts";
 import { jobLimits } from "./limits/jobs.ts";
 import { logLimits } from "./limits/log.ts";
+import { memoryLimits } from "./limits/memory.ts";
 import { registryLimits } from "./limits/registry.ts";
 import { requestLimits } from "./limits/requests.ts";
 import { storeSizes } from "./limits/store.ts";
@@ -19,6 +20,7 @@ export const limits = {
   ...storeSizes,
   ...jobLimits,
   ...logLimits,
+  ...memoryLimits,
   ...watchLimits,
   ...gatewayLimits,
   ...timeLimits,

@@ -3,6 +3,7 @@
  * that holds the region. Has its own timeouts. Never retries, because that is a decision of the protocol. Uses a new
  * stub for each call, because a stub stays broken after a failure.
  */
+import type { MemoryShare } from "../../src/support/memory-budget.ts";
 import { isLocationHint } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
 import { Connections } from "./connections.ts";
@@ -126,10 +127,10 @@ export function transportOf(env: Bindings): Transport {
  * The transport of one object, which sends many messages to few others: keeps connections to objects of other processes
  * open, and stops calling a region that does not answer.
  */
-export function transportOfObject(env: Bindings): Transport {
+export function transportOfObject(env: Bindings, memory: MemoryShare): Transport {
   const { SYNOD_SECRET: secret } = env;
   const connections = secret === undefined ? null : new Connections(secret);
-  const unanswered = new Unanswered();
+  const unanswered = new Unanswered(memory);
   const call = async (port: Port, address: ObjectAddress, payload: string): Promise<string> => {
     const entrypoint = connections !== null && connectedPorts.has(port) ? entrypointOf(env, address) : undefined;
     return entrypoint === undefined || connections === null

@@ -5,6 +5,8 @@
  * that it has accepted, each with a commit of its own. So a silent region gets few of them.
  */
 import { limits } from "../../src/support/limits.ts";
+import { unshared } from "../../src/support/memory-budget.ts";
+import type { MemoryShare } from "../../src/support/memory-budget.ts";
 
 interface RegionCalls {
   bytes: number;
@@ -19,6 +21,12 @@ interface RegionCalls {
 
 export class Unanswered {
   readonly #targets = new Map<string, RegionCalls>();
+  readonly #memory: MemoryShare;
+  #bytes = 0;
+
+  constructor(memory: MemoryShare = unshared) {
+    this.#memory = memory;
+  }
 
   /**
    * @param size the number of characters of the message.
@@ -27,10 +35,11 @@ export class Unanswered {
   async call(region: string, size: number, timeoutMs: number, call: () => Promise<string>): Promise<string | null> {
     const target = this.#targets.get(region) ?? { bytes: 0, lateBytes: 0, calls: 0, lateCalls: 0, sentAt: 0 };
     if (isOverdue(target)) return null;
+    if (this.#memory.isExceeded("calls") && isBehind(target)) return null;
     const now = Date.now();
     if (isSilent(target) && Math.abs(now - target.sentAt) < limits.silentCallGapMs) return null;
     this.#targets.set(region, target);
-    target.bytes += size;
+    this.#add(target, size);
     target.calls += 1;
     target.sentAt = now;
     let isLate = false;
@@ -43,7 +52,7 @@ export class Unanswered {
       }, timeoutMs);
       const ended = (answer: string | null): void => {
         clearTimeout(timer);
-        target.bytes -= size;
+        this.#add(target, -size);
         target.calls -= 1;
         if (isLate) {
           target.lateBytes -= size;
@@ -54,7 +63,17 @@ export class Unanswered {
       call().then(ended, () => ended(null));
     });
   }
+
+  #add(target: RegionCalls, size: number): void {
+    target.bytes += size;
+    this.#bytes += size;
+    this.#memory.hold("calls", this.#bytes);
+  }
 }
+
+/** Calls to a region that keeps up are never refused for memory, because their answers free the waiting commands. */
+const isBehind = ({ bytes, lateCalls }: RegionCalls): boolean =>
+  bytes > (lateCalls > 0 ? limits.reservedCallBytes : limits.slotsInFlight * limits.batchBytes);
 
 const isOverdue = ({ bytes, lateBytes, calls }: RegionCalls): boolean =>
   bytes > limits.unansweredBytes || lateBytes > limits.unansweredLateBytes || calls > limits.unansweredCalls;

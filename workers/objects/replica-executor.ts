@@ -7,6 +7,8 @@ import { instant } from "../../src/support/brand.ts";
 import { NewerFormat } from "../../src/support/formats.ts";
 import { BufferedSql } from "../../src/support/buffered-sql.ts";
 import { limits } from "../../src/support/limits.ts";
+import { unshared } from "../../src/support/memory-budget.ts";
+import type { MemoryShare } from "../../src/support/memory-budget.ts";
 import type { Sql } from "../../src/support/sql.ts";
 import { Replica as Core } from "../../src/replica/replica.ts";
 import type { ClientReply, PeerReply } from "../../src/replica/messages.ts";
@@ -76,6 +78,7 @@ export interface Running {
   readonly rows: BufferedSql;
   /** After this time without new batches, rows that were put off are written, in ms. */
   readonly restMs: number;
+  readonly memory: MemoryShare;
   row: ReplicaRow;
 }
 
@@ -192,12 +195,12 @@ export class ReplicaExecutor {
     const platform = this.#platform;
     const row = platform.transaction(() => this.#storage.loadFor(address));
     const rows = new BufferedSql(platform.sql, (work) => platform.transaction(work));
-    const { storeLimits, restMs = limits.restMs, ...settings } = platform.settings(row);
-    const options = storeLimits === undefined ? {} : { limits: storeLimits };
+    const { storeLimits = {}, restMs = limits.restMs, memory = unshared, ...settings } = platform.settings(row);
+    const options = { limits: storeLimits, memory };
     // Migrates a store of an earlier format, completely or not at all.
     const store = platform.transaction(() => new Store(rows, options));
-    const core = new Core({ ...settings, store, round: row.round, members: row.members });
-    const running = { core, store, rows, restMs, row };
+    const core = new Core({ ...settings, store, memory, round: row.round, members: row.members });
+    const running = { core, store, rows, restMs, memory, row };
     this.#running = running;
     platform.onStarted(running);
     return running;
@@ -208,7 +211,9 @@ export class ReplicaExecutor {
     const platform = this.#platform;
     const outcome = this.runOrRestart(event.type, () =>
       platform.transaction(() => {
-        const stepped = running.rows.buffer(() => running.core.step(event, instant(platform.now())));
+        const now = instant(platform.now());
+        running.memory.renew(now);
+        const stepped = running.rows.buffer(() => running.core.step(event, now));
         running.row = this.#storage.keep(running.row, stepped.persist, running.store.exists);
         return stepped;
       }),

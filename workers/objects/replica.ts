@@ -4,6 +4,8 @@
  */
 import { DurableObject } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
+import { MemoryBudget } from "../../src/support/memory-budget.ts";
+import type { MemoryShare } from "../../src/support/memory-budget.ts";
 import { defaultPlacement } from "../../src/replica/leader-placement.ts";
 import type { ClientReply, ClientRequest, Consistency } from "../../src/replica/messages.ts";
 import { decodeClientRequest } from "../../src/wire/client-codec.ts";
@@ -24,6 +26,9 @@ import { ReplicaExecutor } from "./replica-executor.ts";
 import type { ReplicaPlatform, Running } from "./replica-executor.ts";
 import { WatchSockets } from "./watch-sockets.ts";
 
+/** Shared by all replicas of this isolate. */
+export const isolateBudget = new MemoryBudget(limits.isolateBufferBytes);
+
 function after(ms: number, then: () => void): () => void {
   const timer = setTimeout(then, ms);
   return () => clearTimeout(timer);
@@ -37,19 +42,21 @@ export class Replica extends DurableObject<Bindings> {
   /** The applied slot up to which all watches were sent their events. */
   #sentSlot = 0;
   #willSendEvents = false;
+  #willRetry = false;
   /** When to check for missed changes, while there are WebSockets. */
   #nextCheckAt: number;
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
-    this.#sockets = new WatchSockets(ctx);
-    this.#executor = new ReplicaExecutor(this.#platform());
+    const memory = isolateBudget.share(ctx.id.toString(), Date.now());
+    this.#sockets = new WatchSockets(ctx, memory);
+    this.#executor = new ReplicaExecutor(this.#platform(memory));
     this.#nextCheckAt = Date.now() + limits.watchAlarmMs;
   }
 
-  #platform(): ReplicaPlatform {
+  #platform(memory: MemoryShare): ReplicaPlatform {
     const { ctx, env } = this;
-    const transport = transportOfObject(env);
+    const transport = transportOfObject(env, memory);
     return {
       sql: sqlOf(ctx.storage.sql),
       now: Date.now,
@@ -60,6 +67,7 @@ export class Replica extends DurableObject<Bindings> {
           expiryGuard: config.expiryGuard,
           random: platformRandom,
           placement: defaultPlacement,
+          memory,
         };
       },
       isHere: ({ namespace, region }) => env.REPLICA.idFromName(`${namespace}/${region}`).equals(ctx.id),
@@ -144,7 +152,7 @@ export class Replica extends DurableObject<Bindings> {
         return;
       case "unblocked":
         if (this.#sockets.sendEventsTo(socket, running.store, Date.now())) this.#sendEventsSoon(running);
-        return;
+        return this.#retryForMemory(running);
       case "progress": {
         const confirmed = await this.#catchUp(address);
         // The progress message must follow all events before it.
@@ -207,6 +215,7 @@ export class Replica extends DurableObject<Bindings> {
     if (running.store.firstTimer("pushTimers") < Infinity) (this.#pusher ??= this.#newPusher(running)).look();
     if (this.#sockets.size === 0) return;
     this.#executor.setAlarm(this.#nextCheckAt);
+    this.#retryForMemory(running);
     if (this.#sentSlot === running.store.appliedSlot) return;
     // With many sockets the events are sent after the answers, because sending takes long.
     if (this.#sockets.size > limits.watchSocketsNotifiedAtOnce) this.#sendEventsSoon(running);
@@ -218,6 +227,17 @@ export class Replica extends DurableObject<Bindings> {
     this.#sentSlot = running.store.appliedSlot;
     const more = this.#executor.runOrRestart("tell", () => this.#sockets.sendEvents(running.store, Date.now()));
     if (more) this.#sendEventsSoon(running);
+    this.#retryForMemory(running);
+  }
+
+  #retryForMemory(running: Running): void {
+    if (this.#willRetry || !this.#sockets.lacksMemory) return;
+    this.#willRetry = true;
+    setTimeout(() => {
+      this.#willRetry = false;
+      running.memory.renew(Date.now());
+      this.#sendEvents(running);
+    }, limits.memoryRetryMs);
   }
 
   #sendEventsSoon(running: Running): void {

@@ -5,6 +5,7 @@
  * positions (SPEC N1-N4). Called only by `replica.ts`. Never proposes or stores anything.
  */
 import { limits } from "../../src/support/limits.ts";
+import type { MemoryShare } from "../../src/support/memory-budget.ts";
 import { isFollowed, startOf } from "../../src/store/events.ts";
 import type { EventPlace, EventQuery } from "../../src/store/events.ts";
 import type { Touched } from "../../src/store/change-log.ts";
@@ -70,6 +71,7 @@ interface Pass {
 
 export class WatchSockets {
   readonly #ctx: DurableObjectState;
+  readonly #memory: MemoryShare;
   readonly #watchers = new Map<WebSocket, Watcher>();
   /** All watches that are not blocked have received every event before this position. Null: unknown. */
   #sentTo: EventPlace | null = null;
@@ -77,13 +79,19 @@ export class WatchSockets {
   /** A watch is blocked because the limit for all sockets is reached. */
   #isLimitReached = false;
 
-  constructor(ctx: DurableObjectState) {
+  constructor(ctx: DurableObjectState, memory: MemoryShare) {
     this.#ctx = ctx;
+    this.#memory = memory;
     for (const socket of ctx.getWebSockets()) this.#find(socket);
   }
 
   get size(): number {
     return this.#watchers.size;
+  }
+
+  /** True if watches wait for the isolate's memory. */
+  get lacksMemory(): boolean {
+    return this.#isLimitReached && this.#memory.isExceeded("events");
   }
 
   /** The address of the replica; null without sockets. */
@@ -203,7 +211,7 @@ export class WatchSockets {
 
   forget(socket: WebSocket): void {
     const watcher = this.#watchers.get(socket);
-    if (watcher !== undefined) this.#unackedSize -= unackedSize(watcher.window);
+    if (watcher !== undefined) this.#addUnacked(-unackedSize(watcher.window));
     this.#watchers.delete(socket);
   }
 
@@ -220,13 +228,22 @@ export class WatchSockets {
   #add(socket: WebSocket, window: Window): Watcher {
     const watcher = { socket, kind: JSON.stringify(window.query), window, saved: window.next };
     this.#watchers.set(socket, watcher);
-    this.#unackedSize += unackedSize(window);
+    this.#addUnacked(unackedSize(window));
     return watcher;
   }
 
   #change(watcher: Watcher, window: Window): void {
-    this.#unackedSize += unackedSize(window) - unackedSize(watcher.window);
+    this.#addUnacked(unackedSize(window) - unackedSize(watcher.window));
     watcher.window = window;
+  }
+
+  #addUnacked(size: number): void {
+    this.#unackedSize += size;
+    this.#memory.hold("events", this.#unackedSize);
+  }
+
+  #isCrowded(): boolean {
+    return this.#unackedSize >= limits.watchAllUnackedBytes || this.#memory.isExceeded("events");
   }
 
   #save(watcher: Watcher): void {
@@ -250,7 +267,7 @@ export class WatchSockets {
     for (;;) {
       const { window } = watcher;
       if (window.next.revision > store.revision) return this.#moveTo(watcher, window.next, store);
-      const crowded = this.#unackedSize >= limits.watchAllUnackedBytes;
+      const crowded = this.#isCrowded();
       if (crowded || !hasRoom(window)) return this.#block(watcher, crowded, now);
       if (round.changesLeft <= 0) return;
       const page = read(watcher, round);

@@ -100,8 +100,8 @@ export const registryLimits = {
   lookupBytes: 2 * MiB,
   /** The instances of a service that are read: limits the time of a lookup. */
   instancesPerService: 20_000,
-  /** The instances in a replica's cache of decoded services, about 1 KiB each. */
-  cachedInstances: 20_000,
+  /** The instances in an isolate's cache of decoded services, about 1 KiB each. A local Synod has three replicas. */
+  cachedInstances: 32_000,
   /** The key ranges that an answer may depend on. With more, it depends on all nodes and services. */
   lookupRanges: 64,
   /** How long clients may cache a lookup, in seconds. Also the ttl of DNS records. */

@@ -21,6 +21,7 @@ import { learner } from "./learner.ts";
 import { locks } from "./locks.ts";
 import { log } from "./log.ts";
 import { manySockets } from "./many-sockets.ts";
+import { memoryBudget } from "./memory-budget.ts";
 import { order } from "./order.ts";
 import { outcomes } from "./outcomes.ts";
 import { pace } from "./call-pacing.ts";
@@ -82,6 +83,7 @@ export const catalogue: readonly Twin[] = [
   ...greedyClients,
   ...manySockets,
   ...writeBehind,
+  ...memoryBudget,
   ...heldRows,
   ...executors,
   ...api,

@@ -1,0 +1,25 @@
+/** Limits of the memory that the replicas of one isolate share (`src/support/memory-budget.ts`). */
+import { KiB, MiB } from "./sizes.ts";
+
+export const memoryLimits = {
+  /** The large buffers of all replicas together: half of the isolate's 128 MB. */
+  isolateBufferBytes: 64 * MiB,
+
+  // --- what a replica may hold whatever the others do, so that every namespace makes progress ---
+  /** Waiting commands: some thousand small ones. One command of any size is accepted below this. */
+  reservedCommandBytes: 256 * KiB,
+  /** Key rows that are written behind their batches: enough to share some pages. */
+  reservedRowBytes: 64 * KiB,
+  /** Unanswered calls: enough for the small ones that find out whether a region is back. */
+  reservedCallBytes: 256 * KiB,
+  /** Rows that an open snapshot has copied. Few replicas have one, and starting over is expensive. */
+  reservedSnapshotBytes: 2 * MiB,
+  /** Unacknowledged events of WebSockets: a few clients that do not read must not delay the others. */
+  reservedEventBytes: 2 * MiB,
+
+  // --- waiting ---
+  /** How often watches that wait for memory try again, in ms. Other replicas free it without notice. */
+  memoryRetryMs: 1_000,
+  /** A replica without an event for this long, in ms, counts as evicted. The platform does that after 140 s at most. */
+  memoryShareMs: 150_000,
+} as const;
