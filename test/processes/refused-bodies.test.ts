@@ -45,6 +45,7 @@ const length = (count: number): readonly string[] => [`Content-Length: ${count *
 it.each([
   ["PUT", "/kv/state", 8, 413],
   ["PUT", "/kv/state", 64, 413],
+  ["DELETE", "/v1/kv/state", 8, 200],
   ["POST", "/txn", 8, 413],
   ["POST", "/kv/state", 8, 405],
   ["PUT", "/nowhere", 8, 404],

@@ -16,9 +16,12 @@ function sendsMuch({ headers, method }: Request): boolean {
   return Number(announced) > acceptedBytes && Number(announced) <= limits.discardedBytes;
 }
 
+const ignoresBody = (request: Request): boolean =>
+  request.method !== "GET" && !request.bodyUsed && request.headers.has("content-length");
+
 /**
  * @param mayStayOpen whether the client may leave its body open until it has read the answer.
- * @returns the answer. If it is an error, the rest of the body has arrived before.
+ * @returns the answer. If it is an error or ignores the body, the rest of the body has arrived before.
  */
 export async function afterBody(
   request: Request,
@@ -26,7 +29,7 @@ export async function afterBody(
   mayStayOpen: (path: string) => boolean,
 ): Promise<Response> {
   const response = await answer;
-  if (response.status < 400 || !sendsMuch(request)) return response;
+  if (!(response.status >= 400 || ignoresBody(request)) || !sendsMuch(request)) return response;
   const isOpen = !request.headers.has("content-length") && mayStayOpen(partsOf(request.url).path);
   await (isOpen ? discardWhileSent : discard)(request.body);
   return response;
