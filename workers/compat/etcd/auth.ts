@@ -18,7 +18,7 @@ import type { Message } from "./message.ts";
  * objects for another one.
  */
 export function isBeforeLogin(path: string, namespace: string | null): boolean {
-  if (path === "/health" || path === "/readyz") return namespace === null;
+  if (path === "/health" || path === "/readyz" || path === "/readyz/linearizable_read") return namespace === null;
   return (
     path === "/version" ||
     path === "/livez" ||

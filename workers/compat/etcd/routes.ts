@@ -79,7 +79,7 @@ const refused = new Map([...Object.keys(unary), ...Object.keys(streaming)].map((
 /** The same calls under the paths of etcd 3.2 and 3.3, which older clients use. */
 const roots = ["/v3", "/v3beta", "/v3alpha"] as const;
 /** Routes that need no service. */
-const plain = ["/version", "/health", "/livez", "/readyz"] as const;
+const plain = ["/version", "/health", "/livez", "/readyz", "/readyz/linearizable_read"] as const;
 
 /** True if errors at this path must have etcd's format. */
 export const isEtcdPath = (path: string): boolean =>
@@ -98,7 +98,7 @@ export function addEtcdRoutes(app: App): void {
     return Response.json({ health: String(healthy) }, { status: healthy ? 200 : 503 });
   });
   app.get("/livez", () => text(200, "ok"));
-  app.get("/readyz", async ({ var: variables }) => {
+  app.on("GET", ["/readyz", "/readyz/linearizable_read"], async ({ var: variables }) => {
     const isReady = await isHealthy(variables);
     return isReady ? text(200, "ok") : text(503, "[-]linearizable_read failed: no majority answered");
   });
