@@ -97,3 +97,12 @@ it("holds nothing of them in memory", async () => {
   // All of them together have 256 MiB.
   expect(residentMiB() - before).toBeLessThan(128);
 });
+
+it("the connection of a refused WebSocket ends while its replica stays awake", async () => {
+  const write = async (): Promise<string> => (await fetch(`${synod.url}/kv/a`, { method: "PUT", body: "1" })).text();
+  for (let n = 0; n < 3; n += 1) await write();
+  await fetch(`${synod.url}/v3/kv/compaction`, { method: "POST", body: '{"revision":4}' });
+  let code: number | null = null;
+  new WebSocket(`${synod.url.replace("http", "ws")}/watch?revision=2`).onclose = (event) => (code = event.code);
+  await expect.poll(async () => write().then(() => code), { interval: 250 }).toBe(4410);
+});

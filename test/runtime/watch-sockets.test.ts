@@ -289,6 +289,7 @@ describe("a client that does not acknowledge", () => {
     for (let i = 0; i < most - 1; i += 1) await socket.next();
     vi.useFakeTimers({ now: Date.now() + limits.watchBehindMs + 1_000, toFake: ["Date"] });
     await fill(ns, 0, 1);
+    expect(await socket.next()).toEqual({ type: "error", detail: `no acknowledgement; next=${String(first["next"])}` });
     expect(await socket.closed).toEqual([4408, `no acknowledgement; next=${String(first["next"])}`]);
     expect(revisionsIn(await quick.events())).toEqual([most + 5]);
     const again = await Socket.open(ns, `?place=${String(first["next"])}`);

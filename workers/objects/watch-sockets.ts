@@ -102,8 +102,12 @@ export class WatchSockets {
 
   /** @returns the client's end, and whether another pass is needed. */
   accept(address: ObjectAddress, query: EventQuery, store: Store, now: number): readonly [WebSocket, boolean] {
-    if (this.#watchers.size >= limits.watchSockets) this.#makeRoom(now);
     const [client, server] = Object.values(new WebSocketPair()) as [WebSocket, WebSocket];
+    if (query.from.revision <= store.compactedRevision && store.events(query, bounds).type === "compacted") {
+      refuseCompacted(server, query, store);
+      return [client, false];
+    }
+    if (this.#watchers.size >= limits.watchSockets) this.#makeRoom(now);
     this.#ctx.setWebSocketAutoResponse(new WebSocketRequestResponsePair("ping", "pong"));
     this.#ctx.acceptWebSocket(server);
     const watcher = this.#add(server, openWindow(address, query, now));
@@ -177,7 +181,7 @@ export class WatchSockets {
     }
     if (silent === null) return;
     const next = encodePlace(silent.window.acked);
-    this.#end(silent, closing.givesWay, `all places are taken, and this client was silent longest; next=${next}`);
+    this.#refuse(silent, closing.givesWay, `all places are taken, and this client was silent longest; next=${next}`);
   }
 
   /** Includes pings, which the runtime answers and records itself. */
@@ -286,7 +290,11 @@ export class WatchSockets {
     // A watch without unacknowledged messages is blocked only by the others.
     if (watcher.window.unacked.length === 0) return;
     if (isBlockedTooLong(watcher.window, now)) {
-      return this.#end(watcher, closing.tooSlow, `no acknowledgement; next=${encodePlace(watcher.window.acked)}`);
+      return void this.#refuse(
+        watcher,
+        closing.tooSlow,
+        `no acknowledgement; next=${encodePlace(watcher.window.acked)}`,
+      );
     }
     if (watcher.window.heldUpSince !== null) return;
     this.#change(watcher, blocked(watcher.window, now));
@@ -298,6 +306,7 @@ export class WatchSockets {
     this.#end(watcher, closing.compacted, `compacted; next=${compactedRevision}`);
   }
 
+  /** The message reaches a client at once, also if the runtime delays the end of its connection. */
   #refuse(watcher: Watcher, code: number, reason: string): "nothing" {
     this.#send(watcher, { type: "error", detail: reason });
     this.#end(watcher, code, reason);
@@ -323,6 +332,17 @@ export class WatchSockets {
     this.forget(socket);
     close(socket, code, reason);
   }
+}
+
+/**
+ * Ends a watch without hibernation. After the close frames, the runtime keeps the connection of a hibernating socket
+ * until the object sleeps, unless the client has sent a message before.
+ */
+function refuseCompacted(socket: WebSocket, { from }: EventQuery, { revision, compactedRevision }: Store): void {
+  socket.accept();
+  socket.send(JSON.stringify({ type: "ready", revision, next: encodePlace(from) }));
+  socket.send(JSON.stringify({ type: "compacted", compactedRevision }));
+  close(socket, closing.compacted, `compacted; next=${compactedRevision}`);
 }
 
 /** The keys that changed since a position; null if there are too many. */
