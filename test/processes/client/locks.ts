@@ -19,6 +19,19 @@ describe("a lock", () => {
     expect(lock.signal.reason).toMatchObject({ code: "lock-lost" });
   });
 
+  it("is kept if the connection of a renewal is reset", async () => {
+    const { client, proxy } = await createFixture();
+    holdTime();
+    const lock = await client.lock("deploy", { ttl: 45 });
+    const renewals = (): readonly unknown[] => proxy.to("/locks/deploy/").map(({ status }) => status);
+    proxy.faultOf = () => (renewals().length === 1 ? "refuse" : undefined);
+    await passTimeUntil(
+      proxy,
+      seen(() => renewals().includes(200) || lock.signal.aborted),
+    );
+    expect([renewals().slice(0, 2), lock.signal.aborted]).toEqual([[undefined, 200], false]);
+  });
+
   it("shows its end in the first line after a blocked event loop", async () => {
     const { client } = await createFixture();
     holdTime();

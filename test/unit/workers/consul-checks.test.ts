@@ -56,6 +56,13 @@ describe("a check on an address that Synod does not call", () => {
 });
 
 describe("a check over HTTP", () => {
+  it("may name a Host header", async () => {
+    const consul = new ConsulGateway();
+    const Check = { HTTP: "http://127.0.0.1:9/", Interval: "10s", Header: { Host: ["shop.example"] } };
+    await consul.put(register, { Name: "web", Check });
+    expect(await consul.get<ById>("/v1/agent/checks")).toHaveProperty(["service:web"]);
+  });
+
   it("says which headers the platform does not send", () => {
     const headers = { Host: "shop.example", "X-Forwarded-Proto": "https", "X-Own": "1" };
     const check = { kind: "http", method: "GET", url: "http://127.0.0.1/", headers } as unknown as ActiveCheck;
