@@ -187,7 +187,7 @@ export function checkState(input: unknown): CheckState | Rejected {
 }
 
 /** The members in a fixed order, so that equal definitions are equal byte for byte. */
-export function storedDefinition(definition: CheckDefinition): object {
+export function storedDefinition(definition: CheckDefinition): Readonly<Record<string, unknown>> {
   const values: Readonly<Record<string, unknown>> = { ...definition };
   const present = members[definition.kind].filter((member) => values[member] !== undefined);
   return Object.fromEntries(

@@ -157,8 +157,6 @@ export interface Registration {
   readonly condition?: Condition;
   /** The registration that this one changes, if these members differ. Some of its results may not count any more. */
   readonly earlier?: Pick<InstanceRecord, "address" | "checks">;
-  /** The revision of the stored registration that was read, or 0. The command is refused if a newer one is stored. */
-  readonly follows?: number;
   /** The client named no region. So `record.region` is only for a new instance, and an existing one keeps its region. */
   readonly keepsRegion?: boolean;
 }

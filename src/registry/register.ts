@@ -5,10 +5,10 @@
  */
 import type { ByteString, LeaseId } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
-import type { Condition, Operation, Part, Parts } from "../store/command.ts";
+import type { Condition, Fallback, Operation, Part, Parts } from "../store/command.ts";
 import { together } from "../store/together.ts";
 import type { KeyRange, Transaction, TxnOperation } from "../store/transaction.ts";
-import { losesResult, losesResults } from "./earlier-results.ts";
+import { hasSameCheck, losesResult, losesResults } from "./earlier-results.ts";
 import * as keys from "./keys.ts";
 import type {
   CheckDefinition,
@@ -67,9 +67,13 @@ export function registerAll(registrations: readonly Registration[], first: reado
     };
   };
   const { required, optional } = join(true);
-  const isNew = (one: Registration): boolean =>
-    leavesOutStates(one) || hasNewMembers(one.record) || losesResults(one) || one.follows !== undefined;
-  return together(required, optional, registrations.some(isNew) ? join(false) : undefined);
+  const isNew = (one: Registration): boolean => leavesOutStates(one) || hasNewMembers(one.record) || losesResults(one);
+  return together(
+    required,
+    optional,
+    registrations.some(isNew) ? join(false) : undefined,
+    registrations.flatMap(resetsOf),
+  );
 }
 
 /** Consul's API shows when each check was created, which only its stored state tells. So its registrations keep all states. */
@@ -82,7 +86,7 @@ const leavesOutStates = ({ record, indexed }: Registration): boolean =>
  */
 function partsOf(registration: Registration, isNewest: boolean): Parts {
   const storesExpiry = isNewest && leavesOutStates(registration);
-  const { place, record, condition = always, stated = [], dropped = [], earlier, follows } = registration;
+  const { place, record, condition = always, stated = [], dropped = [], earlier } = registration;
   const lease = leaseOf(place, record);
   const key = keys.instanceKey(place);
   const own: Put = {
@@ -99,14 +103,14 @@ function partsOf(registration: Registration, isNewest: boolean): Parts {
     ...record.checks.flatMap((check) => indexEntry(registration, check, lease)),
     ...record.checks.filter(isStated).flatMap((check) => stateOf(registration, check, lease, always)),
     ...dropped.map((check) => deleteCheck(place, check)),
-    ...replaceStates(registration, storesExpiry, isNewest ? own : null),
+    ...(isNewest ? [] : replaceStates(registration)),
     ...(registration.indexed || (record.checks.length === 0 && earlier === undefined)
       ? []
       : [deleteUnlisted(place, record.checks)]),
-    ...(isNewest && follows !== undefined ? [refuseUnless([isNotNewer(key, follows)])] : []),
   ];
   const others = record.checks.filter(
-    (one) => !isStated(one) && !needsNoState(registration, one, storesExpiry) && !losesResult(registration, one),
+    (one) =>
+      !isStated(one) && !needsNoState(registration, one, storesExpiry) && (isNewest || !losesResult(registration, one)),
   );
   return { required, optional: others.flatMap((check) => stateOf(registration, check, lease, { type: "absent" })) };
 }
@@ -125,7 +129,7 @@ function stateOf(
   check: CheckDefinition,
   lease: NonNullable<Put["lease"]>,
   condition: Condition,
-): readonly Part[] {
+): readonly Put[] {
   // The status of an alias is computed from its target.
   if (check.kind === "alias") return [];
   const state = initial[check.check] ?? critical;
@@ -140,34 +144,30 @@ function stateOf(
   ];
 }
 
-/**
- * S8: gives checks their first state if the stored one is of the earlier registration.
- * @param own the put of the instance. If that value is stored already, this is a late copy of the request, and newer results
- * stay. Null where the parts are separate commands, because the put comes first there.
- */
-function replaceStates(registration: Registration, storesExpiry: boolean, own: Put | null): readonly Part[] {
-  const { place, record, initial } = registration;
-  const replaced = record.checks.filter((check) => losesResult(registration, check));
-  // A transaction cannot grant the lease of such a state.
-  const alive = replaced.filter(
-    ({ kind, check }) => kind === "ttl" && (initial[check] ?? critical).status !== "critical",
-  );
-  const puts = alive.flatMap((check) => stateOf(registration, check, leaseOf(place, record), always));
-  const steps = replaced
-    .filter((check) => !alive.includes(check))
-    .map((check): TxnOperation => {
-      const key = keys.stateKey(place, check.check);
-      if (check.kind === "alias" || needsNoState(registration, check, storesExpiry)) return deleteRange(one(key));
-      const value = encodeState(initial[check.check] ?? critical);
-      return { type: "put", key, value, lease: keys.instanceLease(place), previous: false };
-    });
-  if (steps.length === 0) return puts;
-  const transaction: Transaction =
-    own === null
-      ? { compares: [], success: steps, failure: [] }
-      : { compares: [hasValue(own.key, own.value)], success: [], failure: steps };
-  return [...puts, { type: "txn", transaction }];
+/** S8: each check gets its first state, unless the stored registration has the same check. */
+function resetsOf(registration: Registration): readonly Fallback[] {
+  const { place, record, stated = [] } = registration;
+  return record.checks
+    .filter(({ check }) => !stated.includes(check))
+    .map((check) => ({
+      unless: hasSameCheck(place, record, check),
+      part: firstState(registration, check, leavesOutStates(registration)),
+    }));
 }
+
+function firstState(registration: Registration, check: CheckDefinition, storesExpiry: boolean): Fallback["part"] {
+  const { place, record } = registration;
+  const [put] = needsNoState(registration, check, storesExpiry)
+    ? []
+    : stateOf(registration, check, leaseOf(place, record), always);
+  return put ?? { type: "delete", key: keys.stateKey(place, check.check), condition: always };
+}
+
+/** The resets for version 0.1.0, which has no fallbacks. */
+const replaceStates = (registration: Registration): readonly Part[] =>
+  registration.record.checks
+    .filter((check) => losesResult(registration, check))
+    .map((check) => firstState(registration, check, false));
 
 const hasValue = (key: ByteString, value: Uint8Array): Transaction["compares"][number] => ({
   range: one(key),
@@ -295,7 +295,7 @@ function putIfRegistered(
   state: CheckState,
   lease: LeaseId | null,
   onlyIf: Transaction["compares"] = [],
-): Operation {
+): Transact {
   const value = encodeState(state);
   const put: TxnOperation = { type: "put", key, value, lease, previous: false };
   const unlessEqual: TxnOperation = {
@@ -344,11 +344,24 @@ export function setState(
   state: CheckState,
   onlyIf: Transaction["compares"] = [],
 ): Operation {
+  const put = putState(place, record, check, state, onlyIf);
+  if (put.type === "txn" || onlyIf.length === 0) return put;
+  return together([put, refuseUnless(onlyIf)], [], { required: [put], optional: [] });
+}
+
+/** @param onlyIf applies only if the result is a transaction. */
+function putState(
+  place: InstancePlace,
+  record: InstanceRecord,
+  check: CheckDefinition,
+  state: CheckState,
+  onlyIf: Transaction["compares"],
+): Part {
   const key = keys.stateKey(place, check.check);
   if (check.kind !== "ttl" || state.status === "critical") {
     return putIfRegistered(keys.instanceKey(place), key, state, keys.instanceLease(place), onlyIf);
   }
-  const put: Part = {
+  return {
     type: "put",
     key,
     value: encodeState(state),
@@ -356,7 +369,6 @@ export function setState(
     ...tiedToOwnLease(place, record, check, record.ttlMs === null && check.deregisterAfterMs !== null),
     keepIfEqual: true,
   };
-  return onlyIf.length === 0 ? put : together([put, refuseUnless(onlyIf)], [], { required: [put], optional: [] });
 }
 
 /** Refuses the whole command unless the comparisons hold: the other branch needs a key that never exists. */
@@ -365,12 +377,17 @@ function refuseUnless(compares: Transaction["compares"]): Part {
   return { type: "txn", transaction: { compares, success: [], failure: [failure] } };
 }
 
-/** Also holds if the key does not exist. */
-const isNotNewer = (key: ByteString, modRevision: number): Transaction["compares"][number] => ({
-  range: one(key),
-  result: "less",
-  operand: { type: "mod", number: modRevision + 1 },
-});
+/** As `setState`, but its condition fails only if the check is gone or has another kind or target (S8). */
+export function setStateOfSameCheck(
+  place: InstancePlace,
+  record: InstanceRecord,
+  check: CheckDefinition,
+  state: CheckState,
+): Operation {
+  const refusal = { type: "delete", key: keys.neverStored, condition: { type: "present" } } as const;
+  const fallback = { unless: hasSameCheck(place, record, check), part: refusal };
+  return together([putState(place, record, check, state, [])], [], undefined, [fallback]);
+}
 
 /** Holds while the instance is registered as it was at that revision. */
 export const isRegisteredAs = (place: InstancePlace, modRevision: number): Transaction["compares"][number] => ({

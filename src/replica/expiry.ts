@@ -13,7 +13,7 @@ import type { Command, ExpiryGuard, Operation } from "../store/command.ts";
 import type { Lease } from "../store/leases.ts";
 import type { Store } from "../store/store.ts";
 import { remainderOf, statesLeftBy } from "../registry/expired-checks.ts";
-import { maintenanceTiedTo } from "../registry/repairs.ts";
+import { maintenanceTiedTo } from "../registry/migrations/0004-states-of-registrations.ts";
 import type { Availability } from "./availability.ts";
 import type { Step } from "./step.ts";
 

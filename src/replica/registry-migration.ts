@@ -1,9 +1,9 @@
 /**
- * Migrates the registry of version 0.1.0 (SPEC S12). It reads the registry page by page and proposes repairs as ordinary
+ * Migrates the registry to storage format 4 (SPEC S12). It reads the registry page by page and proposes repairs as ordinary
  * commands. It never changes a key itself: replicas are upgraded at different slots, and would differ (L2). A first pass
  * begins with the replica's first event. Old code may still write then, so a last pass follows once all replicas are new.
  */
-import { repairOf } from "../registry/repairs.ts";
+import { repairOf } from "../registry/migrations/0004-states-of-registrations.ts";
 import type { Command } from "../store/command.ts";
 import { serviceSpace } from "../store/key-space.ts";
 import type { Store } from "../store/store.ts";
@@ -37,7 +37,7 @@ export class RegistryMigration {
    */
   drive(step: Pick<Step, "now" | "logNow" | "wakeBy">, isUpgraded: () => boolean): readonly Command[] {
     const store = this.#store;
-    if (this.#pass === "done" || !store.exists || store.notes.get("registry-migrated") !== null) return [];
+    if (this.#pass === "done" || !store.exists || store.registryFormat.isCurrent) return [];
     if (this.#after === prefix && isUpgraded()) this.#pass = "last";
     // Without a majority the log stands still, and no timer runs.
     if (this.#pass === "waiting" || this.#proposed?.slot === store.appliedSlot) return [];
@@ -72,7 +72,7 @@ export class RegistryMigration {
 
   /** @param isEmpty the registry has no keys. Finding that again costs less than a row. */
   #endPass(isEmpty: boolean): null {
-    if (this.#pass === "last" && !isEmpty) this.#store.notes.set("registry-migrated", "1");
+    if (this.#pass === "last" && !isEmpty) this.#store.registryFormat.record();
     this.#pass = this.#pass === "last" ? "done" : "waiting";
     this.#after = prefix;
     this.#proposed = null;

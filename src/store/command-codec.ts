@@ -12,6 +12,7 @@ import type {
   Command,
   Condition,
   ExpiryGuard,
+  Fallback,
   Guard,
   NeededLease,
   Operation,
@@ -24,6 +25,7 @@ import { packJobCommand, readJobCommand } from "./jobs/commands.ts";
 import { placeDigits } from "./queues.ts";
 import { isList, isTime, isTuple, isWhole, malformed, packValue, parseJson } from "./json-shape.ts";
 import { isLeaseName, isName, isStoredKey, isTtl } from "./stored-names.ts";
+import { packMatch, readMatch, withFallbacks } from "./record-match.ts";
 import { asTransaction } from "./together.ts";
 import { changesKeyTwice } from "./transaction.ts";
 import { packTransaction, readTransaction } from "./transaction-codec.ts";
@@ -126,7 +128,7 @@ function packOperation(operation: Operation): readonly unknown[] {
     case "enqueue":
       return ["q", operation.queue, packValue(operation.value), [operation.lease.id, operation.lease.ttlMs]];
     case "together":
-      return ["a", operation.required.map(packOperation), operation.optional.map(packOperation)];
+      return packTogether(operation);
     case "jobs":
       return ["j", packJobCommand(operation.command)];
     default:
@@ -170,9 +172,19 @@ function readOperation(value: unknown): Operation | Malformed {
   }
 }
 
+function packTogether({
+  required,
+  optional,
+  fallbacks = [],
+}: Extract<Operation, { type: "together" }>): readonly unknown[] {
+  const parts = ["a", required.map(packOperation), optional.map(packOperation)];
+  const packed = fallbacks.map(({ unless, part }) => [packMatch(unless), packOperation(part)]);
+  return packed.length === 0 ? parts : [...parts, packed];
+}
+
 function readTogether(parts: readonly unknown[]): Operation | Malformed {
-  if (!isTuple(parts, 3)) return malformed("together has three parts");
-  const [, first, second] = parts;
+  if (parts.length < 3 || parts.length > 4) return malformed("together has three or four parts");
+  const [, first, second, third] = parts;
   if (!isList(first) || !isList(second)) return malformed("together");
   const count = first.length + second.length;
   if (first.length === 0 || count > limits.operationsTogether) return malformed("too few or too many together");
@@ -180,7 +192,18 @@ function readTogether(parts: readonly unknown[]): Operation | Malformed {
   if ("type" in required) return required;
   if ("type" in optional) return optional;
   if (changesKeyTwice(asTransaction([...required, ...optional]))) return malformed("a key is changed twice");
-  return { type: "together", required, optional };
+  if (parts.length === 3) return { type: "together", required, optional };
+  const fallbacks = isList(third) && third.length <= limits.operationsTogether ? third.map(readFallback) : [];
+  if (fallbacks.length === 0 || !fallbacks.every((one) => one !== null)) return malformed("fallbacks");
+  const all = withFallbacks({ required, optional }, fallbacks);
+  if (changesKeyTwice(asTransaction([...all.required, ...all.optional]))) return malformed("a key is changed twice");
+  return { type: "together", required, optional, fallbacks };
+}
+
+function readFallback(value: unknown): Fallback | null {
+  if (!isTuple(value, 2)) return null;
+  const [unless, part] = [readMatch(value[0]), readOperation(value[1])];
+  return unless !== null && (part.type === "put" || part.type === "delete") ? { unless, part } : null;
 }
 
 function readParts(values: readonly unknown[]): readonly Part[] | Malformed {

@@ -132,7 +132,7 @@ export type Operation =
    * `optional` is left out if its condition does not hold. All are evaluated against the state before the command,
    * except for leases that the command itself grants. Each key is changed by one of them only.
    */
-  | ({ readonly type: "together"; readonly older?: Parts } & Parts)
+  | ({ readonly type: "together"; readonly older?: Parts; readonly fallbacks?: readonly Fallback[] } & Parts)
   /** Changes job queues. */
   | { readonly type: "jobs"; readonly command: JobCommand };
 
@@ -141,6 +141,23 @@ export interface Parts {
   readonly required: readonly Part[];
   readonly optional: readonly Part[];
 }
+
+/** A part of `together` that is required unless a record matches. It then replaces the optional part for its key. */
+export interface Fallback {
+  readonly unless: RecordMatch;
+  readonly part: Extract<Part, { readonly type: "put" | "delete" }>;
+}
+
+/** Holds if the key's value is a JSON object with `members`, and its member `list` has an object with those of `element`. */
+export interface RecordMatch {
+  readonly key: ByteString;
+  readonly members: Members;
+  readonly list: string;
+  readonly element: Members;
+}
+
+/** Members are compared by their JSON text. Null also stands for a missing member. */
+export type Members = Readonly<Record<string, unknown>>;
 
 /** Operations that can be part of `together`. */
 export type Part = Extract<Operation, { readonly type: "put" | "delete" | "txn" }>;

@@ -5,7 +5,7 @@
 import { textIn } from "../support/sql.ts";
 import type { Sql } from "../support/sql.ts";
 
-type Name = "registry-migrated" | "availability";
+type Name = "availability";
 
 export class LocalNotes {
   readonly #sql: Sql;

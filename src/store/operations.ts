@@ -6,7 +6,7 @@ import { assert, assertNever } from "../support/assert.ts";
 import { revision } from "../support/brand.ts";
 import type { ByteString, LeaseId, Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
-import type { ExpiryGuard, Guard, Operation, Outcome, OwnLease, Refusal, Remainder } from "./command.ts";
+import type { ExpiryGuard, Guard, Operation, Outcome, OwnLease, Parts, Refusal, Remainder } from "./command.ts";
 import type { Compaction } from "./compaction.ts";
 import { isJobLease } from "./jobs/keys.ts";
 import { JobOperations } from "./jobs/operations.ts";
@@ -17,6 +17,7 @@ import type { Lease, Renewal } from "./leases.ts";
 import type { StoreTables } from "./tables.ts";
 import { QueueEntries } from "./queue-entries.ts";
 import { placeKey, tokenOf } from "./queues.ts";
+import { dueFallbacks, withFallbacks } from "./record-match.ts";
 import { mayWait } from "./recovery.ts";
 import { conditionHolds, holdEnd, isEnding, isMassExpiry, mayEnd } from "./rules.ts";
 import { prefixRange } from "./transaction.ts";
@@ -195,7 +196,8 @@ export class Operations {
 
   /** V5: all parts are checked before anything is changed. */
   #together(operation: Of<"together">, context: BatchContext): Outcome {
-    const checked = this.#check(operation, context);
+    const due = dueFallbacks(operation.fallbacks ?? [], (key) => this.#tables.keys.current(key)?.value);
+    const checked = this.#check(withFallbacks(operation, due), context);
     if ("type" in checked) return checked;
     const before = context.revision;
     const write = { at: revision(before + 1), cleared: new Set<LeaseId>() };
@@ -208,7 +210,7 @@ export class Operations {
   }
 
   /** @returns the parts to apply, or the outcome if nothing may be applied. */
-  #check({ required, optional }: Of<"together">, context: BatchContext): readonly CheckedPart[] | Outcome {
+  #check({ required, optional }: Parts, context: BatchContext): readonly CheckedPart[] | Outcome {
     const granted = new Set(required.flatMap((part) => (part.type === "put" && part.lease ? [part.lease.id] : [])));
     const all = [...required, ...optional];
     const success = all.filter((part) => part.type === "txn");

@@ -39,6 +39,7 @@ import { openTables } from "./tables.ts";
 import type { StoreTables } from "./tables.ts";
 import type { RemoveRow } from "./changes.ts";
 import type { RangePlace } from "./ranges.ts";
+import { RegistryFormat } from "./registry-format.ts";
 import { isJudgedAnew, isNext } from "./rules.ts";
 import {
   createTables,
@@ -98,6 +99,7 @@ export interface StoreOptions {
 
 export class Store {
   readonly knows = SEMANTICS;
+  readonly registryFormat: RegistryFormat;
   readonly #sql: Sql;
   readonly #limits: StoreLimits;
   readonly #memory: MemoryShare;
@@ -111,6 +113,7 @@ export class Store {
     this.#sql = sql;
     this.#limits = { ...storeLimits, ...options.limits };
     this.#memory = options.memory ?? unshared;
+    this.registryFormat = new RegistryFormat(sql);
     if (findTables(sql) !== "nothing") migrate(sql, storeKind);
     // An incomplete snapshot is not a store (L7). The previous tables are restored.
     if (findTables(sql) === "half-loaded") putTablesBack(sql);
@@ -441,6 +444,7 @@ export class Store {
     this.#exists = false;
     createTables(this.#sql);
     markLoading(this.#sql);
+    this.registryFormat.forget();
     this.#reopen();
     this.#load = new SnapshotLoad(this.#tables);
   }

@@ -1,21 +1,28 @@
 /** Combines operations into one command (SPEC V5). `operations.ts` applies it. Pure. */
 import { assert } from "../support/assert.ts";
-import type { Operation, Part, Parts } from "./command.ts";
+import type { Fallback, Operation, Part, Parts } from "./command.ts";
 import type { Transaction, TxnOperation } from "./transaction.ts";
 
 /**
  * Several operations as one command. Its outcome is that of the first.
  * @param older the operations for replicas that may not know `together`, if they differ.
  */
-export function together(required: readonly Part[], optional: readonly Part[] = [], older?: Parts): Operation {
+export function together(
+  required: readonly Part[],
+  optional: readonly Part[] = [],
+  older?: Parts,
+  fallbacks: readonly Fallback[] = [],
+): Operation {
   const [first, ...others] = lastOfEachKey(required);
   assert(first !== undefined, "a command does something");
-  if (older !== undefined) {
-    const separately = { required: lastOfEachKey(older.required), optional: older.optional };
-    return { type: "together", required: [first, ...others], optional, older: separately };
-  }
-  if (others.length + optional.length === 0) return first;
-  return { type: "together", required: [first, ...others], optional };
+  if (older === undefined && others.length + optional.length + fallbacks.length === 0) return first;
+  return {
+    type: "together",
+    required: [first, ...others],
+    optional,
+    ...(older === undefined ? {} : { older: { required: lastOfEachKey(older.required), optional: older.optional } }),
+    ...(fallbacks.length === 0 ? {} : { fallbacks }),
+  };
 }
 
 /** If two operations change the same key, the later one counts. */

@@ -42,9 +42,8 @@ export class NewerFormat extends Error {
  * @throws {NewerFormat} when the store has a format that this version does not know.
  */
 export function migrate(sql: Sql, kind: StoredKind): boolean {
-  const found = recordedFormat(sql, kind.name) ?? { number: firstFormat, version };
-  if (found.number > kind.format) throw new NewerFormat(kind.name, found.number, found.version, kind.format);
-  const due = kind.migrations.filter(({ to }) => to > found.number);
+  const found = readableFormat(sql, kind);
+  const due = kind.migrations.filter(({ to }) => to > found);
   for (const migration of due) migration.run(sql);
   if (due.length === 0) return false;
   assert(due.at(-1)?.to === kind.format, "the last migration leads to the current format");
@@ -52,8 +51,22 @@ export function migrate(sql: Sql, kind: StoredKind): boolean {
   return true;
 }
 
-/** Records the format of a new store. Called when its tables are created. */
-export function recordFormat(sql: Sql, { name, format }: StoredKind): void {
+type Numbered = Pick<StoredKind, "name" | "format">;
+
+/** The format of a store. @throws {NewerFormat} when this version does not know it. */
+export function readableFormat(sql: Sql, kind: Numbered): number {
+  const found = recordedFormat(sql, kind.name) ?? { number: firstFormat, version };
+  if (found.number > kind.format) throw new NewerFormat(kind.name, found.number, found.version, kind.format);
+  return found.number;
+}
+
+/** The store then counts as one of the first format. */
+export function forgetFormat(sql: Sql, { name }: Numbered): void {
+  sql.all("DELETE FROM formats WHERE kind = ?", name);
+}
+
+/** Records the format of a new or migrated store. */
+export function recordFormat(sql: Sql, { name, format }: Numbered): void {
   sql.all("CREATE TABLE IF NOT EXISTS formats (kind TEXT PRIMARY KEY, number INTEGER, version TEXT) WITHOUT ROWID");
   sql.all("INSERT OR REPLACE INTO formats (kind, number, version) VALUES (?, ?, ?)", name, format, version);
 }

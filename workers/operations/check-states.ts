@@ -9,7 +9,7 @@ import { Problem, withOutcome } from "../http/problems.ts";
 import { wasApplied } from "../replicas/earlier-attempts.ts";
 import { anybody, changeAll, changeOne, plainly } from "./changes.ts";
 import type { Author, Change, Result } from "./changes.ts";
-import { find, instanceWith, lastAttempt, missing } from "./registry.ts";
+import { find, instanceWith, missing } from "./registry.ts";
 
 /** A check's name on its node. With `of`, it must belong to this instance. */
 export interface CheckAddress {
@@ -17,6 +17,9 @@ export interface CheckAddress {
   readonly check: CheckName;
   readonly of?: InstancePlace;
 }
+
+/** The number of the attempt that depends only on the check's kind and target, not on the whole registration. */
+const lastAttempt = 2;
 
 type Kind = ReturnType<typeof asRegistered>["kind"];
 /** The kinds that clients may set. */
@@ -58,9 +61,17 @@ export async function setCheck(
     if (instance === null) {
       return changeOne(context, plainly(operations.setNodeState(address.node, definition, state)), own);
     }
-    const onlyIf = attempt === lastAttempt ? [] : [operations.isRegisteredAs(instance, instance.modRevision)];
-    const operation = operations.setState(instance, instance, definition, state, onlyIf);
-    const change: Change = { operation, problem: (outcome) => missing(outcome, instance) };
+    const operation =
+      attempt === lastAttempt
+        ? operations.setStateOfSameCheck(instance, instance, definition, state)
+        : operations.setState(instance, instance, definition, state, [
+            operations.isRegisteredAs(instance, instance.modRevision),
+          ]);
+    const change: Change = {
+      operation,
+      problem: (outcome) =>
+        outcome.type === "condition-failed" ? replaced(definition.check) : missing(outcome, instance),
+    };
     const [result] = await changeAll(context, [change], own);
     assert(result !== undefined, "one change has one result");
     if (result.type === "done") return result;
@@ -68,6 +79,9 @@ export async function setCheck(
     if (attempt === lastAttempt || !outdatedCodes.includes(result.problem.code)) throw result.problem;
   }
 }
+
+const replaced = (check: CheckName): Problem =>
+  new Problem("check-not-found", `the check ${check} was removed or replaced before this result was applied`);
 
 const goneCodes: readonly string[] = ["instance-not-found", "check-not-found", "check-not-settable"];
 const outdatedCodes: readonly string[] = ["key-not-found", "instance-not-found"];

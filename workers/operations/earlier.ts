@@ -8,18 +8,6 @@ import type { Part } from "../replicas/batches.ts";
 import type { RequestContext } from "../context.ts";
 import { inMessages, notWritten } from "./messages.ts";
 
-/** How an attempt to register uses the stored registration (SPEC S8). */
-export interface Reading {
-  /** Whether a renewal may rely on the nearest replica. */
-  readonly isNear: boolean;
-  /** Whether the log refuses this registration if the stored one has changed since the read. */
-  readonly isChecked: (registration: Registration) => boolean;
-}
-
-interface Stored extends InstanceRecord {
-  readonly modRevision: number;
-}
-
 /**
  * Adds what must be known of the stored registrations. An existing instance keeps its region if its client names none, because a
  * renewal may come through any gateway.
@@ -27,11 +15,10 @@ interface Stored extends InstanceRecord {
 export async function withEarlier<One extends Registration | null>(
   context: RequestContext,
   registrations: readonly One[],
-  { isNear, isChecked }: Reading = { isNear: true, isChecked: () => false },
 ): Promise<readonly One[]> {
   // Consul's API has read the instance already, and its registration depends on that revision.
   const open = registrations.filter((one) => one !== null).filter((one) => one.keepsRegion === true || !one.indexed);
-  const near = await storedRecords(context, isNear ? open : [], { type: "local", maxAgeMs: limits.lookupStaleMs });
+  const near = await storedRecords(context, open, { type: "local", maxAgeMs: limits.lookupStaleMs });
   // A replica that is behind may not know the instance yet, or know an older registration. Only a renewal relies on it.
   const doubtful = open.filter((one) => {
     const stored = near.get(one) ?? null;
@@ -40,9 +27,7 @@ export async function withEarlier<One extends Registration | null>(
   const known = new Map([...near, ...(await storedRecords(context, doubtful, { type: "linearizable" }))]);
   return registrations.map((one) => {
     const earlier = one === null ? null : (known.get(one) ?? null);
-    if (one === null) return one;
-    const follows = isChecked(one) ? { follows: earlier?.modRevision ?? 0 } : {};
-    return { ...one, ...follows, ...(earlier === null ? {} : changing(one, earlier)) };
+    return one === null || earlier === null ? one : { ...one, ...changing(one, earlier) };
   });
 }
 
@@ -51,7 +36,7 @@ async function storedRecords(
   context: RequestContext,
   registrations: readonly Registration[],
   consistency: Consistency,
-): Promise<ReadonlyMap<Registration, Stored | null>> {
+): Promise<ReadonlyMap<Registration, InstanceRecord | null>> {
   const reads = registrations.map(({ place }): ReadRequest => {
     return { type: "read", consistency, query: { type: "get", key: keys.instanceKey(place) } };
   });
@@ -59,12 +44,11 @@ async function storedRecords(
   return new Map(registrations.map((one, at) => [one, records[at] ?? null]));
 }
 
-function recordIn(part: Part): Stored | null {
+function recordIn(part: Part): InstanceRecord | null {
   if (part.type === "problem") throw notWritten(part.problem);
   const result = part.reply.type === "result" ? part.reply.result : null;
   const entry = result?.type === "entry" ? result.entry : null;
-  const record = entry === null ? null : decodeInstance(entry.value);
-  return entry === null || record === null ? null : { ...record, modRevision: entry.modRevision };
+  return entry === null ? null : decodeInstance(entry.value);
 }
 
 /** Whether the records differ in something that results of checks depend on. */

@@ -27,10 +27,8 @@ import type { Compare, KeyRange } from "../../src/store/transaction.ts";
 import { anybody, changeAll, changeOne, plainly } from "./changes.ts";
 import type { Author, Change, Result } from "./changes.ts";
 import { withEarlier } from "./earlier.ts";
-import type { Reading } from "./earlier.ts";
 import { announce, disappeared, requireCheckers, withUncalled } from "./checkers.ts";
 import { inMessages, notWritten } from "./messages.ts";
-import { stepIdentity } from "../http/identity.ts";
 import { afterAnother, Problem } from "../http/problems.ts";
 import { read } from "../replicas/reads.ts";
 import type { Read } from "../replicas/reads.ts";
@@ -87,7 +85,7 @@ export async function waitForChange(
   signal?: AbortSignal,
 ): Promise<Revision | null> {
   const [range, ...also] = ranges;
-  assert(range !== undefined, "who waits, waits for something");
+  assert(range !== undefined, "a wait has at least one range");
   const kinds = { puts: true, deletes: true, previous: false };
   const followed = { range, ...(also.length === 0 ? {} : { also }), ...kinds };
   const until = context.now() + waitMs;
@@ -119,9 +117,6 @@ export type Task =
   /** The same by a Checker. */
   | { readonly type: "remove-dead"; readonly place: InstancePlace; readonly onlyIf: readonly Compare[] };
 
-/** The number of the attempt that does not depend on the registration that was read. */
-export const lastAttempt = 2;
-
 /**
  * Applies all tasks in one message to a replica, if they fit. This is normally one slot of the log.
  * @returns the result of each task, in order. @throws {Problem} if no replica answered at all.
@@ -131,50 +126,8 @@ export async function carryOutAll(
   tasks: readonly Task[],
   author: Author = anybody(context),
 ): Promise<readonly Result[]> {
-  const identities = await Promise.all(tasks.map(async (_, index) => author.identify(index)));
-  const identify = (index: number) => identities[index] ?? author.identify(index);
-  const checked = checkedAmong(tasks);
-  // A refusal would use up the client's sequence number. So such a request is sent only once, after a linearizable read.
-  const mayRetry = checked.size > 0 && identities.every(({ order }) => order === undefined);
-  const reading: Reading = { isNear: mayRetry || checked.size === 0, isChecked: (one) => mayRetry && checked.has(one) };
-  const results = [...(await attemptAll(context, tasks, { ...author, identify }, reading))];
-  for (let attempt = 1; attempt <= lastAttempt; attempt += 1) {
-    const open = tasks.flatMap((task, index) => (isOutdated(task, results[index]) ? [{ task, index }] : []));
-    if (open.length === 0) break;
-    const again = await attemptAll(
-      context,
-      open.map(({ task }) => task),
-      { ...author, identify: async (at) => stepIdentity(await identify(open[at]?.index ?? 0), "retry", attempt) },
-      { isNear: false, isChecked: () => attempt < lastAttempt },
-    ).catch((problem: unknown) => {
-      if (!(problem instanceof Problem)) throw problem;
-      return open.map((): Result => ({ type: "problem", problem }));
-    });
-    for (const [at, result] of again.entries()) results[open[at]?.index ?? 0] = result;
-  }
-  return results;
-}
-
-/** The registrations that keep results of checks. An instance with several tasks is left out: a retry would reorder them. */
-function checkedAmong(tasks: readonly Task[]): ReadonlySet<Registration> {
-  const groups = Map.groupBy(tasks, (task) => keys.instanceLease(("place" in task ? task : task.registration).place));
-  const single = [...groups.values()].filter(({ length }) => length === 1).flat();
-  const registrations = single.flatMap((task) => (task.type === "register" ? [task.registration] : []));
-  return new Set(registrations.filter(({ indexed, record }) => !indexed && record.checks.length > 0));
-}
-
-/** True if the log refused a registration because the stored one is newer than the one that was read. */
-const isOutdated = (task: Task, result: Result | undefined): boolean =>
-  task.type === "register" && result?.type === "problem" && result.problem.code === "key-not-found";
-
-async function attemptAll(
-  context: RequestContext,
-  tasks: readonly Task[],
-  author: Author,
-  reading: Reading,
-): Promise<readonly Result[]> {
   const asked = tasks.map((task) => (task.type === "register" ? task.registration : null));
-  const registrations = await announce(context, await withEarlier(context, asked, reading));
+  const registrations = await announce(context, await withEarlier(context, asked));
   const announced = tasks.map((task, index): Task | Problem => {
     const registration = registrations[index] ?? null;
     if (registration instanceof Problem) return registration;

@@ -24,6 +24,7 @@ import { isLaterAttempt } from "./plain-records.ts";
 import type { LeaseEnd, LeaseHold, PlainChange, PlainLease, PlainLimits } from "./plain-records.ts";
 import { branchOf, flat, rangeOf } from "./plain-transactions.ts";
 import type { Branch, Step } from "./plain-transactions.ts";
+import { partsOf } from "./plain-fallbacks.ts";
 
 interface Remembered {
   readonly fingerprint: string | undefined;
@@ -205,7 +206,8 @@ export class PlainStore {
 
   // --- several as one (V5) ---
 
-  #together({ required, optional }: Extract<Operation, { readonly type: "together" }>): Outcome {
+  #together(operation: Extract<Operation, { readonly type: "together" }>): Outcome {
+    const { required, optional } = partsOf(operation, (key) => this.#keys.get(key)?.value);
     const leases = required.map((part) => (part.type === "put" ? part.lease?.id : undefined));
     const isThere = (lease: LeaseId): boolean => this.leases.has(lease) || leases.includes(lease);
     const transactions = new Map<Part, Branch>();

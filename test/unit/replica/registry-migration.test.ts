@@ -11,6 +11,7 @@ import { expect, it, onTestFinished } from "vitest";
 import * as keys from "../../../src/registry/keys.ts";
 import { findInstance } from "../../../src/registry/lookup.ts";
 import type { CheckDefinition } from "../../../src/registry/model.ts";
+import { decodeState } from "../../../src/registry/records.ts";
 import { register, renew } from "../../../src/registry/register.ts";
 import { Expiry } from "../../../src/replica/expiry.ts";
 import { RegistryMigration } from "../../../src/replica/registry-migration.ts";
@@ -112,6 +113,24 @@ it("[S12] deletes what belongs to no registration, and nothing else", () => {
   expect(statuses).toEqual(["passing", "passing", "passing", "critical", "critical"]);
 });
 
+it("[S12] records format 4 after the last pass, and not for the data of a snapshot", () => {
+  const [driver] = oldReplicas();
+  const recorded = () => driver.sql.all("SELECT number FROM formats WHERE kind = 'registry'");
+  migrate(driver, false);
+  expect(recorded()).toEqual([]);
+  migrate(driver);
+  expect(recorded()).toEqual([{ number: 4 }]);
+  driver.store.beginLoad();
+  expect(recorded()).toEqual([]);
+});
+
+it("does not open a store whose registry has a newer format", () => {
+  const driver = new Driver();
+  driver.one(registration("sound", []));
+  driver.sql.all("INSERT INTO formats VALUES ('registry', 99, '9.0.0')");
+  expect(() => new Store(driver.sql)).toThrow(/registry has storage format 99.*Run Synod 9.0.0/);
+});
+
 it("[L2] changes a store only through the log, and replicas that all propose it stay equal", () => {
   const drivers = oldReplicas();
   const [first] = drivers;
@@ -130,7 +149,10 @@ it("[L2] changes a store only through the log, and replicas that all propose it 
 it("[S12] a late repair keeps the state of an instance that has registered since", () => {
   const [driver] = oldReplicas();
   const { commands } = step(new RegistryMigration(driver.store, random), driver);
-  driver.one(registration("expired", [ttl]));
+  // The same state is not written again, so only the instance has changed.
+  const state = decodeState(driver.store.get(keys.stateKey(web("expired"), ttl.check))?.value ?? new Uint8Array());
+  const initial = state === null ? {} : { [ttl.check]: state };
+  driver.one(register({ place: web("expired"), record: recordOf({ checks: [ttl] }), initial, indexed: false }));
   driver.apply(...commands);
   expect(storedChecks(driver)).toContain("expired beat");
 });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { decodeBatch, encodeBatch } from "../../../src/store/batch-codec.ts";
 import { decodeCommand, encodeCommand } from "../../../src/store/command-codec.ts";
-import type { Operation } from "../../../src/store/command.ts";
+import type { Fallback, Operation } from "../../../src/store/command.ts";
 import { startOf } from "../../../src/store/events.ts";
 import { leaseId, logTime, revision } from "../../../src/support/brand.ts";
 import { Driver, enqueue, expire, key, loadFrom, put, remove, smallLimits, together, txn } from "./driver.ts";
@@ -138,5 +138,42 @@ describe("how such a command travels", () => {
     expect([driver.store.provenSemantics, loadFrom(driver).store.provenSemantics]).toEqual([2, 2]);
     expect(loadFrom(driver).store.digest()).toBe(driver.store.digest());
     expect(driver.store.revision).toBe(revision(4));
+  });
+});
+
+describe("a fallback", () => {
+  const unless = {
+    key: key("record"),
+    members: { a: 1 },
+    list: "all",
+    element: { id: "x", tags: ["p"], absent: null },
+  };
+  const withFallback = (name: string): Operation => {
+    const fallbacks = [{ unless, part: put(name, "fallback") as Fallback["part"] }];
+    return { ...together([put("record", "new")], [put("b", "optional")]), fallbacks } as Operation;
+  };
+
+  test.each([
+    ['{"a":1,"z":2,"all":[7,{"id":"y"},{"id":"x","tags":["p"],"z":3}]}', "optional"],
+    ['{"a":2,"all":[{"id":"x","tags":["p"]}]}', "fallback"],
+    ['{"a":1,"all":[{"id":"x","tags":["p","q"]}]}', "fallback"],
+    ['{"a":1,"all":[{"id":"x","tags":["p"],"absent":0}]}', "fallback"],
+    ['{"a":1,"all":[{"id":"x"},{"tags":["p"]}]}', "fallback"],
+    ['{"a":1,"all":"x"}', "fallback"],
+    ["no JSON", "fallback"],
+    [null, "fallback"],
+  ])("[V5] is decided by the record before the command: %s", (record, expected) => {
+    const driver = new Driver();
+    if (record !== null) driver.one(put("record", record));
+    const decoded = decodeCommand(encodeCommand(driver.command(withFallback("b"))));
+    if ("type" in decoded) throw new Error(decoded.reason);
+    driver.apply(decoded);
+    expect(driver.value("b")).toBe(expected);
+  });
+
+  test("[V1] must not change the key of a required part", () => {
+    expect(decodeCommand(encodeCommand(new Driver().command(withFallback("record"))))).toMatchObject({
+      type: "malformed",
+    });
   });
 });

@@ -228,6 +228,61 @@ describe("a registration that changes the checks of an instance", () => {
     expect(statusIn(store)).toBe("passing");
   });
 
+  const at = (address: string): Registration => ({
+    ...web("web-1", [ttl]),
+    record: recordOf({ address, checks: [ttl] }),
+  });
+  const alive = (address: string): Registration => ({ ...at(address), initial: { [ttl.check]: passing } });
+  const ordered = { guard: null, identify: () => ({ id: requestId("ordered"), order: { session: "s", sequence: 1 } }) };
+
+  /** Another client registers the instance between each read and the write that follows it. */
+  function overtake(store: OneStore, other: (count: number) => Registration): void {
+    let count = 0;
+    store.before = (request) => {
+      const isWrite = request.type === "batch" && request.requests.some(({ type }) => type === "write");
+      if (isWrite) store.do(register(other((count += 1))));
+      return "answered";
+    };
+  }
+
+  describe.each([
+    ["without", undefined],
+    ["with", ordered],
+  ])("while another one overtakes each attempt, %s a sequence number,", (_, author) => {
+    it("[S8] does not keep the result of the other", async () => {
+      const store = new OneStore();
+      store.do(register(at("10.0.0.1")));
+      overtake(store, (count) => alive(`10.0.1.${count}`));
+      expect(await registerAll(store.context, [at("10.0.0.1")], author)).toMatchObject([{ type: "done" }]);
+      expect(statusIn(store)).toBe("critical");
+    });
+
+    it("[S8] gets no heartbeat that was meant for its predecessor", async () => {
+      const store = new OneStore();
+      store.do(register(at("10.0.0.1")));
+      overtake(store, (count) => at(`10.0.1.${count}`));
+      const sent = setCheck(store.context, { node: place.node, check: ttl.check, of: place }, passing, author);
+      await expect(sent).rejects.toMatchObject({ code: "check-not-found" });
+      expect(statusIn(store)).toBe("critical");
+    });
+
+    it("[S1] gets the heartbeat if only its tags differ", async () => {
+      const store = new OneStore();
+      const first = at("10.0.0.1");
+      store.do(register(first));
+      overtake(store, (count) => ({ ...first, record: { ...first.record, tags: [`v${count}`] } }));
+      await setCheck(store.context, { node: place.node, check: ttl.check, of: place }, passing, author);
+      expect(statusIn(store)).toBe("passing");
+    });
+  });
+
+  it("[S8] does not keep the result of an earlier one in the same request", async () => {
+    const store = new OneStore();
+    store.do(register(at("10.0.0.1")));
+    await registerAll(store.context, [alive("10.0.0.2"), at("10.0.0.1")]);
+    expect(statusIn(store)).toBe("critical");
+  });
+
   it("[S8] and adds one does not use the result of a former check with its name", async () => {
     const store = new OneStore();
     const plain = { ...checks[4], check: checkOf("c") };

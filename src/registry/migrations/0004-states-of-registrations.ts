@@ -3,16 +3,16 @@
  * all that was read for it, so it does no harm if it is late, repeated, or built from an old state. Version 0.1.0 can apply
  * them. Used by `registry-migration.ts` and `expiry.ts` in `src/replica`. Pure.
  */
-import type { ByteString, LeaseId } from "../support/brand.ts";
-import type { Entry } from "../store/command.ts";
-import { covers } from "../store/transaction.ts";
-import type { Compare, Transaction } from "../store/transaction.ts";
-import { placeOfLease } from "./expired-checks.ts";
-import * as keys from "./keys.ts";
-import type { CheckDefinition, CheckName, InstancePlace } from "./model.ts";
-import { isOfKind, stateOf } from "./reader.ts";
-import type { RegistryReads } from "./reader.ts";
-import { decodeInstance, decodeNodeCheck } from "./records.ts";
+import type { ByteString, LeaseId } from "../../support/brand.ts";
+import type { Entry } from "../../store/command.ts";
+import { covers } from "../../store/transaction.ts";
+import type { Compare, Transaction } from "../../store/transaction.ts";
+import { placeOfLease } from "../expired-checks.ts";
+import * as keys from "../keys.ts";
+import type { CheckDefinition, CheckName, InstancePlace } from "../model.ts";
+import { isOfKind, stateOf } from "../reader.ts";
+import type { RegistryReads } from "../reader.ts";
+import { decodeInstance, decodeNodeCheck } from "../records.ts";
 
 type Reads = Pick<RegistryReads, "get">;
 

@@ -1,0 +1,35 @@
+/**
+ * The storage format of the registry's keys. Their migration goes through the log (`registry-migration.ts`), so the number is
+ * recorded when it has ended, not when the store is opened. Applying a batch must never read it (SPEC L3).
+ */
+import { forgetFormat, readableFormat, recordFormat } from "../support/formats.ts";
+import type { Sql } from "../support/sql.ts";
+
+/** Format 4: every state and index entry belongs to a check in the record of its instance. */
+const kind = { name: "registry", format: 4 } as const;
+
+export class RegistryFormat {
+  readonly #sql: Sql;
+  #isCurrent: boolean;
+
+  /** @throws {NewerFormat} when the registry has a format that this version does not know. */
+  constructor(sql: Sql) {
+    this.#sql = sql;
+    this.#isCurrent = readableFormat(sql, kind) === kind.format;
+  }
+
+  get isCurrent(): boolean {
+    return this.#isCurrent;
+  }
+
+  record(): void {
+    recordFormat(this.#sql, kind);
+    this.#isCurrent = true;
+  }
+
+  /** Called before a snapshot is loaded, because its source may not be migrated. */
+  forget(): void {
+    forgetFormat(this.#sql, kind);
+    this.#isCurrent = false;
+  }
+}

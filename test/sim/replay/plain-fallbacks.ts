@@ -1,0 +1,23 @@
+/** The fallbacks of a command (V5) for `plain-store.ts`. Shares no code with the store. */
+import { isDeepStrictEqual } from "node:util";
+import type { Members, Operation, Parts } from "../../../src/store/command.ts";
+import type { ByteString } from "../../../src/support/brand.ts";
+
+const includes = (record: Members, wanted: Members): boolean =>
+  Object.keys(wanted).every((name) => isDeepStrictEqual(record[name] ?? null, wanted[name]));
+
+export function partsOf(
+  operation: Extract<Operation, { readonly type: "together" }>,
+  valueOf: (key: ByteString) => Uint8Array | undefined,
+): Parts {
+  let { required, optional } = operation;
+  for (const { unless, part } of operation.fallbacks ?? []) {
+    const value = valueOf(unless.key);
+    const record = (value === undefined ? {} : JSON.parse(new TextDecoder().decode(value))) as Members;
+    const list = (record[unless.list] ?? []) as readonly Members[];
+    if (includes(record, unless.members) && list.some((one) => includes(one, unless.element))) continue;
+    required = [...required, part];
+    optional = optional.filter((other) => other.type === "txn" || other.key !== part.key);
+  }
+  return { required, optional };
+}
