@@ -98,8 +98,8 @@ const caches = new WeakMap<RegistryReads, ServiceCache>();
 
 /** Reads a service, or returns it from the cache if nothing in it has changed. */
 function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceSnapshot {
-  const cache = caches.get(reads) ?? new ServiceCache();
-  caches.set(reads, cache);
+  const cache = caches.get(reads.source ?? reads) ?? new ServiceCache();
+  caches.set(reads.source ?? reads, cache);
   const known = cache.get(service);
   const at = reads.revision;
   if (known?.at === at) return known;
@@ -142,7 +142,8 @@ export function findServices(
     const instances = reads.count(own, limits.instancesPerLookup);
     // The state of a check may outlive its instance, until its own ttl ends.
     if (instances === 0) continue;
-    if (found.length === limit) return { services: found, more: true, ...said };
+    if (found.length === limit || (found.length > 0 && reader.hasReadEnough))
+      return { services: found, more: true, ...said };
     found.push({ name, instances, ...summaryOf(reader, own) });
   }
 }
@@ -168,15 +169,26 @@ function summaryOf(reader: Reader, prefix: ByteString): Pick<ServiceSummary, "sp
 export function findNodes(reads: RegistryReads, limit: number, after: NodeName | null): NodesFound {
   const reader = new Reader(reads);
   const said = basisOf(reader, [keys.allNodes]);
-  const known = [...reader.each(keys.allNodes.key)]
-    .map((entry) => ({ record: decodeNode(entry.value), entry }))
-    .flatMap(({ record, entry }) => (record === null ? [] : [nodeView(record, entry)]));
-  const agent = known.some(({ name }) => keys.sameNode(name, keys.agentNode)) ? null : implicitNode(keys.agentNode);
-  const nodes = (agent === null ? known : [...known, agent])
-    .map((view) => ({ view, name: view.name.toLowerCase() }))
-    .filter(({ name }) => after === null || name > after.toLowerCase())
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  return { nodes: nodes.slice(0, limit).map(({ view }) => view), more: nodes.length > limit, ...said };
+  const nodes: NodeView[] = [];
+  for (const view of nodesAfter(reader, after)) {
+    if (nodes.length === limit || (nodes.length > 0 && reader.hasReadEnough)) return { nodes, more: true, ...said };
+    nodes.push(view);
+  }
+  return { nodes, more: false, ...said };
+}
+
+/** In the order of their keys. `agentNode` is among them even if it is not registered. */
+function* nodesAfter(reader: Reader, after: NodeName | null): Generator<NodeView, void> {
+  const [from, agentKey] = [after === null ? null : keys.nodeKey(after), keys.nodeKey(keys.agentNode)];
+  let agent = from !== null && from >= agentKey ? null : implicitNode(keys.agentNode);
+  for (const entry of reader.each(keys.allNodes.key, from)) {
+    const record = decodeNode(entry.value);
+    if (record === null) continue;
+    if (agent !== null && entry.key > agentKey) yield agent;
+    if (entry.key >= agentKey) agent = null;
+    yield nodeView(record, entry);
+  }
+  if (agent !== null) yield agent;
 }
 
 /**
@@ -285,33 +297,39 @@ export function findChecks(reads: RegistryReads, wanted: ChecksWanted): ChecksFo
   const reader = new Reader(reads);
   const said = basisOf(reader, [keys.allServices, keys.allNodeChecks, keys.allNodeStates]);
   const checks: LocatedCheck[] = [];
-  for (const { key, places } of eachPlace(reads, wanted.after)) {
+  for (const { key, places, isLast } of eachPlace(reader, wanted.after)) {
     checks.push(...places.filter((place) => isWanted(place, wanted)));
-    if (checks.length >= wanted.limit) return { checks, next: key, ...said };
+    if (checks.length >= wanted.limit || (isLast && reader.hasReadEnough)) return { checks, next: key, ...said };
   }
   return { checks, next: null, ...said };
 }
 
+/** `isLast`: the next place needs another read. A page that ended earlier would waste what was read. */
 function* eachPlace(
-  reads: RegistryReads,
+  reader: Reader,
   after: ByteString | null,
-): Generator<{ readonly key: ByteString; readonly places: readonly LocatedCheck[] }, void> {
-  const reader = new Reader(reads);
+): Generator<{ readonly key: ByteString; readonly places: readonly LocatedCheck[]; readonly isLast: boolean }, void> {
   if (after === null || after < keys.allServices.key) {
     for (const { key } of reader.each(keys.allNodeChecks.key, after)) {
       const named = keys.nodeCheckOf(key);
       if (named === null) continue;
       const { view, checks } = reader.node(named.node);
       const own = checks.filter(({ definition }) => definition.check === named.check);
-      yield { key, places: own.map((one) => ofNode(view?.name ?? named.node, one)) };
+      yield { key, places: own.map((one) => ofNode(view?.name ?? named.node, one)), isLast: true };
     }
   }
   const start =
     after === null || after < keys.allServices.key ? null : (keys.serviceKeyOf(after)?.place.service ?? null);
   for (const service of eachService(reader, start)) {
-    for (const instance of reader.instances(service)) {
+    const instances = reader.instances(service);
+    for (const instance of instances) {
       const key = keys.instanceKey(instance);
-      if (after === null || key > after) yield { key, places: instance.states.map((one) => ofInstance(instance, one)) };
+      if (after !== null && key <= after) continue;
+      yield {
+        key,
+        places: instance.states.map((one) => ofInstance(instance, one)),
+        isLast: instance === instances.at(-1),
+      };
     }
   }
 }

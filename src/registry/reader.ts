@@ -30,6 +30,8 @@ import { agentRecord, decodeNode, decodeNodeCheck, decodeState, decodeStored } f
 
 /** The read methods of a store that the registry needs. */
 export interface RegistryReads {
+  /** The store behind these methods, if it is another object. Caches belong to it. */
+  readonly source?: RegistryReads;
   readonly revision: Revision;
   get(key: ByteString): Entry | null;
   list(listing: Listing): Page | Unreadable;
@@ -70,10 +72,16 @@ export class Reader {
   readonly #services = new Set<ServiceName>();
   /** A lookup found no instance. It could appear under any service, so the answer depends on all of them. */
   #missedInstance = false;
+  #bytes = 0;
   readonly #target: AliasTarget = (alias) => this.#statusesOf(alias);
 
   constructor(reads: RegistryReads) {
     this.#reads = reads;
+  }
+
+  /** Whether a listing has read so much that it must continue on its next page. */
+  get hasReadEnough(): boolean {
+    return this.#bytes > limits.lookupPageBytes;
   }
 
   /** The key ranges that everything read so far depends on. */
@@ -275,6 +283,7 @@ export class Reader {
     const bounds = { limit, maxBytes: limits.pageBytes };
     const page = this.#reads.list({ prefix, ...bounds, ...(after === null ? {} : { after }) });
     assert(page.type === "page", "the current revision is readable");
+    for (const { key, value } of page.entries) this.#bytes += key.length + value.length;
     return page;
   }
 }

@@ -2,13 +2,14 @@
 import { assertNever } from "../support/assert.ts";
 import type { Instant } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
+import { withinLimits } from "../registry/bounded-reads.ts";
 import * as registry from "../registry/lookup.ts";
 import { inKeyOrder, isStart } from "../store/ranges.ts";
 import { prefixRange } from "../store/transaction.ts";
 import { endOf } from "../store/rules.ts";
 import type { Store } from "../store/store.ts";
 import type { Lease } from "../store/leases.ts";
-import type { LeaseState, Query, QueryResult } from "./messages.ts";
+import type { LeaseState, Query, QueryResult, RegistryResult } from "./messages.ts";
 
 /** @param clock the log's time, for the remaining time of leases. */
 export function answer(store: Store, query: Query, clock: Instant): QueryResult {
@@ -66,20 +67,30 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       return { type: "jobs", jobs: store.namedJobs(query.queue, query.names), next: null };
     case "claimable":
       return { type: "claimable", ...store.claimable(query.queue, clock) };
+    default:
+      return withinLimits(store, (reads) => lookUp(reads, query)) ?? tooManyKeys(store);
+  }
+}
+
+function lookUp(
+  reads: registry.RegistryReads,
+  query: Extract<Query, { readonly type: RegistryResult["type"] }>,
+): RegistryResult {
+  switch (query.type) {
     case "instances":
-      return { type: "instances", ...registry.findInstances(store, query.lookup) };
+      return { type: "instances", ...registry.findInstances(reads, query.lookup) };
     case "services":
-      return { type: "services", ...registry.findServices(store, query.limit, query.after, query.prefix) };
+      return { type: "services", ...registry.findServices(reads, query.limit, query.after, query.prefix) };
     case "nodes":
-      return { type: "nodes", ...registry.findNodes(store, query.limit, query.after) };
+      return { type: "nodes", ...registry.findNodes(reads, query.limit, query.after) };
     case "node":
-      return { type: "node", ...registry.findNode(store, query.node, query.after) };
+      return { type: "node", ...registry.findNode(reads, query.node, query.after) };
     case "checks":
-      return { type: "checks", ...registry.findChecks(store, query) };
+      return { type: "checks", ...registry.findChecks(reads, query) };
     case "instance":
-      return { type: "instance", ...registry.findInstance(store, query.node, query.instance) };
+      return { type: "instance", ...registry.findInstance(reads, query.node, query.instance) };
     case "check":
-      return { type: "check", ...registry.findCheck(store, query.node, query.check) };
+      return { type: "check", ...registry.findCheck(reads, query.node, query.check) };
     default:
       return assertNever(query, "query");
   }
@@ -103,6 +114,9 @@ const scanning: ReadonlySet<Query["type"]> = new Set([
   "services",
   "nodes",
   "checks",
+  "node",
+  "instance",
+  "check",
 ]);
 
 function stateOf(lease: Lease, store: Store, clock: Instant): LeaseState {

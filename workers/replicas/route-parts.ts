@@ -27,6 +27,7 @@ export const readCodes = [
   "catching-up",
   "revision-in-future",
   "revision-compacted",
+  "too-many-keys",
 ] as const satisfies readonly ProblemCode[];
 
 export const writeCodes = [

@@ -186,7 +186,7 @@ export function refusedProblem(
     case "too-many-keys":
       return new Problem(
         why,
-        `one request may delete at most ${limits.deletedKeys} keys, a transaction may examine ${limits.transactionKeys}, and a read ${limits.rangeKeys} with the deleted ones`,
+        `one request may delete at most ${limits.deletedKeys} keys, a transaction may examine ${limits.transactionKeys}, and a read ${limits.rangeKeys} with the deleted ones (a lookup in the registry ${limits.lookupKeys} keys and ${limits.lookupReadBytes} bytes)`,
         { headers },
       );
     case "busy":

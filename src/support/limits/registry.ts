@@ -98,6 +98,12 @@ export const registryLimits = {
   taggedAddresses: 16,
   /** The bytes of instances in one answer. It is one message, and is decoded and encoded several times. */
   lookupBytes: 2 * MiB,
+  /** The keys that one lookup passes over, deleted ones included. It reads each up to three times. */
+  lookupKeys: 1_000_000,
+  /** The stored bytes that one lookup reads. Its decoded records must fit in the isolate's memory. */
+  lookupReadBytes: 48 * MiB,
+  /** A page of services, nodes or checks ends after it has read this much, so that other requests are served in between. */
+  lookupPageBytes: 4 * MiB,
   /** The instances of a service that are read: limits the time of a lookup. */
   instancesPerService: 20_000,
   /** The instances in an isolate's cache of decoded services, about 1 KiB each. A local Synod has three replicas. */

@@ -236,4 +236,15 @@ export const healthChecks: readonly Twin[] = [
     check: "test/unit/workers/registering.test.ts",
     expected: /\[S8\] gets no heartbeat/,
   },
+  {
+    name: "looks-up-without-a-limit",
+    area,
+    rule: "L11",
+    wrong: "A service with millions of removed instances blocks its replica.",
+    file: "src/registry/bounded-reads.ts",
+    find: "Math.max(0, limits.lookupKeys - used.keys)",
+    replace: "Infinity",
+    check: "test/unit/registry/lookup-limits.test.ts",
+    expected: /\[L11\] a lookup passes/,
+  },
 ];

@@ -1,0 +1,65 @@
+/**
+ * Limits the work of one lookup: the keys that it passes over, deleted ones included, and the bytes that it reads (SPEC L11).
+ * Used by the replica's queries. Never gives a lookup an incomplete page: the whole lookup is refused.
+ */
+import type { Store } from "../store/store.ts";
+import { prefixRange } from "../store/transaction.ts";
+import type { ByteString } from "../support/brand.ts";
+import { limits } from "../support/limits.ts";
+import type { RegistryReads } from "./reader.ts";
+
+class LimitExceeded extends Error {}
+
+/** @returns null if the lookup exceeds a limit. */
+export function withinLimits<Found>(store: Store, lookUp: (reads: RegistryReads) => Found): Found | null {
+  try {
+    return lookUp(boundedReads(store));
+  } catch (error) {
+    if (error instanceof LimitExceeded) return null;
+    throw error;
+  }
+}
+
+function boundedReads(store: Store): RegistryReads {
+  const used = { keys: 0, indexKeys: 0, bytes: 0 };
+  const count = (prefix: ByteString, atMost: number, after: ByteString = prefix): number => {
+    const before = store.examined;
+    const range = { ...prefixRange(prefix), key: after > prefix ? after : prefix };
+    const keys = store.countWithin(range, null, atMost, Math.max(0, limits.lookupKeys - used.keys));
+    used.keys += store.examined - before;
+    if (keys === null) throw new LimitExceeded();
+    return keys;
+  };
+  const addBytes = (bytes: number): void => {
+    used.bytes += bytes;
+    if (used.bytes > limits.lookupReadBytes) throw new LimitExceeded();
+  };
+  return {
+    source: store,
+    revision: store.revision,
+    count,
+    get(key) {
+      const entry = store.get(key);
+      addBytes(key.length + (entry?.value.length ?? 0));
+      return entry;
+    },
+    list(listing) {
+      // The key before the page and the one after it are read, too.
+      const isEmpty = count(listing.prefix, listing.limit + 2, listing.after) === 0;
+      if (isEmpty) return { type: "page", entries: [], more: false, revision: store.revision };
+      const page = store.list(listing);
+      if (page.type === "page") for (const { key, value } of page.entries) addBytes(key.length + value.length);
+      return page;
+    },
+    // Beyond the limit the index is the current revision, which S5 allows.
+    lastChange(range) {
+      const before = store.examined;
+      const index = store.lastChange(range, Math.max(0, limits.lookupKeys - used.indexKeys));
+      used.indexKeys += store.examined - before;
+      return index;
+    },
+    lease: (id) => store.lease(id),
+    leases: (after, limit) => store.leases(after, limit),
+    leaseKeys: (id, limit, after) => store.leaseKeys(id, limit, after),
+  };
+}
