@@ -17,6 +17,8 @@ export interface ServiceSnapshot {
   /** The newest change of the service's own range. */
   readonly changed: Revision;
   readonly found: readonly StoredInstance[];
+  /** The stored size of `found`. */
+  readonly bytes: number;
   readonly views: readonly InstanceView[];
   readonly nodes: ReadonlyMap<string, NodeView>;
   readonly index: Revision;
@@ -40,6 +42,7 @@ export class ServiceCache {
   }
 
   set(service: ServiceName, whole: ServiceSnapshot): void {
-    entries.set(this.#prefix + service, whole, 1 + whole.found.length);
+    // Large instances count once for each KiB.
+    entries.set(this.#prefix + service, whole, 1 + Math.max(whole.found.length, Math.floor(whole.bytes / 1024)));
   }
 }

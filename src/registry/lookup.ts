@@ -106,9 +106,10 @@ function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceSnapshot
   const changed = reads.lastChange(keys.serviceRange(service));
   const reader = new Reader(reads);
   const found = known?.changed === changed ? known.found : reader.found(service);
+  const bytes = found === known?.found ? known.bytes : reader.bytes;
   const views = reader.views(service, found);
   const nodes = new Map(nodesOf(reader, views).map((view) => [view.name.toLowerCase(), view]));
-  const whole = { at, changed, found, views, nodes, ...basisOf(reader) };
+  const whole = { at, changed, found, bytes, views, nodes, ...basisOf(reader) };
   cache.set(service, whole);
   return whole;
 }

@@ -49,7 +49,8 @@ export interface StoredInstance {
   readonly record: InstanceRecord;
   /** As in `StoredRecord`. */
   readonly storesExpiry: boolean;
-  readonly entry: Entry;
+  /** Without the value, which would double the size of a cached service. */
+  readonly entry: Revisions;
   readonly states: ReadonlyMap<string, InstanceState>;
   /** Its lease, or that of one of its states, is held because renewals of most others are missing too (SPEC H1). */
   readonly suspect: boolean;
@@ -77,6 +78,11 @@ export class Reader {
 
   constructor(reads: RegistryReads) {
     this.#reads = reads;
+  }
+
+  /** The size of all pages that were read. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Whether a listing has read so much that it must continue on its next page. */
@@ -135,7 +141,7 @@ export class Reader {
         if (stored === null) continue;
         const mine = states.get(own) ?? new Map<string, InstanceState>();
         const suspect = suspects.has(own) || this.#isSuspect(keys.instanceLease(key.place));
-        found.push({ place: key.place, ...stored, entry, states: mine, suspect });
+        found.push({ place: key.place, ...stored, entry: revisionsOf(entry), states: mine, suspect });
         if (found.length === limits.instancesPerService) break;
       }
     }
@@ -288,7 +294,9 @@ export class Reader {
   }
 }
 
-const revisionsOf = ({ createRevision, modRevision }: Entry) => ({ createRevision, modRevision });
+type Revisions = Pick<Entry, "createRevision" | "modRevision">;
+
+const revisionsOf = ({ createRevision, modRevision }: Revisions): Revisions => ({ createRevision, modRevision });
 
 function stateIn(entry: Entry): StoredState | null {
   const state = decodeState(entry.value);

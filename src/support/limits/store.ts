@@ -22,8 +22,8 @@ export const storeSizes = {
   transactionKeys: 100_000,
   /** The keys in its ranges that are deleted, or to be deleted. Each costs time until its history is cleared. */
   transactionDeletedKeys: 500_000,
-  /** The keys that one read counts or passes over, deleted ones included. A million take a few seconds. */
-  rangeKeys: 3_000_000,
+  /** The keys that one read counts or passes over, deleted ones included. Sorting them takes about 10 s. */
+  rangeKeys: 1_200_000,
   /** The values of ranges that a transaction compares, in bytes: limits the time of applying it, too. */
   comparedBytes: 64 * MiB,
   /** Comparing this many bytes of values takes about as long as examining one key. */
@@ -122,8 +122,8 @@ export const storeSizes = {
   /** The memory for leases, sessions and outcomes that change while a snapshot is open. Then its readers start over. */
   snapshotChangeBytes: 32 * MiB,
   /** The rows and the bytes of a store that has a digest. It is computed in one event, which may take 30 s. */
-  digestRows: 1_200_000,
-  digestBytes: 256 * MiB,
+  digestRows: 500_000,
+  digestBytes: 96 * MiB,
   /** How long a snapshot can be read, in ms. Below `historyMs`, because its revision must stay readable. */
   snapshotLifeMs: 1_800_000,
 

@@ -1,0 +1,123 @@
+/**
+ * `npm run bench:limits`: runs the most expensive requests at the full size of their limits, and just beyond. Fails if an
+ * answer is wrong, or if the heap of 96 MB is not enough. Prints the processor time, of which the platform allows 30 s.
+ */
+import { deepStrictEqual } from "node:assert";
+import { instancesPrefix } from "../src/registry/keys.ts";
+import { wholeService } from "../src/registry/lookup.ts";
+import { encodeInstance } from "../src/registry/records.ts";
+import type { Query } from "../src/replica/messages.ts";
+import { answer } from "../src/replica/query.ts";
+import { allOf, rangeStart } from "../src/store/ranges.ts";
+import { prefixRange } from "../src/store/transaction.ts";
+import { instant } from "../src/support/brand.ts";
+import { bytesOf } from "../src/support/bytes.ts";
+import { limits } from "../src/support/limits.ts";
+import { placeOf, recordOf } from "../test/unit/registry/examples.ts";
+import { Driver, key, put, txn } from "../test/unit/store/driver.ts";
+import { printHead, printTable } from "./report.ts";
+
+const rows = [["request", "answer", "processor time, s"]];
+
+function measure(name: string, expected: string, work: () => string): void {
+  const before = process.cpuUsage();
+  deepStrictEqual(work(), expected, name);
+  const { user, system } = process.cpuUsage(before);
+  rows.push([name, expected, ((user + system) / 1e6).toFixed(1)]);
+}
+
+/** Writes rows with SQL, because millions of commands would take minutes. @param value null for deleted keys. */
+function fill({ sql }: Driver, prefix: string, count: number, value: Uint8Array | null): void {
+  sql.all(
+    `WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < ?)
+     INSERT INTO entries (key, mod, create_revision, version, value)
+     SELECT CAST(? || printf('%07d', n) AS BLOB), 1, 1, ?, ? FROM numbers`,
+    ...[count, bytesOf(prefix), value === null ? 0 : 1, value],
+  );
+}
+
+function inNewStore(work: (driver: Driver) => void): void {
+  const driver = new Driver();
+  driver.apply();
+  work(driver);
+  driver.sql.close();
+}
+
+function ask(driver: Driver, query: Query): string {
+  driver.reopen();
+  const result = answer(driver.store, query, instant(0));
+  return result.type === "refused" ? result.why : "answered";
+}
+
+const range = prefixRange(key("k"));
+const { service } = placeOf("web", "any");
+const instances = `${instancesPrefix(service)}synod\0`;
+const lookup: Query = { type: "instances", lookup: wholeService(service) };
+const counted = (count: number): string => count.toLocaleString("en");
+
+printHead("npm run bench:limits", "Each store is in Node's SQLite, in memory.");
+
+inNewStore((driver) => {
+  const sorted = { ...allOf(range), sort: { target: "mod", descending: true } } as const;
+  const read = (): string => ask(driver, { type: "range", range: sorted, place: rangeStart });
+  fill(driver, key("ka"), limits.rangeKeys, new Uint8Array(16));
+  measure(`a sorted read of ${counted(limits.rangeKeys)} keys`, "answered", read);
+  fill(driver, key("kb"), 1, null);
+  measure("and one deleted key", "too-many-keys", read);
+});
+
+inNewStore((driver) => {
+  const deletion = txn({ compares: [], success: [{ type: "delete", range, previous: false }], failure: [] });
+  const write = (): string => (driver.store.costOf(deletion) === "too-large" ? "too-large" : driver.one(deletion).type);
+  fill(driver, key("ka"), limits.transactionDeletedKeys - limits.deletedKeys, null);
+  fill(driver, key("kb"), limits.deletedKeys, new Uint8Array(16));
+  measure(
+    `deleting the last ${counted(limits.deletedKeys)} of ${counted(limits.transactionDeletedKeys)} keys`,
+    "txn",
+    write,
+  );
+  fill(driver, key("kc"), 1, null);
+  measure("and one deleted key", "too-large", write);
+});
+
+inNewStore((driver) => {
+  fill(driver, `${instances}a`, limits.lookupKeys - 1, null);
+  fill(driver, `${instances}b`, 1, encodeInstance(recordOf({})));
+  measure(`a lookup of the last of ${counted(limits.lookupKeys)} instances`, "answered", () => ask(driver, lookup));
+  fill(driver, `${instances}c`, 1, null);
+  measure("and one deleted key", "too-many-keys", () => ask(driver, lookup));
+});
+
+inNewStore((driver) => {
+  const meta = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`name-${at}`, "x".repeat(50)]));
+  const record = encodeInstance(recordOf({ meta }));
+  const count = Math.floor(limits.lookupReadBytes / (record.length + instances.length + 8)) - 1;
+  fill(driver, `${instances}a`, count, record);
+  measure(`a lookup in ${counted(count)} instances of ${counted(record.length)} bytes`, "answered", () =>
+    ask(driver, lookup),
+  );
+  fill(driver, `${instances}b`, 2, record);
+  measure("and two more", "too-many-keys", () => ask(driver, lookup));
+});
+
+inNewStore((driver) => {
+  const digest = (): string => (driver.store.isDigestible && driver.store.digest() !== "" ? "a digest" : "none");
+  const bytes = Math.floor(limits.digestBytes / limits.digestRows);
+  fill(driver, key("ka"), limits.digestRows, new Uint8Array(bytes - key("ka0000000").length));
+  measure(`a digest of ${counted(limits.digestRows)} keys of ${bytes} bytes`, "a digest", digest);
+  fill(driver, key("kb"), 1, new Uint8Array(1));
+  measure("and one more", "none", digest);
+});
+
+inNewStore((driver) => {
+  const snapshot = driver.store.openSnapshot();
+  const keyed = { fingerprint: "f", deadline: driver.now + limits.idempotencyLifeMs };
+  let writes = 0;
+  for (; snapshot.page(null).type === "page"; writes += limits.batchCommands) {
+    if (writes > limits.snapshotChangeBytes / 16) throw new Error("the snapshot has no limit");
+    driver.apply(...Array.from({ length: limits.batchCommands }, () => driver.command(put("k", "v"), keyed)));
+  }
+  rows.push([`a snapshot after ${counted(writes)} writes with idempotency keys`, "starts over", ""]);
+});
+
+printTable(rows);
