@@ -68,7 +68,11 @@ async function take(
   const answered =
     load === "pipeline"
       ? await pipeline(gateways[wrkRun.turn % gateways.length] ?? "", wrkRun.seconds)
-      : await runWrk(resources, { gateways, requests: requestsOf(load, language), ...wrkRun });
+      : await runWrk(resources, { gateways, requests: requestsOf(load, language), ...wrkRun }).catch(
+          (cause: unknown) => {
+            throw new Error(`${system.name} failed under the load ${load}`, { cause });
+          },
+        );
   const { cpuMs, byRole } = since(before, used(system));
   const operations = answered.requests * operationsPerRequest(load);
   const each = (ms: number): number => (ms * 1e3) / operations;
