@@ -43,6 +43,7 @@ export class ServiceCache {
 
   set(service: ServiceName, whole: ServiceSnapshot): void {
     // Large instances count once for each KiB.
-    entries.set(this.#prefix + service, whole, 1 + Math.max(whole.found.length, Math.floor(whole.bytes / 1024)));
+    const weight = 1 + Math.max(whole.found.length, Math.floor(whole.bytes / 1024));
+    entries.set(this.#prefix + service, whole, Math.min(weight, limits.cachedInstances));
   }
 }

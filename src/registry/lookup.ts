@@ -156,12 +156,13 @@ function summaryOf(reader: Reader, prefix: ByteString): Pick<ServiceSummary, "sp
   const tags = new Set<string>();
   const spellings: string[] = [];
   let left: number = limits.instancesPerLookup;
+  const lastByte = reader.bytes + limits.lookupReadBytes / 2;
   for (const { value } of reader.each(prefix)) {
     const record = decodeInstance(value);
     for (const tag of record?.tags ?? []) tags.add(tag);
     if (record?.spelling !== undefined) spellings.push(record.spelling);
     left -= 1;
-    if (left === 0 || tags.size >= limits.instancesPerLookup) break;
+    if (left === 0 || reader.bytes > lastByte || tags.size >= limits.instancesPerLookup) break;
   }
   const [spelling] = spellings;
   return { tags: [...tags].toSorted(), ...(spelling === undefined ? {} : { spelling }) };

@@ -146,9 +146,10 @@ function stateOf(
 
 /** S8: each check gets its first state, unless the stored registration has the same check. */
 function resetsOf(registration: Registration): readonly Fallback[] {
-  const { place, record, stated = [] } = registration;
+  const { place, record, indexed, stated = [] } = registration;
+  // A registration of Consul's API is refused unless `earlier` is still stored.
   return record.checks
-    .filter(({ check }) => !stated.includes(check))
+    .filter((check) => (indexed ? losesResult(registration, check) : !stated.includes(check.check)))
     .map((check) => ({
       unless: hasSameCheck(place, record, check),
       part: firstState(registration, check, leavesOutStates(registration)),

@@ -75,6 +75,8 @@ export async function setCheck(
     const [result] = await changeAll(context, [change], own);
     assert(result !== undefined, "one change has one result");
     if (result.type === "done") return result;
+    // If the whole instance is gone, this read reports it.
+    if (result.problem.code === "check-not-found") await findCheck(context, address, kinds, false).catch(unlessGone);
     // A near replica was behind, or the registration has changed in the meantime.
     if (attempt === lastAttempt || !outdatedCodes.includes(result.problem.code)) throw result.problem;
   }
@@ -82,6 +84,10 @@ export async function setCheck(
 
 const replaced = (check: CheckName): Problem =>
   new Problem("check-not-found", `the check ${check} was removed or replaced before this result was applied`);
+
+function unlessGone(error: unknown): void {
+  if (!(error instanceof Problem) || error.code === "instance-not-found") throw error;
+}
 
 const goneCodes: readonly string[] = ["instance-not-found", "check-not-found", "check-not-settable"];
 const outdatedCodes: readonly string[] = ["key-not-found", "instance-not-found"];

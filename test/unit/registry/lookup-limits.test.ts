@@ -43,6 +43,13 @@ it("[L11] a lookup reads only so many bytes", () => {
   expect([lookUp(driver, "many").type, lookUp(driver, "web").type]).toEqual(["refused", "instances"]);
 });
 
+it("[S10] a service beyond the limits does not stop the listing of checks", () => {
+  const { store } = filled();
+  onTestFinished(lower({ lookupReadBytes: 2000, lookupKeys: 5 }));
+  const query = { type: "checks", status: null, region: null, activeOnly: false, limit: 100, after: null } as const;
+  expect(answer(store, query, instant(0))).toMatchObject({ checks: { length: 21 } });
+});
+
 it("pages of services and checks end early, and together miss nothing", () => {
   const { store } = filled();
   onTestFinished(lower({ lookupPageBytes: 1 }));

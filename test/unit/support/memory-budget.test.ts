@@ -103,7 +103,7 @@ it("without memory, a region that hangs gets no more calls, and the others do", 
 
 it("the caches of services share one limit, and no entries", () => {
   const web = "web" as ServiceName;
-  const large = { found: { length: limits.instancesPerService } } as ServiceSnapshot;
+  const large = { bytes: 0, found: { length: limits.instancesPerService } } as ServiceSnapshot;
   const [one, two] = [new ServiceCache(), new ServiceCache()];
   one.set(web, large);
   expect([one.get(web), two.get(web)]).toEqual([large, null]);
