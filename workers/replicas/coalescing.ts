@@ -158,6 +158,7 @@ async function answerTo(
   timeoutMs: number,
 ): Promise<Answer> {
   for (;;) {
+    // Not `new Promise`: with it the runtime may resume requests in the context of the sender under load.
     const { promise, resolve } = Promise.withResolvers<void>();
     mine.wake = resolve;
     let cancel = (): void => undefined;

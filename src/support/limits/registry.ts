@@ -100,8 +100,8 @@ export const registryLimits = {
   lookupBytes: 2 * MiB,
   /** The keys that one lookup passes over, deleted ones included. It reads each up to three times. */
   lookupKeys: 1_000_000,
-  /** The stored bytes that one lookup reads. Its decoded records must fit in the isolate's memory. */
-  lookupReadBytes: 32 * MiB,
+  /** The stored bytes that one lookup reads. Its decoded records and the cached ones must fit in memory. */
+  lookupReadBytes: 24 * MiB,
   /** A page of services, nodes or checks ends after it has read this much, so that other requests are served in between. */
   lookupPageBytes: 4 * MiB,
   /** The instances of a service that are read: limits the time of a lookup. */
