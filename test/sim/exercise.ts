@@ -25,7 +25,7 @@ interface Exercised {
 export async function exercise(
   seeds: readonly number[],
   kinds: readonly string[],
-  optionsOf: (seed: number) => Options,
+  optionsOf: (seed: number, missing: ReadonlySet<string>) => Options,
 ): Promise<Exercised> {
   const missing = new Set(kinds);
   const counts: Record<string, number> = {};
@@ -33,7 +33,7 @@ export async function exercise(
   const others = Array.from({ length: mostSeeds }, (_, i) => i + 1).filter((seed) => !seeds.includes(seed));
   for (const [runs, seed] of [...seeds, ...others].entries()) {
     if (runs >= seeds.length && missing.size === 0) break;
-    const result = await runSeed(seed, optionsOf(seed));
+    const result = await runSeed(seed, optionsOf(seed, missing));
     slots += result.slots;
     for (const [kind, count] of Object.entries(result.counts)) {
       counts[kind] = (counts[kind] ?? 0) + count;
@@ -53,7 +53,10 @@ export async function runSeed(seed: number, options: Options = {}): Promise<RunR
       .map((flag) => `--${flag} `);
     if (options.clocks !== undefined) flags.push(`--clocks ${options.clocks} `);
     const leaders = options.placement === true ? ", with restless leaders" : "";
-    const again = `npm run sim -- ${flags.join("")}--seed ${seed} --trace`;
+    const again =
+      options.swarm === undefined
+        ? `npm run sim -- ${flags.join("")}--seed ${seed} --trace`
+        : "with the test's own faults";
     throw new Error(`seed ${seed}${leaders} (${again}): ${String(error)}`, { cause: error });
   }
 }

@@ -4,6 +4,8 @@
  */
 import { describe, expect, it } from "vitest";
 import { exercise, runSeed } from "./exercise.ts";
+import { farRegions } from "./swarm.ts";
+import type { ClockMode, Swarm } from "./swarm.ts";
 
 /** What must have happened at least once in all runs together. */
 const happened = [
@@ -95,12 +97,30 @@ const happenedInRegistry = [
   "registry-end-checked",
 ];
 
+/** Events that few seeds produce, with the fault and the clocks that cause them. */
+const rare: readonly (readonly [kinds: RegExp, fault: string, clocks: ClockMode])[] = [
+  [/^acceptor-(emptied|restored|copied)$/, "acceptor-amnesia", "true"],
+  [/^replica-(wiped|restored|copied)$/, "replica-amnesia", "true"],
+  [/^clock-(freeze|set|drift)$/, "wild-clock", "wild"],
+  [/^clock-set-back$/, "wild-clock", "set-back"],
+];
+
+/** A run that injects only the fault behind a missing event. Random runs would need minutes to produce it. */
+function aimedAt(missing: ReadonlySet<string>): { swarm?: Swarm } {
+  const cause = rare.find(([kinds]) => [...missing].some((kind) => kinds.test(kind)));
+  if (cause === undefined) return {};
+  const [, fault, clocks] = cause;
+  return { swarm: { ...farRegions, faults: new Set([fault]), clocks } };
+}
+
 describe("simulated clusters", () => {
   it("[C2] [L2] [R1] [R3] [R4] [U1] [X1] [X3] [E2] [F5] [V1] [V2] [V3] [K1] [N1] [N2] [N3] [N4] hold through everything that goes wrong, wild clocks included [T3], and all heals", async () => {
-    // Acceptors lose their rows only where the clocks are right. Those runs are as many as all others together.
-    const { missing, slots } = await exercise([6, 25, 44, 13, 12], happened, (seed) =>
-      seed % 2 === 0 ? { clocks: "true" } : {},
-    );
+    const seeds = [6, 25, 44, 13];
+    const { missing, slots } = await exercise(seeds, happened, (seed, lacking) => {
+      if (!seeds.includes(seed)) return aimedAt(lacking);
+      // Acceptors lose their rows only where the clocks are right.
+      return seed % 2 === 0 ? { clocks: "true" } : {};
+    });
     expect(missing).toEqual([]);
     expect(slots).toBeGreaterThan(2_000);
   });
