@@ -114,7 +114,13 @@ const log = (line: string): void => {
   const [, which] = /replica begins: \S+\/(\S+ \d+)$/.exec(line) ?? [];
   if (which !== undefined) begun.push(which);
 };
-const synod = await startSingle({ dataDir: join(directory, "data"), port: 0, entry: telling(), log });
+const synod = await startSingle({
+  dataDir: join(directory, "data"),
+  port: 0,
+  entry: telling(),
+  environment: { SYNOD_HIBERNATE: "true" },
+  log,
+});
 const rows: (readonly [string, string])[] = [];
 try {
   await fetch(`${synod.url}/kv/watched`, { method: "PUT", body: "0" });

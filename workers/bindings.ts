@@ -21,6 +21,8 @@ export interface Bindings extends Variables {
    * wait for a promise that another one settles, and each request calls its replica separately.
    */
   readonly SYNOD_GATHER?: string;
+  /** "false" on local servers: the WebSockets of watches keep their replica awake (`objects/awake-socket.ts`). */
+  readonly SYNOD_HIBERNATE?: string;
   /** The bearer token that every request must have. */
   readonly SYNOD_TOKEN?: string;
   /** Authenticates the processes of a self-hosted cluster to each other. */

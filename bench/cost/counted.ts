@@ -83,5 +83,5 @@ export class Counted {
 
 export async function startCounted(dataDir: string, quietMs: number = defaultQuietMs): Promise<Counted> {
   const entry = join(import.meta.dirname, "worker", "entry.ts");
-  return new Counted(await startSingle({ dataDir, port: 0, entry }), quietMs);
+  return new Counted(await startSingle({ dataDir, port: 0, entry, environment: { SYNOD_HIBERNATE: "true" } }), quietMs);
 }

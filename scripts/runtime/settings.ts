@@ -21,6 +21,7 @@ const passedOn = [
   "SYNOD_HOSTS",
   "SYNOD_ORIGINS",
   "SYNOD_SUBREQUESTS",
+  "SYNOD_HIBERNATE",
 ] as const;
 
 /** The name of the datacenter for clients of Consul and DNS. The cluster's own name is random. */
@@ -35,6 +36,7 @@ export function settingsBindings({ checkPrivate, environment = {} }: Settings): 
   const bindings = {
     SYNOD_DATACENTER: datacenter,
     SYNOD_CHECK_ADDRESSES: "true",
+    SYNOD_HIBERNATE: "false",
     ...(checkPrivate === true ? { SYNOD_CHECK_PRIVATE: "true" } : {}),
     ...Object.fromEntries(given),
   };

@@ -49,7 +49,7 @@ export class Replica extends DurableObject<Bindings> {
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
     const memory = isolateBudget.share(ctx.id.toString(), Date.now());
-    this.#sockets = new WatchSockets(ctx, memory);
+    this.#sockets = new WatchSockets(ctx, memory, env.SYNOD_HIBERNATE === "false" ? this : null);
     this.#executor = new ReplicaExecutor(this.#platform(memory));
     this.#nextCheckAt = Date.now() + limits.watchAlarmMs;
   }

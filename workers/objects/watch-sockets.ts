@@ -14,6 +14,8 @@ import { encodePlace, isBefore, eventJson, wholeRevisions } from "../../src/wire
 import { decodeWatchMessage } from "../../src/wire/watch-message.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
 import { closeReason } from "../http/close-reason.ts";
+import { acceptAwake } from "./awake-socket.ts";
+import type { SocketHandlers } from "./awake-socket.ts";
 import {
   acknowledged,
   hasRoom,
@@ -34,7 +36,7 @@ const closing = {
   notUnderstood: 1008,
   tooLarge: 1009,
   /** The socket was opened by another version. The client should reconnect. */
-  comeAgain: 1012,
+  reconnect: 1012,
   /** The limit was reached, and another client got the place. */
   givesWay: 1013,
   /** The client did not acknowledge for too long. */
@@ -72,6 +74,7 @@ interface Pass {
 export class WatchSockets {
   readonly #ctx: DurableObjectState;
   readonly #memory: MemoryShare;
+  readonly #awake: SocketHandlers | null;
   readonly #watchers = new Map<WebSocket, Watcher>();
   /** All watches that are not blocked have received every event before this position. Null: unknown. */
   #sentTo: EventPlace | null = null;
@@ -79,7 +82,9 @@ export class WatchSockets {
   /** A watch is blocked because the limit for all sockets is reached. */
   #isLimitReached = false;
 
-  constructor(ctx: DurableObjectState, memory: MemoryShare) {
+  /** @param awake gets the events of new sockets. If it is null, they hibernate and the platform delivers the events. */
+  constructor(ctx: DurableObjectState, memory: MemoryShare, awake: SocketHandlers | null) {
+    this.#awake = awake;
     this.#ctx = ctx;
     this.#memory = memory;
     for (const socket of ctx.getWebSockets()) this.#find(socket);
@@ -108,8 +113,10 @@ export class WatchSockets {
       return [client, false];
     }
     if (this.#watchers.size >= limits.watchSockets) this.#makeRoom(now);
-    this.#ctx.setWebSocketAutoResponse(new WebSocketRequestResponsePair("ping", "pong"));
-    this.#ctx.acceptWebSocket(server);
+    if (this.#awake === null) {
+      this.#ctx.setWebSocketAutoResponse(new WebSocketRequestResponsePair("ping", "pong"));
+      this.#ctx.acceptWebSocket(server);
+    } else acceptAwake(server, this.#awake);
     const watcher = this.#add(server, openWindow(address, query, now));
     this.#save(watcher);
     this.#send(watcher, { type: "ready", revision: store.revision, next: encodePlace(query.from) });
@@ -141,19 +148,26 @@ export class WatchSockets {
     const watcher = this.#find(socket);
     if (watcher === null) return "nothing";
     this.#change(watcher, { ...watcher.window, heardAt: now });
+    if (socket.bufferedAmount > limits.watchUnreadBytes) {
+      return this.#refuse(watcher, closing.tooSlow, `messages are not read; next=${encodePlace(watcher.window.acked)}`);
+    }
+    if (message === "ping") {
+      this.#sendText(watcher, "pong");
+      return "nothing";
+    }
     if (typeof message !== "string") return this.#refuse(watcher, closing.unsupported, "messages are text");
     if (message.length > limits.watchMessageCharacters) {
       const most = `a message has at most ${limits.watchMessageCharacters} characters`;
       return this.#refuse(watcher, closing.tooLarge, most);
     }
-    const said = decodeWatchMessage(message);
-    switch (said.type) {
+    const decoded = decodeWatchMessage(message);
+    switch (decoded.type) {
       case "malformed":
-        return this.#refuse(watcher, closing.notUnderstood, said.reason);
+        return this.#refuse(watcher, closing.notUnderstood, decoded.reason);
       case "progress":
         return "progress";
       case "ack": {
-        const window = acknowledged(watcher.window, said.next);
+        const window = acknowledged(watcher.window, decoded.next);
         if (window === null) return this.#refuse(watcher, closing.notUnderstood, "next was never sent");
         const freed = window.unacked.length < watcher.window.unacked.length;
         this.#change(watcher, window);
@@ -225,7 +239,7 @@ export class WatchSockets {
     if (known !== undefined) return known;
     const window = windowIn(socket.deserializeAttachment());
     if (window !== null) return this.#add(socket, window);
-    close(socket, closing.comeAgain, "this socket was made by another version: come again");
+    close(socket, closing.reconnect, "another version of Synod opened this socket; reconnect");
     return null;
   }
 
@@ -376,8 +390,8 @@ function read({ kind, window }: Watcher, round: Pass): Page | "compacted" {
 
 function pageOf({ events, next }: ReturnType<typeof wholeRevisions>, { query }: Window): Page {
   if (events.length === 0) return { text: null, next };
-  const told = events.map((one) => eventJson(one, query.previous));
-  return { text: JSON.stringify({ type: "events", events: told, next: encodePlace(next) }), next };
+  const shown = events.map((one) => eventJson(one, query.previous));
+  return { text: JSON.stringify({ type: "events", events: shown, next: encodePlace(next) }), next };
 }
 
 function close(socket: WebSocket, code: number, reason: string): void {

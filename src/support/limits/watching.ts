@@ -60,6 +60,10 @@ export const watchLimits = {
   watchAllUnackedBytes: 32 * MiB,
   /** A WebSocket that is blocked for this long, in ms, is closed. */
   watchBehindMs: 30_000,
+  /** A client that sends messages but leaves more than this unread is disconnected. One page of events always fits. */
+  watchUnreadBytes: 8 * MiB,
+  /** Messages of one client that may wait behind its `progress` request. The runtime cannot make the client wait. */
+  watchWaitingMessages: 1_000,
   /** The changes that are read for WebSockets in one pass. The next pass follows after other events. */
   watchChangesPerRound: 50_000,
   /** How many revisions the stored position of a WebSocket may be behind. They are read again after a hibernation. */

@@ -8,6 +8,7 @@ describe("the settings of a local Synod", () => {
     expect(settingsBindings({ checkPrivate: false, environment: { PATH: "/bin", SYNOD_TOKEN: "no" } })).toEqual({
       SYNOD_DATACENTER: "local",
       SYNOD_CHECK_ADDRESSES: "true",
+      SYNOD_HIBERNATE: "false",
     });
   });
 
@@ -20,6 +21,7 @@ describe("the settings of a local Synod", () => {
     expect(settingsBindings({ checkPrivate: true, environment })).toEqual({
       SYNOD_DATACENTER: "local",
       SYNOD_CHECK_ADDRESSES: "true",
+      SYNOD_HIBERNATE: "false",
       SYNOD_CHECK_PRIVATE: "true",
       SYNOD_MASS_EXPIRY_PERCENT: "50",
       SYNOD_MASS_EXPIRY_HOLD_TTLS: "2",
