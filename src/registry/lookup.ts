@@ -129,12 +129,12 @@ export function findServices(
   const range = keys.servicesRange(prefix);
   const reader = new Reader(reads);
   const found: ServiceSummary[] = [];
-  const said = basisOf(reader, [range]);
+  const basis = basisOf(reader, [range]);
   // A range has no entry at its first key, so the search can begin after it.
   let after = afterName === null || endOf(afterName) < range.key ? range.key : endOf(afterName);
   for (;;) {
     const next = reader.next(serviceSpace, after);
-    if (next === null || !covers(range, next.key)) return { services: found, more: false, ...said };
+    if (next === null || !covers(range, next.key)) return { services: found, more: false, ...basis };
     const name = keys.serviceKeyOf(next.key)?.place.service;
     // Skips a key of another form alone.
     after = name === undefined ? next.key : endOf(name);
@@ -144,7 +144,7 @@ export function findServices(
     // The state of a check may outlive its instance, until its own ttl ends.
     if (instances === 0) continue;
     if (found.length === limit || (found.length > 0 && reader.hasReadEnough))
-      return { services: found, more: true, ...said };
+      return { services: found, more: true, ...basis };
     found.push({ name, instances, ...summaryOf(reader, own) });
   }
 }
@@ -170,13 +170,13 @@ function summaryOf(reader: Reader, prefix: ByteString): Pick<ServiceSummary, "sp
 
 export function findNodes(reads: RegistryReads, limit: number, after: NodeName | null): NodesFound {
   const reader = new Reader(reads);
-  const said = basisOf(reader, [keys.allNodes]);
+  const basis = basisOf(reader, [keys.allNodes]);
   const nodes: NodeView[] = [];
   for (const view of nodesAfter(reader, after)) {
-    if (nodes.length === limit || (nodes.length > 0 && reader.hasReadEnough)) return { nodes, more: true, ...said };
+    if (nodes.length === limit || (nodes.length > 0 && reader.hasReadEnough)) return { nodes, more: true, ...basis };
     nodes.push(view);
   }
-  return { nodes, more: false, ...said };
+  return { nodes, more: false, ...basis };
 }
 
 /** In the order of their keys. `agentNode` is among them even if it is not registered. */
@@ -297,41 +297,35 @@ export interface ChecksWanted {
 /** Checks of nodes, then of instances. The last instance of a page may exceed the limit with its checks. */
 export function findChecks(reads: RegistryReads, wanted: ChecksWanted): ChecksFound {
   const reader = new Reader(reads);
-  const said = basisOf(reader, [keys.allServices, keys.allNodeChecks, keys.allNodeStates]);
+  const basis = basisOf(reader, [keys.allServices, keys.allNodeChecks, keys.allNodeStates]);
   const checks: LocatedCheck[] = [];
-  for (const { key, places, isLast } of eachPlace(reader, wanted.after)) {
+  for (const { key, places } of eachPlace(reader, wanted)) {
     checks.push(...places.filter((place) => isWanted(place, wanted)));
-    if (checks.length >= wanted.limit || (isLast && reader.hasReadEnough)) return { checks, next: key, ...said };
+    if (checks.length >= wanted.limit || reader.hasReadEnough) return { checks, next: key, ...basis };
   }
-  return { checks, next: null, ...said };
+  return { checks, next: null, ...basis };
 }
 
-/** `isLast`: the next place needs another read. A page that ended earlier would waste what was read. */
+/** Reads one instance at a time, so that a page can end within a service. */
 function* eachPlace(
   reader: Reader,
-  after: ByteString | null,
-): Generator<{ readonly key: ByteString; readonly places: readonly LocatedCheck[]; readonly isLast: boolean }, void> {
+  { after, activeOnly }: ChecksWanted,
+): Generator<{ readonly key: ByteString; readonly places: readonly LocatedCheck[] }, void> {
   if (after === null || after < keys.allServices.key) {
     for (const { key } of reader.each(keys.allNodeChecks.key, after)) {
       const named = keys.nodeCheckOf(key);
       if (named === null) continue;
       const { view, checks } = reader.node(named.node);
       const own = checks.filter(({ definition }) => definition.check === named.check);
-      yield { key, places: own.map((one) => ofNode(view?.name ?? named.node, one)), isLast: true };
+      yield { key, places: own.map((one) => ofNode(view?.name ?? named.node, one)) };
     }
   }
   const start =
     after === null || after < keys.allServices.key ? null : (keys.serviceKeyOf(after)?.place.service ?? null);
   for (const service of eachService(reader, start)) {
-    const instances = reader.instances(service);
-    for (const instance of instances) {
-      const key = keys.instanceKey(instance);
-      if (after !== null && key <= after) continue;
-      yield {
-        key,
-        places: instance.states.map((one) => ofInstance(instance, one)),
-        isLast: instance === instances.at(-1),
-      };
+    for (const entry of reader.each(keys.instancesPrefix(service), service === start ? after : null)) {
+      const instance = reader.instanceIn(entry, ({ checks }) => !activeOnly || checks.some(needsChecker));
+      yield { key: entry.key, places: instance?.states.map((one) => ofInstance(instance, one)) ?? [] };
     }
   }
 }

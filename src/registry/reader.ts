@@ -111,9 +111,12 @@ export class Reader {
     return revision(Math.max(1, ...ranges.map((range) => this.#reads.lastChange(range))));
   }
 
-  /** The instances of a service in the order of their names, at most `limits.instancesPerService`. */
-  instances(service: ServiceName): readonly InstanceView[] {
-    return this.views(service, this.found(service));
+  /** The instance of one entry. Null if the entry has another form, or if `isWanted` rejects its record. */
+  instanceIn(entry: Entry, isWanted: (record: InstanceRecord) => boolean): InstanceView | null {
+    const stored = decodeStored(entry.value);
+    if (stored === null || !isWanted(stored.record)) return null;
+    const place = keys.serviceKeyOf(entry.key)?.place;
+    return place === undefined ? null : this.#view({ place, ...stored, entry, ...this.#states(place) });
   }
 
   /** Adds the health that results from the checks, the nodes and the targets of aliases. */
@@ -122,6 +125,7 @@ export class Reader {
     return found.map((one) => this.#view(one));
   }
 
+  /** The instances of a service in the order of their names, at most `limits.instancesPerService`. */
   found(service: ServiceName): readonly StoredInstance[] {
     const states = new Map<string, Map<string, InstanceState>>();
     const suspects = new Set<string>();
@@ -221,8 +225,8 @@ export class Reader {
       return storesExpiry && one.kind === "ttl" ? { ...view, createRevision: entry.createRevision } : view;
     });
     const held = maintenance(place.instance);
-    const said = states.get(held.check);
-    return said === undefined ? views : [...views, viewOf(held, said, entry, this.#target)];
+    const reason = states.get(held.check);
+    return reason === undefined ? views : [...views, viewOf(held, reason, entry, this.#target)];
   }
 
   /** A node with its checks. `agentNode` exists without being registered. */

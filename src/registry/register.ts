@@ -41,7 +41,7 @@ function lifeMs({ ttlMs, checks }: Pick<InstanceRecord, "ttlMs" | "checks">): nu
 }
 
 /**
- * Only leases that can end have a herd: instances that never expire would weaken the guard against mass expiry (H1).
+ * Only leases that can end have a group: instances that never expire would weaken the guard against mass expiry (H1).
  */
 function leaseOf(place: InstancePlace, record: InstanceRecord): NonNullable<Put["lease"]> {
   const ttlMs = lifeMs(record);
@@ -443,6 +443,19 @@ export function setNodeState(node: NodeName, definition: CheckDefinition, state:
   const put = { type: "put", key, value: encodeState(state), condition: always, keepIfEqual: true } as const;
   if (state.status === "critical") return put;
   return { ...put, lease: { id: keys.nodeCheckLease(node, definition.check), ttlMs: definition.ttlMs } };
+}
+
+/** As `setNodeState`, for a ttl check. Refused with `key-not-found` if the check was removed or replaced after that revision (S8). */
+export function setNodeStateIfUnchanged(
+  node: NodeName,
+  definition: CheckDefinition,
+  state: CheckState,
+  revision: number,
+): Operation {
+  const key = keys.nodeCheckKey(node, definition.check);
+  const isUnchanged = { range: one(key), result: "less", operand: { type: "mod", number: revision + 1 } } as const;
+  const put = setNodeState(node, definition, state);
+  return together([put, refuseUnless([...exists(key), isUnchanged])], [], { required: [put], optional: [] });
 }
 
 export const removeNodeCheck = (node: NodeName, check: CheckName): Operation => ({

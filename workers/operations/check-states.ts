@@ -1,13 +1,20 @@
 /** Sets the states of checks that clients report, for all APIs. A result counts only for its registration (SPEC S8). */
 import { assert } from "../../src/support/assert.ts";
-import type { CheckName, CheckState, InstancePlace, InstanceView, NodeName } from "../../src/registry/model.ts";
+import type {
+  CheckDefinition,
+  CheckName,
+  CheckState,
+  InstancePlace,
+  InstanceView,
+  NodeName,
+} from "../../src/registry/model.ts";
 import { asRegistered } from "../../src/registry/probes.ts";
 import * as operations from "../../src/registry/register.ts";
 import type { RequestContext } from "../context.ts";
 import { stepIdentity } from "../http/identity.ts";
 import { Problem, withOutcome } from "../http/problems.ts";
 import { wasApplied } from "../replicas/earlier-attempts.ts";
-import { anybody, changeAll, changeOne, plainly } from "./changes.ts";
+import { anybody, changeAll, plainly } from "./changes.ts";
 import type { Author, Change, Result } from "./changes.ts";
 import { find, instanceWith, missing } from "./registry.ts";
 
@@ -51,35 +58,40 @@ export async function setCheck(
     throw error;
   };
   for (let attempt = isOrdered ? lastAttempt : 0; ; attempt += 1) {
-    const { instance, definition } = await findCheck(context, address, kinds, attempt === 0).catch(refuse);
+    const { instance, definition, index } = await findCheck(context, address, kinds, attempt === 0).catch(refuse);
     const { kind } = asRegistered(definition);
     if (!kinds.includes(kind)) {
       const detail = `the check ${definition.check} is of kind ${kind}; only ${kinds.join(" and ")} can be set`;
       return refuse(new Problem("check-not-settable", detail));
     }
     const own = { ...author, identify: () => identityOf(attempt) };
-    if (instance === null) {
-      return changeOne(context, plainly(operations.setNodeState(address.node, definition, state)), own);
-    }
-    const operation =
-      attempt === lastAttempt
-        ? operations.setStateOfSameCheck(instance, instance, definition, state)
-        : operations.setState(instance, instance, definition, state, [
-            operations.isRegisteredAs(instance, instance.modRevision),
-          ]);
-    const change: Change = {
-      operation,
-      problem: (outcome) =>
-        outcome.type === "condition-failed" ? replaced(definition.check) : missing(outcome, instance),
-    };
+    const change =
+      instance === null
+        ? plainly(operations.setNodeStateIfUnchanged(address.node, definition, state, index))
+        : changeOf(instance, definition, state, attempt);
     const [result] = await changeAll(context, [change], own);
     assert(result !== undefined, "one change has one result");
     if (result.type === "done") return result;
     // If the whole instance is gone, this read reports it.
     if (result.problem.code === "check-not-found") await findCheck(context, address, kinds, false).catch(unlessGone);
     // A near replica was behind, or the registration has changed in the meantime.
-    if (attempt === lastAttempt || !outdatedCodes.includes(result.problem.code)) throw result.problem;
+    if (!outdatedCodes.includes(result.problem.code)) throw result.problem;
+    if (attempt === lastAttempt) throw instance === null ? replaced(definition.check) : result.problem;
   }
+}
+
+function changeOf(instance: InstanceView, definition: CheckDefinition, state: CheckState, attempt: number): Change {
+  const operation =
+    attempt === lastAttempt
+      ? operations.setStateOfSameCheck(instance, instance, definition, state)
+      : operations.setState(instance, instance, definition, state, [
+          operations.isRegisteredAs(instance, instance.modRevision),
+        ]);
+  return {
+    operation,
+    problem: (outcome) =>
+      outcome.type === "condition-failed" ? replaced(definition.check) : missing(outcome, instance),
+  };
 }
 
 const replaced = (check: CheckName): Problem =>
@@ -95,14 +107,15 @@ const outdatedCodes: readonly string[] = ["key-not-found", "instance-not-found"]
 /**
  * @param kinds expected kinds. A near replica that knows the check as another kind may be behind, so it is not trusted.
  * @param near whether to ask the nearest replica first.
+ * @returns with `index`, a revision at which the check had this definition.
  */
 async function findCheck(
   context: RequestContext,
   { node, check, of }: CheckAddress,
   kinds: readonly Kind[],
   near: boolean,
-): Promise<{ readonly instance: InstanceView | null; readonly definition: InstanceView["checks"][number] }> {
-  const isExpected = (one: InstanceView["checks"][number] | undefined): boolean =>
+): Promise<{ readonly instance: InstanceView | null; readonly definition: CheckDefinition; readonly index: number }> {
+  const isExpected = (one: CheckDefinition | undefined): boolean =>
     near && one !== undefined && kinds.includes(asRegistered(one).kind);
   if (of !== undefined) {
     const isMeant = (one: InstanceView): boolean => one.service === of.service;
@@ -112,12 +125,13 @@ async function findCheck(
       throw new Problem("instance-not-found", `the service ${of.service} has no instance ${of.instance}`);
     }
     const definition = own(found);
-    if (definition !== undefined) return { instance: found, definition };
+    if (definition !== undefined) return { instance: found, definition, index: found.modRevision };
   } else {
     const { result } = await find(context, { type: "check", node, check }, (found) =>
       isExpected(found.check?.view.definition),
     );
-    if (result.check !== null) return { instance: result.instance, definition: result.check.view.definition };
+    if (result.check !== null)
+      return { instance: result.instance, definition: result.check.view.definition, index: result.index };
   }
   throw new Problem("check-not-found", `the check ${check} does not exist`);
 }

@@ -102,6 +102,8 @@ export const registryLimits = {
   lookupKeys: 1_000_000,
   /** The stored bytes that one lookup reads. Its decoded records and the cached ones must fit in memory. */
   lookupReadBytes: 24 * MiB,
+  /** All pages behind one answer of Consul's API, as JSON. The gateway holds them and the answer in memory. */
+  consulListingBytes: 32 * MiB,
   /** A page of services, nodes or checks ends after it has read this much, so that other requests are served in between. */
   lookupPageBytes: 4 * MiB,
   /** The instances of a service that are read: limits the time of a lookup. */

@@ -6,6 +6,9 @@ import { agentRecord } from "../../../src/registry/records.ts";
 import { deregister, putNode, register } from "../../../src/registry/register.ts";
 import { answer } from "../../../src/replica/query.ts";
 import { instant } from "../../../src/support/brand.ts";
+import { LookupReads } from "../../../workers/compat/consul/lookup-reads.ts";
+import { checksOf } from "../../../workers/compat/consul/lookups.ts";
+import { OneStore } from "../workers/one-store.ts";
 import { lower } from "../../sim/small-pages.ts";
 import { Driver } from "../store/driver.ts";
 import { checks, placeOf, recordOf } from "./examples.ts";
@@ -50,7 +53,7 @@ it("[S10] a service beyond the limits does not stop the listing of checks", () =
   expect(answer(store, query, instant(0))).toMatchObject({ checks: { length: 21 } });
 });
 
-it("pages of services and checks end early, and together miss nothing", () => {
+it("[L11] pages of services and checks end early, and together miss nothing", () => {
   const { store } = filled();
   onTestFinished(lower({ lookupPageBytes: 1 }));
   expect(findServices(store, 10, null)).toMatchObject({ services: [{ name: "many" }], more: true });
@@ -59,10 +62,10 @@ it("pages of services and checks end early, and together miss nothing", () => {
     more: false,
   });
   const wanted = { status: null, region: null, activeOnly: false, limit: 100 };
-  const first = findChecks(store, { ...wanted, after: null });
-  const second = findChecks(store, { ...wanted, after: first.next });
-  expect([first.checks.length, second.checks.length]).toEqual([20, 1]);
-  expect(findChecks(store, { ...wanted, after: second.next })).toMatchObject({ checks: [], next: null });
+  const pages = [findChecks(store, { ...wanted, after: null })];
+  for (const { next } of pages) if (next !== null) pages.push(findChecks(store, { ...wanted, after: next }));
+  const names = [...many.map(({ instance }) => instance).toSorted(), "web-1", ""];
+  expect(pages.map((page) => page.checks.map(({ instance }) => instance).join())).toEqual(names);
 });
 
 it.each([
@@ -79,4 +82,15 @@ it.each([
     ({ more } = page);
   }
   expect(found.join(" ")).toBe(expected);
+});
+
+it("the pages behind one answer of Consul's API are limited together", async () => {
+  const store = new OneStore();
+  for (const place of many)
+    store.do(register({ place, record: recordOf({ checks: [checks[0]] }), initial: {}, indexed: false }));
+  const list = async () => checksOf(new LookupReads(store.context, { type: "linearizable" }), null);
+  onTestFinished(lower({ lookupPageBytes: 1 }));
+  expect(await list()).toHaveLength(20);
+  onTestFinished(lower({ consulListingBytes: 2000 }));
+  await expect(list()).rejects.toThrow("more than 2000 bytes");
 });

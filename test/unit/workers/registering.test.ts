@@ -1,9 +1,11 @@
 /** Registrations and heartbeats while a Checker or a replica has a problem. */
 import { describe, expect, it } from "vitest";
-import { checkIndexKey, checkLease, instanceLease, stateKey } from "../../../src/registry/keys.ts";
-import { findInstance } from "../../../src/registry/lookup.ts";
+import { checkIndexKey, checkLease, instanceLease, nodeCheckLease, stateKey } from "../../../src/registry/keys.ts";
+import { findCheck, findInstance } from "../../../src/registry/lookup.ts";
 import type { CheckDefinition, Registration } from "../../../src/registry/model.ts";
-import { register, setState } from "../../../src/registry/register.ts";
+import { deregister, putNodeCheck, register, removeNodeCheck, setState } from "../../../src/registry/register.ts";
+import type { Operation } from "../../../src/store/command.ts";
+import { together } from "../../../src/store/together.ts";
 import { requestId } from "../../../src/support/brand.ts";
 import { freshIdentity } from "../../../workers/http/identity.ts";
 import { setCheck } from "../../../workers/operations/check-states.ts";
@@ -308,4 +310,45 @@ it("[S2] a heartbeat for an instance that is gone stores nothing", () => {
   const { place, record } = web("web-1", [ttl]);
   store.do(setState(place, record, ttl, { status: "passing", output: "" }));
   expect(store.driver.store.get(stateKey(place, ttl.check))).toBeNull();
+});
+
+describe("a heartbeat that another command overtakes", () => {
+  const { place } = web("web-1", []);
+  const address = { node: place.node, check: ttl.check };
+  const passing = { status: "passing", output: "" } as const;
+  const nodeCheck = (ttlMs: number): Operation =>
+    together(putNodeCheck(place.node, { definition: { ...ttl, ttlMs }, state: { status: "critical", output: "" } }));
+
+  /** Applies one of the operations before each write of the gateway. */
+  function overtaken(store: OneStore, operations: Operation[]): RequestContext {
+    store.before = (request) => {
+      const operation = request.type === "batch" ? operations.shift() : undefined;
+      if (operation !== undefined) store.do(operation);
+      return "answered";
+    };
+    return store.context;
+  }
+
+  it("[S8] is refused if its node's check was removed", async () => {
+    const store = new OneStore();
+    store.do(nodeCheck(60_000));
+    const sent = setCheck(overtaken(store, [removeNodeCheck(place.node, ttl.check)]), address, passing);
+    await expect(sent).rejects.toMatchObject({ code: "check-not-found" });
+  });
+
+  it("[S8] lasts for the new ttl of its node's check", async () => {
+    const store = new OneStore();
+    store.do(nodeCheck(60_000));
+    await setCheck(overtaken(store, [nodeCheck(5_000)]), address, passing);
+    expect(findCheck(store.driver.store, place.node, ttl.check).check?.view.status).toBe("passing");
+    expect(store.driver.store.lease(nodeCheckLease(place.node, ttl.check))?.ttlMs).toBe(5_000);
+  });
+
+  it("reports an instance that was removed before the last attempt", async () => {
+    const store = new OneStore();
+    store.do(register(web("web-1", [ttl])));
+    const changes = [...[81, 82].map((port) => register(web("web-1", [ttl], port))), deregister(place, [])];
+    const sent = setCheck(overtaken(store, changes), { ...address, of: place }, passing);
+    await expect(sent).rejects.toMatchObject({ code: "instance-not-found" });
+  });
 });

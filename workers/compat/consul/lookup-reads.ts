@@ -12,6 +12,7 @@ import type { KeyRange } from "../../../src/store/transaction.ts";
 import { read } from "../../replicas/reads.ts";
 import type { Read } from "../../replicas/reads.ts";
 import type { RequestContext } from "../../context.ts";
+import { ConsulError } from "./errors.ts";
 import type { ReadResult } from "./reading.ts";
 
 type Type = RegistryResult["type"];
@@ -22,17 +23,26 @@ export class LookupReads {
   readonly context: RequestContext;
   readonly #consistency: Consistency;
   readonly #seen: LookupRead[] = [];
+  /** The size of all results after the first, which most answers do not need. */
+  #laterBytes = 0;
 
   constructor(context: RequestContext, consistency: Consistency) {
     this.context = context;
     this.#consistency = consistency;
   }
 
-  /** Later reads are at least as new as the first one. */
+  /** Later reads are at least as new as the first one. @throws {ConsulError} if the results together are too large. */
   async read<Of extends Type>(query: QueryOf<Of>): Promise<Read<Of>["result"]> {
     const [first] = this.#seen;
     const how = first === undefined ? this.#consistency : ({ type: "session", atLeast: first.revision } as const);
     const found = await read(this.context, how, query, query.type);
+    if (first !== undefined) this.#laterBytes += JSON.stringify(found.result).length;
+    if (this.#laterBytes > limits.consulListingBytes) {
+      throw new ConsulError(
+        400,
+        `the answer needs more than ${limits.consulListingBytes} bytes: ask for one service or node`,
+      );
+    }
     this.#seen.push(found as LookupRead);
     return found.result;
   }
