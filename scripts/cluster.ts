@@ -48,12 +48,12 @@ async function main(): Promise<void> {
     controlPort: control === undefined ? undefined : readPort("--control-port", control, 0),
     log,
     restartPolicy: {
-      ended: (region, ended, startsAgainInMs) => tell({ region, ended, startsAgainInMs }),
-      started: ({ region, url, pid }) => tell({ region, url, pid }),
+      ended: (region, ended, startsAgainInMs) => printEvent({ region, ended, startsAgainInMs }),
+      started: ({ region, url, pid }) => printEvent({ region, url, pid }),
     },
   });
-  for (const { region, url, pid } of cluster.regions) tell({ region, url, pid });
-  tell({ ready: true });
+  for (const { region, url, pid } of cluster.regions) printEvent({ region, url, pid });
+  printEvent({ ready: true });
   if (cluster.controlUrl !== undefined) log(`synod: control at ${cluster.controlUrl}`);
   await stopped;
   await cluster.stop();
@@ -70,7 +70,7 @@ function readRoundTrips(file: string | undefined): Readonly<Record<string, unkno
   return parseRoundTrips(text, file);
 }
 
-const tell = (value: unknown): void => print(`${JSON.stringify(value)}\n`);
+const printEvent = (value: unknown): void => print(`${JSON.stringify(value)}\n`);
 
 await main().catch(explain);
 endSoon();

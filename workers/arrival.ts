@@ -63,7 +63,7 @@ export function contextFrom(
 interface Arrival {
   readonly namespace: string;
   readonly home: Config["home"];
-  /** The platform's data about the request's origin. Read lazily, because the runtime creates it anew for each read. */
+  /** The platform's data about the request's origin. Read lazily, because the runtime creates it again for each read. */
   readonly origin: () => unknown;
 }
 

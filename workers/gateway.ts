@@ -21,7 +21,7 @@ export { Replica } from "./objects/replica.ts";
 const answer = answering((request, env, execution) => {
   refuseForeignPages(request, env);
   const { path, namespace } = partsOf(request.url);
-  if (!isBeforeLogin(path, namespace)) authenticate(request.headers, env, () => carriedBy(request, path));
+  if (!isBeforeLogin(path, namespace)) authenticate(request.headers, env, () => tokenOf(request, path));
   return contextOf(request, env, execution);
 });
 
@@ -41,7 +41,7 @@ function respond(request: Request, env: Bindings, execution: ExecutionContext): 
 }
 
 /** The token in the form that Consul or etcd clients send. */
-function carriedBy(request: Request, path: string): string | null {
+function tokenOf(request: Request, path: string): string | null {
   if (isConsulPath(path)) return consulToken(request);
   return isEtcdPath(path) ? etcdToken(request.headers) : null;
 }

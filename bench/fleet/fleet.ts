@@ -7,7 +7,7 @@ import { agentNode, instanceName, serviceName } from "../../src/registry/keys.ts
 import type { InstancePlace, InstanceRecord, ServiceName } from "../../src/registry/model.ts";
 import type { ExpiryGuard } from "../../src/store/command.ts";
 import { regionName } from "../../src/support/brand.ts";
-import { wholeService, carryOutAll, lookUp } from "../../workers/operations/registry.ts";
+import { wholeService, applyTasks, lookUp } from "../../workers/operations/registry.ts";
 import type { Task } from "../../workers/operations/registry.ts";
 import { Cluster } from "../../test/sim/cluster.ts";
 import { faultFree } from "../../test/sim/swarm.ts";
@@ -156,7 +156,7 @@ export class Fleet {
     });
     this.#requests += 1;
     this.cluster.gateway(region).serve(
-      async (context) => carryOutAll(context, tasks),
+      async (context) => applyTasks(context, tasks),
       (received) => {
         if (received?.type !== "answer") {
           this.failed += living.length;
@@ -202,7 +202,7 @@ export class Fleet {
     const { place, record } = member;
     this.cluster.gateway(record.region).serve(
       async (context) =>
-        carryOutAll(context, [{ type: "register", registration: { place, record, initial: {}, indexed: false } }]),
+        applyTasks(context, [{ type: "register", registration: { place, record, initial: {}, indexed: false } }]),
       (received) => {
         if (received?.type !== "answer" || received.answer[0]?.type !== "done") this.failed += 1;
       },

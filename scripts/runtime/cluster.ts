@@ -188,10 +188,10 @@ interface RegionContext {
   readonly log: (line: string) => void;
 }
 
-const restartPolicyOf = (told: ClusterRestartPolicy | undefined): RestartPolicy | undefined =>
-  told && {
-    ended: ({ name }, how, startsAgainInMs) => told.ended(name, how, startsAgainInMs),
-    started: (region) => told.started(describe(region)),
+const restartPolicyOf = (policy: ClusterRestartPolicy | undefined): RestartPolicy | undefined =>
+  policy && {
+    ended: ({ name }, how, startsAgainInMs) => policy.ended(name, how, startsAgainInMs),
+    started: (region) => policy.started(describe(region)),
   };
 
 function createRegion(name: string, port: number, context: RegionContext): Region {

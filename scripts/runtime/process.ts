@@ -69,13 +69,13 @@ export class RuntimeProcess {
         resolve(signal === null ? `ended with exit code ${code}` : `was ended by ${signal}`);
       });
     });
-    const hear = (line: string): void => {
+    const onLine = (line: string): void => {
       this.#printed = `${this.#printed}${line}\n`.slice(-maxPrintedCharacters);
       // Output before the sockets listen is only shown in an error message.
       if (this.#listens) log(line);
     };
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      if (stream !== null) createInterface({ input: stream }).on("line", hear);
+      if (stream !== null) createInterface({ input: stream }).on("line", onLine);
     }
   }
 

@@ -73,14 +73,14 @@ export class Attempt {
   /** Reports the end. Never rejects. @param outcome what the handler returned or threw, as a report. */
   async end(outcome: object): Promise<void> {
     // A handler that returns after the abort may have left its work unfinished.
-    const said = this.controller.signal.aborted ? { released: true } : outcome;
+    const update = this.controller.signal.aborted ? { released: true } : outcome;
     // The next attempt needs the last checkpoint.
-    if (!("done" in said) && this.#news.checkpoint !== undefined) await this.renew();
+    if (!("done" in update) && this.#news.checkpoint !== undefined) await this.renew();
     if (this.#isOver) return;
     this.#isOver = true;
     stopTimer(this.#timer);
     try {
-      await this.#report(this.#refusal === undefined ? said : failure(this.#refusal));
+      await this.#report(this.#refusal === undefined ? update : failure(this.#refusal));
     } catch (error) {
       this.#onError(error);
       // The result is too large, or is not JSON.
@@ -88,8 +88,8 @@ export class Attempt {
     }
   }
 
-  async #report(said: object): Promise<void> {
-    const { status } = await this.#reports.send({ ...this.#name, ...said }, this.#leaseMs);
+  async #report(update: object): Promise<void> {
+    const { status } = await this.#reports.send({ ...this.#name, ...update }, this.#leaseMs);
     if (status === 412) this.#onError(this.#lost());
   }
 

@@ -112,7 +112,7 @@ export class SynodClock {
   }
 
   #resumeWaiting(): void {
-    for (const tell of [...this.#waiting]) tell();
+    for (const notify of [...this.#waiting]) notify();
   }
 
   /** Detects that the machine slept, or that its clock was set. Then the bounds are wider, and a round begins soon. */
@@ -124,10 +124,10 @@ export class SynodClock {
   }
 
   #wake(): void {
-    this.#carryOut(this.#synchroniser.wake(this.#platform.base()));
+    this.#execute(this.#synchroniser.wake(this.#platform.base()));
   }
 
-  #carryOut({ ask, wakeAt, concluded }: Step): void {
+  #execute({ ask, wakeAt, concluded }: Step): void {
     if (!this.#running) return;
     for (const question of ask) void this.#ask(question);
     this.#cancelTimer();
@@ -153,7 +153,7 @@ export class SynodClock {
     // The machine may have slept during the exchange.
     this.#observe();
     const now = base();
-    this.#carryOut(
+    this.#execute(
       asked.type === "answer"
         ? this.#synchroniser.answer(id, asked.answer, now)
         : this.#synchroniser.failure(id, asked, now),

@@ -1,6 +1,6 @@
 /**
  * The registration of one instance of a service. Renewing repeats the whole registration, so an instance that was
- * removed or expired in an outage is registered anew. Judges by its own clock whether others may still see it.
+ * removed or expired in an outage is registered again. Judges by its own clock whether others may still see it.
  */
 import { asyncDispose } from "./dispose.ts";
 import { SynodError } from "./error.ts";
@@ -128,7 +128,7 @@ export class Registration {
     let nextMs = this.#ttlMs / 3;
     try {
       const isNew = await this.#register(signal);
-      if (isNew || this.#wasLost) this.#tell("registered");
+      if (isNew || this.#wasLost) this.#notify("registered");
       this.#wasLost = false;
     } catch (error) {
       // A wrong token may be corrected, so only the owner ends a registration.
@@ -142,10 +142,10 @@ export class Registration {
   #lose(): void {
     if (this.#wasLost || this.#controller.signal.aborted) return;
     this.#wasLost = true;
-    this.#tell("lost");
+    this.#notify("lost");
   }
 
-  #tell(state: RegistrationState): void {
+  #notify(state: RegistrationState): void {
     try {
       this.#onState?.(state);
     } catch (error) {

@@ -2,15 +2,15 @@
 type Listen = (signal: "SIGTERM", listener: () => void) => unknown;
 
 const listeners = new Set<() => void>();
-const tellAll = (): void => listeners.forEach((listener) => listener());
+const notifyAll = (): void => listeners.forEach((listener) => listener());
 
 /** A second SIGTERM has its usual effect. @returns a function that removes the listener. */
 export function onSigterm(listener: () => void): () => void {
   const { process } = globalThis as { readonly process?: { readonly once?: Listen; readonly off?: Listen } };
-  if (listeners.size === 0) process?.once?.("SIGTERM", tellAll);
+  if (listeners.size === 0) process?.once?.("SIGTERM", notifyAll);
   listeners.add(listener);
   return () => {
     listeners.delete(listener);
-    if (listeners.size === 0) process?.off?.("SIGTERM", tellAll);
+    if (listeners.size === 0) process?.off?.("SIGTERM", notifyAll);
   };
 }

@@ -37,7 +37,7 @@ export class Availability {
   }
 
   /** The alarm has fired. @returns whether this class may have set it. */
-  rang(): boolean {
+  alarmFired(): boolean {
     this.#hasRung = true;
     return this.#observed.until > 0 || this.#next() < Infinity;
   }

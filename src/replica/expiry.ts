@@ -57,7 +57,7 @@ export class Expiry {
   }
 
   /** The alarm has fired, so leases may be due. */
-  rang(): void {
+  alarmFired(): void {
     if (this.#state === "quiet") this.#state = "rung";
   }
 

@@ -66,7 +66,7 @@ export class Leadership {
   #nextForward = 1;
   /** The leader that was sent a ping, because it did not answer. */
   #suspect: string | null = null;
-  #patience = 1;
+  #timeoutFactor = 1;
   /** When the leader last answered. */
   #lastContactAt = 0;
   /** The leader that this replica cannot reach. The replicas in `tried` could not relay either. */
@@ -115,8 +115,8 @@ export class Leadership {
     this.#batches.requestArrived(step);
   }
   woke(lateMs: number): void {
-    this.#batches.timerRang(lateMs);
-    this.#forwards.timerRang(lateMs);
+    this.#batches.timerFired(lateMs);
+    this.#forwards.timerFired(lateMs);
   }
   /** True if this leader's batches were unanswered for so long that it must have lost its majority. */
   stalled(now: Instant): boolean {
@@ -182,7 +182,7 @@ export class Leadership {
    * depose the leader. If this is unknown, the acceptors are asked. The leader's next answer names the successor again.
    */
   #mayInherit(step: Step, { applied }: Reached): boolean {
-    if (this.#log.hearsMajority(step.now)) return true;
+    if (this.#log.reachesMajority(step.now)) return true;
     if (step.now - this.#lookedAt < limits.majorityAskedMs) return false;
     this.#lookedAt = step.now;
     this.#log.askWhoIsThere(step, applied);
@@ -261,7 +261,7 @@ export class Leadership {
         { type: "forward", region, batch },
         { kind: "replica", region },
         { type: "forward", commands: commands.map((c) => c.encoded), relay },
-        relay ? limits.callMs : this.#silence(region, this.#patience),
+        relay ? limits.callMs : this.#silence(region, this.#timeoutFactor),
       );
     }
   }
@@ -270,11 +270,11 @@ export class Leadership {
    * The time after which a silent leader is suspected: four times its measured answer time, within limits, and more for
    * a leader that is known to be slow.
    */
-  #silence(region: string, patience: number): number {
+  #silence(region: string, timeoutFactor: number): number {
     // A leader asks a majority before it answers. Before the first forward, its distance is the only estimate.
     const guessed = 2 * (this.#acceptorLatency.measured(region) ?? limits.silenceMaxMs / 16);
     const measured = this.#latency.get(region) ?? guessed;
-    return Math.min(limits.silenceMaxMs, Math.max(limits.silenceMinMs, 4 * measured) * patience);
+    return Math.min(limits.silenceMaxMs, Math.max(limits.silenceMinMs, 4 * measured) * timeoutFactor);
   }
 
   /** How long the leader may leave a slot open that readers wait for, before this replica takes over. */
@@ -335,7 +335,7 @@ export class Leadership {
 
   #arrived(step: Step, region: string, relay: boolean, leader: string | null): void {
     this.#refusals = 0;
-    this.#patience = 1;
+    this.#timeoutFactor = 1;
     this.#lastContactAt = step.now;
     this.#tried.clear();
     if (relay && leader !== null && leader !== region && leader !== this.#place.region) {
@@ -380,7 +380,7 @@ export class Leadership {
     this.#suspect = null;
     if (this.#leader !== region) return;
     if (reply?.type !== "pong") this.#unreachable = region;
-    else if (reply.leading && !reply.stalled) this.#patience = Math.min(8, this.#patience * 2);
+    else if (reply.leading && !reply.stalled) this.#timeoutFactor = Math.min(8, this.#timeoutFactor * 2);
     else
       this.#leader =
         reply.leader !== null && reply.leader !== region && reply.leader !== this.#place.region ? reply.leader : null;

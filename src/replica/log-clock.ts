@@ -40,7 +40,7 @@ export class LogClock {
   /** Every event needs these values, and only answers of acceptors change them. */
   #known: Reached | null = null;
   /** The time that a leader reported, minus this machine's steady time, and when it was received. */
-  #told: { readonly lead: number; readonly lastContactAt: Instant } | null = null;
+  #reported: { readonly lead: number; readonly lastContactAt: Instant } | null = null;
 
   constructor(majority: () => number) {
     this.#majority = majority;
@@ -73,13 +73,13 @@ export class LogClock {
   }
 
   /** A leader has reported the log's time. */
-  told(clock: number, now: Instant): void {
-    this.#told = { lead: clock - now, lastContactAt: now };
+  record(clock: number, now: Instant): void {
+    this.#reported = { lead: clock - now, lastContactAt: now };
   }
 
   /** The log's time is known to be past this stamp. */
   isPast(stamp: number, now: Instant): void {
-    if (this.#told === null || now + this.#told.lead < stamp) this.told(stamp, now);
+    if (this.#reported === null || now + this.#reported.lead < stamp) this.record(stamp, now);
   }
 
   /** Clears the readings before a new phase 1, because this machine's clock may be different after it. */
@@ -128,9 +128,10 @@ export class LogClock {
 
   /** The log's time, or null if neither the acceptors nor a leader have reported it. */
   read(now: Instant): number | null {
-    const told = this.#told;
+    const reported = this.#reported;
     const bounds = this.#bounds(now);
-    if (told !== null && (bounds === null || told.lastContactAt > this.#measuredAt)) return Math.floor(now + told.lead);
+    if (reported !== null && (bounds === null || reported.lastContactAt > this.#measuredAt))
+      return Math.floor(now + reported.lead);
     return bounds === null ? null : this.stamp(now);
   }
 

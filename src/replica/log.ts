@@ -251,7 +251,7 @@ export class Log {
   }
 
   /** True if a majority of acceptors has answered recently. A region without connection to them cannot lead. */
-  hearsMajority(now: Instant): boolean {
+  reachesMajority(now: Instant): boolean {
     return this.#group.clock.hasMajoritySince(now - limits.majorityContactMs);
   }
 

@@ -95,7 +95,7 @@ export class Readers {
   }
 
   woke(lateMs: number): void {
-    this.#pacing.timerRang(lateMs);
+    this.#pacing.timerFired(lateMs);
   }
 
   /** Starts a barrier for all waiting readers, if one may start. */

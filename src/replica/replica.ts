@@ -112,8 +112,8 @@ export class Replica {
 
   /** The log's time, or null if neither the acceptors' clocks nor a leader have reported it. */
   get logNow(): number | null {
-    const told = this.#group.clock.read(this.#time.now);
-    return told === null ? null : Math.max(told, this.#store.logTime);
+    const estimate = this.#group.clock.read(this.#time.now);
+    return estimate === null ? null : Math.max(estimate, this.#store.logTime);
   }
 
   #take(step: Step, event: Event): void {
@@ -126,12 +126,13 @@ export class Replica {
         return this.#acceptorAnswered(step, event);
       case "replica-answer":
         // Replicas that forward commands learn the log's time from the leader.
-        if (event.clock !== undefined && event.reply?.type === "results") this.#group.clock.told(event.clock, step.now);
+        if (event.clock !== undefined && event.reply?.type === "results")
+          this.#group.clock.record(event.clock, step.now);
         return this.#replicaAnswered(step, event.call, event.reply);
       case "wake":
         return this.#woke(event.lateMs ?? 0);
       case "alarm":
-        return this.#upkeep.rang(step, this.#leadership.leading);
+        return this.#upkeep.alarmFired(step, this.#leadership.leading);
       default:
         return assertNever(event, "event");
     }

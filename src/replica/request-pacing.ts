@@ -52,7 +52,7 @@ export class RequestPacing {
     this.#pace.callAnswered(now, tookMs, this.#counted);
   }
 
-  timerRang(lateMs: number): void {
-    this.#pace.timerRang(lateMs);
+  timerFired(lateMs: number): void {
+    this.#pace.timerFired(lateMs);
   }
 }

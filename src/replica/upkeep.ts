@@ -50,9 +50,9 @@ export class Upkeep {
     this.#applier = applier;
   }
 
-  rang(step: Step, leading: boolean): void {
-    const isForMissing = this.availability.rang() && this.expiry.isEarly(step, leading, this.#start.store);
-    if (!isForMissing) this.expiry.rang();
+  alarmFired(step: Step, leading: boolean): void {
+    const isForMissing = this.availability.alarmFired() && this.expiry.isEarly(step, leading, this.#start.store);
+    if (!isForMissing) this.expiry.alarmFired();
   }
 
   /** A batch was applied. */

@@ -44,7 +44,7 @@ export class Watches {
   ask(step: Step, handle: number, request: WatchRequest, ageMs: number | null): boolean {
     const waiting = { handle, request, until: instant(step.now + request.waitMs), from: request.query.from };
     if (this.#store.loading) fail(step, handle, "catching-up", halfLoaded);
-    else if (this.#tell(step, waiting, ageMs)) return false;
+    else if (this.#sendEvents(step, waiting, ageMs)) return false;
     else if (request.waitMs === 0) this.#answerNothing(step, waiting, ageMs);
     else if (this.#waiting.length >= limits.waitingWatches) {
       fail(step, handle, "too-many-watches", `this replica has ${limits.waitingWatches} waiting watches, its limit`);
@@ -66,7 +66,7 @@ export class Watches {
     const left: Waiting[] = [];
     for (const waiting of this.#waiting) {
       if (!quiet && concerns(waiting)) {
-        if (this.#tell(step, waiting, ageMs)) continue;
+        if (this.#sendEvents(step, waiting, ageMs)) continue;
       } else this.#passOver(waiting);
       if (waiting.until <= step.now) this.#answerNothing(step, waiting, ageMs);
       else left.push(waiting);
@@ -90,7 +90,7 @@ export class Watches {
   }
 
   /** @returns false if there are no events yet. */
-  #tell(step: Step, waiting: Waiting, ageMs: number | null): boolean {
+  #sendEvents(step: Step, waiting: Waiting, ageMs: number | null): boolean {
     const { query, maxBytes } = waiting.request;
     const bounds = { events: limits.watchEvents, bytes: maxBytes, changes: changesPerAnswer };
     const result = this.#store.events({ ...query, from: waiting.from }, bounds);

@@ -88,9 +88,9 @@ export class Leases {
   }
 
   /** Grants or renews the lease. @returns true if it was suspect. */
-  renew(id: LeaseId, said: Renewal, { slot, now }: { readonly slot: Slot; readonly now: LogTime }): boolean {
+  renew(id: LeaseId, changes: Renewal, { slot, now }: { readonly slot: Slot; readonly now: LogTime }): boolean {
     const before = this.get(id);
-    const { ttlMs, granted, group } = { ...newLease, ...before, ...said };
+    const { ttlMs, granted, group } = { ...newLease, ...before, ...changes };
     this.#set(id, { id, ttlMs, renewal: slot, renewedAt: now, granted, group, heldUntil: null });
     this.#dueFrom(now + ttlMs);
     if (group !== null) this.#nextMissing.at = Math.min(this.#nextMissing.at, missingFrom({ renewedAt: now, ttlMs }));

@@ -162,7 +162,7 @@ export class Operations {
     const { at, cleared } = write;
     const lease = own?.id ?? tie ?? null;
     if (needs?.renew === true && leases.renew(needs.lease, {}, context)) cleared.add(needs.lease);
-    if (own !== undefined && leases.renew(own.id, saidOf(own), context)) cleared.add(own.id);
+    if (own !== undefined && leases.renew(own.id, renewalOf(own), context)) cleared.add(own.id);
     const isKept = current !== null && this.#isKept(operation, current, lease);
     if (isKept && !(lease !== null && cleared.has(lease))) {
       const { version, createRevision } = current;
@@ -464,7 +464,7 @@ function hasRoom({ resultBytes, changes }: BatchContext, { answered, deleted }: 
 const batchChanges = 2 * limits.deletedKeys;
 
 /** A put sets all properties of a lease except `granted`. Without a group, the lease leaves its group. */
-const saidOf = ({ ttlMs, group }: OwnLease): Renewal => ({ ttlMs, group: group ?? null });
+const renewalOf = ({ ttlMs, group }: OwnLease): Renewal => ({ ttlMs, group: group ?? null });
 
 /** E2: a command with a guard was proposed before the lease was held. It says nothing about the end of the hold. */
 const isOutdated = ({ heldUntil }: Lease, { guard }: Of<"expire">): boolean =>

@@ -22,9 +22,9 @@ export const isLaterAttempt = ({ deadline }: Pick<Command, "deadline">, known: R
   isMomentary(known.outcome) && deadline > known.deadline;
 
 /**
- * True if the log evaluates the command anew. Commands without `again` keep the outcome that version 0.1.0 gives them.
+ * True if the log evaluates the command again. Commands without `again` keep the outcome that version 0.1.0 gives them.
  */
-export const isJudgedAnew = (command: Pick<Command, "again" | "deadline">, known: Remembered): boolean =>
+export const isEvaluatedAgain = (command: Pick<Command, "again" | "deadline">, known: Remembered): boolean =>
   command.again === true && isLaterAttempt(command, known);
 
 /** The first log time at which a lease may end if it is not renewed. */

@@ -40,7 +40,7 @@ import type { StoreTables } from "./tables.ts";
 import type { RemoveRow } from "./changes.ts";
 import type { RangePlace } from "./ranges.ts";
 import { RegistryFormat } from "./registry-format.ts";
-import { isJudgedAnew, isNext } from "./rules.ts";
+import { isEvaluatedAgain, isNext } from "./rules.ts";
 import {
   createTables,
   dropTables,
@@ -145,13 +145,13 @@ export class Store {
 
   /** The first revision that can be read. 0 if all of them can. The current one is always readable. */
   get compactedRevision(): Revision {
-    return revision(Math.min(this.#firstTold, this.revision));
+    return revision(Math.min(this.#firstWatchable, this.revision));
   }
 
   /**
    * The first revision whose events can be read. It may be the next one, if the history of the current one is deleted.
    */
-  get #firstTold(): Revision {
+  get #firstWatchable(): Revision {
     const { history, compaction } = this.#tables;
     return revision(Math.max(history.clearedRevision, compaction.floor));
   }
@@ -332,7 +332,7 @@ export class Store {
 
   /** Events from a position on. Empty if the position is in the future. */
   events(query: EventQuery, bounds: EventBounds): Events | Extract<Unreadable, { type: "compacted" }> {
-    const first = this.#firstTold;
+    const first = this.#firstWatchable;
     if (query.from.revision < first) return { type: "compacted", compactedRevision: first };
     return new EventReader(this.#tables.keys, this.#tables.history).read(query, this.revision, bounds);
   }
@@ -487,7 +487,7 @@ export class Store {
     const { now } = context;
     const known = outcomes.find(command.id, now);
     const isOther = known !== null && known.fingerprint !== (command.fingerprint ?? null);
-    if (known !== null && (isOther || !isJudgedAnew(command, known))) {
+    if (known !== null && (isOther || !isEvaluatedAgain(command, known))) {
       // The outcome must be stored until this command's deadline, because the command may be repeated until then.
       if (command.deadline > known.deadline) outcomes.prolong(command, known, now);
       return isOther ? { type: "id-reused" } : known.outcome;

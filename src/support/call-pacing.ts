@@ -66,7 +66,7 @@ export class CallPacing {
   }
 
   /** A timer of this process has rung. @param lateMs how late it was. */
-  timerRang(lateMs: number): void {
+  timerFired(lateMs: number): void {
     // Limited to the lateness that gives the longest gap, so that one long sleep has no lasting effect.
     const most = toleratedLateMs + (longestGaps * this.#defaultGapMs) / stretch;
     this.#lateMs += (Math.min(most, Math.max(0, lateMs)) - this.#lateMs) / 8;

@@ -121,7 +121,7 @@ export class Estimator {
   #reason: StatusReason | null = "not-started";
   #leap: PendingLeap | null = null;
   /** How long after an agreement the next one is overdue, in ms. */
-  #patience = Infinity;
+  #agreementTimeout = Infinity;
 
   constructor(names: readonly string[], settings: TimeSettings) {
     this.sources = names.map((name) => new Source(name, settings.ownTickMs, settings.steadyMs / 2));
@@ -173,8 +173,8 @@ export class Estimator {
     const known = this.#known(answer.t4);
     if (known === null || refusalOf(answer) !== null) return false;
     const radius = answer.rootDelayMs / 2 + answer.rootDispersionMs;
-    const said = widened(causalityInterval(answer, { own: ownTickMs, theirs: answer.tickMs }), radius);
-    return intersection(said, known) === null;
+    const reported = widened(causalityInterval(answer, { own: ownTickMs, theirs: answer.tickMs }), radius);
+    return intersection(reported, known) === null;
   }
 
   /** How long the bounds stay known without another agreement, in ms. At most 0 while they are unknown. */
@@ -188,8 +188,8 @@ export class Estimator {
     return now - this.#learnedAt <= this.#settings.lifeMs ? this.#rate : this.#drift;
   }
 
-  /** Ends a round. @param patienceMs how long the next agreement may take. */
-  conclude(now: number, patienceMs: number): Conclusion {
+  /** Ends a round. @param agreementTimeoutMs how long the next agreement may take. */
+  conclude(now: number, agreementTimeoutMs: number): Conclusion {
     const rate = this.#rateAt(now);
     const answered = this.sources.flatMap((source) => {
       const interval = source.interval(now, rate);
@@ -218,7 +218,7 @@ export class Estimator {
     this.#agreed = { low, high, at: now };
     this.#disrupted = false;
     this.#reason = null;
-    this.#patience = patienceMs;
+    this.#agreementTimeout = agreementTimeoutMs;
     return {
       type: "steered",
       correction,
@@ -369,7 +369,7 @@ export class Estimator {
 
   /** A single round without a majority is no reason. The earlier interval stays valid, and grows. */
   #reasonAt(age: number): StatusReason | null {
-    const overdue = age > this.#patience;
+    const overdue = age > this.#agreementTimeout;
     if (this.#reason !== null && voidingReasons.has(this.#reason)) return this.#reason;
     return overdue ? (this.#reason ?? "missed-rounds") : null;
   }

@@ -211,7 +211,7 @@ export class Synchroniser {
     this.#running = false;
     for (const source of this.#estimator.sources) source.end(this.#asked.has(source));
     const pause = this.#poll.draw();
-    const concluded = this.#estimator.conclude(now, this.#patience(now, pause));
+    const concluded = this.#estimator.conclude(now, this.#agreementTimeout(now, pause));
     if (concluded.type === "steered") {
       this.#poll.learn(concluded.samples, concluded.miss, concluded.radius);
       this.#truechimers = this.#estimator.sources.filter(({ name }) => concluded.truechimers.includes(name));
@@ -225,7 +225,7 @@ export class Synchroniser {
     return soonMs + soonSpreadMs * this.#random.next();
   }
 
-  #patience(now: number, pause: number): number {
+  #agreementTimeout(now: number, pause: number): number {
     const { missedRounds, timeoutMs } = this.#settings;
     const usual = missedRounds * (pause + timeoutMs);
     return this.#plan.type === "daily" ? this.#untilPlanned(now, this.#plan.atMs) + usual : usual;

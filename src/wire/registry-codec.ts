@@ -108,9 +108,9 @@ const definition = readBy((value) => {
 
 const checkView = v.pipe(
   v.strictTuple([definition, status, text(limits.checkOutputCharacters), revisionSchema, revisionSchema]),
-  v.transform(([of, said, output, createRevision, modRevision]): CheckView => ({
+  v.transform(([of, decoded, output, createRevision, modRevision]): CheckView => ({
     definition: of,
-    status: said,
+    status: decoded,
     output,
     createRevision,
     modRevision,
@@ -142,11 +142,11 @@ const instance = v.pipe(
     revisionSchema,
   ]),
   v.transform(
-    ([of, on, id, said, health, suspect, states, nodeStates, nodeAddress, created, changed]): InstanceView => ({
+    ([of, on, id, decoded, health, suspect, states, nodeStates, nodeAddress, created, changed]): InstanceView => ({
       service: of,
       node: on,
       instance: id,
-      ...said,
+      ...decoded,
       status: health,
       suspect,
       states,
@@ -174,7 +174,7 @@ const packInstance = (one: InstanceView) => [
 const nodeRecord = readBy((value) => (typeof value === "string" ? decodeNode(utf8(value)) : null), "a node");
 const nodeView = v.pipe(
   v.strictTuple([nodeRecord, revisionSchema, revisionSchema]),
-  v.transform(([said, createRevision, modRevision]): NodeView => ({ ...said, createRevision, modRevision })),
+  v.transform(([decoded, createRevision, modRevision]): NodeView => ({ ...decoded, createRevision, modRevision })),
 );
 const packNode = (one: NodeView) => [textOf(encodeNode(one)), one.createRevision, one.modRevision];
 

@@ -42,7 +42,7 @@ const step = fc.oneof(
   fc.record({
     type: fc.constant("report" as const),
     which: fc.nat(50),
-    said: fc.constantFrom(...saids),
+    update: fc.constantFrom(...saids),
     isOld: fc.boolean(),
   }),
   fc.record({ type: fc.constantFrom("cancel" as const, "retry" as const), which: fc.nat(50) }),
@@ -77,7 +77,7 @@ class Judge {
       case "claim":
         return this.#claim(one.max);
       case "report":
-        return this.#report(one.which, one.said, one.isOld);
+        return this.#report(one.which, one.update, one.isOld);
       case "cancel":
       case "retry": {
         const found = this.#pick(one.which);
@@ -139,19 +139,19 @@ class Judge {
     return this.#mayRun().filter(({ group }) => this.perGroup === null || this.#running(group) < this.perGroup);
   }
 
-  #report(which: number, said: AttemptUpdate, isOld: boolean): void {
+  #report(which: number, update: AttemptUpdate, isOld: boolean): void {
     const found = this.#pick(which);
     if (found === undefined || found.token === 0) return;
     const before = this.jobs.job(found.name);
-    const answer = this.jobs.report(found.name, isOld ? found.token - 1 : found.token, said);
+    const answer = this.jobs.report(found.name, isOld ? found.token - 1 : found.token, update);
     if (isOld || found.state !== "running") {
       expect(this.jobs.job(found.name)).toEqual(before);
       if (isOld) expect(answer).toBe("lost");
       return;
     }
-    expect(answer).toBe(before.cancelling && said.type === "beat" ? "cancel" : "ok");
-    if (said.type === "beat") expect(this.jobs.job(found.name).state).toBe("running");
-    if (said.type === "done") expect(this.jobs.job(found.name).state).toBe("done");
+    expect(answer).toBe(before.cancelling && update.type === "beat" ? "cancel" : "ok");
+    if (update.type === "beat") expect(this.jobs.job(found.name).state).toBe("running");
+    if (update.type === "done") expect(this.jobs.job(found.name).state).toBe("done");
   }
 
   #carryOver(): void {

@@ -79,8 +79,8 @@ describe("the answer to a push", () => {
     ["404", { status: 404, body: "gone" }, { retry: false, message: "push: HTTP 404 gone" }],
     ["500", { status: 500 }, { retry: true, afterMs: null }],
     ["a redirection", { status: 307, headers: { location: "/other" } }, { retry: true, message: "push: HTTP 307" }],
-  ])("is %s", async (_, behaviour, said) => {
-    expect(await sent((await target(behaviour)).url)).toMatchObject(said);
+  ])("is %s", async (_, behaviour, update) => {
+    expect(await sent((await target(behaviour)).url)).toMatchObject(update);
   });
 
   it("is a failure if it does not come in time", async () => {

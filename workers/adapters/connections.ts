@@ -15,9 +15,9 @@ export class Connection extends RpcTarget {
   readonly #handler: Handler;
   readonly #end = Promise.withResolvers<void>();
 
-  constructor(hear: Handler) {
+  constructor(onMessage: Handler) {
     super();
-    this.#handler = hear;
+    this.#handler = onMessage;
   }
 
   say(message: string): string | Promise<string> {

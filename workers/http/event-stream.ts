@@ -88,7 +88,7 @@ class EventStream {
   #ended = false;
   /** True while the source is asked for a step. The client can then take one. */
   #pulling = false;
-  #toldAt = 0;
+  #sentAt = 0;
   #stopWatching = (): void => undefined;
 
   constructor(context: RequestContext, source: EventSource, first: Step) {
@@ -99,7 +99,7 @@ class EventStream {
 
   start(controller: Controller): void {
     const retryMs = integerBetween(this.#context.random, limits.watchRetryMs, 3 * limits.watchRetryMs);
-    this.#tell(controller, encoder.encode(`retry: ${retryMs}\n\n`));
+    this.#sendBytes(controller, encoder.encode(`retry: ${retryMs}\n\n`));
     this.#watch(controller, limits.watchBeatMs);
   }
 
@@ -107,7 +107,7 @@ class EventStream {
   async pull(controller: Controller): Promise<void> {
     this.#pulling = true;
     try {
-      for (let told = false; !told;) {
+      for (let hasSent = false; !hasSent;) {
         if (this.#first === null && isSpent(this.#context)) return this.#renew(controller);
         const step = this.#first ?? (await this.#source.next());
         this.#first = null;
@@ -118,8 +118,8 @@ class EventStream {
         }
         const { bytes, id } = framed(step.value);
         this.#lastId = id ?? this.#lastId;
-        told = bytes.length > 0;
-        if (told) this.#tell(controller, bytes);
+        hasSent = bytes.length > 0;
+        if (hasSent) this.#sendBytes(controller, bytes);
       }
     } catch (error) {
       if (this.#ended) return;
@@ -130,20 +130,20 @@ class EventStream {
     }
   }
 
-  #tell(controller: Controller, bytes: Uint8Array): void {
+  #sendBytes(controller: Controller, bytes: Uint8Array): void {
     controller.enqueue(bytes);
-    this.#toldAt = this.#context.now();
+    this.#sentAt = this.#context.now();
   }
 
   /** Checks for silent and for stalled streams from time to time. One timer per step would cost as much as the step. */
   #watch(controller: Controller, afterMs: number): void {
     this.#stopWatching = this.#context.after(afterMs, () => {
-      const silentMs = this.#context.now() - this.#toldAt;
+      const silentMs = this.#context.now() - this.#sentAt;
       // The client has not read the last event, or it is still on its way.
       const stalls = !this.#pulling || (controller.desiredSize ?? 0) < 0;
       if (stalls && silentMs >= limits.watchStallMs) return this.#cut(controller);
-      if (!stalls && silentMs >= limits.watchBeatMs) this.#tell(controller, beat);
-      const leftMs = this.#toldAt + limits.watchBeatMs - this.#context.now();
+      if (!stalls && silentMs >= limits.watchBeatMs) this.#sendBytes(controller, beat);
+      const leftMs = this.#sentAt + limits.watchBeatMs - this.#context.now();
       this.#watch(controller, leftMs > 0 ? leftMs : limits.watchBeatMs);
     });
   }

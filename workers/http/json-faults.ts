@@ -138,8 +138,9 @@ class Walk {
       this.#refuseQuotes();
       if (!this.#is('"')) {
         const word = this.#match(bareWords);
-        const said = word === null ? "a member's name should stand here" : `the name needs double quotes: "${word}"`;
-        throw new Fault(start, said);
+        const explanation =
+          word === null ? "a member's name should stand here" : `the name needs double quotes: "${word}"`;
+        throw new Fault(start, explanation);
       }
       const name = JSON.parse(this.#string()) as unknown;
       const fits = onPath && this.#target?.[depth] === name;

@@ -172,11 +172,11 @@ export class CheckerExecutor {
     const isRecent = Math.abs(now - running.reportedAt) < limits.checkReportMs - limits.checkTickMs;
     if ((plan.size?.checks ?? 0) === 0 || isRecent) return;
     running.reportedAt = now;
-    const tell = (to: ObjectAddress, payload: string): void =>
+    const notify = (to: ObjectAddress, payload: string): void =>
       this.#platform.afterwards(context.transport.call("checker", to, payload, limits.callMs));
     const others = standbysOf(context.config, charge.region).filter((by) => by !== address.region);
-    for (const by of others) tell(standbyAddress(context, charge.region, by), JSON.stringify({ waitMs }));
-    if (charge.record !== null) tell(context.address(charge.region), "");
+    for (const by of others) notify(standbyAddress(context, charge.region, by), JSON.stringify({ waitMs }));
+    if (charge.record !== null) notify(context.address(charge.region), "");
   }
 
   async #run(running: Running, run: CheckRun): Promise<void> {

@@ -32,7 +32,7 @@ export interface PushPlatform {
   afterwards(work: Promise<unknown>): void;
 }
 
-type Attempt = Omit<Report, "said">;
+type Attempt = Omit<Report, "update">;
 
 export class Pusher {
   readonly #platform: PushPlatform;
@@ -74,7 +74,13 @@ export class Pusher {
   /** @returns true if it got jobs. */
   async #claim(queue: string, max: number): Promise<boolean> {
     const platform = this.#platform;
-    const answer = await this.#write({ type: "claim", queue, max, worker: `push/${platform.region}`, crowd: null });
+    const answer = await this.#write({
+      type: "claim",
+      queue,
+      max,
+      worker: `push/${platform.region}`,
+      leaseGroup: null,
+    });
     if (answer?.type !== "claimed") return false;
     const { jobs, token, leaseMs } = answer;
     // A follower gets the answer before the batch. If there was no job, its timer may be outdated.
@@ -90,8 +96,8 @@ export class Pusher {
     const stop = new AbortController();
     this.#attempts.set(attempt, stop);
     try {
-      const said = await this.#deliver(attempt, stop.signal);
-      await this.#write({ type: "report", reports: [{ ...attempt, said }] });
+      const update = await this.#deliver(attempt, stop.signal);
+      await this.#write({ type: "report", reports: [{ ...attempt, update }] });
     } finally {
       this.#attempts.delete(attempt);
       if (this.#attempts.size === 0) this.#stopBeating();
@@ -135,8 +141,8 @@ export class Pusher {
     // A command names each job once. Of two attempts at one job, the earlier one is lost.
     const all = [...this.#attempts];
     const newest = [...new Map(all.map(([one]) => [recordKey(one.queue, one.job), one])).values()];
-    const said = { type: "beat", progress: null, checkpoint: null } as const;
-    const answer = await this.#write({ type: "report", reports: newest.map((one) => ({ ...one, said })) }, 1);
+    const update = { type: "beat", progress: null, checkpoint: null } as const;
+    const answer = await this.#write({ type: "report", reports: newest.map((one) => ({ ...one, update })) }, 1);
     if (answer?.type !== "reported") return;
     const valid = new Set(newest.filter((_, at) => answer.reports[at] === "ok"));
     for (const [attempt, stop] of all) if (!valid.has(attempt)) stop.abort();

@@ -225,7 +225,7 @@ export class Replica extends DurableObject<Bindings> {
   /** The runtime sends these messages only after the applied rows are durable (D1). */
   #sendEvents(running: Running): void {
     this.#sentSlot = running.store.appliedSlot;
-    const more = this.#executor.runOrRestart("tell", () => this.#sockets.sendEvents(running.store, Date.now()));
+    const more = this.#executor.runOrRestart("send-events", () => this.#sockets.sendEvents(running.store, Date.now()));
     if (more) this.#sendEventsSoon(running);
     this.#retryForMemory(running);
   }

@@ -208,9 +208,9 @@ export class WatchSockets {
   sendEventsTo(socket: WebSocket, store: Store, now: number): boolean {
     const watcher = this.#watchers.get(socket);
     const round: Pass = { store, now, pages: new Map(), changesLeft: limits.watchChangesPerRound };
-    const crowded = this.#isLimitReached;
+    const isFull = this.#isLimitReached;
     if (watcher !== undefined && !store.loading) this.#sendPages(watcher, round);
-    return crowded || round.changesLeft <= 0;
+    return isFull || round.changesLeft <= 0;
   }
 
   /** @param confirmed whether everything acknowledged before the question was applied here. */
@@ -260,7 +260,7 @@ export class WatchSockets {
     this.#memory.hold("events", this.#unackedSize);
   }
 
-  #isCrowded(): boolean {
+  #isBufferFull(): boolean {
     return this.#unackedSize >= limits.watchAllUnackedBytes || this.#memory.isExceeded("events");
   }
 
@@ -285,8 +285,8 @@ export class WatchSockets {
     for (;;) {
       const { window } = watcher;
       if (window.next.revision > store.revision) return this.#moveTo(watcher, window.next, store);
-      const crowded = this.#isCrowded();
-      if (crowded || !hasRoom(window)) return this.#block(watcher, crowded, now);
+      const isFull = this.#isBufferFull();
+      if (isFull || !hasRoom(window)) return this.#block(watcher, isFull, now);
       if (round.changesLeft <= 0) return;
       const page = read(watcher, round);
       if (page === "compacted") return this.#endCompacted(watcher, store);
@@ -299,8 +299,8 @@ export class WatchSockets {
     }
   }
 
-  #block(watcher: Watcher, crowded: boolean, now: number): void {
-    this.#isLimitReached ||= crowded;
+  #block(watcher: Watcher, isFull: boolean, now: number): void {
+    this.#isLimitReached ||= isFull;
     // A watch without unacknowledged messages is blocked only by the others.
     if (watcher.window.unacked.length === 0) return;
     if (isBlockedTooLong(watcher.window, now)) {

@@ -27,7 +27,10 @@ export interface Author {
   identify(index: number): Promise<WriteIdentity> | WriteIdentity;
 }
 
-export const anybody = ({ random }: RequestContext): Author => ({ guard: null, identify: () => freshIdentity(random) });
+export const anonymousAuthor = ({ random }: RequestContext): Author => ({
+  guard: null,
+  identify: () => freshIdentity(random),
+});
 
 export type Result =
   | {

@@ -19,11 +19,11 @@ import { read } from "../replicas/reads.ts";
 import type { Read } from "../replicas/reads.ts";
 import { writeAs } from "../replicas/writes.ts";
 import { freshIdentity } from "../http/identity.ts";
-import { carryOutAll } from "./registry.ts";
+import { applyTasks } from "./registry.ts";
 import type { RequestContext } from "../context.ts";
 
 /** The keys that a list of checks depends on. */
-const grounds = [keys.allServices, keys.allNodes, keys.allNodeChecks, keys.allNodeStates];
+const registryRanges = [keys.allServices, keys.allNodes, keys.allNodeChecks, keys.allNodeStates];
 
 /** A Checker that runs the checks of a region. */
 export interface Charge {
@@ -60,7 +60,7 @@ export async function listChecks(
   const first: Consistency =
     look === "local" ? { type: "local", maxAgeMs: limits.checkListAgeMs } : { type: "linearizable" };
   const record = keys.takeoverKey(region);
-  const ranges = [...grounds, one(record)];
+  const ranges = [...registryRanges, one(record)];
   const changes = await read(context, first, { type: "last-changes", ranges }, "last-changes");
   const { revisions } = changes.result;
   const index = Math.max(1, ...revisions);
@@ -188,7 +188,7 @@ export async function removeExpired(context: RequestContext, charge: Charge, dea
     unchanged.push(unchangedSince(keys.stateKey(found, view.definition.check), now.modRevision));
   }
   const place = { service, node, instance };
-  const [gone] = await carryOutAll(context, [{ type: "remove-dead", place, onlyIf: unchanged }]);
+  const [gone] = await applyTasks(context, [{ type: "remove-dead", place, onlyIf: unchanged }]);
   assert(gone !== undefined, "one task has one result");
   if (gone.type === "problem") throw gone.problem;
   return gone.outcome.type === "txn" && gone.outcome.succeeded;

@@ -14,7 +14,7 @@ import type { RequestContext } from "../context.ts";
 import { stepIdentity } from "../http/identity.ts";
 import { Problem, withOutcome } from "../http/problems.ts";
 import { wasApplied } from "../replicas/earlier-attempts.ts";
-import { anybody, changeAll, plainly } from "./changes.ts";
+import { anonymousAuthor, changeAll, plainly } from "./changes.ts";
 import type { Author, Change, Result } from "./changes.ts";
 import { find, instanceWith, missing } from "./registry.ts";
 
@@ -41,7 +41,7 @@ export async function setCheck(
   context: RequestContext,
   address: CheckAddress,
   state: CheckState,
-  author: Author = anybody(context),
+  author: Author = anonymousAuthor(context),
   kinds: readonly Kind[] = settable,
 ): Promise<Extract<Result, { type: "done" }>> {
   const identity = await author.identify(0);

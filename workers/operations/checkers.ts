@@ -99,13 +99,13 @@ async function armCheckers(context: RequestContext, checks: readonly Announced[]
   }
   const tended = checks.filter(({ definition }) => isTended(context.config, definition));
   const regions = new Set(tended.map(({ region }) => checkingRegion(context.config, region)));
-  const told = await Promise.all(
+  const replies = await Promise.all(
     [...regions].map(async (region) => ({
       region,
       isAnswered: await armOne(context, region),
     })),
   );
-  return new Set(told.filter(({ isAnswered }) => !isAnswered).map(({ region }) => region));
+  return new Set(replies.filter(({ isAnswered }) => !isAnswered).map(({ region }) => region));
 }
 
 /** @throws {Problem} if a check is malformed, or a Checker and its standbys do not answer. */

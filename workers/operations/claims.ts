@@ -89,7 +89,7 @@ export async function claim(context: RequestContext, wanted: Claim): Promise<Cla
 
 async function writeClaim(context: RequestContext, { queue, max, worker }: Claim) {
   const [region = ""] = context.regions;
-  const command = { type: "claim", queue, max, worker, crowd: `${region}/workers` } as const;
+  const command = { type: "claim", queue, max, worker, leaseGroup: `${region}/workers` } as const;
   const operation = { type: "jobs", command } as const;
   return changed(
     await writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, "jobs"),
@@ -145,7 +145,7 @@ async function found(
 }
 
 async function giveBack(context: RequestContext, queue: string, { jobs, token }: Answer<"claimed">): Promise<void> {
-  const reports = jobs.map((job): Report => ({ queue, job, token, said: { type: "released" } }));
+  const reports = jobs.map((job): Report => ({ queue, job, token, update: { type: "released" } }));
   const operation = { type: "jobs", command: { type: "report", reports } } as const;
   await writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, "jobs");
 }

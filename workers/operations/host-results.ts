@@ -12,7 +12,7 @@ import type { Entry, Operation, Outcome } from "../../src/store/command.ts";
 import { together } from "../../src/store/together.ts";
 import { Problem } from "../http/problems.ts";
 import type { RequestContext } from "../context.ts";
-import { anybody, changeAll } from "./changes.ts";
+import { anonymousAuthor, changeAll } from "./changes.ts";
 import type { Change, Result } from "./changes.ts";
 import { versionOf } from "./host-checks.ts";
 import { inMessages, notWritten } from "./messages.ts";
@@ -51,7 +51,7 @@ export async function storeResults(
     if (operation === null) return outdated(result);
     return { operation, problem: (outcome) => (hasChanged(outcome) ? outdated(result) : null) };
   });
-  return changeAll(context, await Promise.all(changes), anybody(context));
+  return changeAll(context, await Promise.all(changes), anonymousAuthor(context));
 }
 
 const outdated = ({ check }: HostResult): Problem =>

@@ -24,7 +24,7 @@ import type { Outcome } from "../../src/store/command.ts";
 import { startOf } from "../../src/store/events.ts";
 import { sizeOf } from "../../src/store/transaction.ts";
 import type { Compare, KeyRange } from "../../src/store/transaction.ts";
-import { anybody, changeAll, changeOne, plainly } from "./changes.ts";
+import { anonymousAuthor, changeAll, changeOne, plainly } from "./changes.ts";
 import type { Author, Change, Result } from "./changes.ts";
 import { withEarlier } from "./earlier.ts";
 import { announce, disappeared, requireCheckers, withUncalled } from "./checkers.ts";
@@ -121,10 +121,10 @@ export type Task =
  * Applies all tasks in one message to a replica, if they fit. This is normally one slot of the log.
  * @returns the result of each task, in order. @throws {Problem} if no replica answered at all.
  */
-export async function carryOutAll(
+export async function applyTasks(
   context: RequestContext,
   tasks: readonly Task[],
-  author: Author = anybody(context),
+  author: Author = anonymousAuthor(context),
 ): Promise<readonly Result[]> {
   const asked = tasks.map((task) => (task.type === "register" ? task.registration : null));
   const registrations = await announce(context, await withEarlier(context, asked));
@@ -172,7 +172,7 @@ export function missing(outcome: Outcome, { instance }: Pick<InstancePlace, "ins
 }
 
 export const registerAll = async (context: RequestContext, registrations: readonly Registration[], author?: Author) =>
-  carryOutAll(
+  applyTasks(
     context,
     registrations.map((registration) => ({ type: "register", registration })),
     author,
@@ -219,7 +219,7 @@ export async function setMaintenance(
   context: RequestContext,
   place: InstancePlace,
   reason: string | null,
-  author: Author = anybody(context),
+  author: Author = anonymousAuthor(context),
 ): Promise<Extract<Result, { type: "done" }>> {
   const operation = operations.setMaintenance(place, reason);
   return changeOne(context, { operation, problem: (outcome) => missing(outcome, place) }, author);
@@ -240,7 +240,7 @@ interface NodeEntry {
 export async function putNode(
   context: RequestContext,
   { node, record = null, checks = [], registrations = [] }: NodeEntry,
-  author: Author = anybody(context),
+  author: Author = anonymousAuthor(context),
 ): Promise<Extract<Result, { type: "done" }>> {
   await requireCheckers(
     context,
@@ -266,7 +266,7 @@ export async function putNode(
 export async function deregisterNode(
   context: RequestContext,
   node: NodeName,
-  author: Author = anybody(context),
+  author: Author = anonymousAuthor(context),
 ): Promise<number> {
   let removed = 0;
   try {
@@ -283,7 +283,7 @@ export async function deregisterNode(
         await changeOne(context, plainly(all), author);
         return removed + instances.length;
       }
-      const results = await carryOutAll(context, tasks);
+      const results = await applyTasks(context, tasks);
       const failed = results.find((one) => one.type === "problem");
       removed += results.filter((one) => one.type === "done").length;
       if (failed !== undefined) throw failed.problem;
@@ -297,5 +297,5 @@ export const deregisterNodeCheck = async (
   context: RequestContext,
   node: NodeName,
   check: CheckName,
-  author: Author = anybody(context),
+  author: Author = anonymousAuthor(context),
 ) => changeOne(context, plainly(operations.removeNodeCheck(node, check)), author);

@@ -70,16 +70,19 @@ async function askRound(context: RequestContext, asked: readonly Open[], until: 
   const parts: [number, Part][] = [];
   const open: Open[] = [];
   for (const [index, one] of asked.entries()) {
-    const said = reply.replies[index];
-    assert(said !== undefined && said.type !== "batch" && said.type !== "status", "each answer is of one request");
+    const itemReply = reply.replies[index];
+    assert(
+      itemReply !== undefined && itemReply.type !== "batch" && itemReply.type !== "status",
+      "each answer is of one request",
+    );
     const { copies } = one;
     // Another replica got the same requests in this round and has not answered.
     if (answer.inDoubt) copies.sent();
-    if (!isOpen(said)) copies.settled();
-    if (said.type !== "failed") {
-      parts.push([one.at, { type: "answer", reply: said, region, inDoubt: copies.inDoubt }]);
-    } else if (isFinal(said.failure)) parts.push([one.at, refused({ ...one, failed: said })]);
-    else open.push({ ...one, failed: said });
+    if (!isOpen(itemReply)) copies.settled();
+    if (itemReply.type !== "failed") {
+      parts.push([one.at, { type: "answer", reply: itemReply, region, inDoubt: copies.inDoubt }]);
+    } else if (isFinal(itemReply.failure)) parts.push([one.at, refused({ ...one, failed: itemReply })]);
+    else open.push({ ...one, failed: itemReply });
   }
   return { region, parts, open };
 }

@@ -142,8 +142,8 @@ async function gather(
   lane.add(mine);
   const { reply, together } = await answerTo(context, region, lane, mine, timeoutMs);
   // The requests of a call share the size limit of its message. A single request can use all of it.
-  const wasCrowded = together > 1 && reply?.type === "failed" && reply.failure === "too-large";
-  return wasCrowded ? askAlone(context, region, encoded, timeoutMs) : reply;
+  const lackedRoom = together > 1 && reply?.type === "failed" && reply.failure === "too-large";
+  return lackedRoom ? askAlone(context, region, encoded, timeoutMs) : reply;
 }
 
 /**
@@ -167,11 +167,11 @@ async function answerTo(
       const now = context.now();
       const latest = first.since + limits.coalescingWaitMs;
       const pauseMs = (first === mine ? Math.min(lane.nextAt(now, 0), latest) : latest + 1) - now;
-      const ring = (): void => {
-        lane.pace.timerRang(context.now() - now - pauseMs);
+      const onTimer = (): void => {
+        lane.pace.timerFired(context.now() - now - pauseMs);
         resolve();
       };
-      if (pauseMs > 0) cancel = context.after(pauseMs, ring);
+      if (pauseMs > 0) cancel = context.after(pauseMs, onTimer);
       else void askFor(context, region, lane, null, timeoutMs);
     }
     await promise;
@@ -241,7 +241,7 @@ function remember(context: RequestContext, answered: Answered): void {
   const { region, leader, clock, requests, replies, startedAt, askedAt } = answered;
   const { entries, leaders, logLeads, unreachable } = context.memory;
   const answeredAt = context.now();
-  const isNew = leader !== undefined && leaders.told(context.namespace, leader, answeredAt);
+  const isNew = leader !== undefined && leaders.record(context.namespace, leader, answeredAt);
   if (clock !== undefined) logLeads.set(context.namespace, clock - answeredAt);
   const writes = requests[0]?.request.type === "write" ? requests.length : 0;
   const tookMs = answeredAt - startedAt;
@@ -256,11 +256,11 @@ function remember(context: RequestContext, answered: Answered): void {
   replies.forEach((reply, at) => {
     const encoded = requests[at];
     if (encoded === undefined) return;
-    entries.told(replica, encoded.request, reply, askedAt, now);
+    entries.record(replica, encoded.request, reply, askedAt, now);
     // After a write through another region's replica, the client must not get an older state that was cached for the
     // nearest one.
     if (region !== nearest && reply.type !== "result")
-      entries.told(replicaName(context, nearest), encoded.request, reply, askedAt, now);
+      entries.record(replicaName(context, nearest), encoded.request, reply, askedAt, now);
   });
 }
 
@@ -281,13 +281,13 @@ async function askFor(
   const work = send(context, region, requests, timeoutMs).then((replies) => {
     const together = requests.length + toInfer.length;
     toSend.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, together }));
-    const told = replies.find((reply) => reply.type === "result") ?? replies.at(-1) ?? null;
+    const confirming = replies.find((reply) => reply.type === "result") ?? replies.at(-1) ?? null;
     const unanswered = toInfer.filter((pending) => {
-      const reply = inferred(context, region, pending, told);
+      const reply = inferred(context, region, pending, confirming);
       if (reply !== "unknown") pending.settle({ reply, together });
       return reply === "unknown";
     });
-    if (unanswered.length > 0) context.afterwards(askAnew(context, region, unanswered, timeoutMs));
+    if (unanswered.length > 0) context.afterwards(askAgain(context, region, unanswered, timeoutMs));
     ended(context.now());
     return own === null ? null : (replies.at(-1) ?? null);
   });
@@ -297,7 +297,7 @@ async function askFor(
 }
 
 /** Sends requests that were expected to be answered from the cache, but whose entry has changed. */
-async function askAnew(
+async function askAgain(
   context: RequestContext,
   region: string,
   allPending: readonly PendingRequest[],
@@ -323,20 +323,25 @@ function partition(
   const replica = replicaName(context, region);
   const toSend: PendingRequest[] = [];
   const toInfer: PendingRequest[] = [];
-  for (const pending of allPending) (entries.foresees(replica, pending.request, now) ? toInfer : toSend).push(pending);
+  for (const pending of allPending) (entries.canInfer(replica, pending.request, now) ? toInfer : toSend).push(pending);
   const one = accompanied || toSend.length > 0 ? undefined : toInfer.pop();
   if (one !== undefined) toSend.push(one);
   return { toSend, toInfer };
 }
 
 /**
- * @param told the answer to a read that left after this request arrived. Null or a failure applies to both.
+ * @param confirming the answer to a read that left after this request arrived. Null or a failure applies to both.
  * @returns the answer to this request (SPEC R5), or "unknown" if it must be sent.
  */
-function inferred(context: RequestContext, region: string, { request }: PendingRequest, told: ClientReply | null) {
-  if (told?.type !== "result") return told;
+function inferred(
+  context: RequestContext,
+  region: string,
+  { request }: PendingRequest,
+  confirming: ClientReply | null,
+) {
+  if (confirming?.type !== "result") return confirming;
   const { entries, counters } = context.memory;
-  const reply = entries.infer(replicaName(context, region), request, told);
+  const reply = entries.infer(replicaName(context, region), request, confirming);
   if (reply === null) return "unknown";
   counters.readsInferred += 1;
   return reply;

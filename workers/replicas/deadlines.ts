@@ -42,7 +42,9 @@ export async function askInLogTime(
     const renewed = redated(context, one, reply.replies[at]);
     if (renewed !== null) again.set(at, renewed);
   }
-  return again.size === 0 ? answer : mended(answer, reply.replies, again, await askOnceMore(context, again, until));
+  return again.size === 0
+    ? answer
+    : withLaterReplies(answer, reply.replies, again, await askOnceMore(context, again, until));
 }
 
 /**
@@ -58,10 +60,10 @@ function redated(
   const { type } = reply.outcome;
   if (type !== "past-deadline" && type !== "deadline-too-far") return null;
   const deadline = deadlineOf(context, request);
-  const isMended =
+  const isCorrected =
     (type === "past-deadline" && deadline > request.deadline) ||
     (type === "deadline-too-far" && deadline < request.deadline);
-  return isMended ? { ...request, deadline } : null;
+  return isCorrected ? { ...request, deadline } : null;
 }
 
 async function askOnceMore(
@@ -77,7 +79,7 @@ async function askOnceMore(
 }
 
 /** Replaces the refusals by the later answers. */
-function mended(
+function withLaterReplies(
   answer: Answer,
   replies: readonly ClientReply[],
   again: ReadonlyMap<number, WriteRequest>,

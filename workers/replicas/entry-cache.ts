@@ -73,7 +73,7 @@ export class EntryCache {
   }
 
   /** True if the cache probably has the answer to a linearizable read that is sent now. */
-  foresees(replica: string, request: ClientRequest, now: Instant): boolean {
+  canInfer(replica: string, request: ClientRequest, now: Instant): boolean {
     if (request.type !== "read" || request.query.type !== "get") return false;
     if (request.consistency.type !== "linearizable") return false;
     const position = this.#positionOf(replica);
@@ -82,11 +82,11 @@ export class EntryCache {
   }
 
   /**
-   * @param told the answer to another linearizable read of this replica, which was sent after this one arrived (R5).
+   * @param confirming the answer to another linearizable read of this replica, which was sent after this one arrived (R5).
    */
-  infer(replica: string, request: ClientRequest, told: Result): Result | null {
+  infer(replica: string, request: ClientRequest, confirming: Result): Result | null {
     if (request.type !== "read" || request.query.type !== "get") return null;
-    return this.#resultAt(replica, request.query.key, told.revision, told.ageMs);
+    return this.#resultAt(replica, request.query.key, confirming.revision, confirming.ageMs);
   }
 
   #resultAt(replica: string, key: string, revision: Revision, ageMs: number | null): Result | null {
@@ -102,7 +102,7 @@ export class EntryCache {
   /**
    * Stores an answer. @param askedAt from `now`, before the request was sent. @param now the current value of `now`.
    */
-  told(replica: string, request: ClientRequest, reply: ClientReply, askedAt: Instant, now: Instant): void {
+  record(replica: string, request: ClientRequest, reply: ClientReply, askedAt: Instant, now: Instant): void {
     if (reply.type === "outcome") return this.#changed(replica, reply.revision, now);
     if (reply.type === "batch") {
       const newest = reply.replies.reduce(

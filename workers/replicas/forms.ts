@@ -165,10 +165,10 @@ function joined(request: Single, replies: readonly ClientReply[]): ClientReply {
   const outcomes = replies.filter((reply) => reply.type === "outcome");
   const { operation } = request;
   const required = outcomes.slice(0, (operation.older ?? operation).required.length);
-  const told = required.find(({ outcome }) => outcome.type === "condition-failed") ?? required[0];
-  assert(told !== undefined, "a write is answered with an outcome");
+  const deciding = required.find(({ outcome }) => outcome.type === "condition-failed") ?? required[0];
+  assert(deciding !== undefined, "a write is answered with an outcome");
   const last = revision(Math.max(...outcomes.map((reply) => reply.revision)));
-  const { outcome } = told;
+  const { outcome } = deciding;
   const isKept = outcome.type === "put" && outcome.renewedOnly && last > outcome.revision;
-  return { ...told, outcome: isKept ? { ...outcome, others: last } : outcome, revision: last };
+  return { ...deciding, outcome: isKept ? { ...outcome, others: last } : outcome, revision: last };
 }

@@ -1,19 +1,19 @@
 /**
  * Timers of one request that are usually cancelled long before they fire. A timer of the runtime costs about as much as
  * sending an event to a watcher. So all timers of a request share one, which is set again when it fires. Used by
- * `shared-sharedRequests.ts`, where requests wait repeatedly.
+ * `shared-requests.ts`, where requests wait repeatedly.
  */
 import type { RequestContext } from "../context.ts";
 
 interface Wait {
   readonly at: number;
-  readonly ring: () => void;
+  readonly fire: () => void;
 }
 
 export class LazyTimers {
   readonly #context: RequestContext;
   readonly #waits = new Set<Wait>();
-  #ringsAt = Infinity;
+  #firesAt = Infinity;
   #stop = (): void => undefined;
 
   constructor(context: RequestContext) {
@@ -22,25 +22,25 @@ export class LazyTimers {
 
   /** Like `RequestContext.after`, but may fire slightly late if this machine's clock is set back. */
   after(ms: number, then: () => void): () => void {
-    const wait = { at: this.#context.now() + ms, ring: then };
+    const wait = { at: this.#context.now() + ms, fire: then };
     this.#waits.add(wait);
-    this.#ringBy(wait.at);
+    this.#fireBy(wait.at);
     return () => this.#waits.delete(wait);
   }
 
-  #ringBy(at: number): void {
-    if (at >= this.#ringsAt) return;
+  #fireBy(at: number): void {
+    if (at >= this.#firesAt) return;
     this.#stop();
-    this.#ringsAt = at;
-    this.#stop = this.#context.after(Math.max(0, at - this.#context.now()), () => this.#ring());
+    this.#firesAt = at;
+    this.#stop = this.#context.after(Math.max(0, at - this.#context.now()), () => this.#fire());
   }
 
-  #ring(): void {
-    this.#ringsAt = Infinity;
+  #fire(): void {
+    this.#firesAt = Infinity;
     const now = this.#context.now();
     for (const wait of [...this.#waits]) {
-      if (wait.at > now) this.#ringBy(wait.at);
-      else if (this.#waits.delete(wait)) wait.ring();
+      if (wait.at > now) this.#fireBy(wait.at);
+      else if (this.#waits.delete(wait)) wait.fire();
     }
   }
 }

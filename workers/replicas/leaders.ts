@@ -12,7 +12,7 @@ interface Leader {
   readonly region: string;
   readonly until: number;
   /** Until this time, writes of this namespace are expected to arrive in groups, each in its own request. */
-  readonly crowdedUntil: number;
+  readonly busyUntil: number;
   /** The moving average of the answer time in ms. Null before the first answer. */
   readonly tookMs: number | null;
 }
@@ -30,11 +30,11 @@ export class Leaders {
   }
 
   /** Stores the leader that a replica reported. @param now time for waiting, in ms. @returns true if it has changed. */
-  told(namespace: string, region: string, now: number): boolean {
+  record(namespace: string, region: string, now: number): boolean {
     const known = this.#known.get(namespace);
     const tookMs = known?.region === region ? known.tookMs : null;
-    const crowdedUntil = known?.crowdedUntil ?? 0;
-    this.#known.set(namespace, { region, until: now + limits.leaderRememberedMs, crowdedUntil, tookMs });
+    const busyUntil = known?.busyUntil ?? 0;
+    this.#known.set(namespace, { region, until: now + limits.leaderRememberedMs, busyUntil, tookMs });
     return known?.region !== region;
   }
 
@@ -45,11 +45,11 @@ export class Leaders {
   carried(namespace: string, region: string, writes: number, now: number, tookMs: number): void {
     const known = this.#known.get(namespace);
     if (known === null) return;
-    const crowdedUntil = writes < this.#several ? known.crowdedUntil : now + limits.crowdRememberedMs;
+    const busyUntil = writes < this.#several ? known.busyUntil : now + limits.busyRememberedMs;
     // The first answer may include the time of the takeover.
     const before = known.tookMs ?? Math.min(tookMs, usualMs);
     const average = known.region === region ? before + (tookMs - before) / 8 : known.tookMs;
-    this.#known.set(namespace, { ...known, crowdedUntil, tookMs: average });
+    this.#known.set(namespace, { ...known, busyUntil, tookMs: average });
   }
 
   /**
@@ -60,7 +60,7 @@ export class Leaders {
     if (request.type === "batch" ? !this.#holdsSeveral(request.requests) : !gathers) return null;
     const known = this.#known.get(namespace);
     if (known === null || known.until <= now) return null;
-    return request.type === "batch" || known.crowdedUntil > now ? known.region : null;
+    return request.type === "batch" || known.busyUntil > now ? known.region : null;
   }
 
   #holdsSeveral(requests: readonly ClientRequest[]): boolean {

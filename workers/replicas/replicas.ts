@@ -74,9 +74,9 @@ export async function askReplicas(context: RequestContext, request: ClientReques
   const hedgeDelays = [firstHedgeDelay(request)];
   if (leader !== null) hedgeDelays.unshift(context.memory.leaders.hedgeDelayMs(context.namespace));
   while (asked.size > 0) {
-    const patience = waitMs + (hedgeDelays.shift() ?? limits.hedgeAgainMs);
+    const hedgeAfterMs = waitMs + (hedgeDelays.shift() ?? limits.hedgeAgainMs);
     const left = until - context.now();
-    const settled = await firstOf(context, asked.values(), waiting.length === 0 ? left : Math.min(patience, left));
+    const settled = await firstOf(context, asked.values(), waiting.length === 0 ? left : Math.min(hedgeAfterMs, left));
     if (settled === null) {
       // The replica is asked last for a while. Its answer is still accepted, because it may only be slow.
       for (const region of asked.keys()) avoid(context, region);

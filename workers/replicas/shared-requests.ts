@@ -78,16 +78,16 @@ export async function readEventsTogether(
   /** The answer up to the current position. */
   let caught: EventPage | null = null;
   for (let place = from, caughtUp = false; ;) {
-    const before = lane.toldBefore(place);
+    const before = lane.answeredBefore(place);
     if (before !== null) return goneOn(caught, before);
     const leftMs = until - context.now();
     const question = lane.question();
     const isCovered = question !== null && !isBefore(place, question.from);
     if (isCovered && question.dueAt >= context.now()) {
-      const patienceMs = question.until - context.now();
-      const result = await question.result(context, Math.min(leftMs, patienceMs));
+      const requestLeftMs = question.until - context.now();
+      const result = await question.result(context, Math.min(leftMs, requestLeftMs));
       // Even the position to continue from is unknown, because the answer may have been lost.
-      if (result === null && leftMs <= patienceMs) return goneOn(caught, await ask(place, 0));
+      if (result === null && leftMs <= requestLeftMs) return goneOn(caught, await ask(place, 0));
       if (result === null) lane.end(question);
       else if (result.type === "answer") {
         const part = partFrom(place, question.from, result.answer);
@@ -122,7 +122,7 @@ class Lane {
   }
 
   /** A cached answer to a request from exactly this position. */
-  toldBefore(place: EventPlace): EventPage | null {
+  answeredBefore(place: EventPlace): EventPage | null {
     return this.#context.memory.answers.get(this.#answerName(place));
   }
 
@@ -160,8 +160,8 @@ class Lane {
    * While many watchers are being answered, further events accumulate. The next request is delayed, so it returns them
    * together.
    */
-  #restAfter(told: number): void {
-    const restMs = Math.min(limits.sharedWatchRestMs, Math.floor(told / limits.sharedWatchTellsPerMs));
+  #restAfter(notified: number): void {
+    const restMs = Math.min(limits.sharedWatchRestMs, Math.floor(notified / limits.sharedWatchRepliesPerMs));
     if (restMs > 0) this.#context.memory.rests.set(this.#name, this.#context.now() + restMs, this.#name.length);
   }
 

@@ -1,7 +1,7 @@
 /**
  * Reads events of a range of keys. Each request continues at the position where the last answer ended. Every replica
  * reads the same log, so another one can continue if one fails. Nothing is read ahead of the caller, so a slow client
- * slows down only its own requests (SPEC N1-N4). Watchers with the same filter share requests (`shared-sharedRequests.ts`).
+ * slows down only its own requests (SPEC N1-N4). Watchers with the same filter share requests (`shared-requests.ts`).
  */
 import { revision } from "../../src/support/brand.ts";
 import type { Revision } from "../../src/support/brand.ts";

@@ -58,7 +58,7 @@ export async function writeAs<Type extends AppliedOutcome>(
 ): Promise<Written<Type>> {
   const { region, reply, inDoubt } = await askInLogTime(context, writeRequest(context, intent), intent.until);
   assert(reply.type === "outcome", "a write is answered with an outcome");
-  return carried(reply.outcome, type, inDoubt, saidBy(region, reply.revision));
+  return carried(reply.outcome, type, inDoubt, writeHeadersOf(region, reply.revision));
 }
 
 export function writeRequest(
@@ -71,7 +71,7 @@ export function writeRequest(
   return { type: "write", ...identity, ...(guard === null ? {} : { guard }), deadline, operation };
 }
 
-const saidBy = (region: string, at: Revision): Written<AppliedOutcome>["headers"] => ({
+const writeHeadersOf = (region: string, at: Revision): Written<AppliedOutcome>["headers"] => ({
   "synod-revision": String(at),
   "synod-region": region,
   "cache-control": "no-store",

@@ -76,7 +76,7 @@ export class Agent {
         if (error === this.#outdated.signal.reason) continue;
         if (!SynodError.is(error) || error.code === "closed" || (listedAt === null && !isTemporary(error))) throw error;
         [since, failures] = [null, failures + 1];
-        this.#tell("list", `the list of checks cannot be read, trying again: ${error.message}`);
+        this.#logChange("list", `the list of checks cannot be read, trying again: ${error.message}`);
       }
       await this.#pause(gatherMs + backOff(failures));
     }
@@ -113,7 +113,10 @@ export class Agent {
       this.#repeat(progress, stop.signal).catch((error: unknown) => stop.signal.aborted || unlessClosed(error));
     }
     const none = "no checks yet. The output of a check that is not called names the flags that find it";
-    this.#tell("list", checks.length === 0 ? none : `running ${checks.length} check${checks.length === 1 ? "" : "s"}`);
+    this.#logChange(
+      "list",
+      checks.length === 0 ? none : `running ${checks.length} check${checks.length === 1 ? "" : "s"}`,
+    );
   }
 
   async #repeat(progress: Progress, stop: AbortSignal): Promise<never> {
@@ -170,8 +173,8 @@ export class Agent {
     }
     if (answers.some(({ status }) => status === 404)) this.#outdated.abort();
     const failure = answers.find(({ status }) => status !== 200 && status !== 404)?.problem?.detail;
-    if (failure !== undefined) this.#tell("results", `results cannot be reported, trying again: ${failure}`);
-    else if (this.#logged.has("results")) this.#tell("results", "results are reported again");
+    if (failure !== undefined) this.#logChange("results", `results cannot be reported, trying again: ${failure}`);
+    else if (this.#logged.has("results")) this.#logChange("results", "results are reported again");
     return answers.every(({ status }) => status === 200);
   }
 
@@ -197,7 +200,7 @@ export class Agent {
     return pause(ms, this.#transport.lifetime, stop);
   }
 
-  #tell(subject: "list" | "results", line: string): void {
+  #logChange(subject: "list" | "results", line: string): void {
     if (this.#logged.get(subject) !== line) this.#options.log(line);
     this.#logged.set(subject, line);
   }

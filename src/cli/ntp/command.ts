@@ -20,7 +20,7 @@ export const ntp = command({
   about: "answer NTP clients (chronyd, ntpdig) with Synod's time",
   usage: ["--listen 127.0.0.1:11123 --from URL"],
   flags,
-  notes: `While most of the regions do not agree, the answers say "not synchronised" (leap 3). Clients that ask too often get RATE.
+  notes: `While most of the regions do not agree, the answers logChange "not synchronised" (leap 3). Clients that ask too often get RATE.
 This program never sets the machine's clock. SYNOD_TOKEN in the environment is the bearer token.`,
   run,
 });
@@ -62,13 +62,13 @@ async function untilReachable(
   log: (line: string) => void,
   stopped: Promise<"stopped">,
 ): Promise<readonly string[] | "stopped"> {
-  for (let said = ""; ;) {
+  for (let lastLogged = ""; ;) {
     try {
       return await regionsOf(from, token);
     } catch (error) {
       if (!(error instanceof CommandError) || error instanceof UsageError) throw error;
-      if (error.message !== said) log(`${error.message}; trying again`);
-      said = error.message;
+      if (error.message !== lastLogged) log(`${error.message}; trying again`);
+      lastLogged = error.message;
     }
     const pause = new Promise<"again">((resolve) => setTimeout(() => resolve("again"), 2_000).unref());
     if ((await Promise.race([stopped, pause])) === "stopped") return "stopped";
@@ -78,14 +78,14 @@ async function untilReachable(
 /** Logs changes only, not every round. */
 function changeLogger(log: (line: string) => void, status: () => ReturnType<Upstream["status"]>) {
   let last = "";
-  const say = (key: string, line: string): void => {
+  const logChange = (key: string, line: string): void => {
     if (key !== last) log(line);
     last = key;
   };
   return {
     concluded(conclusion: Conclusion): void {
       if (conclusion.type === "refused") {
-        say(conclusion.reason, `not steered: ${conclusion.reason}`);
+        logChange(conclusion.reason, `not steered: ${conclusion.reason}`);
         return;
       }
       const { estimate, earliest, latest } = status();
@@ -93,9 +93,9 @@ function changeLogger(log: (line: string) => void, status: () => ReturnType<Upst
       const away = (estimate ?? 0) - (Date.now() + 0.5);
       const liars = conclusion.falsetickers.length === 0 ? "" : `; falsetickers: ${conclusion.falsetickers.join(", ")}`;
       const figures = `this machine's clock is ${away.toFixed(1)} ms behind, give or take ${((latest - earliest) / 2).toFixed(1)} ms`;
-      say(`synchronised${liars}`, `synchronised: ${figures}${liars}`);
+      logChange(`synchronised${liars}`, `synchronised: ${figures}${liars}`);
     },
-    failed: (what: string): void => say(what, what),
+    failed: (what: string): void => logChange(what, what),
   };
 }
 

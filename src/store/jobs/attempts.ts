@@ -32,25 +32,25 @@ export function isValid(work: JobWork, { queue, job, token }: Report): boolean {
 
 function reportOne(
   work: JobWork,
-  { queue: name, job, token, said }: Report,
+  { queue: name, job, token, update }: Report,
   leases: Leases,
   context: BatchContext,
 ): Reported {
   const record = work.job(name, job);
   if (record === null || record.token !== token) return "lost";
-  if (record.state !== "running") return isRepeated(record, said) ? "ok" : "lost";
+  if (record.state !== "running") return isRepeated(record, update) ? "ok" : "lost";
   const queue = work.queue(name);
   const lease = leaseOfClaim(name, revision(token));
-  switch (said.type) {
+  switch (update.type) {
     case "beat":
       leases.renew(lease, {}, context);
-      keepProgress(work, queue, job, record, said, lease);
+      keepProgress(work, queue, job, record, update, lease);
       return record.cancelling ? "cancel" : "ok";
     case "done":
-      end(work, queue, job, { ...record, state: "done", result: said.result, endedAt: work.now, cancelling: false });
+      end(work, queue, job, { ...record, state: "done", result: update.result, endedAt: work.now, cancelling: false });
       return "ok";
     case "failed":
-      failed(work, queue, job, record, said);
+      failed(work, queue, job, record, update);
       return "ok";
     case "released":
       end(work, queue, job, afterwards({ ...record, attempts: record.attempts - 1, readyAt: 0 }, work.now));

@@ -51,7 +51,7 @@ export interface Report {
   readonly queue: string;
   readonly job: JobName;
   readonly token: number;
-  readonly said: AttemptUpdate;
+  readonly update: AttemptUpdate;
 }
 
 export type JobCommand =
@@ -62,7 +62,7 @@ export type JobCommand =
       readonly max: number;
       readonly worker: string | null;
       /** The lease group of the worker (SPEC H1), or null. */
-      readonly crowd: string | null;
+      readonly leaseGroup: string | null;
     }
   | {
       readonly type: "report";
@@ -111,11 +111,11 @@ export function packJobCommand(command: JobCommand): readonly unknown[] {
     case "add":
       return ["a", command.queue, command.jobs.map(packNew)];
     case "claim":
-      return ["c", command.queue, command.max, command.worker, command.crowd];
+      return ["c", command.queue, command.max, command.worker, command.leaseGroup];
     case "report":
       return [
         "r",
-        command.reports.map(({ queue, job, token, said }) => [queue, job, token, ...packUpdate(said)]),
+        command.reports.map(({ queue, job, token, update }) => [queue, job, token, ...packUpdate(update)]),
         ...(command.writes === undefined ? [] : [packTransaction(command.writes)]),
       ];
     case "cancel":
@@ -137,18 +137,18 @@ const packNew = ({ data, key, group, priority, delayMs, attemptsMax }: NewJob): 
   ...[data, key, group, priority, delayMs, attemptsMax],
 ];
 
-function packUpdate(said: AttemptUpdate): readonly unknown[] {
-  switch (said.type) {
+function packUpdate(update: AttemptUpdate): readonly unknown[] {
+  switch (update.type) {
     case "beat":
-      return ["b", said.progress, said.checkpoint];
+      return ["b", update.progress, update.checkpoint];
     case "done":
-      return ["d", said.result];
+      return ["d", update.result];
     case "failed":
-      return ["f", said.message, said.retry ? 1 : 0, said.afterMs];
+      return ["f", update.message, update.retry ? 1 : 0, update.afterMs];
     case "released":
       return ["r"];
     default:
-      return assertNever(said, "report");
+      return assertNever(update, "report");
   }
 }
 
@@ -190,7 +190,7 @@ export function readJobCommand(value: unknown): JobCommand | Malformed {
     case "c": {
       const isRight = isTuple(value, 5) && isWhole(second, 1, limits.claimedJobs) && isQueueName(first);
       if (!isRight || !isNameOrNull(third) || !isNameOrNull(fourth)) return malformed("claim");
-      return { type: "claim", queue: first, max: second, worker: third, crowd: fourth };
+      return { type: "claim", queue: first, max: second, worker: third, leaseGroup: fourth };
     }
     case "r":
       return value.length <= 3 ? readReports(first, value.length === 3 ? second : null) : malformed("reports");
@@ -248,9 +248,9 @@ function readReports(value: unknown, packed: unknown): JobCommand | Malformed {
 }
 
 function readReport([queue, job, token, ...rest]: readonly unknown[]): Report | null {
-  const said = readUpdate(rest);
-  if (said === null || !isQueueName(queue) || !isJobName(job)) return null;
-  return isWhole(token, 1, Number.MAX_SAFE_INTEGER) ? { queue, job, token, said } : null;
+  const update = readUpdate(rest);
+  if (update === null || !isQueueName(queue) || !isJobName(job)) return null;
+  return isWhole(token, 1, Number.MAX_SAFE_INTEGER) ? { queue, job, token, update } : null;
 }
 
 function readUpdate(parts: readonly unknown[]): AttemptUpdate | null {

@@ -61,7 +61,7 @@ const textIn = (data: BytesOrText): string => (typeof data === "string" ? data :
 
 export function claimJobs(
   work: JobWork,
-  { queue: name, max, worker, crowd }: Of<"claim">,
+  { queue: name, max, worker, leaseGroup }: Of<"claim">,
   leases: Leases,
   context: BatchContext,
 ): JobAnswer {
@@ -88,7 +88,7 @@ export function claimJobs(
     bytes += packJob(record).length + record.dataBytes;
     if (jobs.length > 0 && bytes > limits.claimedBytes) break;
     // The lease exists before its first job, which is tied to it.
-    if (jobs.length === 0) leases.renew(lease, { ttlMs: leaseMs, group: crowd }, context);
+    if (jobs.length === 0) leases.renew(lease, { ttlMs: leaseMs, group: leaseGroup }, context);
     const attempts = record.attempts + 1;
     work.write(queue, job, record, { ...record, state: "running", attempts, token: work.at, worker }, lease);
     serve(work, queue, record.group);

@@ -77,11 +77,11 @@ function cancel(run: OpenRun): Verdict {
 function retry(run: OpenRun, from: string | null): Verdict {
   if (from !== null && !run.definitions.some(({ name }) => name === from)) return "unknown";
   if (run.record.state === "running" || (run.record.state === "done" && from === null)) return "wrong-state";
-  const anew = new Set<string>();
+  const restarted = new Set<string>();
   for (const step of run.definitions) {
     const { state, round } = run.step(step.name);
-    if (step.name === from || needsOf(step).some((one) => anew.has(one))) {
-      anew.add(step.name);
+    if (step.name === from || needsOf(step).some((one) => restarted.has(one))) {
+      restarted.add(step.name);
       run.changeStep(step.name, { ...stepForm.defaults, round: round + 1 });
       // The event was about results that are now replaced.
       if (step.type === "event") run.work.delete(eventKey(run.name, step.event));

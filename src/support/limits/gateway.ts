@@ -31,7 +31,7 @@ export const gatewayLimits = {
    */
   straightWrites: 4,
   leaderRememberedMs: 5_000,
-  crowdRememberedMs: 1_000,
+  busyRememberedMs: 1_000,
   /**
    * If the leader does not answer such a call, the nearest replica is asked too: after four times the usual duration,
    * within these bounds in ms. With the upper bound, that replica still has time to find the leader (`hedgeMs`).

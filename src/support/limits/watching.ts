@@ -29,7 +29,7 @@ export const watchLimits = {
    * After a shared answer the gateway pauses before the next request: one ms for this many watches, up to the maximum
    * in ms. Events that happen meanwhile are sent together. With few watches there is no pause.
    */
-  sharedWatchTellsPerMs: 10,
+  sharedWatchRepliesPerMs: 10,
   sharedWatchRestMs: 20,
   /** Shared answers that are kept for late watches, and their bytes. An isolate has 128 MB. */
   sharedAnswers: 1024,

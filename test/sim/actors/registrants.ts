@@ -20,7 +20,7 @@ import type {
   ServiceName,
 } from "../../../src/registry/model.ts";
 import { setCheck } from "../../../workers/operations/check-states.ts";
-import { carryOutAll, putNode, setMaintenance } from "../../../workers/operations/registry.ts";
+import { applyTasks, putNode, setMaintenance } from "../../../workers/operations/registry.ts";
 import type { Task } from "../../../workers/operations/registry.ts";
 import { timeLimitMs } from "./registry-driver.ts";
 import type { ChangeOutcome, RegistryDriver } from "./registry-driver.ts";
@@ -202,7 +202,7 @@ export class Registrants {
 
   async #carryOut(client: string, tasks: readonly Task[]): Promise<readonly ChangeOutcome[]> {
     return this.#at.changeAll(client, this.#at.anyRegion(), tasks.length, async (context, author) =>
-      carryOutAll(context, tasks, author),
+      applyTasks(context, tasks, author),
     );
   }
 

@@ -199,7 +199,7 @@ export const clocks: readonly Twin[] = [
     rule: "liveness",
     wrong: "A replica that reaches only the leader deposes it repeatedly, but cannot lead.",
     file: "src/replica/leadership.ts",
-    find: "if (this.#log.hearsMajority(step.now)) return true;",
+    find: "if (this.#log.reachesMajority(step.now)) return true;",
     replace: "if (step.now > 0) return true;",
     check: clockTests,
     expected: /is not taken over/,

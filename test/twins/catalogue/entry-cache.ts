@@ -34,9 +34,9 @@ export const entryCache: readonly Twin[] = [
     rule: "R5",
     wrong: "A cached entry is returned although the shared read reported a newer revision.",
     file,
-    find: "return this.#resultAt(replica, request.query.key, told.revision, told.ageMs);",
+    find: "return this.#resultAt(replica, request.query.key, confirming.revision, confirming.ageMs);",
     replace:
-      "return this.#resultAt(replica, request.query.key, this.#positions.get(`${replica} before`)?.revision ?? told.revision, told.ageMs);",
+      "return this.#resultAt(replica, request.query.key, this.#positions.get(`${replica} before`)?.revision ?? confirming.revision, confirming.ageMs);",
     also: [
       {
         file,

@@ -215,7 +215,7 @@ export const gateway: readonly Twin[] = [
     wrong: "A part of a batch is reported as not applied, although a replica that is silent may still apply it.",
     file: "workers/replicas/batches.ts",
     find: "if (answer.inDoubt) copies.sent();",
-    replace: "if (answer.inDoubt && isOpen(said)) copies.sent();",
+    replace: "if (answer.inDoubt && isOpen(itemReply)) copies.sent();",
     check: "test/unit/workers/outcome.test.ts",
     expected: /\[U1\] is not applied only if no replica can still apply it/,
   },

@@ -35,9 +35,9 @@ export const jobs: readonly Twin[] = [
     rule: "J2",
     wrong: "A report that was repeated, perhaps with other contents, changes the result.",
     file: "src/store/jobs/attempts.ts",
-    find: 'if (record.state !== "running") return isRepeated(record, said) ? "ok" : "lost";',
+    find: 'if (record.state !== "running") return isRepeated(record, update) ? "ok" : "lost";',
     replace:
-      'if (record.state !== "running" && record.state !== "done") return isRepeated(record, said) ? "ok" : "lost";',
+      'if (record.state !== "running" && record.state !== "done") return isRepeated(record, update) ? "ok" : "lost";',
     check: unit,
     expected: /\[J2\] come back with their result, once/,
   },

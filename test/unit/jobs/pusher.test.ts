@@ -21,7 +21,7 @@ function pushed(settings: Partial<QueueSettings> = {}): Jobs {
 
 /** A replica with its pusher. `faults` says what happens to its next writes. */
 function replicaOf(jobs: Jobs, follows = false) {
-  const open: { readonly job: string; readonly answer: (said: AttemptUpdate) => void }[] = [];
+  const open: { readonly job: string; readonly answer: (update: AttemptUpdate) => void }[] = [];
   const faults = { lostAnswers: 0, isCutOff: false };
   const unknown = { type: "failed", failure: "no-quorum", outcome: "unknown", detail: "" } as const;
   const pusher: Pusher = new Pusher({

@@ -26,7 +26,7 @@ function replicaWith(instances: number) {
     const now = instant(driver.now);
     const times = { now, clock: now, logNow: now };
     const availability = new Availability(driver.store);
-    availability.rang();
+    availability.alarmFired();
     const asks = availability.drive(times, null);
     availability.drive(times, now);
     // A replica that has only learned from peers needs a second to find the acceptors.

@@ -66,11 +66,11 @@ describe("an alarm that rang without a lease to be seen", () => {
   it("fires again until a majority confirms that no lease exists", () => {
     const expiry = new Expiry(null);
     expect(expiry.alarmAt(none, false, at)).toBeNull();
-    expiry.rang();
+    expiry.alarmFired();
     expect(driven(expiry)).toBe("confirm");
     expiry.postponed(at.now);
     expect(expiry.alarmAt(none, false, at)).toBe(10_000 + limits.silenceMaxMs);
-    expiry.rang();
+    expiry.alarmFired();
     expect(driven(expiry)).toBe("confirm");
     // The next alarm is later, because a confirmation is in progress.
     const later = instant(90_000);
@@ -93,7 +93,7 @@ describe("after an outage", () => {
     /** Fires the alarm after `ms` and applies the proposed commands. @returns what was proposed. */
     const after = (ms: number): readonly string[] => {
       driver.now += ms;
-      expiry.rang();
+      expiry.alarmFired();
       const commands = expiry.drive(times(), true, driver.store, driver.now, seededRandom(1));
       if (commands === "confirm") throw new Error("a leader knows the time");
       driver.apply(...commands.map(({ operation }) => driver.command(operation)));
@@ -119,7 +119,7 @@ describe("after an outage", () => {
     const { driver, expiry, times } = begun();
     const rings = (): unknown => {
       driver.now = Math.max(driver.now, expiry.alarmAt(driver.store, false, times()) ?? 0);
-      expiry.rang();
+      expiry.alarmFired();
       return expiry.drive(times(), false, driver.store, driver.now, seededRandom(1));
     };
     // The lease was due just before an outage ended, so this replica cannot detect the outage.

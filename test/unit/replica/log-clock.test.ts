@@ -71,7 +71,7 @@ describe("an acceptor that does not report its clock", () => {
 describe("a replica that asks no acceptor", () => {
   it("uses the last time that a leader reported", () => {
     expect(clock.read(instant(now))).toBeNull();
-    clock.told(now + 5_000, instant(now));
+    clock.record(now + 5_000, instant(now));
     expect(clock.read(instant(now + 10))).toBe(now + 5_010);
     clock.isPast(now, instant(now + 20));
     expect(clock.read(instant(now + 20))).toBe(now + 5_020);

@@ -135,7 +135,7 @@ describe("under CPU load", () => {
   /** Calls take 30 ms, because of either distance or load. */
   function slow(lateMs: number): CallPacing {
     const pace = paced(...Array.from({ length: 20 }, () => 30));
-    for (let ring = 0; ring < 50; ring += 1) pace.timerRang(lateMs);
+    for (let ring = 0; ring < 50; ring += 1) pace.timerFired(lateMs);
     return pace;
   }
 
@@ -161,7 +161,7 @@ describe("under CPU load", () => {
 
   test("pacing returns to normal when the load ends", () => {
     const pace = slow(50);
-    for (let ring = 0; ring < 50; ring += 1) pace.timerRang(0);
+    for (let ring = 0; ring < 50; ring += 1) pace.timerFired(0);
     pace.callSent(1_000, 1);
     expect(pace.nextAt(1, 1)).toBe(1_010);
   });

@@ -47,7 +47,7 @@ describe("a key in the gateway's cache", () => {
   function hear(request: ClientRequest, reply: ClientReply): void {
     const askedAt = cache.now(clock);
     clock += 10;
-    cache.told(replica, request, reply, askedAt, cache.now(clock));
+    cache.record(replica, request, reply, askedAt, cache.now(clock));
   }
   const recall = (request: ClientRequest): ClientReply | null => cache.recall(replica, request, cache.now(clock));
 
@@ -119,14 +119,14 @@ describe("a key in the gateway's cache", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
     const askedAt = cache.now(clock);
     clock += 1;
-    cache.told(replica, get("x"), written(4), askedAt, cache.now(clock));
+    cache.record(replica, get("x"), written(4), askedAt, cache.now(clock));
     expect(recall(get("a"))).toBeNull();
-    cache.told(replica, get("a"), answer(3, entryOf("a", 3)), askedAt, cache.now(clock));
+    cache.record(replica, get("a"), answer(3, entryOf("a", 3)), askedAt, cache.now(clock));
     expect(recall(get("a"))).toBeNull();
   });
 
   it("is what a replica says that lies behind the one that wrote", () => {
-    cache.told(replica, get("x"), written(9), cache.now(clock), cache.now(clock));
+    cache.record(replica, get("x"), written(9), cache.now(clock), cache.now(clock));
     clock += 1;
     hear(get("a"), answer(8, entryOf("a", 3)));
     expect(recall(get("a"))).toMatchObject({ revision: 8 });
@@ -134,7 +134,7 @@ describe("a key in the gateway's cache", () => {
 
   it("[R5] is predicted while the store is idle, and confirmed by another read at the same revision", () => {
     hear(get("a", linearizable), answer(3, entryOf("a", 3)));
-    const foreseen = (key: string): boolean => cache.foresees(replica, get(key, linearizable), cache.now(clock));
+    const foreseen = (key: string): boolean => cache.canInfer(replica, get(key, linearizable), cache.now(clock));
     expect(foreseen("a")).toBe(false);
     clock += limits.quietStoreMs;
     expect([foreseen("a"), foreseen("b")]).toEqual([true, false]);

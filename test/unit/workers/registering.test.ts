@@ -9,7 +9,7 @@ import { together } from "../../../src/store/together.ts";
 import { requestId } from "../../../src/support/brand.ts";
 import { freshIdentity } from "../../../workers/http/identity.ts";
 import { setCheck } from "../../../workers/operations/check-states.ts";
-import { carryOutAll, registerAll } from "../../../workers/operations/registry.ts";
+import { applyTasks, registerAll } from "../../../workers/operations/registry.ts";
 import type { ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { checkOf, checks, placeOf, recordOf } from "../registry/examples.ts";
@@ -133,7 +133,7 @@ describe("a replica that is behind", () => {
     const { context } = store;
     const call: typeof context.transport.call = async (port, to, payload, timeoutMs) =>
       (payload.includes('"local"') ? old : store).context.transport.call(port, to, payload, timeoutMs);
-    await carryOutAll({ ...context, transport: { ...context.transport, call } }, [{ type: "deregister", place }]);
+    await applyTasks({ ...context, transport: { ...context.transport, call } }, [{ type: "deregister", place }]);
     expect(store.driver.store.get(indexKey)).toBeNull();
   });
 

@@ -139,7 +139,7 @@ describe("asking the replicas", () => {
   it("asks the replica next time, too, that was late because it took over from a leader that hangs", async () => {
     const late = limits.hedgeMs + 100;
     const { context, calls } = scripted({ afterMs: late, reply: deleted, leader: "wnam" }, "hangs", "hangs");
-    context.memory.leaders.told(context.namespace, "enam", Date.now());
+    context.memory.leaders.record(context.namespace, "enam", Date.now());
     for (let writes = 0; writes < 2; writes += 1) {
       const written = askReplicas(context, writing);
       await vi.advanceTimersByTimeAsync(late);
@@ -218,7 +218,7 @@ describe("asking the replicas", () => {
     it("go directly to the known leader, with the gateway's region", async () => {
       const { context, calls } = scripted(at(1, done), at(10, done), "hangs");
       await ask(context, many);
-      context.memory.leaders.told(context.namespace, "enam", Date.now());
+      context.memory.leaders.record(context.namespace, "enam", Date.now());
       expect(await ask(context, many)).toEqual({ end: ["enam", done], tookMs: 10 });
       expect(calls.map(({ region }) => region)).toEqual(["wnam", "enam"]);
       expect(calls.map(({ payload }) => decodeClientRequest(payload))).toMatchObject([
@@ -229,9 +229,9 @@ describe("asking the replicas", () => {
 
     it("also go to the nearest replica if the leader hangs, and stay there for a while", async () => {
       const { context, calls } = scripted(at(10, done), "hangs", "hangs");
-      context.memory.leaders.told(context.namespace, "enam", Date.now());
+      context.memory.leaders.record(context.namespace, "enam", Date.now());
       expect(await ask(context, many)).toEqual({ end: ["wnam", done], tookMs: limits.hedgeAgainMs + 10 });
-      context.memory.leaders.told(context.namespace, "enam", Date.now());
+      context.memory.leaders.record(context.namespace, "enam", Date.now());
       context.memory.unreachable.set(`${context.namespace}/enam`, Date.now() + 1);
       await ask(context, many);
       expect(calls.map(({ region }) => region)).toEqual(["enam", "wnam", "wnam"]);
@@ -240,7 +240,7 @@ describe("asking the replicas", () => {
     it("give the nearest replica time to take over before a third is asked", async () => {
       for (const leader of ["hangs", at(1, null)] as const) {
         const { context, calls } = scripted(at(limits.hedgeMs - 1, done), leader, at(1, done));
-        context.memory.leaders.told(context.namespace, "enam", Date.now());
+        context.memory.leaders.record(context.namespace, "enam", Date.now());
         expect(await ask(context, many)).toMatchObject({ end: ["wnam", done] });
         expect(calls.map(({ region }) => region)).toEqual(["enam", "wnam"]);
       }
@@ -248,7 +248,7 @@ describe("asking the replicas", () => {
 
     it("[R5] invalidate the cache of the nearest replica, which has not applied them yet", async () => {
       const { context, calls } = scripted(at(1, nothing), at(1, done), "hangs");
-      context.memory.leaders.told(context.namespace, "enam", Date.now());
+      context.memory.leaders.record(context.namespace, "enam", Date.now());
       const asked = [reading("local"), reading("local"), many, reading("local")].reduce(
         async (before, request) => before.then(async () => void (await askReplicas(context, request))),
         Promise.resolve(),
@@ -260,11 +260,11 @@ describe("asking the replicas", () => {
 
     it("go to the nearest replica if it leads, if no leader is known, or if they are few", async () => {
       const { context, calls } = scripted(at(1, done), "hangs", "hangs");
-      context.memory.leaders.told(context.namespace, "wnam", Date.now());
+      context.memory.leaders.record(context.namespace, "wnam", Date.now());
       await ask(context, many);
-      context.memory.leaders.told(context.namespace, "enam", Date.now() - limits.leaderRememberedMs);
+      context.memory.leaders.record(context.namespace, "enam", Date.now() - limits.leaderRememberedMs);
       await ask(context, many);
-      context.memory.leaders.told(context.namespace, "enam", Date.now());
+      context.memory.leaders.record(context.namespace, "enam", Date.now());
       await ask(context, { type: "batch", requests: Array.from({ length: straightWrites - 1 }, () => writing) });
       await ask(context, writing);
       expect(calls.map(({ region }) => region)).toEqual(["wnam", "wnam", "wnam", "wnam"]);
@@ -276,7 +276,7 @@ describe("asking the replicas", () => {
     function crowded(writes: number, tookMs: number) {
       const { context, calls } = scripted(at(10, deleted), "hangs", "hangs");
       const { leaders } = context.memory;
-      leaders.told(context.namespace, "enam", Date.now());
+      leaders.record(context.namespace, "enam", Date.now());
       for (let call = 0; call < 40; call += 1) {
         leaders.carried(context.namespace, "enam", writes, Date.now(), tookMs);
       }
@@ -288,7 +288,7 @@ describe("asking the replicas", () => {
       const { context, calls } = crowded(limits.straightWrites, 10);
       await ask(context, writing);
       context.memory.unreachable.delete(`${context.namespace}/enam`);
-      context.memory.leaders.told(context.namespace, "enam", Date.now());
+      context.memory.leaders.record(context.namespace, "enam", Date.now());
       await ask(context, writing);
       expect(regionsOf(calls)).toEqual(["enam", "wnam", "wnam"]);
     });
@@ -325,7 +325,7 @@ describe("asking the replicas", () => {
       }),
     };
     const { leaders } = context.memory;
-    leaders.told(context.namespace, "enam", Date.now());
+    leaders.record(context.namespace, "enam", Date.now());
     leaders.carried(context.namespace, "enam", limits.straightWrites, Date.now(), 10);
     const first = askReplicas(context, writing);
     await vi.advanceTimersByTimeAsync(limits.hedgeAgainMs + 50);

@@ -216,7 +216,7 @@ describe("watchers that follow the same keys", () => {
     await fixture.answer(0, told(12, 12));
     await Promise.all(all.map(async ({ asked }) => asked));
     const next = await fixture.watch(place(13));
-    await fixture.pass(50 / limits.sharedWatchTellsPerMs - 1);
+    await fixture.pass(50 / limits.sharedWatchRepliesPerMs - 1);
     expect(fixture.calls.length).toBe(1);
     await fixture.pass(1);
     expect(fixture.sharedRequests[1]).toMatchObject({ query: { from: place(13) } });

@@ -6,7 +6,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { ClientReply, ClientRequest, QueryResult } from "../../../src/replica/messages.ts";
 import { userRange } from "../../../src/store/key-space.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../src/wire/client-codec.ts";
-import { told } from "../../../workers/api/watch/watch-events.ts";
+import { watchEvents } from "../../../workers/api/watch/watch-events.ts";
 import { contextWith } from "./context.ts";
 
 const place = (at: number, index = 0) => ({ revision: revision(at), index });
@@ -31,7 +31,7 @@ function scripted(...results: readonly QueryResult[]) {
 describe("a watch's event stream", () => {
   it("[N4] regularly advances the client's position while nothing changes", async () => {
     const { context, asked } = scripted(nothing(8), nothing(10), nothing(12));
-    const steps = told(context, followed, place(5));
+    const steps = watchEvents(context, followed, place(5));
     expect((await steps.next()).value).toEqual([{ event: "ready", id: "5", data: { revision: 9, next: "5" } }]);
     expect((await steps.next()).value).toEqual([{ event: "progress", id: "10", data: { revision: 9, next: "10" } }]);
     expect((await steps.next()).value).toMatchObject([{ event: "progress", id: "12" }]);
@@ -58,7 +58,7 @@ describe("a watch's event stream", () => {
     });
     const cut: QueryResult = { type: "events", events: [change(5, "a"), change(6, "a")], next: place(6, 1) };
     const { context, asked } = scripted(cut, nothing(8));
-    const steps = told(context, followed, place(5));
+    const steps = watchEvents(context, followed, place(5));
     await steps.next();
     expect((await steps.next()).value).toMatchObject([{ id: "6", data: { revision: 5, more: false } }]);
     await steps.next();
@@ -67,7 +67,7 @@ describe("a watch's event stream", () => {
 
   it("[N3] ends where history does, with the first revision that is kept", async () => {
     const { context } = scripted(nothing(8), { type: "compacted", compactedRevision: revision(20) });
-    const steps = told(context, followed, place(5));
+    const steps = watchEvents(context, followed, place(5));
     await steps.next();
     expect((await steps.next()).value).toMatchObject([{ event: "compacted", data: { compactedRevision: 20 } }]);
     expect((await steps.next()).done).toBe(true);
@@ -75,9 +75,11 @@ describe("a watch's event stream", () => {
 
   it("fails at the start for a compacted position, and later if no replica answers", async () => {
     const gone = scripted({ type: "compacted", compactedRevision: revision(20) });
-    await expect(told(gone.context, followed, place(5)).next()).rejects.toMatchObject({ code: "revision-compacted" });
+    await expect(watchEvents(gone.context, followed, place(5)).next()).rejects.toMatchObject({
+      code: "revision-compacted",
+    });
     const silent = scripted(nothing(8));
-    const steps = told(silent.context, followed, place(5));
+    const steps = watchEvents(silent.context, followed, place(5));
     await steps.next();
     await expect(steps.next()).rejects.toMatchObject({ code: "no-quorum" });
   });

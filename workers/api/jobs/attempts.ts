@@ -104,7 +104,7 @@ async function report({ req, var: { context } }: RouteContext): Promise<Response
   const { bytes, value } = await jsonBodyOf(req.raw, reportRoute.body);
   refuseRounded(bytes);
   const reports = value.attempts.map((one, at): Report => {
-    return { ...jobIn(one.id), token: one.token, said: saidBy(one, `attempts.${at}`) };
+    return { ...jobIn(one.id), token: one.token, update: updateOf(one, `attempts.${at}`) };
   });
   const seen = new Set<string>();
   for (const [at, { id }] of value.attempts.entries()) {
@@ -137,7 +137,7 @@ function writesIn(attempts: readonly Attempt[]): { readonly writes?: Transaction
 }
 
 /** @throws {Problem} if the members exclude each other. */
-function saidBy(attempt: Attempt, at: string): AttemptUpdate {
+function updateOf(attempt: Attempt, at: string): AttemptUpdate {
   const { progress, checkpoint, failed, released } = attempt;
   const ends = ["done", "failed", "released"].filter((name) => Object.hasOwn(attempt, name));
   const beats = ["progress", "checkpoint"].filter((name) => Object.hasOwn(attempt, name));

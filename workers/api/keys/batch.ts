@@ -35,9 +35,9 @@ const batchRoute = route({
   problems: [...readCodes, ...writeCodes, "invalid-key"],
 });
 
-export const batchRoutes: readonly Served[] = [served(batchRoute, carryOut)];
+export const batchRoutes: readonly Served[] = [served(batchRoute, executeBatch)];
 
-async function carryOut({ req, var: { context } }: RouteContext, query: Query): Promise<Response> {
+async function executeBatch({ req, var: { context } }: RouteContext, query: Query): Promise<Response> {
   const { headers } = req.raw;
   const guard = guardIn(headers);
   const key = idempotencyKey(headers);

@@ -153,8 +153,8 @@ async function put({ request, query, key, context }: KeyRequest): Promise<Respon
   const condition = writeCondition(sent);
   const value = await bodyOf(request, putRoute.body.atMost);
   const tied = tie === null ? "" : ` lease=${tie}`;
-  const said = `${describeCondition(condition)}${tied}`;
-  const asked = { method: "PUT", path: canonicalPath(key), condition: said, body: value };
+  const conditionText = `${describeCondition(condition)}${tied}`;
+  const asked = { method: "PUT", path: canonicalPath(key), condition: conditionText, body: value };
   const operation = { type: "put", key: key.stored, value, condition, ...(tie === null ? {} : { tie }) } as const;
   const { outcome, headers } = await write(context, sent, asked, operation, "put");
   const created = outcome.version === 1;

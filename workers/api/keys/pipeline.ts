@@ -116,7 +116,7 @@ export class Pipeline implements Conversation {
       if (this.#closed) return;
       if (problem !== null) refused.push(problem);
     }
-    this.#tell(refused);
+    this.#sendResults(refused);
     for (const kind of ["write", "read", "local"] as const) this.#drive(this.#lanes[kind]);
   }
 
@@ -219,7 +219,7 @@ export class Pipeline implements Conversation {
       this.#unanswered.delete(id);
       this.#bytes -= size;
     }
-    this.#tell(results);
+    this.#sendResults(results);
   }
 
   async #requestsOf(together: readonly Waiting[]): Promise<readonly (WriteRequest | ReadRequest)[]> {
@@ -242,7 +242,7 @@ export class Pipeline implements Conversation {
   /**
    * With `last`, the client must continue on a new socket, because the platform limits the calls of each connection.
    */
-  #tell(results: readonly object[]): void {
+  #sendResults(results: readonly object[]): void {
     if (this.#closed || results.length === 0) return;
     // Refusals are answers, too. A client that sends without reading is disconnected.
     if (this.#outlet.unread > limits.pipelineUnreadMostBytes) {

@@ -43,7 +43,7 @@ async function transact(c: RouteContext, query: Query): Promise<Response> {
   const { req } = c;
   const { bytes, value } = await jsonBodyOf(req.raw, transactionRoute.body);
   const transaction = transactionIn(value);
-  return onlyReads(transaction) ? lookUp(c, query, transaction) : carryOut(c, query, transaction, bytes);
+  return onlyReads(transaction) ? lookUp(c, query, transaction) : executeWrites(c, query, transaction, bytes);
 }
 
 /** A transaction that only reads is a read: it needs no slot of the log and supports all consistency levels. */
@@ -60,7 +60,7 @@ async function lookUp(
   return jsonAnswer({ succeeded: result.succeeded, revision, results }, 200, headers);
 }
 
-async function carryOut(
+async function executeWrites(
   { req, var: variables }: RouteContext,
   query: Query,
   transaction: Transaction,

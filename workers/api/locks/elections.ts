@@ -131,10 +131,10 @@ async function speak(c: RouteContext): Promise<Response> {
   const { bytes, value: body } = await jsonBodyOf(new Request(url, { method, headers, body: sent }), speakRoute.body);
   const value = bytesFrom(body.value, body.encoding, "value");
   const asked = queues.askedOf("PUT", queue, token, bytes);
-  const said = await proclaim(c.var.context, headers, asked, queue, token, value);
-  const { revision } = said.outcome;
-  const shown = { ...queues.shownName(queue), token, ttl: said.ttlMs / 1000, ...shownValue(value), revision };
-  return jsonAnswer(shown, 200, said.headers);
+  const proclaimed = await proclaim(c.var.context, headers, asked, queue, token, value);
+  const { revision } = proclaimed.outcome;
+  const shown = { ...queues.shownName(queue), token, ttl: proclaimed.ttlMs / 1000, ...shownValue(value), revision };
+  return jsonAnswer(shown, 200, proclaimed.headers);
 }
 
 async function keepLeading({ req, var: variables }: RouteContext, queue: Queue, token: Revision): Promise<Response> {
@@ -174,13 +174,13 @@ async function observe(c: RouteContext): Promise<Response> {
  */
 async function* observed(context: RequestContext, queue: Queue): EventSource {
   const followed = { range: prefixRange(queue.prefix), puts: true, deletes: true, previous: false };
-  let told: ServerEvent["data"];
+  let lastSent: ServerEvent["data"];
   let now = await entriesOf(context, { type: "linearizable" }, queue, 1);
   for (;;) {
     const [leader = null] = now.places;
     const data = leader === null ? null : shownLeader(leader);
-    if (JSON.stringify(data) !== JSON.stringify(told)) {
-      told = data;
+    if (JSON.stringify(data) !== JSON.stringify(lastSent)) {
+      lastSent = data;
       const id = String(now.revision);
       yield [leader === null ? { event: "no-leader", id, data: {} } : { event: "leader", id, data }];
     }

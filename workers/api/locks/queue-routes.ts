@@ -77,9 +77,11 @@ export async function take(c: RouteContext, taking: Taking): Promise<Response> {
   context.afterwards(acquiring.catch(() => undefined));
   const acquired = await acquiring;
   if (acquired.type === "taken") throw taking.taken(acquired.first);
-  const { token, headers: said, leave } = acquired;
+  const { token, headers: answerHeaders, leave } = acquired;
   const shown = { ...shownName(queue), token, ttl, ...taking.shown };
-  return leave === null ? jsonAnswer(shown, 201, said) : handedOver(context, signal, shown, said, leave);
+  return leave === null
+    ? jsonAnswer(shown, 201, answerHeaders)
+    : handedOver(context, signal, shown, answerHeaders, leave);
 }
 
 /** The entries of a queue, at the requested consistency. */

@@ -137,8 +137,8 @@ export function registrationOf(
   }
   const initial: Record<string, CheckState> = Object.create(null) as Record<string, CheckState>;
   for (const [index, check] of record.checks.entries()) {
-    const said = initialOf(checks[index], where);
-    const state = awaitingState(check, allowed, place.node, record.address) ?? said;
+    const given = initialOf(checks[index], where);
+    const state = awaitingState(check, allowed, place.node, record.address) ?? given;
     if (state !== null) initial[check.check] = state;
   }
   return { place, record, initial, indexed: false, keepsRegion: body.region === undefined };

@@ -15,7 +15,7 @@ import { instanceIn, serviceIn } from "../../http/names.ts";
 import { Problem, problemDocument } from "../../http/problems.ts";
 import { route, served } from "../../http/routes.ts";
 import type { RouteContext, Served } from "../../http/routes.ts";
-import { carryOutAll, existed } from "../../operations/registry.ts";
+import { applyTasks, existed } from "../../operations/registry.ts";
 import type { Result, Task } from "../../operations/registry.ts";
 import { writeCodes } from "../../replicas/route-parts.ts";
 import type { RequestContext } from "../../context.ts";
@@ -50,22 +50,22 @@ const bulkRoute = route({
   problems: [...writeCodes, "invalid-name", "checker-unavailable"],
 });
 
-export const bulkServed: Served = served(bulkRoute, carryOutBulk);
+export const bulkServed: Served = served(bulkRoute, applyBulk);
 
-async function carryOutBulk({ req, var: { context } }: RouteContext): Promise<Response> {
+async function applyBulk({ req, var: { context } }: RouteContext): Promise<Response> {
   const { headers } = req.raw;
   const guard = guardIn(headers);
   const key = idempotencyKey(headers);
   const { value } = await jsonBodyOf(req.raw, bulkRoute.body);
   const asked = tasksIn(context, value);
   const identify = async (index: number) => {
-    const { task = null, at = "", said = null } = asked[index] ?? {};
+    const { task = null, at = "", members = null } = asked[index] ?? {};
     const path = task === null ? at : pathOf(placeIn(task));
-    const body = utf8(JSON.stringify(said));
+    const body = utf8(JSON.stringify(members));
     const held = guard === null ? {} : { guard };
     return partIdentity(key, context.random, index, { method: "POST", path, condition: kindOf(task), body, ...held });
   };
-  const results = await carryOutAll(
+  const results = await applyTasks(
     context,
     asked.map(({ task }) => task),
     { guard, identify },
@@ -83,7 +83,7 @@ interface BulkItem {
   /** Its path in the body. */
   readonly at: string;
   /** Its members in the body, for the fingerprint of the request. */
-  readonly said: object;
+  readonly members: object;
 }
 
 const kindOf = (task: Task | null): string => task?.type ?? "";
@@ -94,15 +94,15 @@ const pathOf = ({ service, instance }: InstancePlace): string => `/services/${se
 
 /** @throws {Problem} if an instance is invalid or appears twice. */
 function tasksIn(context: RequestContext, body: Body): readonly BulkItem[] {
-  const registered = body.register.map(({ service, instance, ...said }, index): BulkItem => {
+  const registered = body.register.map(({ service, instance, ...members }, index): BulkItem => {
     const at = `register.${index}`;
-    const registration = registrationOf(context, named(service, instance, at), said, at);
-    return { task: { type: "register", registration }, at, said };
+    const registration = registrationOf(context, named(service, instance, at), members, at);
+    return { task: { type: "register", registration }, at, members };
   });
   const others = (["renew", "deregister"] as const).flatMap((type) =>
-    body[type].map((said, index): BulkItem => {
+    body[type].map((members, index): BulkItem => {
       const at = `${type}.${index}`;
-      return { task: { type, place: named(said.service, said.instance, at) }, at, said };
+      return { task: { type, place: named(members.service, members.instance, at) }, at, members };
     }),
   );
   const asked = [...registered, ...others];

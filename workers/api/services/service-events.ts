@@ -75,7 +75,7 @@ async function streamOfServices(c: RouteContext, query: Query): Promise<Response
 }
 
 async function stream({ req, var: variables }: RouteContext, scope: Scope): Promise<Response> {
-  const source = told(variables.context, scope, seenIn(req.raw.headers));
+  const source = registryEvents(variables.context, scope, seenIn(req.raw.headers));
   return eventStream(variables.context, req.raw.signal, source);
 }
 
@@ -144,7 +144,7 @@ class Follower {
   readonly #context: RequestContext;
   readonly #scope: Scope;
   /** The last sent state of each service, by instance. */
-  readonly #told = new Map<ServiceName, ReadonlyMap<string, SentInstance>>();
+  readonly #sentInstances = new Map<ServiceName, ReadonlyMap<string, SentInstance>>();
   readonly #ranges = new Map<ServiceName, readonly KeyRange[]>();
   #instances = 0;
 
@@ -209,7 +209,7 @@ class Follower {
     const events: ServerEvent[] = [];
     for (const service of touched) {
       const look = await lookAt(this.#context, service, { type: "session", atLeast });
-      events.push(...changesIn(this.#told.get(service) ?? new Map<string, SentInstance>(), look));
+      events.push(...changesIn(this.#sentInstances.get(service) ?? new Map<string, SentInstance>(), look));
       this.#remember(look);
     }
     return events;
@@ -230,21 +230,21 @@ class Follower {
   }
 
   #remember({ service, instances, ranges }: ServiceSnapshot): void {
-    this.#instances += instances.size - (this.#told.get(service)?.size ?? 0);
+    this.#instances += instances.size - (this.#sentInstances.get(service)?.size ?? 0);
     if (this.#instances > limits.instancesPerService) {
       throw new Problem("result-too-large", `one stream can follow at most ${limits.instancesPerService} instances`);
     }
     if (instances.size === 0 && this.#scope.type === "prefix") {
-      this.#told.delete(service);
+      this.#sentInstances.delete(service);
       this.#ranges.delete(service);
       return;
     }
-    this.#told.set(service, new Map([...instances].map(([name, view]) => [name, toldOf(view)])));
+    this.#sentInstances.set(service, new Map([...instances].map(([name, view]) => [name, sentFormOf(view)])));
     this.#ranges.set(service, ranges);
   }
 }
 
-const toldOf = (view: InstanceView): SentInstance => ({
+const sentFormOf = (view: InstanceView): SentInstance => ({
   placed: JSON.stringify([shownPlaced(view), view.createRevision]),
   health: JSON.stringify([view.status, shownHealth(view).checks, shownHealth(view).nodeChecks]),
   suspect: view.suspect,
@@ -264,7 +264,7 @@ function changesIn(
   const events: ServerEvent[] = [];
   for (const [name, view] of instances) {
     const old = before.get(name);
-    const now = toldOf(view);
+    const now = sentFormOf(view);
     const data = { service, ...shownInstance(view), revision: at };
     if (old === undefined) events.push({ event: "registered", data });
     else if (old.placed !== now.placed) events.push({ event: "changed", data });
@@ -280,7 +280,7 @@ function changesIn(
   return events;
 }
 
-async function* told(context: RequestContext, scope: Scope, seen: Revision | null): EventSource {
+async function* registryEvents(context: RequestContext, scope: Scope, seen: Revision | null): EventSource {
   const follower = new Follower(context, scope);
   const { events: first, from: start } = await follower.begin(seen);
   yield first;

@@ -22,7 +22,7 @@ import { route, served } from "../../http/routes.ts";
 import type { RouteContext, Served } from "../../http/routes.ts";
 import { consistencyIn, consistencyParameters, read } from "../../replicas/reads.ts";
 import { setCheck } from "../../operations/check-states.ts";
-import { carryOutAll, existed, setMaintenance } from "../../operations/registry.ts";
+import { applyTasks, existed, setMaintenance } from "../../operations/registry.ts";
 import type { Author, Result, Task } from "../../operations/registry.ts";
 import {
   readAnswerHeaders,
@@ -134,7 +134,7 @@ export const serviceRoutes: readonly Served[] = [
   served(deleteRoute, remove),
   served(maintainRoute, takeOut),
   served(resumeRoute, takeIn),
-  served(checkRoute, say),
+  served(checkRoute, reportCheck),
   ...nodeRoutes,
 ];
 
@@ -156,13 +156,13 @@ function authorOf({ req, var: variables }: RouteContext, path: string, body: Uin
 
 type Done = Extract<Result, { readonly type: "done" }>;
 
-async function carryOut(c: RouteContext, task: Task, author: Author): Promise<Done> {
-  const [result] = await carryOutAll(c.var.context, [task], author);
+async function applyTask(c: RouteContext, task: Task, author: Author): Promise<Done> {
+  const [result] = await applyTasks(c.var.context, [task], author);
   if (result?.type === "done") return result;
   throw result === undefined ? new Error("one task has one result") : result.problem;
 }
 
-const saidBy = ({ region, revision: at }: Done) => ({
+const resultHeaders = ({ region, revision: at }: Done) => ({
   "synod-revision": String(at),
   "synod-region": region,
   "cache-control": "no-store",
@@ -180,26 +180,26 @@ async function put(c: RouteContext): Promise<Response> {
   const { bytes, value } = await jsonBodyOf(req.raw, putRoute.body);
   const registration = registrationOf(variables.context, place, value);
   const author = authorOf(c, pathOf(place), bytes);
-  const done = await carryOut(c, { type: "register", registration }, author);
+  const done = await applyTask(c, { type: "register", registration }, author);
   const { revision: at, version, renewedOnly } = putIn(done);
   const { service, instance } = place;
-  const said = {
+  const answerBody = {
     service,
     instance,
     ...shownRecord(done.record ?? registration.record),
     revision: at,
     renewed: renewedOnly,
   };
-  return jsonAnswer(said, version === 1 && !renewedOnly ? 201 : 200, saidBy(done));
+  return jsonAnswer(answerBody, version === 1 && !renewedOnly ? 201 : 200, resultHeaders(done));
 }
 
 async function remove(c: RouteContext): Promise<Response> {
   const place = placeIn(c);
   const author = authorOf(c, pathOf(place), new Uint8Array(0));
-  const done = await carryOut(c, { type: "deregister", place }, author);
+  const done = await applyTask(c, { type: "deregister", place }, author);
   const { service, instance } = place;
-  const said = { service, instance, deleted: existed(done.outcome), revision: done.revision };
-  return jsonAnswer(said, 200, saidBy(done));
+  const answerBody = { service, instance, deleted: existed(done.outcome), revision: done.revision };
+  return jsonAnswer(answerBody, 200, resultHeaders(done));
 }
 
 async function one(c: RouteContext, query: Query): Promise<Response> {
@@ -210,11 +210,11 @@ async function one(c: RouteContext, query: Query): Promise<Response> {
     const detail = `the service ${service} has no instance ${instance}`;
     throw new Problem("instance-not-found", detail, { extra: { revision: at }, headers });
   }
-  const said = { service, ...shownInstance(result.instance), index: result.index, revision: at };
-  return jsonAnswer(said, 200, { ...headers, "synod-index": String(result.index) });
+  const answerBody = { service, ...shownInstance(result.instance), index: result.index, revision: at };
+  return jsonAnswer(answerBody, 200, { ...headers, "synod-index": String(result.index) });
 }
 
-async function say(c: RouteContext): Promise<Response> {
+async function reportCheck(c: RouteContext): Promise<Response> {
   const { req, var: variables } = c;
   const place = placeIn(c);
   const check = checkIn(req.path.split("/")[5] ?? "");
@@ -224,7 +224,7 @@ async function say(c: RouteContext): Promise<Response> {
   const { service, instance } = place;
   const address = { node: agentNode, check, of: place };
   const done = await setCheck(variables.context, address, state, author);
-  return jsonAnswer({ service, instance, check, ...state, revision: done.revision }, 200, saidBy(done));
+  return jsonAnswer({ service, instance, check, ...state, revision: done.revision }, 200, resultHeaders(done));
 }
 
 async function takeOut(c: RouteContext): Promise<Response> {
@@ -235,8 +235,8 @@ async function takeOut(c: RouteContext): Promise<Response> {
   const author = authorOf(c, `${pathOf(place)}/maintenance`, bytes);
   const done = await setMaintenance(variables.context, place, value.reason, author);
   const { service, instance } = place;
-  const said = { service, instance, maintenance: true, reason: value.reason, revision: done.revision };
-  return jsonAnswer(said, 200, saidBy(done));
+  const answerBody = { service, instance, maintenance: true, reason: value.reason, revision: done.revision };
+  return jsonAnswer(answerBody, 200, resultHeaders(done));
 }
 
 async function takeIn(c: RouteContext): Promise<Response> {
@@ -245,7 +245,7 @@ async function takeIn(c: RouteContext): Promise<Response> {
   const author = authorOf(c, `${pathOf(place)}/maintenance`, new Uint8Array(0));
   const done = await setMaintenance(variables.context, place, null, author);
   const { service, instance } = place;
-  return jsonAnswer({ service, instance, maintenance: false, revision: done.revision }, 200, saidBy(done));
+  return jsonAnswer({ service, instance, maintenance: false, revision: done.revision }, 200, resultHeaders(done));
 }
 
 async function list({ var: { context } }: RouteContext, query: Query): Promise<Response> {

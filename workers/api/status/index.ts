@@ -31,8 +31,8 @@ function addressOf(routes: readonly Route[]): string {
 /** @param routes all other routes. */
 export function indexServed(routes: readonly Route[]): Served {
   const listed = [...byPath(routes).values()].map((same) => {
-    const said = same.map(({ method, about }) => `${method}: ${about}`).join(". ");
-    return [addressOf(same), said] as const;
+    const description = same.map(({ method, about }) => `${method}: ${about}`).join(". ");
+    return [addressOf(same), description] as const;
   });
   const body = { name: "synod", version, doors: { ...Object.fromEntries(listed), ...others } };
   return served(indexRoute, () => jsonAnswer(body, 200, { "cache-control": "no-store" }));

@@ -49,7 +49,7 @@ export async function answer(context: RequestContext, env: Bindings, question: Q
   const signer = question.nonce === null ? null : { nonce: question.nonce, key: await timeKeyOf(env) };
   const read = await reading(context, question, arrived);
   const { t2, t3, hop, region, dataCentre } = read;
-  const told = {
+  const unsigned = {
     ...(question.t1 === null ? {} : { t1: question.t1 }),
     t2,
     t3,
@@ -59,9 +59,9 @@ export async function answer(context: RequestContext, env: Bindings, question: Q
     region,
     dataCentre,
   };
-  if (signer === null) return told;
+  if (signer === null) return unsigned;
   const { key, nonce } = signer;
   const statement = { kid: key.kid, nonce, previous: question.previous, region, dataCentre, t2, t3, radiusMs };
   const receipt = { ...statement, signature: await key.sign(statementBytes(statement)) };
-  return { ...told, receipt: receiptJson(receipt), ephemeral: isEphemeral(env) };
+  return { ...unsigned, receipt: receiptJson(receipt), ephemeral: isEphemeral(env) };
 }

@@ -98,11 +98,11 @@ class TimeSocket implements Conversation {
     const asked = readQuestion(parsed.value);
     try {
       await this.#spend(arrived);
-      const told = await answer(this.#context, this.#env, questionOf(asked, this.#context.config), arrived);
+      const stamps = await answer(this.#context, this.#env, questionOf(asked, this.#context.config), arrived);
       // For a region's clock, the stamps of this socket are those of the hop.
-      const t2 = "hop" in told ? told.hop.t1 : told.t2;
+      const t2 = "hop" in stamps ? stamps.hop.t1 : stamps.t2;
       const before = this.#last === null ? {} : { interleaved: this.#last };
-      return { data: { ...told, ...before }, t2 };
+      return { data: { ...stamps, ...before }, t2 };
     } catch (error) {
       const problem = problemOf(error);
       this.#fault(problem);

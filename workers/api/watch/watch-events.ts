@@ -15,7 +15,11 @@ import type { WatchFilter, EventPage } from "../../replicas/watching.ts";
  * The first event states where the watch begins. Then follow changes, and a position whenever there were none for a
  * while.
  */
-export async function* told(context: RequestContext, followed: WatchFilter, start: EventPlace | null): EventSource {
+export async function* watchEvents(
+  context: RequestContext,
+  followed: WatchFilter,
+  start: EventPlace | null,
+): EventSource {
   let from = start ?? (await fromNow(context, followed));
   // The history is read before the answer begins, so a compacted revision gives an ordinary error.
   let answer = await readEvents(context, followed, from, 0);
@@ -43,13 +47,13 @@ const shown = new WeakMap<EventPage, readonly ServerEvent[]>();
 function changes(answer: EventPage, { previous }: WatchFilter): readonly ServerEvent[] {
   const known = shown.get(answer);
   if (known !== undefined) return known;
-  const told = byRevision(wholeRevisions(answer)).map(({ revision, events, more, next }) => {
+  const encoded = byRevision(wholeRevisions(answer)).map(({ revision, events, more, next }) => {
     const id = encodePlace(next);
     const data = { revision, events: events.map((one) => eventJson(one, previous)), more, next: id };
     return { event: "changes", id, data };
   });
-  shown.set(answer, told);
-  return told;
+  shown.set(answer, encoded);
+  return encoded;
 }
 
 function progress({ revision, next }: EventPage): ServerEvent {

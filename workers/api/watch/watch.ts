@@ -4,7 +4,7 @@ import type { Query } from "../../http/query.ts";
 import { route, served } from "../../http/routes.ts";
 import type { RouteContext, Served } from "../../http/routes.ts";
 import { readCodes } from "../../replicas/route-parts.ts";
-import { told } from "./watch-events.ts";
+import { watchEvents } from "./watch-events.ts";
 import { askedIn, watchParameters } from "./watch-query.ts";
 import { wantsSocket } from "../../http/sockets.ts";
 import { openWatch } from "./watch-upgrade.ts";
@@ -26,5 +26,5 @@ export const watchRoutes: readonly Served[] = [served(watchRoute, watch)];
 async function watch({ req, env, var: { context } }: RouteContext, query: Query): Promise<Response> {
   const { followed, start } = askedIn(query, req.raw.headers);
   if (wantsSocket(req.raw.headers)) return openWatch(context, env, req.raw, followed, start);
-  return eventStream(context, req.raw.signal, told(context, followed, start));
+  return eventStream(context, req.raw.signal, watchEvents(context, followed, start));
 }

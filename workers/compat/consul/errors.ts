@@ -43,8 +43,10 @@ export function consulErrorOf(error: unknown, method: string): ConsulError {
   const problem: Problem = problemOf(error);
   const { status: plain, outcome } = problemDocument(problem, method);
   const [status, text] = known[problem.code] ?? [plain, problem.message];
-  const told = new ConsulError(status, text);
-  return outcome === "unknown" ? withUnknownOutcome(told, "the request may have been carried out, or not") : told;
+  const converted = new ConsulError(status, text);
+  return outcome === "unknown"
+    ? withUnknownOutcome(converted, "the request may have been carried out, or not")
+    : converted;
 }
 
 /** Clients take 429 as proof that nothing was changed (SPEC U1), so an unknown outcome gets another status. */

@@ -71,8 +71,8 @@ async function list(call: Call): Promise<Response> {
     const { ranges, revision, headers } = await snapshotOf(context, consistency, [newest]);
     const [index = 0] = await lastChanges(context, [eventsRange], revision);
     const events = (ranges[0] ?? []).flatMap(eventIn).filter(({ event }) => name === "" || event.name === name);
-    const told = events.slice(0, limits.consulEvents).toReversed();
-    return { index, revision, headers, body: told.map(({ id, event, time }) => eventJson(id, event, time)) };
+    const latest = events.slice(0, limits.consulEvents).toReversed();
+    return { index, revision, headers, body: latest.map(({ id, event, time }) => eventJson(id, event, time)) };
   });
 }
 

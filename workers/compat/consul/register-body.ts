@@ -235,12 +235,12 @@ export interface CheckOwner {
 export function checkOf(from: Members, owner: CheckOwner, allowed: Allowed, address: string): NewCheck {
   refuseDivisions(from);
   from.ignore("OutputMaxSize", "TLSServerName", "Token", "ExposedPort", "ProxyGRPC", "ProxyHTTP");
-  const { status, said } = statusOf(from);
+  const { status, isGiven } = statusOf(from);
   const output = from.text("Output") ?? "";
   const definition = checkFor({ ...commonOf(from, owner), ...kindOf(from, owner.node) }, allowed);
   if (isRejected(definition)) throw bad(`Invalid check: ${definition.reason}`);
   const awaiting = awaitingState(definition, allowed, owner.node, address);
-  return { definition, state: awaiting ?? stateOf(status, output), isExplicit: said && awaiting === null };
+  return { definition, state: awaiting ?? stateOf(status, output), isExplicit: isGiven && awaiting === null };
 }
 
 export function stateOf(status: CheckStatus, output: string): CheckState {
@@ -256,11 +256,11 @@ export function truncated(output: string): string {
   return `Captured ${kept.length} of ${output.length} characters\n...\n${kept}`;
 }
 
-function statusOf(from: Members): { readonly status: CheckStatus; readonly said: boolean } {
+function statusOf(from: Members): { readonly status: CheckStatus; readonly isGiven: boolean } {
   const text = from.text("Status") ?? "";
   const status = text === "" ? "critical" : checkStatuses.find((one) => one === text);
   if (status === undefined) throw bad("Status for checks must 'passing', 'warning', 'critical'");
-  return { status, said: text !== "" };
+  return { status, isGiven: text !== "" };
 }
 
 function commonOf(from: Members, { node, id, name }: CheckOwner) {

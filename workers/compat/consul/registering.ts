@@ -24,7 +24,7 @@ import { Problem } from "../../http/problems.ts";
 import { read } from "../../replicas/reads.ts";
 import { isTended, requireCheckers } from "../../operations/checkers.ts";
 import { moveInstance } from "../../operations/moves.ts";
-import { carryOutAll, existed, putNode } from "../../operations/registry.ts";
+import { applyTasks, existed, putNode } from "../../operations/registry.ts";
 import type { RequestContext } from "../../context.ts";
 import type { Call } from "./call.ts";
 import { ConsulError } from "./errors.ts";
@@ -129,7 +129,7 @@ export async function removeOne(context: RequestContext, found: InstanceView): P
     if (now?.service !== found.service) return;
     const { service, node, instance, modRevision } = now;
     const place = { service, node, instance };
-    const [result] = await carryOutAll(context, [
+    const [result] = await applyTasks(context, [
       { type: "deregister", place, onlyIf: [isRegisteredAs(place, modRevision)] },
     ]);
     if (result?.type === "problem") throw result.problem;

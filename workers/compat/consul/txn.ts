@@ -24,8 +24,8 @@ async function transact(call: Call): Promise<Response> {
     const seen = await readFor(call.context, modes.first, steps);
     const decision = decide(steps, seen);
     const { revision, headers } = seen;
-    const told = shown(decision, revision);
-    if (decision.failures.length > 0) return call.json(told, { status: 409 });
+    const answerBody = shown(decision, revision);
+    if (decision.failures.length > 0) return call.json(answerBody, { status: 409 });
     const meta = {
       Index: revision,
       LastContact: 0,
@@ -34,7 +34,7 @@ async function transact(call: Call): Promise<Response> {
       NotModified: false,
       Backend: 0,
     };
-    return answerRead(call, { index: revision, revision, headers, body: { ...told, ...meta } }, modes.first);
+    return answerRead(call, { index: revision, revision, headers, body: { ...answerBody, ...meta } }, modes.first);
   }
   const carried = await applySteps(call.context, steps);
   if (carried === null) throw tooManyConflicts();

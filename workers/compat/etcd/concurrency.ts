@@ -149,17 +149,17 @@ async function waitForDeletion(
 ): Promise<void> {
   const followed = { range: { key, end: null }, puts: false, deletes: true, previous: false };
   for (let from = startOf(since + 1); ;) {
-    const asked = readEvents(context, followed, from).catch(fromAnew);
+    const asked = readEvents(context, followed, from).catch(ifCompacted);
     const answer = await Promise.race([asked, hangUp]);
     if (answer === null) throw cancelled();
-    if (answer === "anew" || answer.events.length > 0) return;
+    if (answer === "compacted" || answer.events.length > 0) return;
     from = answer.next;
   }
 }
 
 /** If the history was compacted, the queue is read again. */
-function fromAnew(error: unknown): "anew" {
-  if (error instanceof Problem && error.code === "revision-compacted") return "anew";
+function ifCompacted(error: unknown): "compacted" {
+  if (error instanceof Problem && error.code === "revision-compacted") return "compacted";
   throw error;
 }
 

@@ -24,7 +24,7 @@ export async function campaign(call: Call, from: Message): Promise<Handover> {
   const prepare = async (taken: QueueEntry): Promise<void> => {
     const { stored, created, session, found } = taken;
     if (found === null || base64Of(found.value) === base64Of(value)) return;
-    await say(call, { stored, created, lease: session.lease }, value);
+    await writeValue(call, { stored, created, lease: session.lease }, value);
   };
   const { place } = await hold(call, queueOf(name), asked, value, prepare).catch(withoutCode);
   const leader = message({
@@ -43,11 +43,17 @@ interface ParsedLeaderKey {
   readonly lease: bigint;
 }
 
-async function say(call: Call, { stored, created, lease }: ParsedLeaderKey, value: Uint8Array) {
+async function writeValue(call: Call, { stored, created, lease }: ParsedLeaderKey, value: Uint8Array) {
   const tie = leaseId(String(lease));
-  const said = await ifStill(call, stored, created, { type: "put", key: stored, value, lease: tie, previous: false });
-  if (!said.held) throw notLeader();
-  return said;
+  const written = await ifStill(call, stored, created, {
+    type: "put",
+    key: stored,
+    value,
+    lease: tie,
+    previous: false,
+  });
+  if (!written.held) throw notLeader();
+  return written;
 }
 
 /** The leader key that a campaign returned. */
@@ -66,7 +72,7 @@ export async function proclaim(call: Call, from: Message): Promise<object> {
   if (leader.key.length > limits.keyBytes || leader.created < 0) throw notLeader();
   const { lease } = await sessionFor(call, leader.lease);
   const place = { stored: userKey(leader.key), created: leader.created, lease };
-  const { revision: at, region } = await say(call, place, value).catch(withoutCode);
+  const { revision: at, region } = await writeValue(call, place, value).catch(withoutCode);
   return { header: header(call.context, region, at) };
 }
 

@@ -86,9 +86,9 @@ export class JsonStream {
 
   /** Ends the answer with an error as the last line. */
   async fail(error: unknown): Promise<void> {
-    const told = this.write(streamError(error));
+    const errorWritten = this.write(streamError(error));
     this.close();
-    await told;
+    await errorWritten;
   }
 
   async #pull(): Promise<void> {

@@ -37,9 +37,9 @@ export async function range({ context }: Call, from: Message): Promise<object | 
   const request = readRangeRequest(from);
   checkRange(request);
   const found = await readRange(context, consistencyOf(request.serializable), rangeQuery(request));
-  const said = header(context, found.region, found.revision);
-  if (found.result.entries.length <= limits.shownAtOnce) return rangeAnswer(request, found.result, said);
-  const text = await rangeAnswerText(request, found.result, said, async () => pause(context, 0));
+  const responseHeader = header(context, found.region, found.revision);
+  if (found.result.entries.length <= limits.shownAtOnce) return rangeAnswer(request, found.result, responseHeader);
+  const text = await rangeAnswerText(request, found.result, responseHeader, async () => pause(context, 0));
   return new Response(text, { headers: { "content-type": "application/json", "cache-control": "no-store" } });
 }
 

@@ -29,8 +29,8 @@ export async function grant(call: Call, from: Message): Promise<object> {
   const seconds = ttl < leastSeconds ? leastSeconds : ttl;
   const operation = { type: "grant", lease, ttlMs: Number(seconds) * 1000 } as const;
   const { outcome, headers } = await writeOnce(call, operation, "granted");
-  const said = header(call.context, regionIn(headers), outcome.revision);
-  return message({ header: said, ID: lease, TTL: String(seconds) });
+  const responseHeader = header(call.context, regionIn(headers), outcome.revision);
+  return message({ header: responseHeader, ID: lease, TTL: String(seconds) });
 }
 
 export async function revoke(call: Call, from: Message): Promise<object> {
@@ -66,8 +66,8 @@ export async function leases({ context }: Call): Promise<object> {
     // Ids that are words sort after all numbers.
     if (result.more && last !== undefined && isLeaseNumber(last)) after = last;
     else {
-      const said = header(context, regionIn(headers), revision);
-      return message({ header: said, leases: ids.map((ID) => ({ ID })) });
+      const responseHeader = header(context, regionIn(headers), revision);
+      return message({ header: responseHeader, leases: ids.map((ID) => ({ ID })) });
     }
   }
 }
@@ -77,12 +77,12 @@ export async function keepAlive({ context }: Call, from: Message): Promise<objec
   const lease = from.int64("ID");
   try {
     const { outcome, headers } = await writeFresh({ context }, { type: "renew", lease: idOf(lease) }, "renewed");
-    const said = header(context, regionIn(headers), outcome.revision);
-    return message({ header: said, ID: shownId(lease), TTL: String(outcome.ttlMs / 1000) });
+    const responseHeader = header(context, regionIn(headers), outcome.revision);
+    return message({ header: responseHeader, ID: shownId(lease), TTL: String(outcome.ttlMs / 1000) });
   } catch (error) {
     if (!(error instanceof Problem) || error.code !== "lease-not-found") throw error;
-    const said = header(context, regionIn(error.particulars.headers ?? {}), revisionIn(error));
-    return message({ header: said, ID: shownId(lease) });
+    const responseHeader = header(context, regionIn(error.particulars.headers ?? {}), revisionIn(error));
+    return message({ header: responseHeader, ID: shownId(lease) });
   }
 }
 

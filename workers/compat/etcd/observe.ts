@@ -53,15 +53,15 @@ class Observer {
   async #reign(): Promise<void> {
     const { result, revision: at } = await firstEntry(this.#context, this.#queue);
     const [first] = result.entries;
-    if (first === undefined) return this.#untilSomebody(at);
-    await this.#tell(first, at);
+    if (first === undefined) return this.#untilCandidate(at);
+    await this.#sendLeader(first, at);
     await this.#each({ key: first.key, end: null }, at, async ({ type, entry }) => {
-      if (type === "put") await this.#tell(entry, entry.modRevision);
+      if (type === "put") await this.#sendLeader(entry, entry.modRevision);
       return type === "put";
     });
   }
 
-  async #untilSomebody(since: Revision): Promise<void> {
+  async #untilCandidate(since: Revision): Promise<void> {
     await this.#each(this.#queue.range, since, async ({ type }) => type === "delete");
   }
 
@@ -76,8 +76,8 @@ class Observer {
     }
   }
 
-  async #tell(entry: Entry, at: number): Promise<void> {
-    const said = header(this.#context, this.#context.regions[0] ?? "", at);
-    await this.#lines.write({ result: { header: said, kv: keyValue(entry) } });
+  async #sendLeader(entry: Entry, at: number): Promise<void> {
+    const responseHeader = header(this.#context, this.#context.regions[0] ?? "", at);
+    await this.#lines.write({ result: { header: responseHeader, kv: keyValue(entry) } });
   }
 }

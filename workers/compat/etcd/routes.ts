@@ -48,9 +48,10 @@ const unary: Readonly<Record<string, Unary>> = {
   "kv/lease/revoke": revoke,
   "kv/lease/timetolive": timeToLive,
   "kv/lease/leases": leases,
-  "lock/lock": async (call, request) => answerWhenReady(call, async (patient) => lock(patient, request)),
+  "lock/lock": async (call, request) => answerWhenReady(call, async (waitingCall) => lock(waitingCall, request)),
   "lock/unlock": unlock,
-  "election/campaign": async (call, request) => answerWhenReady(call, async (patient) => campaign(patient, request)),
+  "election/campaign": async (call, request) =>
+    answerWhenReady(call, async (waitingCall) => campaign(waitingCall, request)),
   "election/proclaim": proclaim,
   "election/leader": leader,
   "election/observe": observe,
@@ -119,8 +120,8 @@ async function answerCall(c: RouteContext, name: string): Promise<Response> {
 const own = <T>(table: Readonly<Record<string, T>>, name: string): T | null =>
   Object.hasOwn(table, name) ? (table[name] ?? null) : null;
 
-const text = (code: number, said: string): Response =>
-  new Response(`${said}\n`, { status: code, headers: { "content-type": "text/plain; charset=utf-8" } });
+const text = (code: number, line: string): Response =>
+  new Response(`${line}\n`, { status: code, headers: { "content-type": "text/plain; charset=utf-8" } });
 
 const notAllowed = (): Response => text(405, "Method Not Allowed");
 

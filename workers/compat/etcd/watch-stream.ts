@@ -115,10 +115,10 @@ class WatchStream {
     return (await fromNow(this.#call.context, { range: anywhere })).revision - 1;
   }
 
-  async #tell(at: number, fields: Readonly<Record<string, unknown>>): Promise<void> {
+  async #sendResult(at: number, fields: Readonly<Record<string, unknown>>): Promise<void> {
     const { context } = this.#call;
-    const said = header(context, context.regions[0] ?? "", at);
-    await this.#lines.write({ result: message({ header: said, ...fields }) });
+    const responseHeader = header(context, context.regions[0] ?? "", at);
+    await this.#lines.write({ result: message({ header: responseHeader, ...fields }) });
   }
 
   async #create(request: CreateRequest, now: number): Promise<void> {
@@ -127,7 +127,7 @@ class WatchStream {
     const range = rangeIn(key, request.end);
     const refused = this.#refused(request, range.end !== null && range.end <= range.key);
     if (refused !== null) {
-      return this.#tell(now, { watch_id: "-1", created: true, canceled: true, cancel_reason: refused });
+      return this.#sendResult(now, { watch_id: "-1", created: true, canceled: true, cancel_reason: refused });
     }
     const id = request.id === 0n ? this.#freeId() : request.id;
     const followed = {
@@ -146,7 +146,7 @@ class WatchStream {
       from,
     );
     this.#watches.set(id, created);
-    await this.#tell(now, { watch_id: String(id), created: true });
+    await this.#sendResult(now, { watch_id: String(id), created: true });
     this.#call.context.afterwards(this.#run(id, created));
   }
 
@@ -178,14 +178,14 @@ class WatchStream {
     if (cancelled === undefined) return;
     cancelled.cancel();
     this.#watches.delete(id);
-    await this.#tell(now, { watch_id: String(id), canceled: true });
+    await this.#sendResult(now, { watch_id: String(id), canceled: true });
   }
 
   /** Sends the highest revision up to which every watch of the stream has sent all events. */
   async #progress(now: number): Promise<void> {
-    let told = now;
-    for (const one of this.#watches.values()) told = Math.min(told, await one.toldUpTo(told));
-    await this.#tell(told, { watch_id: "-1" });
+    let sentRevision = now;
+    for (const one of this.#watches.values()) sentRevision = Math.min(sentRevision, await one.sentUpTo(sentRevision));
+    await this.#sendResult(sentRevision, { watch_id: "-1" });
   }
 }
 

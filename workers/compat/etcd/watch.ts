@@ -54,9 +54,9 @@ export class Watch {
   }
 
   /** @returns the revision, at most `at`, up to which all events were sent. */
-  async toldUpTo(at: number): Promise<number> {
-    const told = this.#from.revision - 1;
-    if (told >= at) return at;
+  async sentUpTo(at: number): Promise<number> {
+    const sentRevision = this.#from.revision - 1;
+    if (sentRevision >= at) return at;
     const { events, next } = await readEvents(this.#context, this.#wanted.followed, this.#from, 0);
     return Math.min(at, (events[0]?.entry.modRevision ?? next.revision) - 1);
   }
@@ -89,13 +89,13 @@ export class Watch {
     if (error.code === "revision-compacted") {
       const at = Number(error.particulars.extra?.["compactedRevision"] ?? 0);
       // etcd sends no revision here. The client must begin again at `compact_revision`.
-      const said = header(this.#context, this.#context.regions[0] ?? "", null);
-      return message({ header: said, watch_id: String(watch), canceled: true, compact_revision: String(at) });
+      const responseHeader = header(this.#context, this.#context.regions[0] ?? "", null);
+      return message({ header: responseHeader, watch_id: String(watch), canceled: true, compact_revision: String(at) });
     }
     if (error.code !== "too-many-watches") return null;
-    const said = header(this.#context, this.#context.regions[0] ?? "", this.#from.revision - 1);
+    const responseHeader = header(this.#context, this.#context.regions[0] ?? "", this.#from.revision - 1);
     return message({
-      header: said,
+      header: responseHeader,
       watch_id: String(watch),
       canceled: true,
       cancel_reason: etcdErrorOf(error).message,
@@ -117,7 +117,7 @@ export class Watch {
         answer = { ...rest, events: [...answer.events, ...rest.events] };
         taken.add(sizeOf(rest.events));
       }
-      await this.#tell(answer);
+      await this.#sendEvents(answer);
     } finally {
       taken.release();
     }
@@ -137,31 +137,31 @@ export class Watch {
     return null;
   }
 
-  async #tell({ events, next, revision: at }: EventPage): Promise<void> {
+  async #sendEvents({ events, next, revision: at }: EventPage): Promise<void> {
     if (this.#over) return;
     const whole = next.index === 0;
     // The client may continue from the revision in the header, so it must not be above the events that were sent.
-    const said = header(
+    const responseHeader = header(
       this.#context,
       this.#context.regions[0] ?? "",
       whole ? Math.min(at, next.revision - 1) : next.revision,
     );
-    const told = message({
-      header: said,
+    const response = message({
+      header: responseHeader,
       watch_id: String(this.#wanted.id),
       fragment: !whole,
       events: events.map(shownEvent),
     });
-    await this.#lines.write({ result: told });
+    await this.#lines.write({ result: response });
     this.#from = next;
   }
 
   async #nothing({ next, revision: at }: EventPage): Promise<void> {
     this.#from = next;
     if (this.#over || !(this.#wanted.progress || this.#lines.tooSilent)) return;
-    const told = Math.min(at, next.revision - 1);
-    const said = header(this.#context, this.#context.regions[0] ?? "", told);
-    await this.#lines.write({ result: message({ header: said, watch_id: String(this.#wanted.id) }) });
+    const sentRevision = Math.min(at, next.revision - 1);
+    const responseHeader = header(this.#context, this.#context.regions[0] ?? "", sentRevision);
+    await this.#lines.write({ result: message({ header: responseHeader, watch_id: String(this.#wanted.id) }) });
   }
 }
 

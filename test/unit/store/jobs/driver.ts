@@ -38,8 +38,8 @@ export class Jobs extends Driver {
     return this.answer({ type: "add", queue: this.queue, jobs: jobs.map(newJob) }, "added").jobs.map(({ job }) => job);
   }
 
-  claim(max = 1, crowd: string | null = null): Answer<"claimed"> {
-    return this.answer({ type: "claim", queue: this.queue, max, worker: "w", crowd }, "claimed");
+  claim(max = 1, leaseGroup: string | null = null): Answer<"claimed"> {
+    return this.answer({ type: "claim", queue: this.queue, max, worker: "w", leaseGroup }, "claimed");
   }
 
   /** The data of the claimed jobs. */
@@ -47,8 +47,8 @@ export class Jobs extends Driver {
     return this.claim(max).jobs.map((job) => JSON.parse(this.job(job).data ?? "null") as unknown);
   }
 
-  report(job: string, token: number, said: AttemptUpdate): string {
-    const reports: readonly Report[] = [{ queue: this.queue, job, token, said }];
+  report(job: string, token: number, update: AttemptUpdate): string {
+    const reports: readonly Report[] = [{ queue: this.queue, job, token, update }];
     return this.answer({ type: "report", reports }, "reported").reports[0] ?? "";
   }
 

@@ -65,7 +65,7 @@ describe("jobs", () => {
     const [job = ""] = jobs.add({});
     const { token } = jobs.claim();
     const writes = transaction([], [putStep("total", "9")]);
-    const command = { type: "report", reports: [{ queue: jobs.queue, job, token, said: done(1) }], writes } as const;
+    const command = { type: "report", reports: [{ queue: jobs.queue, job, token, update: done(1) }], writes } as const;
     const late = { ...command, reports: [{ ...command.reports[0], token: token - 1 }] } as const;
     expect(jobs.answer(late, "reported").reports).toEqual(["lost"]);
     expect(jobs.value("total")).toBe(null);
@@ -314,7 +314,7 @@ describe("a queue", () => {
     for (let n = 0; n < 5; n += 1) {
       jobs.add(...Array.from({ length: 50 }, () => ({})));
       const { token, jobs: names } = jobs.claim(50);
-      const reports = names.map((job) => ({ queue: jobs.queue, job, token, said: done() }));
+      const reports = names.map((job) => ({ queue: jobs.queue, job, token, update: done() }));
       jobs.answer({ type: "report", reports }, "reported");
     }
     expect(jobs.state.done).toBe(100);

@@ -67,9 +67,9 @@ export class Flows extends Jobs {
     });
   }
 
-  end(task: Task | undefined, said: AttemptUpdate = done()): string {
+  end(task: Task | undefined, update: AttemptUpdate = done()): string {
     if (task === undefined) throw new Error("no job was claimed");
-    return this.report(task.job, task.token, said);
+    return this.report(task.job, task.token, update);
   }
 
   /** Works until no job is ready. @returns the last job. */
@@ -78,7 +78,7 @@ export class Flows extends Jobs {
       this.wake();
       const tasks = this.tasks();
       if (tasks.length === 0) return last;
-      const reports = tasks.map((task) => ({ queue, job: task.job, token: task.token, said: handler(task) }));
+      const reports = tasks.map((task) => ({ queue, job: task.job, token: task.token, update: handler(task) }));
       this.answer({ type: "report", reports }, "reported");
       last = tasks.at(-1);
     }

@@ -187,7 +187,10 @@ describe("a run", () => {
     const writes = transaction([], [putStep("total", "1")]);
     const outcomes = [
       flows.one(put("total", "1"), { guard: { queue: recordKey(queue, job), token: revision(token), attempt: true } }),
-      flows.one({ type: "jobs", command: { type: "report", reports: [{ queue, job, token, said: done() }], writes } }),
+      flows.one({
+        type: "jobs",
+        command: { type: "report", reports: [{ queue, job, token, update: done() }], writes },
+      }),
     ];
     expect([...outcomes, flows.value("total")]).toMatchObject([{ why: "attempt-lost" }, { why: "attempt-lost" }, null]);
   });
