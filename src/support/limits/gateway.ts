@@ -76,7 +76,7 @@ export const gatewayLimits = {
    * The bytes of bodies, and the operations of `/batch`, that one of several clients may send per ms: about half of what a
    * local cluster on two slow cores can apply. A request waits for at most the given time, in ms.
    */
-  sharedBytesPerMs: 6 * KiB,
+  sharedBytesPerMs: 3 * KiB,
   sharedOperationsPerMs: 5,
   largeRequestWaitMs: 2_000,
   /** The part of address and `User-Agent` that names a client. It bounds the memory for names. */
