@@ -36,10 +36,16 @@ export class Lru<Value> {
     this.#entries.set(key, { value, weight });
     this.#newest = key;
     this.#weight += weight;
+    // An iterator passes over all removed entries first, so it is created only if needed.
+    if (this.#fits()) return;
     for (const oldest of this.#entries.keys()) {
-      if (this.#entries.size <= this.#maxEntries && this.#weight <= this.#maxWeight) break;
       this.delete(oldest);
+      if (this.#fits()) return;
     }
+  }
+
+  #fits(): boolean {
+    return this.#entries.size <= this.#maxEntries && this.#weight <= this.#maxWeight;
   }
 
   delete(key: string): void {

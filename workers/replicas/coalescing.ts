@@ -112,14 +112,10 @@ export function askTogether(
   const encoded = { request, body };
   const goesAlone = !context.gathers || kind === null || body.length > limits.coalescedBytes;
   if (goesAlone) return askAlone(context, region, encoded, timeoutMs);
-  const work = gather(context, region, kind, encoded, timeoutMs);
-  // The platform cancels the work of a client that disconnects. Other requests may depend on this call until it is
-  // answered.
-  context.afterwards(work);
-  return work;
+  return coalesce(context, region, kind, encoded, timeoutMs);
 }
 
-async function gather(
+function coalesce(
   context: RequestContext,
   region: string,
   kind: string,
@@ -136,14 +132,19 @@ async function gather(
   // The first waiting request may have been cancelled.
   const isLate = first !== undefined && now > first.since + limits.coalescingWaitMs;
   if (isLate || !lane.hasRoomFor(body) || lane.nextAt(now, 1) <= now) {
-    return askFor(context, region, lane, encoded, timeoutMs);
+    return keptAlive(context, askFor(context, region, lane, encoded, timeoutMs));
   }
   const mine = new PendingRequest(encoded, now);
   lane.add(mine);
-  const { reply, together } = await answerTo(context, region, lane, mine, timeoutMs);
-  // The requests of a call share the size limit of its message. A single request can use all of it.
-  const lackedRoom = together > 1 && reply?.type === "failed" && reply.failure === "too-large";
-  return lackedRoom ? askAlone(context, region, encoded, timeoutMs) : reply;
+  const maySend = lane.waiting.length <= 2;
+  const answer = answerTo(context, region, lane, mine, timeoutMs);
+  return maySend ? keptAlive(context, answer) : answer;
+}
+
+/** The platform cancels the work of a client that disconnects, but other requests depend on the one that sends. */
+function keptAlive<Result>(context: RequestContext, work: Promise<Result>): Promise<Result> {
+  context.afterwards(work);
+  return work;
 }
 
 /**
@@ -156,7 +157,7 @@ async function answerTo(
   lane: Lane,
   mine: PendingRequest,
   timeoutMs: number,
-): Promise<Answer> {
+): Promise<ClientReply | null> {
   for (;;) {
     // Not `new Promise`: with it the runtime may resume requests in the context of the sender under load.
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -176,7 +177,11 @@ async function answerTo(
     }
     await promise;
     cancel();
-    if (mine.answer !== null) return mine.answer;
+    if (mine.answer === null) continue;
+    const { reply, together } = mine.answer;
+    // The requests of a call share the size limit of its message. A single request can use all of it.
+    const lackedRoom = together > 1 && reply?.type === "failed" && reply.failure === "too-large";
+    return lackedRoom ? askAlone(context, region, mine, timeoutMs) : reply;
   }
 }
 

@@ -114,8 +114,8 @@ export function leaderFor(context: RequestContext, request: ClientRequest): stri
     leavesWithOthers(context, request),
     context.now(),
   );
-  const [, ...others] = context.regions;
-  return others.find((region) => region === leader && !isAvoided(context, region)) ?? null;
+  const isFarther = context.regions.findIndex((region) => region === leader) > 0;
+  return leader !== null && isFarther && !isAvoided(context, leader) ? leader : null;
 }
 
 const isAvoided = (context: RequestContext, region: string): boolean =>
@@ -140,7 +140,7 @@ const firstHedgeDelay = (request: ClientRequest): number =>
   request.type === "read" && request.consistency.type === "local" ? limits.localHedgeMs : limits.hedgeMs;
 
 /** The first answer, or null after `hedgeDelayMs`. */
-const firstOf = async (
+const firstOf = (
   context: RequestContext,
   asked: Iterable<Promise<Settled>>,
   hedgeDelayMs: number,

@@ -38,7 +38,7 @@ export async function write<Type extends AppliedOutcome>(
 ): Promise<Written<Type>> {
   const guard = guardIn(headers);
   const identity = await identityOf(headers, context.random, guard === null ? asked : { ...asked, guard });
-  return writeAs(context, { identity, guard, operation }, type);
+  return await writeAs(context, { identity, guard, operation }, type);
 }
 
 /** A write with its identity. */

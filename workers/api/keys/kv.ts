@@ -6,7 +6,7 @@ import type { Consistency } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/command.ts";
 import { userKey } from "../../../src/store/key-space.ts";
 import { allOf, rangeStart } from "../../../src/store/ranges.ts";
-import { jsonAnswer } from "../../http/answers.ts";
+import { answerWith, jsonAnswer } from "../../http/answers.ts";
 import { bodyOf, bytes } from "../../http/bodies.ts";
 import { describeCondition, isKnown, knownTags, tagOf, writeCondition } from "../../http/conditions.ts";
 import { decodeCursor, encodeCursor } from "../../http/cursors.ts";
@@ -158,7 +158,7 @@ async function put({ request, query, key, context }: KeyRequest): Promise<Respon
   const operation = { type: "put", key: key.stored, value, condition, ...(tie === null ? {} : { tie }) } as const;
   const { outcome, headers } = await write(context, sent, asked, operation, "put");
   const created = outcome.version === 1;
-  return jsonAnswer(shownPut(key, outcome), created ? 201 : 200, { ...headers, etag: tagOf(outcome.revision) });
+  return jsonAnswer(shownPut(key, outcome), created ? 201 : 200, headers, { etag: tagOf(outcome.revision) });
 }
 
 function leaseNamed(text: string): LeaseId {
@@ -193,17 +193,12 @@ async function get({ request, query, key, context }: KeyRequest): Promise<Respon
   if (entry === null) throw new Problem("key-not-found", "the key does not exist", { headers });
   const etag = tagOf(entry.modRevision);
   if (isKnown(known, etag)) return new Response(null, { status: 304, headers: { ...headers, etag } });
-  return new Response(entry.value as Uint8Array<ArrayBuffer>, {
-    headers: {
-      ...headers,
-      etag,
-      ...(entry.lease === null ? {} : { "synod-lease": entry.lease }),
-      "content-type": "application/octet-stream",
-      // Values contain any bytes. This header prevents a browser from showing them as a page.
-      "x-content-type-options": "nosniff",
-    },
-  });
+  const own = entry.lease === null ? { etag } : { etag, "synod-lease": entry.lease };
+  return answerWith(entry.value as Uint8Array<ArrayBuffer>, 200, headers, own, rawBytes);
 }
+
+/** Values contain any bytes. `nosniff` prevents a browser from showing them as a page. */
+const rawBytes = { "content-type": "application/octet-stream", "x-content-type-options": "nosniff" };
 
 interface Found {
   readonly entry: Entry | null;
