@@ -4,6 +4,8 @@ import { limits } from "../src/support/limits.ts";
 import { SteadyTime } from "../src/support/steady-time.ts";
 import { platformRandom } from "./adapters/random.ts";
 import type { ObjectAddress } from "./adapters/port.ts";
+import { requestTimer } from "./adapters/timers.ts";
+import type { After } from "./adapters/timers.ts";
 import { transportOf } from "./adapters/transport.ts";
 import type { Bindings } from "./bindings.ts";
 import { configOf } from "./config.ts";
@@ -33,7 +35,7 @@ export function contextOf(
 ): RequestContext {
   const config = configured(env);
   const place = { namespace: namespaceOf(request.url), home: config.home, origin: () => request.cf };
-  return contextAt(env, config, place, execution);
+  return contextAt(env, config, place, execution, requestTimer);
 }
 
 /** @returns null if the request may start now, or a promise of its turn. */
@@ -41,12 +43,12 @@ export function turnOf({ headers }: Request, execution: Pick<ExecutionContext, "
   const afterwards = (work: Promise<unknown>): void => execution.waitUntil(work);
   const { clients } = isolateMemory;
   const [name, now] = [clientOf(headers), time.read(instant(Date.now()))];
-  const turn = clients.admit(name, now, { after, afterwards });
+  const turn = clients.admit(name, now, { after: requestTimer, afterwards });
   if (!clients.isShared(now)) return turn;
   // Larger bodies are refused.
   const bytes = Math.min(Number(headers.get("content-length")), limits.operationsBodyBytes);
   const delayMs = clients.delayOf(name, now, bytes / limits.sharedBytesPerMs);
-  return delayMs === 0 ? turn : new Promise((resolve) => void after(delayMs, resolve));
+  return delayMs === 0 ? turn : new Promise((resolve) => void requestTimer(delayMs, resolve));
 }
 
 /** The context of an object that asks replicas itself. Its own region is the nearest. */
@@ -54,10 +56,11 @@ export function contextFrom(
   env: Bindings,
   { namespace, region }: ObjectAddress,
   execution: Pick<ExecutionContext, "waitUntil">,
+  after: After,
 ): RequestContext {
   const config = configured(env);
   const home = config.regions.find((one) => one === region) ?? null;
-  return contextAt(env, config, { namespace, home, origin: () => undefined }, execution);
+  return contextAt(env, config, { namespace, home, origin: () => undefined }, execution, after);
 }
 
 interface Arrival {
@@ -72,8 +75,8 @@ function contextAt(
   config: Config,
   { namespace, home, origin }: Arrival,
   execution: Pick<ExecutionContext, "waitUntil">,
+  after: After,
 ): RequestContext {
-  const transport = transportOf(env);
   let calls = 0;
   return {
     config,
@@ -82,7 +85,7 @@ function contextAt(
     transport: {
       call(port, address, payload, timeoutMs) {
         calls += 1;
-        return transport.call(port, address, payload, timeoutMs);
+        return transportOf(env, after).call(port, address, payload, timeoutMs);
       },
     },
     callsLeft: () => config.subrequests - calls,
@@ -101,11 +104,6 @@ function contextAt(
 
 /** If the clock is set back by an hour, timers of this isolate must not wait for an hour. */
 const time = new SteadyTime();
-
-function after(ms: number, then: () => void): () => void {
-  const timer = setTimeout(then, ms);
-  return () => clearTimeout(timer);
-}
 
 function configured(env: Bindings): Config {
   try {

@@ -2,6 +2,7 @@
 import { createExecutionContext, waitOnExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { describe, expect, it, vi } from "vitest";
+import { requestTimer } from "../../workers/adapters/timers.ts";
 import type { Bindings } from "../../workers/bindings.ts";
 import { contextFrom } from "../../workers/arrival.ts";
 import gateway from "../../workers/gateway.ts";
@@ -144,7 +145,7 @@ describe("the internal entrypoint", () => {
 describe("the time for waiting", () => {
   it("goes on when this machine's clock is set back", () => {
     const execution = { waitUntil: () => undefined };
-    const context = contextFrom(env, { namespace: "n", region: "wnam" }, execution);
+    const context = contextFrom(env, { namespace: "n", region: "wnam" }, execution, requestTimer);
     const [before, read] = [context.now(), Date.now()];
     const set = vi.spyOn(Date, "now").mockReturnValue(read - 2_000);
     expect(context.now()).toBeGreaterThan(before);

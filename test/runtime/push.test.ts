@@ -1,6 +1,7 @@
 /** Push delivery from the real objects to the tests' own HTTP server (`checked-server.ts`). */
 import { describe, expect, inject, it } from "vitest";
 import { jobOf } from "../../src/store/jobs/record.ts";
+import { requestTimer } from "../../workers/adapters/timers.ts";
 import { deliver } from "../../workers/operations/push.ts";
 import { freshNamespace, get, jsonIn, postJson, problemIn, putJson, until } from "./api.ts";
 
@@ -65,7 +66,13 @@ describe("a queue with a URL", () => {
 describe("the answer to a push", () => {
   const job = { queue: "q", job: "1".repeat(20), record: jobOf({ data: "1", dataBytes: 1, createdAt: 0 }), data: "1" };
   const sent = async (url: string, timeoutMs = 60_000, allowPrivate = true) =>
-    deliver({ url, headers: {}, timeoutMs }, job, { allowPrivate, allowAddresses: true }, new AbortController().signal);
+    deliver(
+      { url, headers: {}, timeoutMs },
+      job,
+      { allowPrivate, allowAddresses: true },
+      new AbortController().signal,
+      requestTimer,
+    );
   const dates = { date: "Mon, 01 Jan 2001 00:00:00 GMT", "retry-after": "Mon, 01 Jan 2001 00:01:00 GMT" };
 
   it.each([

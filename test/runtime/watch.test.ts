@@ -3,7 +3,7 @@ import { abortAllDurableObjects } from "cloudflare:test";
 import { afterEach, describe, expect, it } from "vitest";
 import { userRange } from "../../src/store/key-space.ts";
 import { eventStream } from "../../workers/http/event-stream.ts";
-import { told } from "../../workers/api/watch/watch-events.ts";
+import { watchEvents } from "../../workers/api/watch/watch-events.ts";
 import { expectProblem, freshNamespace, get, jsonIn, put, send } from "./api.ts";
 import { compact, removeRange, Stream, transact } from "./watching.ts";
 import type { ServerEvent } from "./watching.ts";
@@ -235,7 +235,7 @@ describe("GET /watch", () => {
   it("[N3] also reports another client's compaction when it resumes", async () => {
     const ns = freshNamespace();
     const followed = { range: userRange, puts: true, deletes: true, previous: false };
-    const steps = told(
+    const steps = watchEvents(
       contextWith((real) => real, ns),
       followed,
       null,
@@ -266,7 +266,9 @@ describe("GET /watch", () => {
       ns,
     );
     const followed = { range: userRange, puts: true, deletes: true, previous: false };
-    const stream = new Stream(await eventStream(context, new AbortController().signal, told(context, followed, null)));
+    const stream = new Stream(
+      await eventStream(context, new AbortController().signal, watchEvents(context, followed, null)),
+    );
     await stream.next();
     await put(`${ns}/kv/a`, "1");
     await stream.changes();

@@ -10,21 +10,14 @@ import { isReservedHeader, targetFault } from "../../src/registry/check-target.t
 import type { Allowed } from "../../src/registry/check-target.ts";
 import { redirected } from "./check-redirects.ts";
 import { repeatAfterStalls } from "./check-stalls.ts";
-import type { Timers } from "./check-stalls.ts";
+import type { After } from "./timers.ts";
 import type { CheckState } from "../../src/registry/model.ts";
 
-export async function runCheck(check: ActiveCheck, allowed: Allowed): Promise<CheckState> {
+export async function runCheck(check: ActiveCheck, allowed: Allowed, after: After): Promise<CheckState> {
+  const timers = { clock: (): number => Date.now(), after };
   // The configuration may have changed since the registration.
   return refusalOf(check, allowed) ?? repeatAfterStalls(timers, async () => runOnce(check, allowed));
 }
-
-const timers: Timers = {
-  clock: () => Date.now(),
-  after(ms, then) {
-    const timer = setTimeout(then, ms);
-    return () => clearTimeout(timer);
-  },
-};
 
 async function runOnce(check: ActiveCheck, allowed: Allowed): Promise<CheckState> {
   const signal = AbortSignal.timeout(check.timeoutMs);

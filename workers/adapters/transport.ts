@@ -11,6 +11,7 @@ import type { PeerEntrypoint } from "./connections.ts";
 import { noteFailure } from "./full-disks.ts";
 import { objectName } from "./port.ts";
 import type { ObjectAddress, Port, Transport } from "./port.ts";
+import type { After } from "./timers.ts";
 import { Unanswered } from "./unanswered.ts";
 
 type Method = "receive" | "status" | "fromPeer" | "fromClient" | "place" | "read" | "arm";
@@ -99,38 +100,27 @@ async function callObject(env: Bindings, port: Port, address: ObjectAddress, pay
   return callHere(env, port, address, payload);
 }
 
-/** Resolves with null after `timeoutMs`. The call itself is not cancelled. */
-const within = async (timeoutMs: number, call: Promise<string>): Promise<string | null> =>
-  new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(null), timeoutMs);
-    const ended = (answer: string | null): void => {
-      clearTimeout(timer);
-      resolve(answer);
-    };
-    call.then(ended, () => ended(null));
-  });
-
-const transports = new WeakMap<Bindings, Transport>();
-
-/** Created once for each set of bindings. */
-export function transportOf(env: Bindings): Transport {
-  const known = transports.get(env);
-  if (known !== undefined) return known;
-  const made: Transport = {
-    call: (port, address, payload, timeoutMs) => within(timeoutMs, callObject(env, port, address, payload)),
-  };
-  transports.set(env, made);
-  return made;
-}
+/** A call resolves with null after its timeout. It is not cancelled. */
+export const transportOf = (env: Bindings, after: After): Transport => ({
+  call: (port, address, payload, timeoutMs) =>
+    new Promise((resolve) => {
+      const cancel = after(timeoutMs, () => resolve(null));
+      const ended = (answer: string | null): void => {
+        cancel();
+        resolve(answer);
+      };
+      callObject(env, port, address, payload).then(ended, () => ended(null));
+    }),
+});
 
 /**
  * The transport of one object, which sends many messages to few others: keeps connections to objects of other processes
  * open, and stops calling a region that does not answer.
  */
-export function transportOfObject(env: Bindings, memory: MemoryShare): Transport {
+export function transportOfObject(env: Bindings, after: After, memory: MemoryShare): Transport {
   const { SYNOD_SECRET: secret } = env;
   const connections = secret === undefined ? null : new Connections(secret);
-  const unanswered = new Unanswered(memory);
+  const unanswered = new Unanswered(after, memory);
   const call = async (port: Port, address: ObjectAddress, payload: string): Promise<string> => {
     const entrypoint = connections !== null && connectedPorts.has(port) ? entrypointOf(env, address) : undefined;
     return entrypoint === undefined || connections === null

@@ -7,6 +7,7 @@
 import { limits } from "../../src/support/limits.ts";
 import { unshared } from "../../src/support/memory-budget.ts";
 import type { MemoryShare } from "../../src/support/memory-budget.ts";
+import type { After } from "./timers.ts";
 
 interface RegionCalls {
   bytes: number;
@@ -22,9 +23,11 @@ interface RegionCalls {
 export class Unanswered {
   readonly #targets = new Map<string, RegionCalls>();
   readonly #memory: MemoryShare;
+  readonly #after: After;
   #bytes = 0;
 
-  constructor(memory: MemoryShare = unshared) {
+  constructor(after: After, memory: MemoryShare = unshared) {
+    this.#after = after;
     this.#memory = memory;
   }
 
@@ -44,14 +47,14 @@ export class Unanswered {
     target.sentAt = now;
     let isLate = false;
     return new Promise((resolve) => {
-      const timer = setTimeout(() => {
+      const cancel = this.#after(timeoutMs, () => {
         isLate = true;
         target.lateBytes += size;
         target.lateCalls += 1;
         resolve(null);
-      }, timeoutMs);
+      });
       const ended = (answer: string | null): void => {
-        clearTimeout(timer);
+        cancel();
         this.#add(target, -size);
         target.calls -= 1;
         if (isLate) {

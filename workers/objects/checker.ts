@@ -7,6 +7,7 @@ import { runCheck } from "../adapters/check-runner.ts";
 import { objectName } from "../adapters/port.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
 import { sqlOf } from "../adapters/sql.ts";
+import { ObjectTimers } from "../adapters/timers.ts";
 import type { Bindings } from "../bindings.ts";
 import { contextFrom } from "../arrival.ts";
 import { CheckerExecutor } from "./checker-executor.ts";
@@ -17,6 +18,7 @@ export class Checker extends DurableObject<Bindings> {
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
     const { storage } = ctx;
+    const { after } = new ObjectTimers();
     this.#executor = new CheckerExecutor({
       sql: sqlOf(storage.sql),
       now: () => Date.now(),
@@ -26,8 +28,8 @@ export class Checker extends DurableObject<Bindings> {
       deleteAlarm: async () => storage.deleteAlarm(),
       afterwards: (work) => ctx.waitUntil(work),
       isHere: (address) => this.env.CHECKER.idFromName(objectName(address)).equals(ctx.id),
-      contextOf: (address) => contextFrom(this.env, address, ctx),
-      runCheck,
+      contextOf: (address) => contextFrom(this.env, address, ctx, after),
+      runCheck: async (check, allowed) => runCheck(check, allowed, after),
       stop: (event, error) => {
         console.error(JSON.stringify({ message: "checker stops", event, error: String(error) }));
         ctx.abort("a checker's step failed; it starts again from storage");

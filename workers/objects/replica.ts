@@ -15,6 +15,7 @@ import { databaseBytes } from "../adapters/database-size.ts";
 import { fullDisks, noteFailure } from "../adapters/full-disks.ts";
 import { platformRandom } from "../adapters/random.ts";
 import { sqlOf } from "../adapters/sql.ts";
+import { ObjectTimers } from "../adapters/timers.ts";
 import { afterOthers, transportOfObject } from "../adapters/transport.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
 import { configOf, isLocationHint, placeOf } from "../config.ts";
@@ -29,12 +30,8 @@ import { WatchSockets } from "./watch-sockets.ts";
 /** Shared by all replicas of this isolate. */
 export const isolateBudget = new MemoryBudget(limits.isolateBufferBytes);
 
-function after(ms: number, then: () => void): () => void {
-  const timer = setTimeout(then, ms);
-  return () => clearTimeout(timer);
-}
-
 export class Replica extends DurableObject<Bindings> {
+  readonly #after = new ObjectTimers().after;
   readonly #executor: ReplicaExecutor;
   readonly #sockets: WatchSockets;
   /** Created for the first job that is to be pushed. */
@@ -56,7 +53,7 @@ export class Replica extends DurableObject<Bindings> {
 
   #platform(memory: MemoryShare): ReplicaPlatform {
     const { ctx, env } = this;
-    const transport = transportOfObject(env, memory);
+    const transport = transportOfObject(env, this.#after, memory);
     return {
       sql: sqlOf(ctx.storage.sql),
       now: Date.now,
@@ -72,7 +69,7 @@ export class Replica extends DurableObject<Bindings> {
       },
       isHere: ({ namespace, region }) => env.REPLICA.idFromName(`${namespace}/${region}`).equals(ctx.id),
       transaction: (work) => ctx.storage.transactionSync(work),
-      after,
+      after: this.#after,
       call: (port, address, message, timeoutMs, answer) =>
         ctx.waitUntil(transport.call(port, address, message, timeoutMs).then(answer)),
       setAlarm: (at, failed) => ctx.waitUntil(ctx.storage.setAlarm(at).catch(failed)),
@@ -204,8 +201,8 @@ export class Replica extends DurableObject<Bindings> {
       logNow: () => core.logNow ?? Math.max(Date.now(), store.logTime),
       follows: () => (core.leaderFor(region) ?? region) !== region,
       ask: async (request) => Promise.resolve().then(async () => this.#ask(row, request)),
-      deliver: async (push, job, stop) => deliver(push, job, allowedIn(configOf(this.env)), stop),
-      after,
+      deliver: async (push, job, stop) => deliver(push, job, allowedIn(configOf(this.env)), stop, this.#after),
+      after: this.#after,
       alarmIn: (ms) => this.#executor.setAlarm(Date.now() + ms),
       afterwards: (work) => this.ctx.waitUntil(work),
     });

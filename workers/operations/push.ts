@@ -10,6 +10,7 @@ import type { CheckName } from "../../src/registry/model.ts";
 import type { AttemptUpdate } from "../../src/store/jobs/commands.ts";
 import { jobId } from "../../src/store/jobs/keys.ts";
 import type { Push } from "../../src/store/jobs/record.ts";
+import type { After } from "../adapters/timers.ts";
 import { chunksOf } from "../http/bodies.ts";
 import { roundedNumberIn, strictJson } from "../http/strict-json.ts";
 import type { FoundJob } from "./jobs.ts";
@@ -70,13 +71,19 @@ const failure = (why: string, retry: boolean, afterMs: number | null = null): At
 });
 
 /** Never throws. @param stop fires when the job was cancelled or the attempt is lost. */
-export async function deliver(push: Push, job: FoundJob, allowed: Allowed, stop: AbortSignal): Promise<AttemptUpdate> {
+export async function deliver(
+  push: Push,
+  job: FoundJob,
+  allowed: Allowed,
+  stop: AbortSignal,
+  after: After,
+): Promise<AttemptUpdate> {
   // The configuration may have changed since the URL was set.
   const fault = pushFault(push, allowed);
   if (fault !== null) return failure(fault, true);
   // The timer of `AbortSignal.timeout` cannot be cleared, and would keep the object awake.
   const timeout = new AbortController();
-  const timer = setTimeout(() => timeout.abort(), push.timeoutMs);
+  const cancel = after(push.timeoutMs, () => timeout.abort());
   try {
     const headers = new Headers({ ...userAgent, "content-type": "application/json" });
     for (const [name, value] of Object.entries(push.headers)) headers.set(name, value);
@@ -86,7 +93,7 @@ export async function deliver(push: Push, job: FoundJob, allowed: Allowed, stop:
   } catch (error) {
     return stop.aborted ? { type: "released" } : failure(whySilent(error, timeout.signal, push.timeoutMs), true);
   } finally {
-    clearTimeout(timer);
+    cancel();
   }
 }
 

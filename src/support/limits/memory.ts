@@ -18,6 +18,12 @@ export const memoryLimits = {
   reservedEventBytes: 2 * MiB,
 
   // --- waiting ---
+  /**
+   * The length of the runtime's timers in an object, in ms. It grows while the object only waits. After a cancellation the
+   * object stays awake, and is billed, for at most this long.
+   */
+  objectTimerMinMs: 20,
+  objectTimerMaxMs: 1_000,
   /** How often watches that wait for memory try again, in ms. Other replicas free it without notice. */
   memoryRetryMs: 1_000,
   /** A replica without an event for this long, in ms, counts as evicted. The platform does that after 140 s at most. */

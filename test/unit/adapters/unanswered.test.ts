@@ -1,6 +1,7 @@
 /** Calls to a hanging region stop when too many are unanswered, and resume when it answers. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { limits } from "../../../src/support/limits.ts";
+import { ObjectTimers } from "../../../workers/adapters/timers.ts";
 import { Unanswered } from "../../../workers/adapters/unanswered.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -10,7 +11,7 @@ const timeoutMs = 100;
 
 /** A region whose calls the test answers. */
 function hanging() {
-  const unanswered = new Unanswered();
+  const unanswered = new Unanswered(new ObjectTimers().after);
   const answers: ((text: string) => void)[] = [];
   const call = async (size: number, region = "enam"): Promise<string | null> =>
     unanswered.call(region, size, timeoutMs, async () => new Promise((resolve) => answers.push(resolve)));
@@ -61,7 +62,7 @@ it("the number of calls is also bounded, and failed calls do not count", async (
   const { answers, call } = hanging();
   for (let count = 0; count <= limits.unansweredCalls + 10; count += 1) void call(0);
   expect(answers).toHaveLength(limits.unansweredCalls + 1);
-  const unanswered = new Unanswered();
+  const unanswered = new Unanswered(new ObjectTimers().after);
   const fail = async (): Promise<string> => Promise.reject(new Error("it is down"));
   for (let count = 0; count < 3; count += 1) {
     expect(await unanswered.call("enam", limits.unansweredBytes + 1, timeoutMs, fail)).toBeNull();

@@ -11,6 +11,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { KiB, MiB } from "../../../src/support/limits/sizes.ts";
 import { MemoryBudget } from "../../../src/support/memory-budget.ts";
 import { seededRandom } from "../../../src/support/random.ts";
+import { ObjectTimers } from "../../../workers/adapters/timers.ts";
 import { Unanswered } from "../../../workers/adapters/unanswered.ts";
 import { lower } from "../../sim/small-pages.ts";
 import { Driver, put } from "../store/driver.ts";
@@ -88,7 +89,7 @@ it("without memory, a region that hangs gets no more calls, and the others do", 
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const budget = new MemoryBudget(0);
-  const unanswered = new Unanswered(budget.share("a", now));
+  const unanswered = new Unanswered(new ObjectTimers().after, budget.share("a", now));
   const call = async (region: string, answer: Promise<string>): Promise<string | null> =>
     unanswered.call(region, MiB, 100, async () => answer);
   const late = Promise.withResolvers<string>();

@@ -1,0 +1,66 @@
+/**
+ * Timers for requests and for Durable Objects. The runtime keeps about 250 bytes for each cleared timer until its request
+ * or object ends. A busy object never ends and cancels a timeout for every call, so objects must never clear a timer.
+ */
+import { instant } from "../../src/support/brand.ts";
+import { limits } from "../../src/support/limits.ts";
+import { SteadyTime } from "../../src/support/steady-time.ts";
+
+/** Calls `then` in a later event, after `ms`. @returns a function that cancels the call. */
+export type After = (ms: number, then: () => void) => () => void;
+
+/** For the gateway's requests. */
+export const requestTimer: After = (ms, then) => {
+  const timer = setTimeout(then, ms);
+  return () => clearTimeout(timer);
+};
+
+interface Wait {
+  readonly at: number;
+  readonly callback: () => void;
+}
+
+/**
+ * The timers of one object. They share timers of the runtime, which always run to their end. Those are short, because
+ * the object stays awake until the last one has fired.
+ */
+export class ObjectTimers {
+  readonly #time = new SteadyTime();
+  readonly #waits = new Set<Wait>();
+  /** When the runtime's timers fire. The last one fires first. */
+  readonly #firesAt: number[] = [];
+  #addedAt = 0;
+
+  readonly after: After = (ms, callback) => {
+    this.#addedAt = this.#now();
+    const wait = { at: this.#addedAt + ms, callback };
+    this.#waits.add(wait);
+    this.#fireBy(wait.at, this.#addedAt);
+    return () => void this.#waits.delete(wait);
+  };
+
+  #now(): number {
+    return this.#time.read(instant(Date.now()));
+  }
+
+  #fireBy(at: number, now: number): void {
+    if ((this.#firesAt.at(-1) ?? Infinity) <= at) return;
+    const stepMs = Math.min(limits.objectTimerMaxMs, Math.max(limits.objectTimerMinMs, now - this.#addedAt));
+    const firesAt = Math.min(at, now + stepMs);
+    this.#firesAt.push(firesAt);
+    setTimeout(() => this.#fire(firesAt), Math.max(0, firesAt - now));
+  }
+
+  #fire(firesAt: number): void {
+    this.#firesAt.splice(this.#firesAt.indexOf(firesAt), 1);
+    const now = Math.max(firesAt, this.#now());
+    const due = [...this.#waits].filter(({ at }) => at <= now).toSorted((a, b) => a.at - b.at);
+    try {
+      for (const wait of due) if (this.#waits.delete(wait)) wait.callback();
+    } finally {
+      let next = Infinity;
+      for (const { at } of this.#waits) next = Math.min(next, at);
+      this.#fireBy(next, now);
+    }
+  }
+}
