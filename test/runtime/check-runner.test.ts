@@ -1,7 +1,7 @@
 /** Runs single checks in the real runtime while its process stands still. */
 import { expect, inject, it } from "vitest";
 import { checks } from "../unit/registry/examples.ts";
-import { requestTimer } from "../../workers/adapters/timers.ts";
+import { ObjectTimers } from "../../workers/adapters/timers.ts";
 import { runCheck } from "../../workers/adapters/check-runner.ts";
 
 const server = inject("checkedServer");
@@ -26,7 +26,7 @@ it.each([
     const run = runCheck(
       { ...checks[1], headers: {}, url: `${server}/${target}`, timeoutMs: 1000 },
       { allowPrivate: true, allowAddresses: true },
-      requestTimer,
+      new ObjectTimers().after,
     );
     // The request has not left yet.
     standStill(2500);

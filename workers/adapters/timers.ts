@@ -22,7 +22,7 @@ interface Wait {
 
 /**
  * The timers of one object. They share timers of the runtime, which always run to their end. Those are short, because
- * the object stays awake until the last one has fired.
+ * the object stays awake until the last one has fired. A clock that jumps forward looks like a pause: timers fire early.
  */
 export class ObjectTimers {
   readonly #time = new SteadyTime();
@@ -30,6 +30,8 @@ export class ObjectTimers {
   /** When the runtime's timers fire. The last one fires first. */
   readonly #firesAt: number[] = [];
   #addedAt = 0;
+  /** The time that passed unmeasured, because the clock was set back. */
+  #lostMs = 0;
 
   readonly after: After = (ms, callback) => {
     this.#addedAt = this.#now();
@@ -40,7 +42,7 @@ export class ObjectTimers {
   };
 
   #now(): number {
-    return this.#time.read(instant(Date.now()));
+    return this.#time.read(instant(Date.now())) + this.#lostMs;
   }
 
   #fireBy(at: number, now: number): void {
@@ -53,6 +55,9 @@ export class ObjectTimers {
 
   #fire(firesAt: number): void {
     this.#firesAt.splice(this.#firesAt.indexOf(firesAt), 1);
+    // If the clock was set back, only the timer shows how much time has passed.
+    const behindMs = firesAt - this.#now();
+    if (behindMs > 1) this.#lostMs += behindMs;
     const now = Math.max(firesAt, this.#now());
     const due = [...this.#waits].filter(({ at }) => at <= now).toSorted((a, b) => a.at - b.at);
     try {

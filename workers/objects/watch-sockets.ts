@@ -1,7 +1,7 @@
 /**
  * The WebSockets of one replica. Each is a watch with its own position, and gets events from the store when that has
- * changed. Events are never queued: if a client is slow, they are read from the store again later. The runtime keeps
- * the sockets and answers their pings while the object sleeps. A restarted object finds the sockets with their
+ * changed. Events are never queued: if a client is slow, they are read from the store again later. The platform keeps
+ * hibernating sockets and answers their pings while the object sleeps. A restarted object finds the sockets with their
  * positions (SPEC N1-N4). Called only by `replica.ts`. Never proposes or stores anything.
  */
 import { limits } from "../../src/support/limits.ts";
@@ -198,7 +198,7 @@ export class WatchSockets {
     this.#refuse(silent, closing.givesWay, `all places are taken, and this client was silent longest; next=${next}`);
   }
 
-  /** Includes pings, which the runtime answers and records itself. */
+  /** Includes the pings of a hibernating socket, which the runtime answers and records itself. */
   #heardAt({ socket, window }: Watcher): number {
     const pingedAt = this.#ctx.getWebSocketAutoResponseTimestamp(socket)?.getTime() ?? 0;
     return Math.max(pingedAt, window.heardAt ?? 0);

@@ -112,7 +112,11 @@ export function askTogether(
   const encoded = { request, body };
   const goesAlone = !context.gathers || kind === null || body.length > limits.coalescedBytes;
   if (goesAlone) return askAlone(context, region, encoded, timeoutMs);
-  return coalesce(context, region, kind, encoded, timeoutMs);
+  const work = coalesce(context, region, kind, encoded, timeoutMs);
+  // The platform cancels the work of a client that disconnects. Other requests may depend on this call until it is
+  // answered, and the runtime logs a warning for each answer to a cancelled request.
+  context.afterwards(work);
+  return work;
 }
 
 function coalesce(
@@ -132,19 +136,11 @@ function coalesce(
   // The first waiting request may have been cancelled.
   const isLate = first !== undefined && now > first.since + limits.coalescingWaitMs;
   if (isLate || !lane.hasRoomFor(body) || lane.nextAt(now, 1) <= now) {
-    return keptAlive(context, askFor(context, region, lane, encoded, timeoutMs));
+    return askFor(context, region, lane, encoded, timeoutMs);
   }
   const mine = new PendingRequest(encoded, now);
   lane.add(mine);
-  const maySend = lane.waiting.length <= 2;
-  const answer = answerTo(context, region, lane, mine, timeoutMs);
-  return maySend ? keptAlive(context, answer) : answer;
-}
-
-/** The platform cancels the work of a client that disconnects, but other requests depend on the one that sends. */
-function keptAlive<Result>(context: RequestContext, work: Promise<Result>): Promise<Result> {
-  context.afterwards(work);
-  return work;
+  return answerTo(context, region, lane, mine, timeoutMs);
 }
 
 /**
@@ -258,6 +254,7 @@ function remember(context: RequestContext, answered: Answered): void {
   const now = entries.now(answeredAt);
   const replica = replicaName(context, region);
   const [nearest = region] = context.regions;
+  const nearestReplica = replicaName(context, nearest);
   replies.forEach((reply, at) => {
     const encoded = requests[at];
     if (encoded === undefined) return;
@@ -265,7 +262,7 @@ function remember(context: RequestContext, answered: Answered): void {
     // After a write through another region's replica, the client must not get an older state that was cached for the
     // nearest one.
     if (region !== nearest && reply.type !== "result")
-      entries.record(replicaName(context, nearest), encoded.request, reply, askedAt, now);
+      entries.record(nearestReplica, encoded.request, reply, askedAt, now);
   });
 }
 

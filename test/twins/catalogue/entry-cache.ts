@@ -99,7 +99,7 @@ export const entryCache: readonly Twin[] = [
     wrong: "A client reads old values after it wrote many keys directly through the leader.",
     file: "workers/replicas/coalescing.ts",
     find: 'if (region !== nearest && reply.type !== "result")',
-    replace: "if (isAfar && reply.type === null)",
+    replace: "if (region !== nearest && reply.type === null)",
     check: "test/unit/workers/replicas.test.ts",
     expected: /\[R5\]/,
   },

@@ -59,3 +59,15 @@ it("does not wait for a clock that was set back", () => {
   vi.advanceTimersByTime(2_000);
   expect(fired).toHaveBeenCalledOnce();
 });
+
+it("does not fire early after the clock was set back", () => {
+  const { after } = new ObjectTimers();
+  const fired = vi.fn();
+  after(60_000, fired);
+  vi.advanceTimersByTime(2_300);
+  vi.setSystemTime(Date.now() - 3_600_000);
+  vi.advanceTimersByTime(1_900);
+  after(1_000, fired);
+  vi.advanceTimersByTime(999);
+  expect(fired).not.toHaveBeenCalled();
+});

@@ -36,11 +36,11 @@ export class LookupReads {
     const [first] = this.#seen;
     const how = first === undefined ? this.#consistency : ({ type: "session", atLeast: first.revision } as const);
     const found = await read(this.context, how, query, query.type);
-    if (first !== undefined) this.#laterBytes += JSON.stringify(found.result).length;
+    if (this.#seen.length > 0) this.#laterBytes += JSON.stringify(found.result).length;
     if (this.#laterBytes > limits.consulListingBytes) {
       throw new ConsulError(
         400,
-        `the answer needs more than ${limits.consulListingBytes} bytes: ask for one service or node`,
+        `the answer needs more than ${limits.consulListingBytes} bytes: ask for fewer services, or use the pages of /services`,
       );
     }
     this.#seen.push(found as LookupRead);

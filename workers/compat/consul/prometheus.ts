@@ -38,10 +38,11 @@ async function targets(call: Call): Promise<Response> {
   const wanted = { health: passingIn(call) ? "passing" : "healthy", tags: tagsIn(call) } as const;
   const { context } = call;
   const { first } = consistencyIn(call);
+  const reads = new LookupReads(context, first);
   const found =
     services.length === 0
-      ? await allInstances(new LookupReads(context, first), wanted)
-      : await Promise.all(services.map(async (name) => instancesOf(new LookupReads(context, first), name, wanted)));
+      ? await allInstances(reads, wanted)
+      : await Promise.all(services.map(async (name) => instancesOf(reads, name, wanted)));
   return call.json(found.flatMap((one) => groupsOf(one, context.namespace)));
 }
 
