@@ -19,9 +19,11 @@ export { Clock } from "./objects/clock.ts";
 export { Replica } from "./objects/replica.ts";
 
 const answer = answering((request, env, execution) => {
-  refuseForeignPages(request, env);
-  const { path, namespace } = partsOf(request.url);
-  if (!isBeforeLogin(path, namespace)) authenticate(request.headers, env, () => tokenOf(request, path));
+  // Each read of a request's property is a call of the runtime.
+  const { url, headers } = request;
+  refuseForeignPages({ url, headers }, env);
+  const { path, namespace } = partsOf(url);
+  if (!isBeforeLogin(path, namespace)) authenticate(headers, env, () => tokenOf(request, path));
   return contextOf(request, env, execution);
 });
 

@@ -87,6 +87,10 @@ const columns = `key, mod, create_revision, version, lease, coalesce(size, lengt
 
 const keyColumns = "key, mod, create_revision, version, lease, 0 AS size";
 
+const insertWaiting = (rows: number): string =>
+  `INSERT OR IGNORE INTO entries (key, mod, create_revision, version, value) VALUES ${Array(rows).fill("(CAST(? AS BLOB), ?, ?, ?, CAST(? AS BLOB))").join()}`;
+const insertAllWaiting = insertWaiting(rowsAtOnce);
+
 export class Keys {
   readonly #sql: Sql;
   /** The newest rows of keys that were recently read or written. Most writes are to existing keys. */
@@ -305,15 +309,11 @@ export class Keys {
    * SQLite keeps copies of the pages for a statement that may fail half-way.
    */
   #writeWaiting(rows: readonly WaitingRow[]): void {
-    const row = "(CAST(? AS BLOB), ?, ?, ?, CAST(? AS BLOB))";
     const values: SqlValue[] = [];
     for (const { key, modRevision, createRevision, version, held } of rows) {
       values.push(isAscii(key) ? key : bytesOf(key), modRevision, createRevision, version, held);
     }
-    this.#sql.all(
-      `INSERT OR IGNORE INTO entries (key, mod, create_revision, version, value) VALUES ${Array(rows.length).fill(row).join()}`,
-      ...values,
-    );
+    this.#sql.all(rows.length === rowsAtOnce ? insertAllWaiting : insertWaiting(rows.length), ...values);
   }
 
   /** @param key,mod of a row that is in the table. */

@@ -40,6 +40,8 @@ export interface BriefOutcome {
 
 /** The size of an outcome without keys or values, in characters. */
 const smallOutcome = 96;
+/** A pass over a map first skips all entries that were deleted, so it is too slow for every batch. */
+const forgetEveryMs = 500;
 
 /**
  * The part of an outcome that is stored. Large answers of transactions are left out, and a retry learns only that the
@@ -62,6 +64,7 @@ export class Outcomes {
   /** Their size in the row, in characters. */
   #addedSize = 0;
   #durableAdded = 0;
+  #forgetAt = 0;
   /** False while the table is empty. Then a lookup needs no statement. */
   #durable: boolean;
 
@@ -158,11 +161,14 @@ export class Outcomes {
     return packed;
   }
 
-  /** Removes outcomes past their deadline: all from memory, and some of the rows. */
+  /** Removes outcomes past their deadline: from memory now and then, and some of the rows. */
   forget(now: LogTime): void {
-    for (const [id, brief] of this.#brief) {
-      if (brief.deadline >= now) break;
-      this.#brief.delete(id);
+    if (now >= this.#forgetAt) {
+      this.#forgetAt = now + forgetEveryMs;
+      for (const [id, brief] of this.#brief) {
+        if (brief.deadline >= now) break;
+        this.#brief.delete(id);
+      }
     }
     if (this.#durable) this.#sweeper.sweep(now, this.#durableAdded);
     this.#durableAdded = 0;

@@ -4,7 +4,8 @@ import type { ByteString } from "./brand.ts";
 const encoder = new TextEncoder();
 const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-export const utf8 = (text: string): Uint8Array<ArrayBuffer> => encoder.encode(text) as Uint8Array<ArrayBuffer>;
+export const utf8 = (text: string): Uint8Array<ArrayBuffer> =>
+  text.length <= shortBytes && isAscii(text) ? bytesOf(text) : (encoder.encode(text) as Uint8Array<ArrayBuffer>);
 
 /** Bytes, or the text of which they are the UTF-8 form. Text takes half the memory and is read and written faster. */
 export type BytesOrText = string | Uint8Array;
@@ -17,7 +18,7 @@ export const isAscii = (text: string): boolean => !/[^\u0000-\u007f]/.test(text)
 export const utf8Length = (text: string): number =>
   text.length <= 4096 && isAscii(text) ? text.length : utf8(text).length;
 
-/** Up to this length, ASCII is decoded here, because a call of the platform's decoder takes longer. */
+/** Up to this length, ASCII is converted here, because a call of the platform takes longer. */
 const shortBytes = 64;
 
 /** The text of which `bytes` are the UTF-8 form. @returns null when they are not valid UTF-8. */

@@ -56,7 +56,7 @@ export class ForeignPage extends Problem {
 }
 
 /** @throws {ForeignPage} */
-export function refuseForeignPages({ url, headers }: Request, env: Variables): void {
+export function refuseForeignPages({ url, headers }: Pick<Request, "url" | "headers">, env: Variables): void {
   if (env.SYNOD_OPEN !== "true") return;
   const { hostname, origin: own } = hostOf(url);
   const { SYNOD_HOSTS: hosts } = env;
