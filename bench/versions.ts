@@ -1,9 +1,10 @@
 /**
- * `npm run bench:versions -- DIR [LOAD]`: compares this checkout's cluster with that of DIR, which needs its packages
+ * `npm run bench:versions -- DIR [LOAD] [--together]`: compares this checkout's cluster with that of DIR, which needs its packages
  * installed. They alternate under the same load, and the result is the ratio within each round. A single LOAD gets more
- * rounds. On a busy machine, use the ratio of processor time, which varies less than that of throughput.
+ * rounds. With `--together` both run at once, so that changes of the machine's speed affect them alike.
  */
 import { resolve } from "node:path";
+import { parseArgs } from "node:util";
 import { loads } from "./compare/loads.ts";
 import type { Load } from "./compare/loads.ts";
 import { compare } from "./compare/measure.ts";
@@ -16,8 +17,15 @@ import { median, printHead, printTable } from "./report.ts";
 const preparedSeconds = 10;
 /** The runtime needs about this many requests to compile its hot code. */
 const preparedRequests = 30_000;
-const [other, only] = process.argv.slice(2);
-const turns = { rounds: only === undefined ? 5 : 12, seconds: 2, warmUpSeconds: 1 };
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { together: { type: "boolean", default: false } },
+});
+const [other, only] = positionals;
+const rounds = only === undefined ? 5 : 12;
+const turns = values.together
+  ? { rounds, seconds: 8, warmUpSeconds: 0, together: true }
+  : { rounds, seconds: 2, warmUpSeconds: 1 };
 const all: readonly (readonly [Load, number])[] = [
   ["puts", 15],
   ["puts", 63],
@@ -65,11 +73,11 @@ async function run(resources: Resources, root: string): Promise<void> {
   printTable(rows);
 }
 
-if (other === undefined) throw new TypeError("which other checkout? npm run bench:versions -- DIR [LOAD]");
+if (other === undefined) throw new TypeError("which other checkout? npm run bench:versions -- DIR [LOAD] [--together]");
 if (contests.length === 0) throw new TypeError(`LOAD is one of ${[...new Set(all.map(([load]) => load))].join(", ")}`);
 printHead(
   "npm run bench:versions",
-  `Medians of ${turns.rounds} rounds of ${turns.seconds} s in which both have a turn.`,
+  `Medians of ${turns.rounds} rounds of ${turns.seconds} s in which both ${values.together ? "run at once" : "have a turn"}.`,
 );
 const resources = await Resources.open();
 try {

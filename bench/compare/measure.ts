@@ -36,9 +36,10 @@ export interface Comparison {
   readonly systems: readonly { readonly system: System; readonly load?: Load; readonly connections?: number }[];
 }
 
+/** @param options with `together`, all systems take their turns at the same time. */
 export async function compare(
   resources: Resources,
-  options: Pick<Options, "rounds" | "seconds" | "warmUpSeconds">,
+  options: Pick<Options, "rounds" | "seconds" | "warmUpSeconds"> & { readonly together?: boolean },
   comparison: Comparison,
 ): Promise<readonly Series[]> {
   const all = comparison.systems.map(({ system, load = comparison.load, connections = comparison.connections }) => ({
@@ -48,11 +49,14 @@ export async function compare(
   }));
   const { rounds, seconds, warmUpSeconds } = options;
   for (let round = 0; round < rounds; round += 1) {
-    for (const { system, load, series } of round % 2 === 0 ? all : all.toReversed()) {
+    const measure = async ({ system, load, series }: (typeof all)[number]): Promise<void> => {
       const wrkRun = { connections: series.connections, seconds, turn: round };
       if (warmUpSeconds > 0) await take(resources, system, load, { ...wrkRun, seconds: warmUpSeconds });
       series.turns.push(await take(resources, system, load, wrkRun));
-    }
+    };
+    const ordered = round % 2 === 0 ? all : all.toReversed();
+    if (options.together === true) await Promise.all(ordered.map(measure));
+    else for (const one of ordered) await measure(one);
   }
   return all.map(({ series }) => series);
 }

@@ -255,7 +255,9 @@ function remember(context: RequestContext, answered: Answered): void {
   const replica = replicaName(context, region);
   const [nearest = region] = context.regions;
   const nearestReplica = replicaName(context, nearest);
-  replies.forEach((reply, at) => {
+  // Of several writes, only the newest revision matters to the cache.
+  const relevant: readonly ClientReply[] = writes > 1 && replies.length > 0 ? [{ type: "batch", replies }] : replies;
+  relevant.forEach((reply, at) => {
     const encoded = requests[at];
     if (encoded === undefined) return;
     entries.record(replica, encoded.request, reply, askedAt, now);
