@@ -33,7 +33,7 @@ export async function runWrk(resources: Resources, wrkRun: WrkRun): Promise<Answ
     throw new Error(`${connections} connections cannot be spread over ${gateways.length} gateways`);
   }
   const ports = gateways.map((_, index) => new URL(gateways[(index + turn) % gateways.length] ?? "").port);
-  const script = join(resources.directory, "load.lua");
+  const script = join(resources.directory, `load-${ports.join("-")}.lua`);
   writeFileSync(script, lua(ports, wrkRun.requests));
   const args = [`-t${threads}`, `-c${connections}`, `-d${seconds}s`, `--timeout=${timeLimitSeconds}s`, "-s", script];
   const child = resources.spawn("wrk", [...args, gateways[0] ?? ""], ["ignore", "pipe", "pipe"], "SIGKILL");

@@ -10,7 +10,7 @@ import type { CheckName } from "../../src/registry/model.ts";
 import type { AttemptUpdate } from "../../src/store/jobs/commands.ts";
 import { jobId } from "../../src/store/jobs/keys.ts";
 import type { Push } from "../../src/store/jobs/record.ts";
-import type { After } from "../adapters/timers.ts";
+import type { RequestContext } from "../context.ts";
 import { chunksOf } from "../http/bodies.ts";
 import { roundedNumberIn, strictJson } from "../http/strict-json.ts";
 import type { FoundJob } from "./jobs.ts";
@@ -76,7 +76,7 @@ export async function deliver(
   job: FoundJob,
   allowed: Allowed,
   stop: AbortSignal,
-  after: After,
+  after: RequestContext["after"],
 ): Promise<AttemptUpdate> {
   // The configuration may have changed since the URL was set.
   const fault = pushFault(push, allowed);
