@@ -88,7 +88,7 @@ export const greedyClients: readonly Twin[] = [
     rule: "bounds",
     wrong: "Any page in a browser on the same machine writes to a Synod that asks for no token.",
     file: "workers/gateway.ts",
-    find: "refuseForeignPages(request, env);",
+    find: "refuseForeignPages({ url, headers }, env);",
     replace: "",
     check: access,
     expected: /a web page of another origin may not send/,
