@@ -19,7 +19,10 @@ export type { PipelineAnswer } from "./pipeline-calls.ts";
 export type { PipelineSocket } from "./pipeline-connection.ts";
 
 export type PipelineConsistency =
-  "linearizable" | "local" | { readonly atLeast: number } | { readonly maxAgeMs: number };
+  | "linearizable"
+  | "local"
+  | { readonly atLeast: number }
+  | { readonly maxAgeMs: number };
 export type PipelineCondition = "absent" | "present" | { readonly modRevision: number };
 
 export interface PipelineOptions {

@@ -94,7 +94,8 @@ export interface Chosen {
   readonly steps: readonly ChosenStep[];
 }
 export type ChosenStep =
-  Exclude<TxnOperation, { readonly type: "txn" }> | { readonly type: "txn"; readonly chosen: Chosen };
+  | Exclude<TxnOperation, { readonly type: "txn" }>
+  | { readonly type: "txn"; readonly chosen: Chosen };
 
 /** An operation that is executed. */
 type Step = Exclude<ChosenStep, { readonly type: "txn" }>;

@@ -235,9 +235,11 @@ const put = fc
     ...(keepIfEqual ? { keepIfEqual } : {}),
   }));
 
-const remove = fc
-  .record({ key, condition })
-  .map(({ key, condition }): Late<Part> => (state) => ({ type: "delete", key, condition: condition(key)(state) }));
+const remove = fc.record({ key, condition }).map(({ key, condition }): Late<Part> => (state) => ({
+  type: "delete",
+  key,
+  condition: condition(key)(state),
+}));
 
 /** E5: limits that are lower than the number of keys of some leases. */
 const atMost = fc.constantFrom({}, {}, { atMost: 1 }, { atMost: 2 });

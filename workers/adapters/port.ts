@@ -2,7 +2,14 @@
 
 /** The callable methods of all objects. Each takes and returns text. */
 export type Port =
-  "acceptor" | "acceptor-status" | "peer" | "client" | "replica-place" | "clock" | "checker" | "checker-status";
+  | "acceptor"
+  | "acceptor-status"
+  | "peer"
+  | "client"
+  | "replica-place"
+  | "clock"
+  | "checker"
+  | "checker-status";
 
 /** Identifies an object. Sent with every call, because an object does not always know its own name. */
 export interface ObjectAddress {

@@ -8,7 +8,8 @@ import { parseJson } from "../../src/store/json-shape.ts";
 import { whyNotJson } from "./json-faults.ts";
 
 export type StrictJson =
-  { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: string };
+  | { readonly ok: true; readonly value: unknown }
+  | { readonly ok: false; readonly reason: string };
 
 const refused = (reason: string): StrictJson => ({ ok: false, reason });
 

@@ -20,7 +20,9 @@ export type Ask = (from: EventPlace, waitMs: number, maxBytes?: number) => Promi
 
 /** The result of a shared request. Null: no answer in time. */
 type SharedAnswer =
-  { readonly type: "answer"; readonly answer: EventPage } | { readonly type: "failed"; readonly error: unknown } | null;
+  | { readonly type: "answer"; readonly answer: EventPage }
+  | { readonly type: "failed"; readonly error: unknown }
+  | null;
 
 /** A request for events in progress, with all watchers that wait for it. */
 export class SharedRequest {

@@ -22,7 +22,9 @@ export const timeLimitMs = 6_000;
 
 /** The outcome of a change. An `unknown` change may have been applied, or may be applied later. */
 export type ChangeOutcome =
-  { readonly type: "done" } | { readonly type: "refused"; readonly code: string } | { type: "unknown" };
+  | { readonly type: "done" }
+  | { readonly type: "refused"; readonly code: string }
+  | { type: "unknown" };
 
 /** A command and the reply that its client received. The log must agree with it. */
 export interface RegistryReply {

@@ -31,7 +31,8 @@ import { serviceSegment } from "./service-segments.ts";
 
 /** The services that are followed: one, or all whose names have a prefix. */
 type Scope =
-  { readonly type: "service"; readonly service: ServiceName } | { readonly type: "prefix"; readonly prefix: string };
+  | { readonly type: "service"; readonly service: ServiceName }
+  | { readonly type: "prefix"; readonly prefix: string };
 
 export const servicePrefixParameter = readParameter(
   textParameter("prefix", "Services whose names begin with this", limits.queryCharacters),
