@@ -19,7 +19,7 @@ const retry = { count: 1, condition: /timed out/i };
 
 /** These take longest. If one of them began last, the other cores would have nothing to do meanwhile. */
 const longest =
-  /\/(sim|survival|chaos|bench|client|hung-region|greedy-clients|ntp|registry|objects|locks|snapshot-size)\.test\.ts$/;
+  /\/(sim|survival|chaos|bench|client|hung-region|closed-sockets|greedy-clients|ntp|registry|objects|locks|snapshot-size)\.test\.ts$/;
 
 /** The projects take turns with their files. Else all files of one would come first. */
 class TakingTurns extends BaseSequencer {
@@ -43,7 +43,12 @@ const native = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   setupFiles: ["test/support/compile-cache.ts"],
   // All cores are busy, so helper threads of the garbage collector only add work.
-  execArgv: ["--min-semi-space-size=32", "--single-threaded-gc", "--disable-warning=ExperimentalWarning"],
+  execArgv: [
+    "--min-semi-space-size=32",
+    "--initial-old-space-size=512",
+    "--single-threaded-gc",
+    "--disable-warning=ExperimentalWarning",
+  ],
 };
 
 export default defineConfig({
@@ -59,7 +64,7 @@ export default defineConfig({
           expect: { poll: { timeout: 120_000 } },
           maxWorkers: 2,
           isolate: false,
-          sequence: { groupOrder: 0 },
+          sequence: { groupOrder: 1 },
         },
       },
       {
@@ -94,7 +99,7 @@ export default defineConfig({
           // in their group: a runtime is kept only for a file that follows at once.
           maxWorkers: 3,
           isolate: false,
-          sequence: { groupOrder: 1 },
+          sequence: { groupOrder: 0 },
         },
       },
       {
@@ -115,6 +120,7 @@ export default defineConfig({
           ...native,
           name: "processes",
           include: ["test/{processes,interop}/**/*.test.ts"],
+          globalSetup: ["test/processes/support/bundle-once.ts"],
           // What is waited for comes at once on an idle machine, and some time on a busy one.
           expect: { poll: { timeout: 120_000 } },
           testTimeout: 180_000,

@@ -14,6 +14,9 @@ const root = new URL("../../", import.meta.url);
 export const gatewayEntry: string = fileURLToPath(new URL("workers/gateway.ts", root));
 
 export async function bundleWorker(entry: string, outfile: string): Promise<void> {
+  // The test suite bundles once.
+  const bundled = process.env["SYNOD_BUNDLED_WORKER"];
+  if (bundled !== undefined && entry === gatewayEntry) return writeFile(outfile, readFileSync(bundled));
   const { outputFiles } = await build({
     entryPoints: [entry],
     write: false,
@@ -22,8 +25,6 @@ export async function bundleWorker(entry: string, outfile: string): Promise<void
     target: "es2024",
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*", "node:*"],
-    sourcemap: "inline",
-    sourcesContent: false,
     logLevel: "silent",
   }).catch((error: unknown) => {
     throw new LauncherError(`the worker does not build: ${(error as Error).message}`);

@@ -9,7 +9,7 @@ export class Hash {
     for (const part of parts) {
       const text = String(part);
       this.#word(typeof part === "string" ? text.length : -text.length);
-      for (let at = 0; at < text.length; at += 1) this.#word(text.charCodeAt(at));
+      this.#text(text);
     }
   }
 
@@ -19,7 +19,23 @@ export class Hash {
   }
 
   #word(word: number): void {
-    this.#low = Math.imul(this.#low ^ word, 0x01000193);
-    this.#high = Math.imul(this.#high ^ word, 0x5f356495) ^ (this.#high >>> 16);
+    this.#low = nextLow(this.#low, word);
+    this.#high = nextHigh(this.#high, word);
+  }
+
+  /** Uses local variables, because fields hold such numbers as floating point. */
+  #text(text: string): void {
+    let low = this.#low | 0;
+    let high = this.#high | 0;
+    for (let at = 0; at < text.length; at += 1) {
+      const word = text.charCodeAt(at);
+      low = nextLow(low, word);
+      high = nextHigh(high, word);
+    }
+    this.#low = low;
+    this.#high = high;
   }
 }
+
+const nextLow = (low: number, word: number): number => Math.imul(low ^ word, 0x01000193);
+const nextHigh = (high: number, word: number): number => Math.imul(high ^ word, 0x5f356495) ^ (high >>> 16);

@@ -110,7 +110,15 @@ function aimedAt(missing: ReadonlySet<string>): { swarm?: Swarm } {
   const cause = rare.find(([kinds]) => [...missing].some((kind) => kinds.test(kind)));
   if (cause === undefined) return {};
   const [, fault, clocks] = cause;
-  return { swarm: { ...farRegions, faults: new Set([fault]), clocks } };
+  return {
+    swarm: {
+      ...farRegions,
+      networkConditions: { ...farRegions.networkConditions, jitterMs: 300 },
+      clients: 3,
+      faults: new Set([fault]),
+      clocks,
+    },
+  };
 }
 
 describe("simulated clusters", () => {

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { environmentName } from "./chosen.ts";
 
 const repository = fileURLToPath(new URL("../..", import.meta.url));
-const quiet = "--disable-warning=ExperimentalWarning";
+const flags = ["--disable-warning=ExperimentalWarning", "--min-semi-space-size=32", "--single-threaded-gc"];
 
 export interface Ended {
   /** Null after a timeout. */
@@ -16,7 +16,7 @@ export interface Ended {
 /** @param twin null for the unchanged code. */
 export async function runNode(args: readonly string[], twin: string | null, timeoutMs: number): Promise<Ended> {
   const { promise, resolve, reject } = Promise.withResolvers<Ended>();
-  const child = spawn(process.execPath, [quiet, ...args], {
+  const child = spawn(process.execPath, [...flags, ...args], {
     cwd: repository,
     env: { ...process.env, ...(twin === null ? {} : { [environmentName]: twin }) },
     stdio: ["ignore", "pipe", "pipe"],

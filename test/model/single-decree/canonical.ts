@@ -25,6 +25,9 @@ export class Canonical {
   /** Interns equal states, so that they share cached results. */
   readonly #firstAcceptors = new Map<string, AcceptorState>();
   readonly #firstAttempts = new Map<string, Attempt>();
+  readonly #firstFlights = new Map<string, Flight>();
+  readonly #firstProposers = new Map<string, ProposerState>();
+  readonly #withAttempts = new WeakMap<ProposerState, WeakMap<Attempt, ProposerState>>();
 
   textOf(state: State): string {
     const { left, acceptors, proposers } = state;
@@ -45,6 +48,21 @@ export class Canonical {
 
   firstAttempt(attempt: Attempt): Attempt {
     return first(this.#firstAttempts, this.#attemptParts(attempt).key, attempt);
+  }
+
+  firstFlight(flight: Flight): Flight {
+    return first(this.#firstFlights, flight.map((text) => this.number(text)).join(), flight);
+  }
+
+  firstProposer(proposer: ProposerState): ProposerState {
+    const { attempt } = proposer;
+    const key = JSON.stringify({ ...proposer, attempt: attempt === null ? null : this.#attemptParts(attempt).key });
+    return first(this.#firstProposers, key, proposer);
+  }
+
+  withAttempt(proposer: ProposerState, attempt: Attempt): ProposerState {
+    const known = remember(this.#withAttempts, proposer, () => new WeakMap<Attempt, ProposerState>());
+    return remember(known, attempt, () => this.firstProposer({ ...proposer, attempt }));
   }
 
   /** The same number for the same text. */

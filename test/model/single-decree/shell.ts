@@ -174,20 +174,20 @@ export class Shell {
   #replaceFlight(draft: Draft, index: number, change: (flight: readonly string[]) => readonly string[]): void {
     const before = at(draft.flights, index);
     const after = change(before);
-    if (after !== before) draft.flights = draft.flights.with(index, after);
+    if (after !== before) draft.flights = draft.flights.with(index, this.#canonical.firstFlight(after));
   }
 
   /** An acceptor's event: admit, step, persist, answer. */
   #ask(acceptor: AcceptorState, index: number, text: string): AcceptorResult {
     const known = this.#asked.get(acceptor)?.get(text);
     if (known !== undefined) return known;
-    const asked = this.#askAnew(acceptor, at(regions, index), JSON.parse(bodyText(text)) as ProtocolRequest);
+    const asked = this.#askUncached(acceptor, at(regions, index), JSON.parse(bodyText(text)) as ProtocolRequest);
     const cache = this.#asked.get(acceptor) ?? new Map<string, AcceptorResult>();
     this.#asked.set(acceptor, cache.set(text, asked));
     return asked;
   }
 
-  #askAnew(acceptor: AcceptorState, region: string, request: ProtocolRequest): AcceptorResult {
+  #askUncached(acceptor: AcceptorState, region: string, request: ProtocolRequest): AcceptorResult {
     const { memory, durable } = acceptor;
     const admission = this.#roles.admit(memory.enrolment, memory.counter, addressOf(members, region));
     if (!admission.admitted) return { after: acceptor, answer: null };
@@ -247,7 +247,10 @@ export class Shell {
   }
 
   #update(draft: Draft, index: number, change: Partial<ProposerState>): void {
-    draft.proposers = draft.proposers.with(index, { ...at(draft.proposers, index), ...change });
+    draft.proposers = draft.proposers.with(
+      index,
+      this.#canonical.firstProposer({ ...at(draft.proposers, index), ...change }),
+    );
   }
 
   #begin(draft: Draft, index: number): void {
@@ -272,7 +275,9 @@ export class Shell {
   }
 
   #follow(draft: Draft, index: number, step: AttemptStep): void {
-    if (step.state !== at(draft.proposers, index).attempt) this.#update(draft, index, { attempt: step.state });
+    const before = at(draft.proposers, index);
+    if (step.state !== before.attempt)
+      draft.proposers = draft.proposers.with(index, this.#canonical.withAttempt(before, step.state));
     const { attempts, beganAfterChoice } = at(draft.proposers, index);
     for (const { to, body } of step.send) {
       this.#post(draft, regions.indexOf(to), "request", index, attempts, JSON.stringify(body));

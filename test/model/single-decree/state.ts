@@ -121,9 +121,15 @@ export const regions: readonly string[] = members.map((m) => m.region);
 
 /** Two of three, computed independently of the code under test. */
 export function chosenValues(acceptors: readonly AcceptorState[]): readonly string[] {
-  const votes = acceptors.flatMap((a) => a.cast);
-  const majorities = votes.filter((vote) => acceptors.filter((a) => a.cast.includes(vote)).length >= 2);
-  return [...new Set(majorities.map((vote) => vote.slice(vote.indexOf("=") + 1)))].toSorted();
+  const values: string[] = [];
+  acceptors.forEach(({ cast }, index) => {
+    for (const vote of cast) {
+      if (!acceptors.some((other, at) => at > index && other.cast.includes(vote))) continue;
+      const value = vote.slice(vote.indexOf("=") + 1);
+      if (!values.includes(value)) values.push(value);
+    }
+  });
+  return values.sort();
 }
 
 export const invariants = {
