@@ -72,6 +72,8 @@ export class Leadership {
   /** The leader that this replica cannot reach. The replicas in `tried` could not relay either. */
   #unreachable: string | null = null;
   readonly #tried = new Set<string>();
+  /** The replicas that reported that they do not lead, since the last sign of a leader. */
+  readonly #notLeading = new Set<string>();
   #detour: { readonly leader: string; readonly via: string; readonly until: number } | null = null;
   readonly #latency = new Map<string, number>();
   readonly #batches = new RequestPacing(limits.batchGapMs);
@@ -227,6 +229,7 @@ export class Leadership {
   #takeOver(step: Step, reached: Reached): void {
     if (!reached.caughtUp) return;
     this.#leader = null;
+    this.#notLeading.clear();
     this.#log.prepare(step, reached.applied);
   }
 
@@ -317,7 +320,7 @@ export class Leadership {
       case "not-leader":
         this.#queue.requeue(keys);
         if (relay) this.#tried.add(region);
-        else this.#disowned(step, region, reply.leader);
+        else this.#redirected(step, region, reply.leader);
         return null;
       default:
         this.#queue.requeue(keys);
@@ -337,6 +340,7 @@ export class Leadership {
     this.#refusals = 0;
     this.#timeoutFactor = 1;
     this.#lastContactAt = step.now;
+    this.#notLeading.clear();
     this.#tried.clear();
     if (relay && leader !== null && leader !== region && leader !== this.#place.region) {
       this.#detour = { leader, via: region, until: step.now + detourMs };
@@ -348,10 +352,12 @@ export class Leadership {
   }
 
   /** The receiver reported that it does not lead. */
-  #disowned(step: Step, region: string, leader: string | null): void {
+  #redirected(step: Step, region: string, leader: string | null): void {
     if (this.#leader !== region) return;
     const other = leader !== null && leader !== region && leader !== this.#place.region ? leader : null;
-    this.#leader = other;
+    this.#notLeading.add(region);
+    // L12: former leaders can name each other. Then none of them leads, and this replica takes over.
+    this.#leader = other !== null && this.#notLeading.has(other) ? null : other;
     this.#backOffUntil = step.now + (other === null ? this.#random.next() * limits.backOffMinMs : 0);
   }
 
@@ -421,6 +427,7 @@ export class Leadership {
 
   /** Slots were applied, so some leader makes progress. The next refusal begins a new series. */
   progressed(): void {
+    this.#notLeading.clear();
     this.#refusals = 0;
   }
 

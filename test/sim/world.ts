@@ -6,6 +6,9 @@
 import type { Random } from "../../src/support/random.ts";
 import { seededRandom } from "../../src/support/random.ts";
 
+/** More events in one millisecond are an endless loop. */
+const maxEventsAtOnce = 200_000;
+
 interface Task {
   readonly at: number;
   readonly order: number;
@@ -105,10 +108,14 @@ export class World {
   async run(ms: number): Promise<number> {
     const until = this.now + Math.round(ms);
     let ran = 0;
+    let atOnce = 0;
     for (;;) {
       const next = this.#tasks[0];
       if (next === undefined || next.at > until) break;
       this.#next();
+      atOnce = next.at > this.now ? 0 : atOnce + 1;
+      if (atOnce > maxEventsAtOnce)
+        throw new Error("[liveness] events follow each other without end, and no time passes");
       this.now = Math.max(this.now, next.at);
       next.run();
       ran += 1;

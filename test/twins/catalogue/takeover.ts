@@ -59,4 +59,15 @@ export const takeover: readonly Twin[] = [
     check: "test/sim/far-regions.test.ts",
     expected: /leadership stays where it is/,
   },
+  {
+    name: "follows-former-leaders-in-a-circle",
+    area,
+    rule: "L12",
+    wrong: "Commands circulate between two replicas that name each other as leader.",
+    file: "src/replica/leadership.ts",
+    find: "this.#notLeading.add(region);",
+    replace: "",
+    check: "test/unit/replica/former-leaders.test.ts",
+    expected: /\[L12\]/,
+  },
 ];
