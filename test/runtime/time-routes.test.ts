@@ -41,6 +41,24 @@ afterEach(() => {
   isolateMemory.time.doubtedUntil = 0;
 });
 
+let addresses = 0;
+
+/** The headers of a client whose address no request has used. */
+function newClient(): Readonly<Record<string, string>> {
+  addresses += 1;
+  return { "cf-connecting-ip": `203.0.113.${addresses}` };
+}
+
+/** The platform's counter starts again with each minute of the clock. Requests that spanned two minutes are repeated. */
+async function withinOneMinute<T>(requests: (client: Readonly<Record<string, string>>) => Promise<T>): Promise<T> {
+  const minute = (): number => Math.floor(Date.now() / 60_000);
+  for (;;) {
+    const began = minute();
+    const result = await requests(newClient());
+    if (minute() === began) return result;
+  }
+}
+
 describe("POST /time as application/ntp", () => {
   it.each(["/time", "/time?region=weur", "/ns/team/time"])("answers a packet by a packet: %s", async (path) => {
     const before = Date.now();
@@ -138,21 +156,23 @@ describe("POST /time as JSON", () => {
 });
 
 describe("a rate", () => {
-  const from = (address: string) => ({ "cf-connecting-ip": address });
-
   it("is limited for each address: 429 with Retry-After, which is RATE", async () => {
-    const here = from("203.0.113.1");
-    const statuses = new Set<number>();
-    for (let i = 0; i < limits.timeBurst + 5; i += 1) statuses.add((await get("/time", here)).status);
-    expect([...statuses]).toEqual([200, 429]);
-    const refused = await get("/time/regions", here);
+    const { statuses, refused, kiss } = await withinOneMinute(async (client) => {
+      const all: number[] = [];
+      for (let i = 0; i <= limits.timeBurst; i += 1) all.push((await get("/time", client)).status);
+      return {
+        statuses: all,
+        refused: await get("/time/regions", client),
+        kiss: await sendPacket(encodePacket(question), "/time", client),
+      };
+    });
+    expect(statuses).toEqual([...Array.from({ length: limits.timeBurst }, () => 200), 429]);
     expect(refused.headers.get("retry-after")).toBe("1");
     await expectProblem(refused, 429, "rate-limited");
-    const kiss = await sendPacket(encodePacket(question), "/time", here);
     expect([kiss.status, kiss.headers.get("retry-after")]).toEqual([429, "1"]);
     const packet = decodePacket(await kiss.bytes());
     expect(packet === null ? null : kissCode(packet)).toBe("RATE");
-    expect((await get("/time", from("203.0.113.2"))).status).toBe(200);
+    expect((await get("/time", newClient())).status).toBe(200);
   });
 
   it("is counted by this isolate where the platform counts nothing", async () => {
@@ -344,20 +364,22 @@ describe("a WebSocket for the time", () => {
   });
 
   it("counts against the client's address too", async () => {
-    const address = { "cf-connecting-ip": "203.0.113.9" };
-    const { socket, next } = await opened(address);
-    for (let i = 1; i < limits.timeBurst; i += 1) {
-      socket.send("{}");
-      await next();
-    }
-    // On a slow machine the budget refills meanwhile, so a few more may succeed.
-    const codes: unknown[] = [];
-    for (let more = 0; more < 4; more += 1) {
-      socket.send("{}");
-      codes.push(((await next()) as { readonly problem?: { readonly code: unknown } }).problem?.code);
-    }
-    expect(codes).toContain("rate-limited");
-    await expectProblem(await get("/time", { ...address, upgrade: "websocket" }), 429, "rate-limited");
+    const { last, reopened } = await withinOneMinute(async (client) => {
+      const { socket, next } = await opened(client);
+      // The upgrade was the first request.
+      let answer: unknown;
+      for (let i = 0; i < limits.timeBurst; i += 1) {
+        socket.send("{}");
+        answer = await next();
+      }
+      socket.close(1000);
+      const response = await get("/time", { ...client, upgrade: "websocket" });
+      response.webSocket?.accept();
+      response.webSocket?.close(1000);
+      return { last: answer, reopened: response };
+    });
+    expect(last).toMatchObject({ problem: { code: "rate-limited" } });
+    await expectProblem(reopened, 429, "rate-limited");
   });
 
   it("is refused with parameters", async () => {
