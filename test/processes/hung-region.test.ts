@@ -35,13 +35,23 @@ it("does not fill the leader's memory with what it does not take, and catches up
   const hung = cluster.regions.find(({ region }) => region !== leader)?.region ?? "";
   process.kill(processOf(hung), "SIGSTOP");
   try {
-    const before = residentMiB(leader);
     const value = "x".repeat(500_000);
-    for (let write = 0; write < 360; write += 1) {
-      expect((await put(`${urlOf(cluster, leader)}/kv/large`, value)).ok).toBe(true);
-    }
-    // All writes together have 180 MB, which go to the acceptor and to the replica.
-    expect(residentMiB(leader) - before).toBeLessThan(170);
+    /** The lowest memory during 120 writes. A single reading can include 100 MiB of garbage. */
+    const lowestMiB = async (): Promise<number> => {
+      let lowest = Infinity;
+      for (let write = 0; write < 120; write += 1) {
+        expect((await put(`${urlOf(cluster, leader)}/kv/large`, value)).ok).toBe(true);
+        lowest = Math.min(lowest, residentMiB(leader));
+      }
+      return lowest;
+    };
+    // The first writes fill the buffers that have a limit.
+    await lowestMiB();
+    const before = await lowestMiB();
+    // Each round writes 60 MB, which go to the acceptor and to the replica. A late garbage collection gets more rounds.
+    let rounds = 1;
+    while (rounds <= 4 && (await lowestMiB()) - before > 25 * rounds) rounds += 1;
+    expect(rounds, "memory grows with each write").toBeLessThanOrEqual(4);
   } finally {
     process.kill(processOf(hung), "SIGCONT");
   }
