@@ -138,14 +138,13 @@ describe("a worker", () => {
     await work.stop();
   });
 
-  // The gateway notices this only for claims that have begun to wait. On a busy machine the job can come first.
-  it("that has stopped does not keep a job from the next one", { retry: 2 }, async () => {
+  it("that has stopped does not keep a job from the next one", async () => {
     const { client, other, proxy } = await createFixture();
     await other.queue("q").put({ lease: 3600 });
     const gone = client.work("q", {}, () => "gone");
     await seen(() => proxy.unanswered === 1);
-    // Reads are answered in order, so the claim has found the queue empty after this.
-    await other.queue("q").get();
+    // The gateway notices a closed connection only once the claim waits. Its one read ends before ten others do.
+    for (let read = 0; read < 10; read += 1) await other.queue("q").get();
     await gone.stop();
     await proxy.to("/claims")[0]?.ended;
     const { id } = await other.enqueue("q", 1);
