@@ -75,7 +75,8 @@ interface Entry {
   readonly hash: number;
   /** When the next run is due, in ms. Infinity for a check that is not run. */
   nextAt: number;
-  running: boolean;
+  /** The run whose result is awaited. */
+  running: CheckRun | null;
   writing: boolean;
   removing: boolean;
   /** The status after the last run since the object started, whether it is written or not. Null: the check has not run. */
@@ -102,6 +103,7 @@ export class CheckPlan {
   /** Runs that were due from this time on are still to be made. */
   readonly #since: number;
   #lookedAt = -Infinity;
+  #listedRevision = 0;
   /** When to ask for a list because a check was announced. */
   #lookAt = Infinity;
   #lookDelayMs: number = limits.checkLookMs;
@@ -251,12 +253,14 @@ export class CheckPlan {
       const name = nameOf(place);
       const form = JSON.stringify(place.view.definition);
       const old = known?.get(name);
-      const entry = old?.form === form ? old : this.#newEntry(name, place, form, known === null, now);
+      const continues = old?.form === form && (revision < old.writtenRevision || !isRegisteredAgain(old, place));
+      const entry = continues ? old : this.#newEntry(name, place, form, known === null, now);
       if (revision >= entry.writtenRevision) entry.place = place;
       entries.set(name, entry);
       this.#trackCritical(name, entry, now);
     }
     this.#entries = entries;
+    this.#listedRevision = revision;
     if (entries.size > 0) this.#isComplete = false;
     for (const name of [...this.#kept.keys()]) if (!entries.has(name)) this.#storeProgress(name, null);
     return [...entries].some(([name, entry]) => known?.get(name) !== entry);
@@ -264,9 +268,9 @@ export class CheckPlan {
 
   /** @param first true for the first list after a start: an earlier instance of the object may have run the check. */
   #newEntry(name: string, place: LocatedCheck, form: string, first: boolean, now: number): Entry {
-    const { definition, status, output } = place.view;
+    const { definition, output } = place.view;
     const kept = first ? this.#kept.get(name) : undefined;
-    const hasNeverRun = status === "critical" && output === "" && kept === undefined;
+    const hasNeverRun = output === "" && (kept?.streak ?? 0) === 0;
     const nextAt = !isActive(definition)
       ? Infinity
       : first && !hasNeverRun
@@ -277,7 +281,7 @@ export class CheckPlan {
       form,
       hash: hashOf(name),
       nextAt,
-      running: false,
+      running: null,
       writing: false,
       removing: false,
       seen: null,
@@ -293,8 +297,10 @@ export class CheckPlan {
 
   #runDue(now: number): void {
     if (this.#running >= limits.checksAtOnce) return;
-    const due = [...(this.#entries ?? [])].filter(([, entry]) => !entry.running && entry.nextAt <= now + slackMs);
-    const running = [...(this.#entries?.values() ?? [])].filter((entry) => entry.running);
+    const due = [...(this.#entries ?? [])].filter(
+      ([, entry]) => entry.running === null && entry.nextAt <= now + slackMs,
+    );
+    const running = [...(this.#entries?.values() ?? [])].filter((entry) => entry.running !== null);
     // Targets that fail may hang. They leave some connections to the others.
     let failing = running.filter(isFailing).length;
     for (const [name, entry] of due.toSorted(([, a], [, b]) => a.nextAt - b.nextAt)) {
@@ -304,9 +310,9 @@ export class CheckPlan {
         if (failing >= limits.failingChecksAtOnce) continue;
         failing += 1;
       }
-      entry.running = true;
+      entry.running = { name, of: entry.place, definition };
       this.#running += 1;
-      this.#run.push({ name, of: entry.place, definition });
+      this.#run.push(entry.running);
     }
   }
 
@@ -314,8 +320,8 @@ export class CheckPlan {
     this.#running -= 1;
     const entry = this.#entries?.get(run.name);
     // The check was removed or replaced while it ran.
-    if (entry === undefined || entry.form !== JSON.stringify(run.definition)) return;
-    entry.running = false;
+    if (entry?.running !== run) return;
+    entry.running = null;
     entry.nextAt = dueAfter(run.name, run.definition, now + slackMs);
     const { view } = entry.place;
     const judged = applyResult({ status: view.status, streak: entry.streak }, state.status, run.definition);
@@ -349,7 +355,8 @@ export class CheckPlan {
     entry.writtenRevision = revision;
     entry.writtenAt = now;
     entry.streak = 0;
-    entry.place = { ...entry.place, view: { ...entry.place.view, ...state } };
+    // A list that has overtaken this answer shows the result, or what has replaced it.
+    if (revision > this.#listedRevision) entry.place = { ...entry.place, view: { ...entry.place.view, ...state } };
     this.#trackCritical(name, entry, now);
   }
 
@@ -423,13 +430,22 @@ export class CheckPlan {
     for (const entry of entries?.values() ?? []) {
       const { definition } = entry.place.view;
       // A check that waits for a free connection starts when another one ends. The alarm is the fallback if none ends.
-      const isWaiting = entry.running || entry.nextAt <= now;
+      const isWaiting = entry.running !== null || entry.nextAt <= now;
       if (isActive(definition)) at = Math.min(at, isWaiting ? nextRunAfter(entry.hash, definition, now) : entry.nextAt);
       else at = Math.min(at, this.#lookedAt + listIntervalMs(entry.place));
       if (!entry.removing) at = Math.min(at, removalTime(entry));
     }
     return Math.max(at, now + limits.checkTickMs);
   }
+}
+
+/**
+ * S8: whether an active check has started again since the last list. Its result is gone, or its state was created later than
+ * this Checker's last write. A first result whose write is not confirmed looks the same, and costs one more run.
+ */
+function isRegisteredAgain({ place: { view: known }, writtenRevision }: Entry, { view }: LocatedCheck): boolean {
+  const isNewer = view.createRevision > Math.max(known.createRevision, writtenRevision);
+  return isActive(view.definition) && (isNewer || (view.output === "" && known.output !== ""));
 }
 
 /** Whether the last known result is a failure. A new check has no result. */

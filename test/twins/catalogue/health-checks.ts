@@ -215,6 +215,17 @@ export const healthChecks: readonly Twin[] = [
     expected: /a check that reported warning and then expires is critical/,
   },
   {
+    name: "continues-the-checks-of-an-earlier-registration",
+    area,
+    rule: "S8",
+    wrong: "An instance that restarts under its id is critical for up to an interval, and inherits earlier failures.",
+    file: "src/registry/check-plan.ts",
+    find: "!isRegisteredAgain(old, place)",
+    replace: "true",
+    check: "test/unit/registry/registered-again.test.ts",
+    expected: /runs the check at once/,
+  },
+  {
     name: "counts-anew-from-each-failure",
     area,
     rule: "S2",
