@@ -11,21 +11,25 @@ import type { RegistryReads } from "./reader.ts";
 class LimitExceeded extends Error {}
 
 /** @returns null if the lookup exceeds a limit. */
-export function withinLimits<Found>(store: Store, lookUp: (reads: RegistryReads) => Found): Found | null {
+export function withinLimits<Found>(
+  store: Store,
+  lookUp: (reads: RegistryReads) => Found,
+  mostKeys: number = limits.lookupKeys,
+): Found | null {
   try {
-    return lookUp(boundedReads(store));
+    return lookUp(boundedReads(store, mostKeys));
   } catch (error) {
     if (error instanceof LimitExceeded) return null;
     throw error;
   }
 }
 
-function boundedReads(store: Store): RegistryReads {
+function boundedReads(store: Store, mostKeys: number): RegistryReads {
   const used = { keys: 0, indexKeys: 0, bytes: 0 };
   const count = (prefix: ByteString, atMost: number, after: ByteString = prefix): number => {
     const before = store.examined;
     const range = { ...prefixRange(prefix), key: after > prefix ? after : prefix };
-    const keys = store.countWithin(range, null, atMost, Math.max(0, limits.lookupKeys - used.keys));
+    const keys = store.countWithin(range, null, atMost, Math.max(0, mostKeys - used.keys));
     used.keys += store.examined - before;
     if (keys === null) throw new LimitExceeded();
     return keys;
@@ -54,7 +58,7 @@ function boundedReads(store: Store): RegistryReads {
     // Beyond the limit the index is the current revision, which S5 allows.
     lastChange(range) {
       const before = store.examined;
-      const index = store.lastChange(range, Math.max(0, limits.lookupKeys - used.indexKeys));
+      const index = store.lastChange(range, Math.max(0, mostKeys - used.indexKeys));
       used.indexKeys += store.examined - before;
       return index;
     },

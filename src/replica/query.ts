@@ -75,6 +75,17 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
   }
 }
 
+/**
+ * Answers a query in an event that has examined too many keys (L11). Heartbeats and results of checks read their instance
+ * first, so other clients' reads must not make that fail. @returns null if the query may need many keys.
+ */
+export function answerIfSmall(store: Store, query: Query, clock: Instant): QueryResult | null {
+  if (query.type === "instance" || query.type === "check") {
+    return withinLimits(store, (reads) => lookUp(reads, query), limits.smallLookupKeys);
+  }
+  return mayExamineMany(query) ? null : answer(store, query, clock);
+}
+
 function lookUp(
   reads: registry.RegistryReads,
   query: Extract<Query, { readonly type: RegistryResult["type"] }>,
@@ -106,7 +117,7 @@ const tooManyKeys = ({ compactedRevision }: Store): QueryResult => ({
 });
 
 /** True for queries whose work is not limited to one page. */
-export const mayExamineMany = (query: Query): boolean =>
+const mayExamineMany = (query: Query): boolean =>
   query.type === "range" ? query.range.range.end !== null : scanning.has(query.type);
 
 const scanning: ReadonlySet<Query["type"]> = new Set([
@@ -118,8 +129,6 @@ const scanning: ReadonlySet<Query["type"]> = new Set([
   "nodes",
   "checks",
   "node",
-  "instance",
-  "check",
 ]);
 
 function stateOf(lease: Lease, store: Store, clock: Instant): LeaseState {

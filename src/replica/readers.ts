@@ -13,7 +13,7 @@ import type { Expiry } from "./expiry.ts";
 import type { JobTimers } from "./job-timers.ts";
 import type { Leadership } from "./leadership.ts";
 import type { Failure, ReadRequest } from "./messages.ts";
-import { answer, mayExamineMany } from "./query.ts";
+import { answer, answerIfSmall } from "./query.ts";
 import type { Step } from "./step.ts";
 
 /** A request that waits for a barrier. */
@@ -77,16 +77,15 @@ export class Readers {
   }
 
   #serve(step: Step, handle: number, { query }: ReadRequest): void {
-    if (step.examinedByReads >= limits.readKeysPerEvent && mayExamineMany(query)) {
+    const { revision, examined } = this.#store;
+    const result =
+      step.examinedByReads < limits.readKeysPerEvent
+        ? answer(this.#store, query, step.logNow)
+        : answerIfSmall(this.#store, query, step.logNow);
+    if (result === null) {
       return this.#fail(step, handle, "overloaded", "too many reads of large ranges are waiting at this replica");
     }
-    const { revision, examined } = this.#store;
-    step.reply(handle, {
-      type: "result",
-      result: answer(this.#store, query, step.logNow),
-      revision,
-      ageMs: this.#applier.ageAt(step.now),
-    });
+    step.reply(handle, { type: "result", result, revision, ageMs: this.#applier.ageAt(step.now) });
     step.examinedByReads += this.#store.examined - examined;
   }
 

@@ -100,6 +100,8 @@ export const registryLimits = {
   lookupBytes: 2 * MiB,
   /** The keys that one lookup passes over, deleted ones included. It reads each up to three times. */
   lookupKeys: 1_000_000,
+  /** The same for one instance or check in an event that has reached `readKeysPerEvent`. 8,192 such reads may wait. */
+  smallLookupKeys: 128,
   /** The stored bytes that one lookup reads. Its decoded records and the cached ones must fit in memory. */
   lookupReadBytes: 24 * MiB,
   /** All pages behind one answer of Consul's API, as JSON. The gateway holds them and the answer in memory. */

@@ -259,6 +259,17 @@ export const greedyClients: readonly Twin[] = [
     expected: /only so many large reads/,
   },
   {
+    name: "refuses-heartbeats-after-large-reads",
+    area,
+    rule: "L11",
+    wrong: "One client's large reads make the heartbeats of healthy instances fail.",
+    file: "src/replica/query.ts",
+    find: "return withinLimits(store, (reads) => lookUp(reads, query), limits.smallLookupKeys);",
+    replace: "return null;",
+    check: "test/unit/replica/examined-keys.test.ts",
+    expected: /reads of heartbeats/,
+  },
+  {
     name: "starts-all-waiting-requests-in-one-turn",
     area,
     rule: "bounds",

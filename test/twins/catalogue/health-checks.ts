@@ -253,7 +253,7 @@ export const healthChecks: readonly Twin[] = [
     rule: "L11",
     wrong: "A service with millions of removed instances blocks its replica.",
     file: "src/registry/bounded-reads.ts",
-    find: "Math.max(0, limits.lookupKeys - used.keys)",
+    find: "Math.max(0, mostKeys - used.keys)",
     replace: "Infinity",
     check: "test/unit/registry/lookup-limits.test.ts",
     expected: /\[L11\] a lookup passes/,

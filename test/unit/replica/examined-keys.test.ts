@@ -1,10 +1,12 @@
 /** Many transactions over large ranges, each within its own limit: together they cannot fill one event. */
 import { beforeEach, expect, it, onTestFinished } from "vitest";
+import { register } from "../../../src/registry/register.ts";
 import { requestId } from "../../../src/support/brand.ts";
 import { allOf, rangeStart } from "../../../src/store/ranges.ts";
 import { prefixRange } from "../../../src/store/transaction.ts";
 import type { Transaction } from "../../../src/store/transaction.ts";
 import { lower } from "../../sim/small-pages.ts";
+import { checks, placeOf, recordOf } from "../registry/examples.ts";
 import { Driver, key, put, txn } from "../store/driver.ts";
 import { ReplicaHarness, members, read, write } from "./harness.ts";
 
@@ -102,4 +104,27 @@ it("[S5] ranges beyond the limit of one read get the current revision as their i
   const query = { type: "last-changes", ranges: [range, range] } as const;
   harness.ask(1, { ...read, consistency: { type: "local", maxAgeMs: null }, query });
   expect(harness.answer(1)).toMatchObject({ result: { revisions: [201, 202] } });
+});
+
+it("[L11] the reads of heartbeats are answered after large reads, if they need few keys", () => {
+  const place = placeOf("web", "web-1");
+  const [ttl] = checks;
+  const initial = { [ttl.check]: { status: "passing", output: "" } } as const;
+  const registration = register({ place, record: recordOf({ checks: [ttl] }), initial, indexed: true });
+  harness.learn(source.batch([source.command(registration)]));
+  const local = { ...read, consistency: { type: "local", maxAgeMs: null } } as const;
+  const large = { ...local, query: { type: "transaction", transaction: comparing("k") } } as const;
+  const requests = [
+    large,
+    large,
+    { ...local, query: { type: "instance", node: place.node, instance: place.instance } },
+    { ...local, query: { type: "check", node: place.node, check: ttl.check } },
+  ] as const;
+  harness.ask(1, { type: "batch", requests });
+  const found = { result: { instance: place } };
+  expect(harness.answer(1)).toMatchObject({ replies: [{}, {}, found, found] });
+  onTestFinished(lower({ smallLookupKeys: 0 }));
+  harness.ask(2, { type: "batch", requests });
+  const refused = { failure: "overloaded" };
+  expect(harness.answer(2)).toMatchObject({ replies: [{}, {}, refused, refused] });
 });
