@@ -148,12 +148,12 @@ export async function writeState(
   return null;
 }
 
-/** @returns null if the check is not registered any more, or has another definition. */
+/** @returns null if the check is not registered any more, has another definition, or belongs to a later instance. */
 async function reportOf(
   context: RequestContext,
   consistency: Consistency,
   charge: Charge,
-  { node, service, instance, view: { definition } }: LocatedCheck,
+  { node, service, instance, view: { definition, createRevision } }: LocatedCheck,
   state: CheckState,
 ): Promise<Operation | null> {
   const isSame = (other: object): boolean => JSON.stringify(other) === JSON.stringify(definition);
@@ -166,6 +166,9 @@ async function reportOf(
   }
   const found = (await read(context, consistency, { type: "instance", node, instance }, "instance")).result.instance;
   if (found === null || found.service !== service || !found.checks.some(isSame)) return null;
+  // S8: the instance was removed and registered again since the list. A state of version 0.1.0 may be older than its instance.
+  const current = found.states.find((view) => isSame(view.definition));
+  if (found.createRevision > createRevision && current?.createRevision !== createRevision) return null;
   const registration = isRegisteredAs(found, found.modRevision);
   return reportState(found, definition.check, state, [registration, isInCharge(charge)]);
 }

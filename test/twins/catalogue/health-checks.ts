@@ -215,6 +215,17 @@ export const healthChecks: readonly Twin[] = [
     expected: /a check that reported warning and then expires is critical/,
   },
   {
+    name: "writes-a-result-to-the-next-registration",
+    area,
+    rule: "S8",
+    wrong: "The failure of a process that has ended makes its successor critical for an interval.",
+    file: "workers/operations/check-duty.ts",
+    find: "found.createRevision > createRevision",
+    replace: "found.createRevision < 0",
+    check: "test/unit/workers/check-duty.test.ts",
+    expected: /for the next registration/,
+  },
+  {
     name: "continues-the-checks-of-an-earlier-registration",
     area,
     rule: "S8",

@@ -91,6 +91,18 @@ describe("[S8] a result does not count", () => {
     expect(shown()).toMatchObject({ status: "critical" });
   });
 
+  it("for the next registration with the same check", async () => {
+    const { check } = await listed();
+    store.do(deregister(place, []));
+    store.do(register({ place, record: recordOf({ region, checks: [http] }), initial: {}, indexed: false }));
+    expect(await writeState(store.context, own, check, passing)).toBeNull();
+    expect(shown()).toMatchObject({ status: "critical" });
+    const next = (await listed()).check;
+    for (const status of ["passing", "warning"] as const) {
+      expect(await writeState(store.context, own, next, { status, output: "fine" })).not.toBeNull();
+    }
+  });
+
   it("for an instance that changes while the result is written", async () => {
     const { check } = await listed();
     let isOpen = true;
