@@ -237,6 +237,18 @@ describe("a web page", () => {
     expect(refused.headers.get("access-control-allow-origin")).toBe("https://elsewhere.test");
   });
 
+  it.each([
+    ["https://elsewhere.test/", 204],
+    ["https://Elsewhere.test:443", 204],
+    ["https://elsewhere.test/app", 401],
+    ["https://elsewhere.test:8443/", 401],
+    ["http://elsewhere.test/", 401],
+  ])("is compared with the origin of the listed address %s", async (address, status) => {
+    const asked = { ...foreign, "access-control-request-method": "PUT" };
+    const bindings = { ...closed, SYNOD_ORIGINS: address };
+    expect((await sent("/kv/a", asked, { method: "OPTIONS", body: null }, bindings)).status).toBe(status);
+  });
+
   it("gets a preflight answer without a token", async () => {
     const asked = {
       "access-control-request-method": "PUT",

@@ -27,8 +27,9 @@ const isLocalPage = (origin: string): boolean => /^https?:\/\/(localhost|127\.0\
 
 const isForTime = (url: string): boolean => /^\/time(\/|$)/.test(partsOf(url).path);
 
+/** An address that is copied from a browser ends with a slash. The header `Origin` has neither that nor a default port. */
 const isListed = (origin: string, { SYNOD_ORIGINS: origins }: Variables): boolean =>
-  listed(origins).some((one) => one === "*" || one === origin);
+  listed(origins).some((one) => one === "*" || one === origin || URL.parse(one)?.href === `${origin}/`);
 
 interface Host {
   readonly hostname: string;
