@@ -132,8 +132,14 @@ describe("PUT /services/{name}/{instance}", () => {
       const response = await put("/services/web/bad", text, { "content-type": type });
       await expectProblem(response, 415, "unsupported-media-type", "not-applied");
     }
-    const utf8 = await put("/services/web/typed", text, { "content-type": "Application/JSON; charset=UTF-8" });
-    expect(utf8.ok).toBe(true);
+    for (const type of [
+      "Application/JSON; charset=UTF-8",
+      "application/json;charset=utf8",
+      "application/json;",
+      "application/json; charset=utf-8;",
+    ]) {
+      expect([type, (await put("/services/web/typed", text, { "content-type": type })).ok]).toEqual([type, true]);
+    }
     await expectProblem(
       await putJson("/services/web/bad", { ...instance, x: "x".repeat(65_536) }),
       413,

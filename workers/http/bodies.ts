@@ -114,7 +114,7 @@ export async function jsonBodyOf<T>(
   { schema, atMost }: JsonBody<T>,
 ): Promise<{ readonly bytes: Uint8Array<ArrayBuffer>; readonly value: T }> {
   const type = request.headers.get("content-type");
-  if (type !== null && !/^application\/json\s*(;\s*charset="?utf-8"?\s*)?$/i.test(type)) {
+  if (type !== null && !/^application\/json\s*(;\s*charset="?utf-?8"?\s*)?;?$/i.test(type)) {
     throw new Problem(
       "unsupported-media-type",
       "send the body as application/json in UTF-8; with curl, use --json instead of -d",
