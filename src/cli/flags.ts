@@ -77,8 +77,8 @@ export interface Endpoint {
 
 /** `127.0.0.1:11123` or `[::1]:11123`. */
 export function readEndpoint(flag: string, text: string): Endpoint {
-  const found = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(text);
-  const address = (found?.[1] ?? found?.[2] ?? "").replace(/^localhost$/, "127.0.0.1");
+  const found = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(text.trim());
+  const address = (found?.[1] ?? found?.[2] ?? "").replace(/^localhost$/i, "127.0.0.1");
   const port = Number(found?.[3]);
   if (isIP(address) === 0 || !(port <= 65_535)) {
     throw new UsageError(`${flag} must be an IP address and a port, as 127.0.0.1:11123 or [::1]:11123, not "${text}"`);
@@ -89,7 +89,7 @@ export function readEndpoint(flag: string, text: string): Endpoint {
 /** The URL of a deployment. It has no path, because all namespaces share the time. */
 export function readUrl(flag: string, text: string | undefined): string {
   if (text === undefined) throw new UsageError(`${flag} is needed: the URL of a Synod, as http://127.0.0.1:8787`);
-  const url = URL.canParse(text) ? new URL(text) : null;
+  const url = URL.canParse(text.trim()) ? new URL(text.trim()) : null;
   if (
     url === null ||
     !["http:", "https:"].includes(url.protocol) ||
@@ -103,6 +103,20 @@ export function readUrl(flag: string, text: string | undefined): string {
     throw new UsageError(`${flag} must hold no password: put the token into SYNOD_TOKEN`);
   }
   return url.origin;
+}
+
+/** A script with Windows line endings passes a carriage return at the end of its last argument. */
+export function readNamespace(flag: string, text: string): string {
+  const namespace = text.trim();
+  if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(namespace)) return namespace;
+  throw new UsageError(`${flag} must have 1 to 63 of a-z, 0-9 and inner hyphens, not "${namespace}"`);
+}
+
+/** Names of regions in any letter case, separated by commas. */
+export function readRegions(flag: string, text: string): readonly string[] {
+  const regions = text.split(",").map((one) => one.trim().toLowerCase());
+  if (regions.every((region) => /^[a-z-]+$/.test(region))) return regions;
+  throw new UsageError(`${flag} must be names, separated by commas, not "${text.trim()}"`);
 }
 
 /** The bearer token from the environment, because other users can read command lines. */

@@ -23,8 +23,11 @@ export async function readInput(file: string, mostBytes: number): Promise<Uint8A
 }
 
 /** PowerShell writes files as UTF-16 with a byte-order mark. */
-export const asUtf8 = (bytes: Uint8Array): Uint8Array =>
-  bytes[0] === 0xff && bytes[1] === 0xfe ? Buffer.from(new TextDecoder("utf-16le").decode(bytes)) : bytes;
+export function asUtf8(bytes: Uint8Array): Uint8Array {
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return Buffer.from(new TextDecoder("utf-16le").decode(bytes));
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return Buffer.from(new TextDecoder("utf-16be").decode(bytes));
+  return bytes;
+}
 
 /** The text of a file or descriptor, without a byte-order mark. */
 export const readText = (file: string | number): string => new TextDecoder().decode(asUtf8(readFileSync(file)));

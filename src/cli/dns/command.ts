@@ -4,7 +4,7 @@ import { ednsUdpBytes, messageBytes } from "../../wire/dns-message.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
-import { readEndpoint, readUrl, tokenOf } from "../flags.ts";
+import { readEndpoint, readNamespace, readUrl, tokenOf } from "../flags.ts";
 import { readText } from "../input.ts";
 import * as output from "../output.ts";
 import { Bridge } from "./bridge.ts";
@@ -32,7 +32,7 @@ are cached for their ttl. When no deployment answers, the answer is SERVFAIL.`,
 async function run({ values }: Invocation<keyof typeof flags>): Promise<number> {
   const listen = readEndpoint("--listen", values.listen ?? "127.0.0.1:5300");
   const from = upstreamsIn(values.from);
-  const path = pathOf(values.namespace);
+  const path = values.namespace === undefined ? "" : `/ns/${readNamespace("--namespace", values.namespace)}`;
   const token = tokenIn(values["token-file"]) ?? tokenOf(process.env);
   const stopped = untilStopSignal();
   const log = (line: string): void => output.log(`synod: ${line}`);
@@ -55,12 +55,6 @@ function upstreamsIn(text: string | undefined): readonly string[] {
   const urls = (text?.split(",") ?? [undefined]).map((one) => readUrl("--from", one));
   if (urls.length <= bridgeLimits.upstreams) return urls;
   throw new UsageError(`--from may name ${bridgeLimits.upstreams} deployments at most`);
-}
-
-function pathOf(namespace: string | undefined): string {
-  if (namespace === undefined) return "";
-  if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(namespace)) return `/ns/${namespace}`;
-  throw new UsageError(`--namespace must have 1 to 63 of a-z, 0-9 and inner hyphens, not "${namespace}"`);
 }
 
 function tokenIn(file: string | undefined): string | undefined {

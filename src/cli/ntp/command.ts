@@ -3,7 +3,7 @@ import type { Conclusion } from "../../time/estimator.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
-import { readEndpoint, readUrl, tokenOf } from "../flags.ts";
+import { readEndpoint, readRegions, readUrl, tokenOf } from "../flags.ts";
 import * as output from "../output.ts";
 import { regionsOf } from "../regions.ts";
 import { serveNtp } from "./server.ts";
@@ -29,10 +29,7 @@ async function run({ values }: Invocation<keyof typeof flags>): Promise<number> 
   const listen = readEndpoint("--listen", values.listen ?? "127.0.0.1:11123");
   const from = readUrl("--from", values.from);
   const token = tokenOf(process.env);
-  const named = values.regions?.split(",");
-  if (named?.some((region) => !/^[a-z-]+$/.test(region)) === true) {
-    throw new UsageError(`--regions must be names, separated by commas, not "${values.regions}"`);
-  }
+  const named = values.regions === undefined ? undefined : readRegions("--regions", values.regions);
   const stopped = untilStopSignal();
   const log = (line: string): void => output.log(`synod: ${line}`);
   // Binds the port before it sends any request, so that a port in use is reported first.
