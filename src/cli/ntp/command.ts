@@ -20,7 +20,7 @@ export const ntp = command({
   about: "answer NTP clients (chronyd, ntpdig) with Synod's time",
   usage: ["--listen 127.0.0.1:11123 --from URL"],
   flags,
-  notes: `While most of the regions do not agree, the answers logChange "not synchronised" (leap 3). Clients that ask too often get RATE.
+  notes: `While most of the regions do not agree, the answers say "not synchronised" (leap 3). Clients that ask too often get RATE.
 This program never sets the machine's clock. SYNOD_TOKEN in the environment is the bearer token.`,
   run,
 });

@@ -44,3 +44,7 @@ it.each([
   const words = text.split(" ");
   expect(completionsOf(commands, words.slice(0, -1), words.at(-1) ?? "")).toEqual(expected);
 });
+
+it("says in the help of `synod ntp` what clients get without a majority", () => {
+  expect(commands.find(({ name }) => name === "ntp")?.notes).toContain('the answers say "not synchronised"');
+});
