@@ -84,6 +84,12 @@ describe("numbers and members", () => {
     expect((await consul.json<Json>("agent/service/web"))["Weights"]).toEqual(expected);
   });
 
+  it("drop a tag that is null, like an empty one", async () => {
+    const consul = new Consul();
+    await consul.done("agent/service/register", { Name: "web", Tags: ["blue", null] });
+    expect((await consul.json<Json>("agent/service/web"))["Tags"]).toEqual(["blue"]);
+  });
+
   it.each([{ SidecarService: {} }, { SidecarService: { Port: 20_000 } }, { Native: true }])(
     "refuse the mesh that %j asks for",
     async (Connect) => {
@@ -91,6 +97,24 @@ describe("numbers and members", () => {
       expect([status, text]).toEqual([400, expect.stringContaining("Synod has no service mesh")]);
     },
   );
+});
+
+describe("a mistake in a registration", () => {
+  const HTTP = "http://127.0.0.1/health";
+
+  it.each([
+    ["agent/service/register", { Nmae: "web" }, '"Nmae"; did you mean Name? (line 1, column 2)'],
+    ["agent/service/register", { Name: "web", Check: { HTTP, Intervall: "10s" } }, "did you mean Interval?"],
+    ["agent/service/register", { Name: "web", Check: { URL: HTTP, Interval: "10s" } }, 'unknown field "Check.URL"'],
+    ["agent/service/register", { Name: "web", Meta: { port: 80 } }, "Meta.port of type string (line 1, column 23)"],
+    ["agent/service/register", { Port: 80 }, "Missing service name"],
+    ["agent/check/register", { Nam: "disk", TTL: "10s" }, "did you mean Name?"],
+    ["agent/check/register", { Name: "disk", TLL: "10s" }, "did you mean TTL?"],
+    ["catalog/register", { Node: "db", Adress: "10.0.0.1" }, "did you mean Address?"],
+    ["catalog/deregister", { Nodes: "db" }, "did you mean Node?"],
+  ])("is named by %s for %j", async (path, body, words) => {
+    expect(await new Consul().refusedPut(path, body)).toEqual([400, expect.stringContaining(words)]);
+  });
 });
 
 describe("a check whose target has moved", () => {

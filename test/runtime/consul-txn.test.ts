@@ -159,6 +159,8 @@ describe("a transaction", () => {
     const many = body(...Array.from({ length: 65 }, () => set));
     const refused: readonly (readonly [string, number, string])[] = [
       [many, 413, "Transaction contains too many operations (65 > 64)"],
+      ["", 400, "Failed to parse body: EOF: the body is empty"],
+      ['[{"KV":{"Verb":"get","Key":"a"}},\n{"KV":{"Vreb":"get"}}]', 400, "did you mean Verb? (line 2, column 8)"],
       ["{", 400, "Failed to parse body: "],
       ["{}", 400, "Failed to parse body: "],
       [body({ ...set, Value: "???" }), 400, "illegal base64 data"],

@@ -44,12 +44,11 @@ async function register(call: Call): Promise<Response> {
   const from = await call.members();
   const instance = serviceIdIn(from);
   const name = from.text("Name") ?? "";
-  if (name === "") throw new ConsulError(400, "Missing check name");
+  if (name === "") throw from.missing("Name", "Missing check name");
   const of = instance === null ? null : await instanceNow(call.context, call.agent, instance);
   const owner = { node: call.agent, instance, id: null, name };
-  const check = checkOf(from, owner, allowedIn(call.context.config), of?.address ?? "");
   from.ignore("ServiceName", "ServiceTags", "Node", "Definition", "Type", "CreateIndex", "ModifyIndex");
-  from.end();
+  const check = checkOf(from, owner, allowedIn(call.context.config), of?.address ?? "");
   if (instance === null) await putNode(call.context, { ...(await machineOf(call)), checks: [check] });
   else if (!(await putCheck(call.context, call.agent, instance, check))) {
     throw new ConsulError(500, `ServiceID ${JSON.stringify(instance)} does not exist`);

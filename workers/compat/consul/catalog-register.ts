@@ -103,7 +103,7 @@ function askedIn(from: Members, call: Call): CatalogRequest {
   };
   const record = skip ? null : nodeRecord(input);
   if (record !== null && address === "") {
-    throw new ConsulError(400, "Must provide address if SkipNodeUpdate is not set");
+    throw from.missing("Address", "Must provide address if SkipNodeUpdate is not set");
   }
   if (record !== null && isRejected(record)) throw new ConsulError(400, `Invalid node: ${record.reason}`);
   const sentService = from.object("Service");
@@ -123,7 +123,7 @@ function askedIn(from: Members, call: Call): CatalogRequest {
 
 function nodeNamed(from: Members): NodeName {
   const text = from.text("Node") ?? "";
-  if (text === "") throw new ConsulError(400, "Must provide node");
+  if (text === "") throw from.missing("Node", "Must provide node");
   const node = nodeName(text);
   if (node !== null) return node;
   throw new ConsulError(

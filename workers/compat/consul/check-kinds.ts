@@ -27,13 +27,18 @@ const ofSomeKinds = [
   "FailuresBeforeCritical",
 ] as const;
 
-/** @param node the default target of an alias. @throws {ConsulError} 400 for the first error. */
+/**
+ * Reads the last members of a check, and refuses unknown ones.
+ * @param node the default target of an alias. @throws {ConsulError} 400 for the first error.
+ */
 export function kindOf(from: Members, node: NodeName): object {
   from.ignore(...ofSomeKinds);
   const [ttl, interval] = [from.duration("TTL") ?? 0n, from.duration("Interval") ?? 0n];
   const [aliasNode, aliasService] = [from.text("AliasNode") ?? "", from.text("AliasService") ?? ""];
   const isAlias = aliasNode !== "" || aliasService !== "";
   const target = targetOf(from);
+  // Before the rules below, which would report a misspelt member as a missing one.
+  from.end();
   const isActive = target !== null;
   if (interval > 0n && ttl > 0n) throw bad("Invalid check: Interval and TTL cannot both be specified");
   if (isActive && interval <= 0n) throw bad("Invalid check: Interval must be > 0 for Script, HTTP, or TCP checks");

@@ -5,7 +5,7 @@
  */
 import { placeIn } from "../../http/json-faults.ts";
 import { quotesHint } from "../../http/member-faults.ts";
-import { suggestion } from "../../http/nearest.ts";
+import { nearestName, suggestion } from "../../http/nearest.ts";
 import { jsonText, strictJson } from "../../http/strict-json.ts";
 import { durationFault, durationOf } from "./durations.ts";
 import { ConsulError } from "./errors.ts";
@@ -83,6 +83,14 @@ export class Members {
     }
   }
 
+  /** An element of a body that is a list. @throws {ConsulError} unless it is an object. */
+  static element(list: readonly unknown[], index: number, failing: (why: string) => ConsulError): Members {
+    const element = new Members(list[index], `${index}.`, failing);
+    const source = sources.get(list);
+    if (source !== undefined) element.#source = { text: source.text, path: [index] };
+    return element;
+  }
+
   /** The value as it was sent. Null counts as absent. */
   value(name: string): unknown {
     const known = folded(name);
@@ -137,7 +145,9 @@ export class Members {
   }
 
   texts(name: string): readonly string[] | undefined {
-    return this.list(name)?.map((value) => {
+    return this.list(name)?.map((sent) => {
+      // Go reads null as an empty text.
+      const value = sent ?? "";
       if (typeof value === "string" && value.isWellFormed()) return value;
       throw this.#mismatch(name, value, "string");
     });
@@ -175,7 +185,7 @@ export class Members {
     const checked = entries.map(([key, sent]) => {
       const value = sent ?? "";
       if (typeof value === "string" && value.isWellFormed() && key.isWellFormed()) return [key, value] as const;
-      throw this.#mismatch(`${name}.${key.slice(0, 80)}`, value, "string");
+      throw this.#mismatch(name, value, "string", [key]);
     });
     return Object.fromEntries(checked);
   }
@@ -191,24 +201,37 @@ export class Members {
    */
   end(): void {
     for (const [known, { name, value }] of this.#values) {
-      if (this.#read.has(known) || value === null) continue;
-      const hint = `${suggestion(name, [...this.#read.values()])}${this.#placeOf(name)}`;
-      throw this.#failing(`json: unknown field ${JSON.stringify(`${this.#at}${name}`)}${hint}`);
+      if (!this.#read.has(known) && value !== null) throw this.#unknown(name);
     }
+  }
+
+  /** The error for a required member that was read and is absent: `text`, unless the member is there but misspelt. */
+  missing(required: string, text: string): ConsulError {
+    for (const [known, { name }] of this.#values) {
+      if (!this.#read.has(known) && nearestName(name, [required]) !== null) return this.#unknown(name);
+    }
+    return new ConsulError(400, text);
   }
 
   fail(name: string, why: string): ConsulError {
     return this.#failing(`${this.#at}${name}: ${why}`);
   }
 
-  #mismatch(name: string, value: unknown, type: string): ConsulError {
+  #unknown(name: string): ConsulError {
+    const hint = `${suggestion(name, [...this.#read.values()])}${this.#placeOf(name)}`;
+    return this.#failing(`json: unknown field ${JSON.stringify(`${this.#at}${name}`)}${hint}`);
+  }
+
+  /** @param keys the path from the member to the value, if the value is an entry of it. */
+  #mismatch(name: string, value: unknown, type: string, keys: readonly string[] = []): ConsulError {
     const isInexact = type === "int" && value instanceof NumberText && /[.e]/i.test(value.text);
     const cause = isInexact
       ? ": write it without a point or an exponent"
       : quotesHint({ type: jsonTypes[type] ?? type, input: value });
-    const hint = `${cause}${this.#placeOf(name)}`;
+    const hint = `${cause}${this.#placeOf(name, keys)}`;
+    const field = [name, ...keys.map((key) => key.slice(0, 80))].join(".");
     return this.#failing(
-      `json: cannot unmarshal ${kindOf(value)} into field ${this.#at}${name} of type ${type}${hint}`,
+      `json: cannot unmarshal ${kindOf(value)} into field ${this.#at}${field} of type ${type}${hint}`,
     );
   }
 
@@ -218,14 +241,14 @@ export class Members {
     return inner;
   }
 
-  #sourceOf(name: string, index: readonly number[] = []): Source | undefined {
+  #sourceOf(name: string, inner: Source["path"] = []): Source | undefined {
     if (this.#source === undefined) return undefined;
     const { text, path } = this.#source;
-    return { text, path: [...path, this.#values.get(folded(name))?.name ?? name, ...index] };
+    return { text, path: [...path, this.#values.get(folded(name))?.name ?? name, ...inner] };
   }
 
-  #placeOf(name: string): string {
-    const source = this.#sourceOf(name);
+  #placeOf(name: string, keys: readonly string[] = []): string {
+    const source = this.#sourceOf(name, keys);
     const place = source === undefined ? null : placeIn(source.text, source.path);
     return place === null ? "" : ` (${place})`;
   }

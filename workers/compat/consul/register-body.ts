@@ -101,7 +101,7 @@ function refuseDivisions(from: Members): void {
  */
 export function serviceOf(from: Members, nameMember: "Name" | "Service", defaults: RegistrationDefaults): NewService {
   const name = from.text(nameMember) ?? "";
-  if (name === "") throw bad("Missing service name");
+  if (name === "") throw from.missing(nameMember, "Missing service name");
   const service = serviceName(name);
   if (service === null) {
     const rule = `visible text of at most ${limits.serviceNameBytes} bytes that does not begin with a space or !`;
@@ -124,15 +124,13 @@ export function serviceOf(from: Members, nameMember: "Name" | "Service", default
   ];
   const owner = { instance, name: `Service '${name}' check` };
   const checks = sent.map((one, at) => {
-    const check = checkOf(
+    one.ignore("ServiceID");
+    return checkOf(
       one,
       { ...owner, id: ownCheck(instance, at + 1, sent.length), node: defaults.node },
       defaults.allowed,
       record.address,
     );
-    one.ignore("ServiceID");
-    one.end();
-    return check;
   });
   refuseDuplicates(checks);
   from.ignore("CreateIndex", "ModifyIndex", "Datacenter", "ContentHash", "Token");
@@ -227,8 +225,7 @@ export interface CheckOwner {
 }
 
 /**
- * A check in the form of the agent's API. The caller reads the members that do not belong to the check, and calls
- * `end`.
+ * A check in the form of the agent's API. The caller has read the members that do not belong to the check.
  * @param address that of its instance, or "".
  * @throws {ConsulError} 400 for the first error.
  */

@@ -63,15 +63,16 @@ function shown({ results, failures }: Decision, revision: Parameters<typeof with
 // --- reading the body ---
 
 function stepsIn(body: unknown): readonly Step[] {
-  if (body === null || body === undefined) return [];
+  if (body === undefined) throw failing("EOF: the body is empty");
+  if (body === null) return [];
   if (!Array.isArray(body)) throw failing("the body must be a list of operations");
   const operations: readonly unknown[] = body;
   if (operations.length > limits.consulOperations) {
     const count = `${operations.length} > ${limits.consulOperations}`;
     throw new ConsulError(413, `Transaction contains too many operations (${count})`);
   }
-  return operations.map((operation, at) => {
-    const members = new Members(operation, `${at}.`, failing);
+  return operations.map((_, at) => {
+    const members = Members.element(operations, at, failing);
     const other = ["Node", "Service", "Check", "Session", "Intention"].find((name) => members.has(name));
     if (other !== undefined) throw new ConsulError(501, `Synod's /v1/txn takes KV operations only, not ${other}`);
     const pair = members.object("KV");
