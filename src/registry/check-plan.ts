@@ -303,7 +303,7 @@ export class CheckPlan {
     const running = [...(this.#entries?.values() ?? [])].filter((entry) => entry.running !== null);
     // Targets that fail may hang. They leave some connections to the others.
     let failing = running.filter(isFailing).length;
-    for (const [name, entry] of due.toSorted(([, a], [, b]) => a.nextAt - b.nextAt)) {
+    for (const [name, entry] of due.toSorted(([, a], [, b]) => rankOf(a) - rankOf(b))) {
       const { definition } = entry.place.view;
       if (this.#running >= limits.checksAtOnce || !isActive(definition)) return;
       if (isFailing(entry)) {
@@ -451,6 +451,10 @@ function isRegisteredAgain({ place: { view: known }, writtenRevision }: Entry, {
 /** Whether the last known result is a failure. A new check has no result. */
 const isFailing = ({ place: { view }, seen }: Entry): boolean =>
   seen === null ? view.status === "critical" && view.output !== "" : seen === "critical";
+
+/** Lower ranks run first: new checks, beginning with the newest, and then the others in the order in which they were due. */
+const rankOf = ({ place, seen, nextAt }: Entry): number =>
+  seen === null && place.view.output === "" ? -nextAt : nextAt;
 
 /** S7: an active check must have been critical again since the object started. */
 function removalTime({ place, criticalSince, seen }: Entry): number {
