@@ -11,7 +11,7 @@ const directory = mkdtempSync(join(tmpdir(), "synod-hung-"));
 let cluster: Cluster;
 
 beforeAll(async () => {
-  cluster = await startCluster({ dataDir: directory });
+  cluster = await startCluster({ dataDir: directory, links: false });
 });
 afterAll(async () => {
   await cluster.stop();

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 import { exercise, runSeed } from "./exercise.ts";
-import { farRegions } from "./swarm.ts";
+import { farRegions, faultFree } from "./swarm.ts";
 import type { ClockMode, Swarm } from "./swarm.ts";
 
 /** What must have happened at least once in all runs together. */
@@ -97,28 +97,27 @@ const happenedInRegistry = [
   "registry-end-checked",
 ];
 
-/** Events that few seeds produce, with the fault and the clocks that cause them. */
-const rare: readonly (readonly [kinds: RegExp, fault: string, clocks: ClockMode])[] = [
-  [/^acceptor-(emptied|restored|copied)$/, "acceptor-amnesia", "true"],
-  [/^replica-(wiped|restored|copied)$/, "replica-amnesia", "true"],
-  [/^clock-(freeze|set|drift)$/, "wild-clock", "wild"],
-  [/^clock-set-back$/, "wild-clock", "set-back"],
+/** Events that few seeds produce, with the fault, its variant and the clocks that cause them. */
+const rare: readonly (readonly [kind: string, fault: string, variant: string, clocks: ClockMode])[] = [
+  ["acceptor-emptied", "acceptor-amnesia", "empty", "true"],
+  ["acceptor-restored", "acceptor-amnesia", "restore", "true"],
+  ["acceptor-copied", "acceptor-amnesia", "copy", "true"],
+  ["replica-wiped", "replica-amnesia", "empty", "true"],
+  ["replica-restored", "replica-amnesia", "restore", "true"],
+  ["replica-copied", "replica-amnesia", "copy", "true"],
+  ["clock-freeze", "wild-clock", "freeze", "wild"],
+  ["clock-set", "wild-clock", "set", "wild"],
+  ["clock-drift", "wild-clock", "drift", "wild"],
+  ["clock-set-back", "wild-clock", "set", "set-back"],
 ];
 
 /** A run that injects only the fault behind a missing event. Random runs would need minutes to produce it. */
 function aimedAt(missing: ReadonlySet<string>): { swarm?: Swarm } {
-  const cause = rare.find(([kinds]) => [...missing].some((kind) => kinds.test(kind)));
+  const cause = rare.find(([kind]) => missing.has(kind));
   if (cause === undefined) return {};
-  const [, fault, clocks] = cause;
-  return {
-    swarm: {
-      ...farRegions,
-      networkConditions: { ...farRegions.networkConditions, jitterMs: 300 },
-      clients: 3,
-      faults: new Set([fault]),
-      clocks,
-    },
-  };
+  const [, fault, variant, clocks] = cause;
+  const networkConditions = { ...farRegions.networkConditions, jitterMs: 300 };
+  return { swarm: { ...faultFree, networkConditions, clients: 3, faults: new Set([fault]), variant, clocks } };
 }
 
 describe("simulated clusters", () => {

@@ -32,6 +32,8 @@ export interface Swarm {
   readonly clocks: ClockMode;
   /** Names of the enabled faults. */
   readonly faults: ReadonlySet<string>;
+  /** A fault that has this variant always takes it. By default the seed selects a variant each time. */
+  readonly variant?: string;
   /** How long the platform takes to confirm what an object wrote, in ms. */
   readonly confirmMs: number;
   /** Chance that an acceptor crashes while it handles a message. */

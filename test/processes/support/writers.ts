@@ -28,7 +28,7 @@ export class Writers {
   readonly #loops: readonly Promise<void>[];
 
   /** @param pauseMs after each acknowledged write: leaves this machine some time for the cluster. */
-  constructor(cluster: Cluster, prefix: string, regions: readonly string[], perRegion = 3, pauseMs = 5) {
+  constructor(cluster: Cluster, prefix: string, regions: readonly string[], perRegion = 3, pauseMs = 20) {
     this.prefix = prefix;
     this.#perRegion = perRegion;
     this.#pauseMs = pauseMs;

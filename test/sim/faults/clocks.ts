@@ -4,7 +4,7 @@
  */
 import type { Clock } from "../clocks.ts";
 import type { Cluster } from "../cluster.ts";
-import { anyRegion } from "./fault.ts";
+import { anyRegion, variantOf } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
 const clocksOf = (cluster: Cluster): readonly Clock[] =>
@@ -22,7 +22,7 @@ export const wildClock: Fault = {
       world.count("clock-set-back", region);
       return clock.setBack(world.pick([500, 2_000, 30_000, 3_600_000]));
     }
-    const how = world.pick(["freeze", "set", "drift", "right"] as const);
+    const how = variantOf(cluster, ["freeze", "set", "drift", "right"]);
     world.count(`clock-${how}`, region);
     switch (how) {
       case "freeze":

@@ -10,3 +10,11 @@ export interface Fault {
 }
 
 export const anyRegion = ({ world, regions }: Cluster): string => world.pick(regions);
+
+/** The variant of a fault that the swarm asks for, or else a random one. */
+export function variantOf<const Variant extends string>(
+  { world, swarm }: Cluster,
+  variants: readonly Variant[],
+): Variant {
+  return variants.find((variant) => variant === swarm.variant) ?? world.pick(variants);
+}

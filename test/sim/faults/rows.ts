@@ -6,6 +6,7 @@
 import type { Cluster } from "../cluster.ts";
 import type { AcceptorNode } from "../nodes/acceptor-node.ts";
 import type { ReplicaNode } from "../nodes/replica-node.ts";
+import { variantOf } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
 function dataLossReplica(cluster: Cluster): ReplicaNode | null {
@@ -20,7 +21,7 @@ export const replicaAmnesia: Fault = {
     const replica = dataLossReplica(cluster);
     if (replica === null) return;
     const { world } = cluster;
-    switch (world.pick(["empty", "restore", "copy"] as const)) {
+    switch (variantOf(cluster, ["empty", "restore", "copy"])) {
       case "empty":
         return replica.wipe();
       case "restore":
@@ -63,7 +64,7 @@ export const acceptorAmnesia: Fault = {
     if (!mayForget(cluster) || whole.length === 0) return;
     const acceptor = world.pick(whole);
     const others = whole.filter((other) => other !== acceptor);
-    switch (world.pick(["empty", "restore", "copy"] as const)) {
+    switch (variantOf(cluster, ["empty", "restore", "copy"])) {
       case "empty":
         return acceptor.empty();
       case "restore":
