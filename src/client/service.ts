@@ -10,6 +10,7 @@ import type { Transport } from "./transport.ts";
 
 export interface Instance {
   readonly instance: string;
+  /** An IP address or a host name. An instance from Consul's API can have other text, such as a URL. */
   readonly address: string;
   readonly port: number;
   readonly protocol: "tcp" | "udp";

@@ -21,7 +21,7 @@ export function isIpv6(text: string): boolean {
 }
 
 /** Names of containers may contain `_`. A last label of digits only is refused, because it would look like a part of an IPv4 address. */
-function isHostName(text: string): boolean {
+export function isHostName(text: string): boolean {
   const name = text.endsWith(".") ? text.slice(0, -1) : text;
   if (name.length === 0 || name.length > 253) return false;
   const labels = name.split(".");

@@ -4,7 +4,7 @@
  */
 import { bytesOf, textOf } from "../support/bytes.ts";
 import type { ByteString, RegionName } from "../support/brand.ts";
-import { isDnsService, nodeName, serviceName } from "./keys.ts";
+import { isDnsNode, isDnsService, nodeName, serviceName } from "./keys.ts";
 import type { InstanceRecord, NodeName, ServiceName } from "./model.ts";
 
 export type DnsTarget =
@@ -85,7 +85,8 @@ function serviceOf(
 }
 
 function nodeIn(labels: readonly string[]): DnsTarget {
-  const node = nodeName(labels.join("."));
+  const name = labels.join(".");
+  const node = isDnsNode(name) ? nodeName(name) : null;
   return node === null ? { type: "nothing" } : { type: "node", node };
 }
 

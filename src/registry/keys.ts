@@ -13,7 +13,8 @@ import type { KeyRange } from "../store/transaction.ts";
 import type { CheckName, InstanceName, InstancePlace, NodeName, ServiceName } from "./model.ts";
 
 /** Whether `text` is text of at most `most` bytes without control characters. Clients of Consul use all others. */
-const isPrintable = (text: string, most: number): boolean => /^[^\p{C}]+$/u.test(text) && utf8Length(text) <= most;
+export const isPrintable = (text: string, most: number): boolean =>
+  /^[^\p{C}]+$/u.test(text) && utf8Length(text) <= most;
 
 /** @returns null unless `text` can name a service in Consul's API. It must not begin like other keys of the registry. */
 export function serviceName(text: string): ServiceName | null {
@@ -27,10 +28,17 @@ export const isDnsService = (text: string): boolean => /^[a-z0-9_]([a-z0-9_-]{0,
 export const instanceName = (text: string): InstanceName | null =>
   isPrintable(text, limits.instanceNameBytes) ? (text as InstanceName) : null;
 
-/** @returns null unless `text` has 1 to 253 letters, digits, `_`, and inner dots and hyphens. */
+/** Keys contain the name in lower case, which can have more bytes. */
 export function nodeName(text: string): NodeName | null {
-  return /^[a-z0-9_]([a-z0-9._-]{0,251}[a-z0-9_])?$/i.test(text) ? (text as NodeName) : null;
+  const fits = isPrintable(text, limits.nodeNameBytes) && utf8Length(text.toLowerCase()) <= limits.nodeNameBytes;
+  return fits ? (text as NodeName) : null;
 }
+
+/** The rule of `nodeName`, for messages. */
+export const nodeNameRule = `visible text of at most ${limits.nodeNameBytes} bytes`;
+
+/** Whether DNS can name this node: 1 to 253 letters, digits, `_`, and inner dots and hyphens. */
+export const isDnsNode = (text: string): boolean => /^[a-z0-9_]([a-z0-9._-]{0,251}[a-z0-9_])?$/i.test(text);
 
 export const checkName = (text: string): CheckName | null =>
   isPrintable(text, limits.checkNameBytes) ? (text as CheckName) : null;
@@ -48,6 +56,7 @@ const key = (text: string): ByteString => text as ByteString;
 
 /** A name as a part of a key: keys are bytes. */
 const bytesIn = (name: string): string => (utf8Length(name) === name.length ? name : byteString(utf8(name)));
+const nodeBytes = (node: NodeName): string => bytesIn(folded(node));
 const nameIn = (part: string): string => (/^[\u0000-\u007f]*$/.test(part) ? part : (textOf(bytesOf(part)) ?? ""));
 
 /** The next possible key. */
@@ -74,10 +83,10 @@ export const serviceRange = (service: ServiceName): KeyRange => prefixRange(serv
 export const instancesPrefix = (service: ServiceName): ByteString => key(`${servicePrefix(service)}i`);
 
 export const instanceKey = ({ service, node, instance }: InstancePlace): ByteString =>
-  key(`${instancesPrefix(service)}${folded(node)}\0${bytesIn(instance)}`);
+  key(`${instancesPrefix(service)}${nodeBytes(node)}\0${bytesIn(instance)}`);
 
 const statesPrefix = ({ service, node, instance }: InstancePlace): ByteString =>
-  key(`${servicePrefix(service)}c${folded(node)}\0${bytesIn(instance)}\0`);
+  key(`${servicePrefix(service)}c${nodeBytes(node)}\0${bytesIn(instance)}\0`);
 
 /** The states of all checks of one instance. */
 export const statesRange = (place: InstancePlace): KeyRange => prefixRange(statesPrefix(place));
@@ -112,22 +121,22 @@ export const allNodes: KeyRange = prefixRange(key(`${serviceSpace}!n`));
 export const allNodeChecks: KeyRange = prefixRange(key(`${serviceSpace}!c`));
 export const allNodeStates: KeyRange = prefixRange(key(`${serviceSpace}!t`));
 
-export const nodeKey = (node: NodeName): ByteString => key(`${serviceSpace}!n${folded(node)}`);
+export const nodeKey = (node: NodeName): ByteString => key(`${serviceSpace}!n${nodeBytes(node)}`);
 
-export const nodeChecksRange = (node: NodeName): KeyRange => prefixRange(key(`${serviceSpace}!c${folded(node)}\0`));
-export const nodeStatesRange = (node: NodeName): KeyRange => prefixRange(key(`${serviceSpace}!t${folded(node)}\0`));
+export const nodeChecksRange = (node: NodeName): KeyRange => prefixRange(key(`${serviceSpace}!c${nodeBytes(node)}\0`));
+export const nodeStatesRange = (node: NodeName): KeyRange => prefixRange(key(`${serviceSpace}!t${nodeBytes(node)}\0`));
 
 export const nodeCheckKey = (node: NodeName, check: CheckName): ByteString =>
-  key(`${serviceSpace}!c${folded(node)}\0${bytesIn(check)}`);
+  key(`${serviceSpace}!c${nodeBytes(node)}\0${bytesIn(check)}`);
 
 /** The state of a node's ttl check. It ends by itself, and the definition stays. */
 export const nodeStateKey = (node: NodeName, check: CheckName): ByteString =>
-  key(`${serviceSpace}!t${folded(node)}\0${bytesIn(check)}`);
+  key(`${serviceSpace}!t${nodeBytes(node)}\0${bytesIn(check)}`);
 
 /** @returns null when `stored` is not the key of a node's check. */
 export function nodeCheckOf(stored: ByteString): { readonly node: NodeName; readonly check: CheckName } | null {
   const [, own = "", of = ""] = /^s![ct]([^\0]*)\0([^\0]*)$/.exec(stored) ?? [];
-  const [node, check] = [nodeName(own), checkName(nameIn(of))];
+  const [node, check] = [nodeName(nameIn(own)), checkName(nameIn(of))];
   return node === null || check === null ? null : { node, check };
 }
 
@@ -135,7 +144,7 @@ const checkIndexPrefix: ByteString = key(`${serviceSpace}!k`);
 
 /** Maps the name of a check to its instance. */
 export const checkIndexKey = (node: NodeName, check: CheckName): ByteString =>
-  key(`${checkIndexPrefix}${folded(node)}\0${bytesIn(check)}`);
+  key(`${checkIndexPrefix}${nodeBytes(node)}\0${bytesIn(check)}`);
 
 /** @returns null when `stored` is not a key of this index. */
 export const indexedCheck = (stored: ByteString): CheckName | null =>
@@ -156,7 +165,7 @@ export function indexEntryOf(
 ): { readonly place: InstancePlace; readonly check: CheckName } | null {
   const check = indexedCheck(stored);
   if (check === null) return null;
-  const node = nodeName(stored.slice(checkIndexPrefix.length, stored.indexOf("\0")));
+  const node = nodeName(nameIn(stored.slice(checkIndexPrefix.length, stored.indexOf("\0"))));
   const [service, instance] = [serviceName((textOf(value) ?? "").split("\0")[0] ?? ""), indexedInstance(value)];
   return node === null || service === null || instance === null ? null : { place: { service, node, instance }, check };
 }
@@ -174,12 +183,12 @@ export const instanceLease = ({ node, instance }: Omit<InstancePlace, "service">
   leaseId(`${nodeLeases(node)}${instance}`);
 
 /** The common beginning of the lease names of a node's instances. */
-export const nodeLeases = (node: NodeName): string => `instance/${folded(node)}/`;
+export const nodeLeases = (node: NodeName): string => `instance/${escaped(folded(node))}/`;
 
 export const isInstanceLease = (lease: LeaseId): boolean => lease.startsWith("instance/");
 
 export const checkLease = ({ node, instance }: Omit<InstancePlace, "service">, check: CheckName): LeaseId =>
-  leaseId(`${checkLeases}${folded(node)}/${escaped(instance)}/${escaped(check)}`);
+  leaseId(`${checkLeases}${escaped(folded(node))}/${escaped(instance)}/${escaped(check)}`);
 
 /** Without a slash, so that no two names of leases are equal. */
 const escaped = (name: string): string => name.replaceAll("%", "%25").replaceAll("/", "%2F");
@@ -189,7 +198,7 @@ const checkLeases = "check/";
 export const isCheckLease = (lease: LeaseId): boolean => lease.startsWith(checkLeases);
 
 export const nodeCheckLease = (node: NodeName, check: CheckName): LeaseId =>
-  leaseId(`node-check/${folded(node)}/${check}`);
+  leaseId(`node-check/${escaped(folded(node))}/${check}`);
 
 /** Prefixes of all keys under an instance's lease. A key with another prefix belongs to another service's instance. */
 export const leaseKeyPrefixes = (service: ServiceName): readonly ByteString[] => [

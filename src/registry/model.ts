@@ -97,7 +97,7 @@ export interface CheckView extends CheckState {
 
 /** An instance as its owner registered it. */
 export interface InstanceRecord {
-  /** An IP address or a host name. Empty: the node's address, which only Consul's catalog allows. */
+  /** An IP address or a host name; any text in Consul's API. Empty: the node's address, which only Consul's catalog allows. */
   readonly address: string;
   /** 0 if the service has no port. */
   readonly port: number;

@@ -62,11 +62,15 @@ export function awaitingState(
 ): CheckState | null {
   const probe = probeOf(definition);
   if (probe === null) return null;
-  const machine = sameNode(node, agentNode) && address !== "" ? `--address ${address}` : `--node ${node}`;
+  const machine =
+    sameNode(node, agentNode) && address !== "" ? `--address ${quoted(address)}` : `--node ${quoted(node)}`;
   const command = `synod check ${machine}${probe.kind === "command" ? " --commands" : ""}`;
   const advice = `Run \`${command}\` on the service's host, or let the service report to a ttl check`;
   return { status: "critical", output: `${notCalled}${reasonOf(probe, allowed)}. ${advice}` };
 }
+
+/** One word for a POSIX shell: users copy the advice, and any client can choose the text. */
+const quoted = (text: string): string => (/^[\w.:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
 
 function reasonOf(probe: Probe, allowed: Allowed): string {
   if (probe.kind === "command") return "Synod runs no commands";

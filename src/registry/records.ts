@@ -6,9 +6,8 @@ import { regionName } from "../support/brand.ts";
 import { textOf, utf8 } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
 import { parseJson } from "../store/json-shape.ts";
-import { isAddress } from "./addresses.ts";
 import { checkDefinition, checkState, storedDefinition } from "./checks.ts";
-import { agentNode, nodeName, serviceName } from "./keys.ts";
+import { agentNode, isPrintable, nodeName, nodeNameRule, serviceName } from "./keys.ts";
 import type { CheckDefinition, CheckState, InstanceRecord, NodeCheck, NodeRecord } from "./model.ts";
 import { inOrder, isList, isPlainRecord, isRejected, isText, isWhole, rejected, textPairs } from "./validation.ts";
 import type { Rejected } from "./validation.ts";
@@ -25,12 +24,11 @@ const ttlMsMax = limits.ttlSecondsMax * 1000;
  */
 export function instanceRecord(input: Unvalidated<InstanceRecord>): InstanceRecord | Rejected {
   const { address, port, protocol, tags, weights, ttlMs, region, enableTagOverride, spelling } = input;
-  if (address !== "" && !isAddress(address))
-    return rejected("address must be an IP address or a host's name (RFC 1123)");
+  if (!isAddressText(address)) return rejected(`address must be ${addressRule}`);
   if (!isWhole(port, 0, 65_535)) return rejected("port must be a whole number from 0 to 65535");
   if (protocol !== "tcp" && protocol !== "udp") return rejected("protocol must be tcp or udp");
   if (!isTags(tags)) {
-    return rejected(`tags must be at most ${limits.tags} texts of 1 to ${limits.tagCharacters} characters`);
+    return rejected(`tags must be at most ${limits.storedTags} texts of 1 to ${limits.tagCharacters} characters`);
   }
   const pairs = metaPairs(input.meta);
   if (pairs === null)
@@ -95,14 +93,20 @@ function taggedIn(
   for (const [name, one] of Object.entries(value)) {
     if (!isText(name, limits.metaKeyCharacters) || !isPlainRecord(one)) return null;
     const { address, port } = one;
-    if (!isAddress(address) || !isWhole(port, 0, 65_535) || Object.keys(one).length !== 2) return null;
+    if (!isAddressText(address) || !isWhole(port, 0, 65_535) || Object.keys(one).length !== 2) return null;
     pairs.push([name, { address, port }]);
   }
   return pairs.length > limits.taggedAddresses ? null : inOrder(pairs);
 }
 
 const isTags = (value: unknown): value is readonly string[] =>
-  isList(value) && value.length <= limits.tags && value.every((tag) => isText(tag, limits.tagCharacters));
+  isList(value) && value.length <= limits.storedTags && value.every((tag) => isText(tag, limits.tagCharacters));
+
+/** Consul's clients also register URLs and `host:port`. Code that needs an IP address or a host name must test for it. */
+const isAddressText = (value: unknown): value is string =>
+  typeof value === "string" && (value === "" || isPrintable(value, limits.addressBytes));
+
+const addressRule = `visible text of at most ${limits.addressBytes} bytes`;
 
 const isWeights = (value: unknown): value is InstanceRecord["weights"] =>
   isPlainRecord(value) &&
@@ -113,13 +117,18 @@ const isWeights = (value: unknown): value is InstanceRecord["weights"] =>
 export function nodeRecord(input: Unvalidated<NodeRecord>): NodeRecord | Rejected {
   const { id, address } = input;
   const name = typeof input.name === "string" ? nodeName(input.name) : null;
-  if (name === null) return rejected("a node's name must have 1 to 253 letters, digits, _ and inner . and -");
+  if (name === null) return rejected(`a node's name must be ${nodeNameRule}`);
   if (typeof id !== "string" || !/^([0-9a-f]{8}-([0-9a-f]{4}-){3}[0-9a-f]{12})?$/i.test(id)) {
     return rejected("a node's id must be a UUID, or empty");
   }
-  if (!isAddress(address)) return rejected("a node's address must be an IP address or a host's name (RFC 1123)");
-  const tagged = textPairs(input.taggedAddresses, limits.taggedAddresses, limits.metaKeyCharacters, 255);
-  if (tagged?.every(([, one]) => isAddress(one)) !== true) {
+  if (address === "" || !isAddressText(address)) return rejected(`a node's address must be ${addressRule}`);
+  const tagged = textPairs(
+    input.taggedAddresses,
+    limits.taggedAddresses,
+    limits.metaKeyCharacters,
+    limits.addressBytes,
+  );
+  if (tagged?.every(([, one]) => isAddressText(one)) !== true) {
     return rejected("a node's taggedAddresses must be a few addresses under short names");
   }
   const meta = metaPairs(input.meta);

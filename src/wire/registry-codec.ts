@@ -25,6 +25,7 @@ const check = readBy(textBy(checkName), "a check's name");
 
 const tag = text(limits.tagCharacters);
 const tags = v.pipe(v.array(tag), v.maxLength(limits.tags));
+const storedTags = v.pipe(v.array(tag), v.maxLength(limits.storedTags));
 const regions = v.pipe(v.array(regionNameSchema), v.maxLength(limits.tags));
 const status = v.picklist(checkStatuses);
 const seed = v.pipe(whole, v.maxValue(Number.MAX_SAFE_INTEGER));
@@ -137,7 +138,7 @@ const instance = v.pipe(
     v.boolean(),
     checks,
     v.array(checkView),
-    text(255),
+    text(limits.addressBytes),
     revisionSchema,
     revisionSchema,
   ]),
@@ -179,7 +180,14 @@ const nodeView = v.pipe(
 const packNode = (one: NodeView) => [textOf(encodeNode(one)), one.createRevision, one.modRevision];
 
 const locatedCheck = v.pipe(
-  v.strictTuple([node, v.nullable(service), v.nullable(instanceNamed), v.nullable(regionNameSchema), tags, checkView]),
+  v.strictTuple([
+    node,
+    v.nullable(service),
+    v.nullable(instanceNamed),
+    v.nullable(regionNameSchema),
+    storedTags,
+    checkView,
+  ]),
   v.transform(([on, of, id, region, own, view]): LocatedCheck => ({
     node: on,
     service: of,

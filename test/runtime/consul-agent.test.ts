@@ -143,7 +143,7 @@ describe("PUT /v1/agent/service/register", () => {
       ["a strange weight", { ...web, Weights: { Passing: 1, Failing: 1 } }, 400, "unknown field"],
       [
         "tagged addresses that are none",
-        { ...web, TaggedAddresses: { lan: { Address: "x y" } } },
+        { ...web, TaggedAddresses: { lan: { Address: "x\ny" } } },
         400,
         "taggedAddresses",
       ],

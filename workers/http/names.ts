@@ -3,8 +3,8 @@ import { leaseId, revision } from "../../src/support/brand.ts";
 import type { ByteString, LeaseId, Revision } from "../../src/support/brand.ts";
 import { textOf } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
-import { checkName, instanceName, isDnsService, isPlainName, serviceName } from "../../src/registry/keys.ts";
-import type { CheckName, InstanceName, ServiceName } from "../../src/registry/model.ts";
+import { checkName, instanceName, isDnsService, isPlainName, nodeName, serviceName } from "../../src/registry/keys.ts";
+import type { CheckName, InstanceName, NodeName, ServiceName } from "../../src/registry/model.ts";
 import { userKey } from "../../src/store/key-space.ts";
 import { isLockName } from "./guards.ts";
 import { pathBytes } from "./paths.ts";
@@ -83,4 +83,13 @@ export function leaseIn(segment: string): LeaseId {
   const lease = leaseIdOf(segment);
   if (lease !== null) return lease;
   throw new Problem("invalid-name", `a lease's id is a decimal number from 1 to ${largestLease}`);
+}
+
+/** @param segment of a path, with its percent-escapes. @returns null unless it names a node. */
+export function nodeInSegment(segment: string): NodeName | null {
+  try {
+    return nodeName(decodeURIComponent(segment));
+  } catch {
+    return null;
+  }
 }

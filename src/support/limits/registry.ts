@@ -2,14 +2,19 @@
 import { KiB, MiB } from "./sizes.ts";
 
 export const registryLimits = {
-  /** The tags of an instance, and the characters of each. */
+  /** The tags in a lookup, in a TXT record, and in a registration of Synod's own API. */
   tags: 64,
+  /** The tags of a stored instance: each label of a container can become one. `jsonBodyBytes` limits their total size. */
+  storedTags: 1024,
   /** Traefik's clients write whole routing rules into tags. */
   tagCharacters: 1024,
-  /** The names of services, instances and checks, in bytes: together with a node's name they fit in a key. */
+  /** The names of nodes, services, instances and checks, in bytes: together they fit in a key. */
+  nodeNameBytes: 253,
   serviceNameBytes: 128,
   instanceNameBytes: 255,
   checkNameBytes: 300,
+  /** An address in Consul's API, in bytes: the longest host name fits. */
+  addressBytes: 255,
   /** The entries of an instance's metadata, and the characters of names and values. */
   metaEntries: 64,
   metaKeyCharacters: 128,

@@ -41,7 +41,7 @@ describe("names", () => {
     expect(keys.nodeName("Host-1.example")).toBe("Host-1.example");
     expect(keys.nodeKey(nodeOf("HOST"))).toBe(keys.nodeKey(nodeOf("host")));
     expect(keys.sameNode(nodeOf("HOST"), nodeOf("host"))).toBe(true);
-    for (const text of ["", "-a", "a.", ".", "a b", "x".repeat(254)]) expect(keys.nodeName(text)).toBeNull();
+    for (const text of ["", "a\0b", "x".repeat(254), "İ".repeat(100)]) expect(keys.nodeName(text)).toBeNull();
   });
 });
 

@@ -44,8 +44,8 @@ describe("instances", () => {
   });
 
   test.each<Partial<Unvalidated<InstanceRecord>>>([
-    { address: "a b" },
-    { address: "10.0.0.256" },
+    { address: "a\nb" },
+    { address: "a".repeat(256) },
     { address: 7 },
     { port: -1 },
     { port: 65_536 },
@@ -55,7 +55,7 @@ describe("instances", () => {
     { tags: "blue" },
     { tags: [""] },
     { tags: [7] },
-    { tags: tooMany(65, () => "t") },
+    { tags: tooMany(1025, () => "t") },
     { tags: tooMany(10_000, (i) => `t${i}`) },
     { tags: ["x".repeat(1025)] },
     { meta: [] },
@@ -78,7 +78,7 @@ describe("instances", () => {
     { checks: [plain, plain] },
     { checks: tooMany(17, (i) => ({ ...plain, check: `c${i}` })) },
     { checks: [{ ...ttl, deregisterAfterMs: 60_000 }] },
-    { taggedAddresses: { lan: { address: "a b", port: 1 } } },
+    { taggedAddresses: { lan: { address: "a\nb", port: 1 } } },
     { taggedAddresses: { lan: { address: "a", port: 1, more: 1 } } },
     { enableTagOverride: 1 },
   ])("with %j are refused with a reason", (parts) => {
@@ -118,12 +118,12 @@ describe("checks", () => {
     ["a timeout above its interval", { ...tcp, timeoutMs: 10_001 }],
     ["no timeout at all", { ...tcp, timeoutMs: 0 }],
     ["a threshold too high", { ...tcp, failuresBeforeCritical: 101 }],
-    ["an invalid host", { ...tcp, host: "a b" }],
+    ["an invalid host", { ...tcp, host: "a\nb" }],
     ["port 0", { ...tcp, port: 0 }],
     ["no url", { ...http, url: "" }],
     ["a url too long", { ...http, url: `https://${"a".repeat(2048)}` }],
     ["an invalid method", { ...http, method: "get it" }],
-    ["an invalid header", { ...http, headers: { "a b": "c" } }],
+    ["an invalid header", { ...http, headers: { "a\nb": "c" } }],
     ["a header of two lines", { ...http, headers: { a: "b\r\nc: d" } }],
     ["a body too long", { ...http, body: "b".repeat(4097) }],
     ["an alias without a target", { ...alias, instance: "" }],
@@ -150,7 +150,7 @@ describe("nodes", () => {
     expect(decodeNode(utf8("{}"))).toBeNull();
   });
 
-  test.each([{ name: "a b" }, { id: "7" }, { address: "" }, { taggedAddresses: { a: "b c" } }, { meta: { a: 1 } }])(
+  test.each([{ name: "a\nb" }, { id: "7" }, { address: "" }, { taggedAddresses: { a: "b\nc" } }, { meta: { a: 1 } }])(
     "with %j are refused with a reason",
     (parts) => {
       expect(nodeRecord({ ...record, ...parts })).toMatchObject(reason);

@@ -51,7 +51,7 @@ describe("two machines with an agent each", () => {
   });
 
   it("get an error for an invalid machine name", async () => {
-    expect(await new ConsulGateway().refused("GET", "/agent/a%20b/v1/agent/services")).toEqual([
+    expect(await new ConsulGateway().refused("GET", "/agent/a%00b/v1/agent/services")).toEqual([
       400,
       "Invalid node name in /agent/{node}/v1",
     ]);

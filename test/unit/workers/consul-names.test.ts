@@ -2,6 +2,10 @@
  * Names, tags and ids from Consul's clients are stored unchanged and found again. DNS omits those it cannot represent.
  */
 import { describe, expect, it } from "vitest";
+import { findInstances, wholeService } from "../../../src/registry/lookup.ts";
+import { dnsTypes } from "../../../src/wire/dns-message.ts";
+import { serviceReply } from "../../../workers/compat/dns/records.ts";
+import { serviceOf } from "../registry/examples.ts";
 import { ConsulGateway } from "./consul-gateway.ts";
 import type { ById, Json } from "./consul-gateway.ts";
 
@@ -82,4 +86,104 @@ describe("a check", () => {
       'Invalid check ID "_node_maintenance": reserved for maintenance',
     ]);
   });
+});
+
+const catalog = "/v1/catalog/register";
+
+describe("an address", () => {
+  it.each([
+    ["grpc://10.0.0.1:9000", []],
+    ["user@host/path?", []],
+    ["host:9100", ["host:9100"]],
+    ["fe80::1%eth0", ["[fe80::1%eth0]:80"]],
+    ["123456789012", ["123456789012:80"]],
+  ])("%s is kept as sent, is missing from DNS, and gives Prometheus the targets %j", async (Address, targets) => {
+    const consul = new ConsulGateway();
+    const TaggedAddresses = { grpc: { Address, Port: 9000 } };
+    const Service = { Service: "web", Address, Port: 80, TaggedAddresses };
+    await consul.put(catalog, { Node: "n1", Address, TaggedAddresses: { lan: Address, wan: "" }, Service });
+    expect(await consul.get("/v1/health/service/web")).toMatchObject([
+      { Node: { Address, TaggedAddresses: { lan: Address } }, Service },
+    ]);
+    expect(await consul.get("/services/web")).toMatchObject({ instances: [{ address: Address }] });
+    const groups = await consul.get<readonly { targets: string[] }[]>("/v1/sd/prometheus");
+    expect(groups.flatMap((group) => group.targets)).toEqual(targets);
+    const { instances } = findInstances(consul.store.driver.store, wholeService(serviceOf("web")));
+    for (const type of [dnsTypes.A, dnsTypes.SRV]) {
+      expect(serviceReply({ name: ["web", "service", "synod"], type, class: 1 }, 1, instances, []).answers).toEqual([]);
+    }
+  });
+
+  it("is one word in the command that a check advises", async () => {
+    const consul = new ConsulGateway();
+    await consul.put(register, { Name: "web", Address: "a'; b", Check: { Args: ["true"], Interval: "10s" } });
+    const { "service:web": check } = await consul.get<ById>("/v1/agent/checks");
+    expect(check?.["Output"]).toContain(String.raw`synod check --address 'a'\''; b' --commands`);
+  });
+});
+
+describe("a node", () => {
+  it.each(["host:9100", "my host", "host.example.", "rack/1", "100%", "Büro", "東京"])(
+    "with the name %s has services, checks and an agent",
+    async (Node) => {
+      const consul = new ConsulGateway();
+      const path = encodeURIComponent(Node);
+      const Locality = { Region: "us-west-1", Zone: "us-west-1a" };
+      await consul.put(catalog, { Node, Address: "10.0.0.1", Locality, Check: { Name: "disk", Status: "passing" } });
+      for (const ID of ["a", "b"]) {
+        await consul.put(`/agent/${path}${register}`, { ID, Name: "web", Check: { CheckID: ID, TTL: "1h" } });
+        await consul.put(`/agent/${path}/v1/agent/check/pass/${ID}`);
+      }
+      expect(await consul.get(`/v1/catalog/node/${path}`)).toMatchObject({ Node: { Node }, Services: { a: {} } });
+      expect(await consul.get("/v1/health/state/passing")).toContainEqual(
+        expect.objectContaining({ Node, CheckID: "disk" }),
+      );
+      expect(await consul.get(`/nodes/${path}/checks`)).toMatchObject({ checks: [] });
+      const { cursor } = await consul.get<{ cursor: string }>("/services/web?order=name&limit=1");
+      expect(await consul.get(`/services/web?order=name&cursor=${cursor}`)).toMatchObject({
+        instances: [{ instance: "b" }],
+      });
+      await consul.put("/v1/catalog/deregister", { Node });
+      expect(await consul.get("/v1/catalog/services")).toEqual({});
+    },
+  );
+
+  it("has no lease in common with another one, whatever slashes they have", async () => {
+    const consul = new ConsulGateway();
+    await consul.put(catalog, { Node: "a", Address: "10.0.0.1", Service: { ID: "b/c", Service: "web" } });
+    await consul.put(catalog, { Node: "a/b", Address: "10.0.0.2", Service: { ID: "c", Service: "web" } });
+    await consul.put("/v1/catalog/deregister", { Node: "a" });
+    expect(await consul.get("/v1/catalog/service/web")).toMatchObject([{ Node: "a/b" }]);
+  });
+});
+
+describe("tags", () => {
+  const tagsOf = (count: number, length: number): readonly string[] =>
+    Array.from({ length: count }, (_, at) => String(at).padEnd(length, "x"));
+
+  it("of all labels of a container are kept, and DNS shows the first ones", async () => {
+    const consul = new ConsulGateway();
+    const Tags = tagsOf(1024, 60);
+    await consul.put(register, { Name: "web", Tags, Check: { TTL: "1h", Status: "warning" } });
+    expect(await consul.get(`/v1/catalog/service/web?tag=${Tags.at(-1)}`)).toMatchObject([{ ServiceTags: Tags }]);
+    expect(await consul.get("/v1/health/state/warning")).toMatchObject([{ ServiceTags: Tags }]);
+    const { instances } = findInstances(consul.store.driver.store, wholeService(serviceOf("web")));
+    const { answers } = serviceReply({ name: ["synod"], type: dnsTypes.TXT, class: 1 }, 1, instances, []);
+    expect(answers).toMatchObject([{ data: { strings: { length: 2 + 64 } } }]);
+  });
+
+  it("are limited", async () => {
+    const refusal = await new ConsulGateway().refused("PUT", register, { Name: "web", Tags: tagsOf(1025, 4) });
+    expect(refusal).toEqual([400, expect.stringContaining("at most 1024 texts")]);
+  });
+
+  it.each([{ tags: tagsOf(65, 4) }, { address: "host:80" }])(
+    "and addresses stay narrow in the native API",
+    async (part) => {
+      const body = { address: "10.0.0.1", port: 80, ttl: 10, ...part };
+      const asJson = { "content-type": "application/json" };
+      const { status, text } = await new ConsulGateway().send("PUT", "/services/web/a", body, asJson);
+      expect([status, text]).toEqual([400, expect.stringContaining(`${Object.keys(part).join()} must be`)]);
+    },
+  );
 });

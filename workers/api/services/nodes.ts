@@ -1,8 +1,9 @@
 /** `/nodes/{node}`: the checks that a host runs itself, and their results. `synod check` is the client of these routes. */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
-import { checkName, instanceName, nodeName } from "../../../src/registry/keys.ts";
+import { checkName, instanceName, nodeNameRule } from "../../../src/registry/keys.ts";
 import type { NodeName } from "../../../src/registry/model.ts";
+import { nodeInSegment } from "../../http/names.ts";
 import { jsonAnswer } from "../../http/answers.ts";
 import { json, jsonBodyOf } from "../../http/bodies.ts";
 import { invalid } from "../../http/members.ts";
@@ -60,9 +61,9 @@ export const nodeRoutes: readonly Served[] = [served(listRoute, list), served(re
 const noStore = { "cache-control": "no-store" };
 
 function nodeIn({ req }: RouteContext): NodeName {
-  const node = nodeName(req.path.split("/")[2] ?? "");
+  const node = nodeInSegment(req.path.split("/")[2] ?? "");
   if (node !== null) return node;
-  throw new Problem("invalid-name", "a node's name has 1 to 253 letters, digits, underscores, inner dots and hyphens");
+  throw new Problem("invalid-name", `a node's name must be ${nodeNameRule}`);
 }
 
 async function list(c: RouteContext, query: Query): Promise<Response> {

@@ -3,6 +3,7 @@
  * `src/registry` checks their values. Durations are in seconds here, as in DNS and Consul, and in milliseconds inside.
  */
 import * as v from "valibot";
+import { isAddress } from "../../../src/registry/addresses.ts";
 import { isReservedHeader } from "../../../src/registry/check-target.ts";
 import { checkState } from "../../../src/registry/checks.ts";
 import { agentNode, isPlainName, ownCheck } from "../../../src/registry/keys.ts";
@@ -15,7 +16,8 @@ import type {
 } from "../../../src/registry/model.ts";
 import { awaitingState, checkFor } from "../../../src/registry/probes.ts";
 import { instanceRecord } from "../../../src/registry/records.ts";
-import { isRejected } from "../../../src/registry/validation.ts";
+import { isRejected, isText } from "../../../src/registry/validation.ts";
+import { limits } from "../../../src/support/limits.ts";
 import { invalid } from "../../http/members.ts";
 import { allowedIn } from "../../operations/checkers.ts";
 import type { RequestContext } from "../../context.ts";
@@ -112,6 +114,11 @@ export function registrationOf(
     throw invalid(where, "ttl is required if there are no checks: the time to live in seconds");
   }
   if (rest.address === "") throw invalid(where, "address must be an IP address or a host name (RFC 1123)");
+  // Stored records allow more, for Consul's clients.
+  if (!isAddress(rest.address)) throw invalid(where, "address must be an IP address or a host's name (RFC 1123)");
+  if (rest.tags.length > limits.tags || !rest.tags.every((tag) => isText(tag, limits.tagCharacters))) {
+    throw invalid(where, `tags must be at most ${limits.tags} texts of 1 to ${limits.tagCharacters} characters`);
+  }
   if (new Set(rest.tags).size < rest.tags.length) throw invalid(where, "a tag appears twice");
   const allowed = allowedIn(context.config);
   const definitions = checks.map((one, index) => {

@@ -5,9 +5,9 @@
  */
 import { regionName, revision } from "../../../src/support/brand.ts";
 import type { ByteString, RegionName } from "../../../src/support/brand.ts";
-import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { integerBetween } from "../../../src/support/random.ts";
+import { byteString, bytesOf, textOf, utf8 } from "../../../src/support/bytes.ts";
 import { instanceName, nodeName } from "../../../src/registry/keys.ts";
 import type { Lookup, ServiceName } from "../../../src/registry/model.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
@@ -134,7 +134,7 @@ async function answerLookup({ req, var: { context } }: RouteContext, query: Quer
   };
   if (tag !== null && isKnown(known, tag)) return new Response(null, { status: 304, headers });
   const last = result.instances.at(-1);
-  const after = last === undefined ? null : (`${last.node}\0${last.instance}` as ByteString);
+  const after = last === undefined ? null : byteString(utf8(`${last.node}\0${last.instance}`));
   const body = {
     service,
     instances: result.instances.map(shownInstance),
@@ -287,7 +287,7 @@ function afterIn(query: Query, order: Lookup["order"]): Lookup["after"] {
   const cursor = query.get(cursorParameter);
   if (cursor === null) return null;
   if (order.type !== "name") throw invalidQuery("cursor requires order=name, the only stable order");
-  const [node = "", instance = ""] = cursor.after.split("\0");
+  const [node = "", instance = ""] = (textOf(bytesOf(cursor.after)) ?? "").split("\0");
   const place = { node: nodeName(node), instance: instanceName(instance) };
   if (place.node !== null && place.instance !== null) return { node: place.node, instance: place.instance };
   throw new Problem("invalid-cursor", "the cursor belongs to another list");

@@ -2,8 +2,9 @@
  * Paths of Consul's API. Below `/v1` one agent, the gateway, speaks for all machines. Below `/agent/{node}/v1` each
  * machine has an agent of its own. Pure.
  */
-import { agentNode, nodeName } from "../../../src/registry/keys.ts";
+import { agentNode } from "../../../src/registry/keys.ts";
 import type { NodeName } from "../../../src/registry/model.ts";
+import { nodeInSegment } from "../../http/names.ts";
 
 export interface ConsulPath {
   /** The node of the agent. Null if its name is invalid. */
@@ -17,7 +18,7 @@ export function consulPathOf(path: string): ConsulPath | null {
   const found = /^(?:\/agent\/([^/]*))?\/v1(?:\/(.*))?$/s.exec(path);
   if (found === null) return null;
   const [, machine, endpoint = ""] = found;
-  return { agent: machine === undefined ? agentNode : nodeName(machine), endpoint };
+  return { agent: machine === undefined ? agentNode : nodeInSegment(machine), endpoint };
 }
 
 /** Whether errors on this path must have Consul's form. */

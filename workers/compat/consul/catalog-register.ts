@@ -9,6 +9,7 @@ import {
   isMaintenanceName,
   nodeKey,
   nodeName,
+  nodeNameRule,
   sameNode,
 } from "../../../src/registry/keys.ts";
 import { decodeNode, nodeRecord } from "../../../src/registry/records.ts";
@@ -112,7 +113,7 @@ function askedIn(from: Members, call: Call): CatalogRequest {
   const single = from.object("Check");
   const sent = [...(single === undefined ? [] : [single]), ...(from.objects("Checks") ?? [])];
   const checks = sent.map((one) => catalogCheckOf(one, node));
-  from.ignore("Namespace", "Partition", "EnterpriseMeta", "WriteRequest", "RaftIndex", "PeerName");
+  from.ignore("Namespace", "Partition", "EnterpriseMeta", "WriteRequest", "RaftIndex", "PeerName", "Locality");
   from.end();
   const own = checks.filter(({ instance }) => instance !== null && instance === service?.place.instance);
   const all = service === null ? null : { ...service, checks: [...service.checks, ...own.map(({ check }) => check)] };
@@ -126,10 +127,7 @@ function nodeNamed(from: Members): NodeName {
   if (text === "") throw from.missing("Node", "Must provide node");
   const node = nodeName(text);
   if (node !== null) return node;
-  throw new ConsulError(
-    400,
-    `Invalid node name ${JSON.stringify(text.slice(0, 80))}: 1 to 253 letters, digits, _ and inner dots and hyphens`,
-  );
+  throw new ConsulError(400, `Invalid node name ${JSON.stringify(text.slice(0, 80))}: ${nodeNameRule}`);
 }
 
 function refuseDatacenter(from: Members, { datacenter }: Call): void {

@@ -5,7 +5,7 @@
 import { assert } from "../../../src/support/assert.ts";
 import type { ByteString, RegionName } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { agentNode, nodeName, sameNode, serviceName } from "../../../src/registry/keys.ts";
+import { agentNode, nodeName, nodeNameRule, sameNode, serviceName } from "../../../src/registry/keys.ts";
 import type {
   LocatedCheck,
   CheckStatus,
@@ -38,10 +38,7 @@ export function nodeIn(call: Call): NodeName {
   const text = call.name("Missing node name");
   const name = nodeName(text);
   if (name !== null) return name;
-  throw new ConsulError(
-    400,
-    `Invalid node name ${JSON.stringify(text.slice(0, 80))}: 1 to 253 letters, digits, _ and inner dots and hyphens`,
-  );
+  throw new ConsulError(400, `Invalid node name ${JSON.stringify(text.slice(0, 80))}: ${nodeNameRule}`);
 }
 
 // --- lists ---

@@ -59,13 +59,21 @@ function servicesIn(call: Call) {
 }
 
 function groupsOf(found: FoundInstances, namespace: string): readonly object[] {
-  return found.instances.map((instance) => {
+  return found.instances.flatMap((instance) => {
     const address =
       instance.address === "" ? (nodeOf(found, instance)?.address ?? instance.nodeAddress) : instance.address;
-    const host = isIpv6(address) ? `[${address}]` : address;
-    const target = instance.port === 0 ? host : `${host}:${instance.port}`;
-    return { targets: [target], labels: labelsOf(instance, address, namespace) };
+    const target = targetOf(address, instance.port);
+    return target === null ? [] : [{ targets: [target], labels: labelsOf(instance, address, namespace) }];
   });
+}
+
+/** @returns null if the address names no host. Prometheus builds a URL from the target, so other text could change its path. */
+function targetOf(address: string, port: number): string | null {
+  if (/^([\w.-]+|\[[0-9a-f:.]+\]):[0-9]{1,5}$/i.test(address)) return address;
+  const isBracketed = isIpv6(address.replace(/%[\w.-]+$/, ""));
+  if (!isBracketed && !/^[\w.-]+$/.test(address)) return null;
+  const host = isBracketed ? `[${address}]` : address;
+  return port === 0 ? host : `${host}:${port}`;
 }
 
 /** Replaces characters that Prometheus does not allow in names of labels. */

@@ -5,6 +5,7 @@
 import { byteString, utf8 } from "../../../src/support/bytes.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
+import { isHostName } from "../../../src/registry/addresses.ts";
 import { addressLabel } from "../../../src/registry/dns-names.ts";
 import type { InstanceRecord, InstanceView, NodeView } from "../../../src/registry/model.ts";
 import { dnsCodes, dnsTypes } from "../../../src/wire/dns-message.ts";
@@ -102,7 +103,8 @@ function addressRecordsOf(question: DnsQuestion, addresses: readonly string[]): 
   return host === undefined || !wanted ? [] : [record(question.name, { type: "CNAME", name: host })];
 }
 
-const hostOf = (address: string): DnsName | null => (address === "" ? null : nameOf(address));
+/** Null for other text that Consul's clients register, such as a URL. */
+const hostOf = (address: string): DnsName | null => (isHostName(address) ? nameOf(address) : null);
 
 /** The address of an instance. Default: that of its node. */
 const addressOf = ({ address, nodeAddress }: InstanceView): string => (address === "" ? nodeAddress : address);
@@ -162,7 +164,8 @@ function stringsOf({ instance, region, tags, meta }: InstanceView): readonly Byt
   return [
     `instance=${instance}`,
     `region=${region}`,
-    ...tags.map((tag) => `tag=${tag}`),
+    // With all tags, a record could exceed its 65,535 bytes.
+    ...tags.slice(0, limits.tags).map((tag) => `tag=${tag}`),
     ...Object.entries(meta).map(([key, value]) => `meta.${key}=${value}`),
   ]
     .map(textString)
