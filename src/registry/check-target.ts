@@ -112,10 +112,11 @@ function timing({ timeoutMs }: Http | Tcp): string | null {
 
 function httpFault({ url, method, headers, body }: Http): string | null {
   if (url.length > limits.checkUrlCharacters) return `its url has more than ${limits.checkUrlCharacters} characters`;
-  const parsed = parse(url);
   // Parsers disagree on these characters: they strip or replace them.
-  if (parsed === null || !/^[\u0021-\u007e]+$/.test(url) || url.includes("\\")) return "its url is not a URL in ASCII";
-  if (parsed.protocol !== "http:" && parsed.protocol !== "https:") return "its url must begin with http:// or https://";
+  if (!/^[\u0021-\u007e]+$/.test(url) || url.includes("\\")) return "its url is not a URL in ASCII";
+  if (!/^https?:/i.test(url)) return "its url must begin with http:// or https://";
+  const parsed = parse(url);
+  if (parsed === null) return "its url has no valid host or port";
   if (!/^https?:\/\/[^/]/i.test(url)) return "its url must have a host behind two slashes";
   if (parsed.username !== "" || parsed.password !== "" || authorityOf(url).includes("@")) {
     return "its url must not hold a user or a password";

@@ -128,18 +128,32 @@ function httpCheck(base: Base, input: Input): CheckDefinition | Rejected {
   if (typeof body !== "string" || body.length > limits.checkBodyCharacters || !body.isWellFormed()) {
     return rejected(`a check's body must be text of at most ${limits.checkBodyCharacters} characters`);
   }
-  const headers = textPairs(input["headers"], limits.checkHeaders, 128, limits.checkTextCharacters);
-  const whole = headers?.every(([name, value]) => /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name) && isFieldValue(value));
-  if (headers === null || whole !== true) {
-    return rejected(`a check's headers must be at most ${limits.checkHeaders} header fields`);
-  }
+  const headers = headersIn(input["headers"]);
+  if (isRejected(headers)) return headers;
   const follows = input["followsRedirects"];
   if (follows !== undefined && follows !== true) return rejected("a check's followsRedirects must be true, if present");
   const redirects = follows === true ? ({ followsRedirects: true } as const) : {};
   return { kind: "http", ...base, ...timing, url, method, headers: Object.fromEntries(headers), body, ...redirects };
 }
 
-const isFieldValue = (text: string): boolean => /^[\t\u0020-\u007e]*$/.test(text);
+const headerNameCharacters = 128;
+
+function headersIn(input: unknown): readonly (readonly [string, string])[] | Rejected {
+  const headers = textPairs(input, limits.checkHeaders, headerNameCharacters, limits.checkTextCharacters);
+  if (headers === null) {
+    const sizes = `names of 1 to ${headerNameCharacters} and texts of at most ${limits.checkTextCharacters} characters`;
+    return rejected(`a check's headers must be at most ${limits.checkHeaders} header fields, with ${sizes}`);
+  }
+  for (const [name, value] of headers) {
+    if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name)) {
+      return rejected(`a check's header name ${JSON.stringify(name)} has a character that HTTP does not allow`);
+    }
+    if (!/^[\t\u0020-\u007e]*$/.test(value)) {
+      return rejected(`the value of a check's header ${name} must be ASCII without control characters`);
+    }
+  }
+  return headers;
+}
 
 function tcpCheck(base: Base, input: Input): CheckDefinition | Rejected {
   const timing = timingIn(input);

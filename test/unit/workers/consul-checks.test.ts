@@ -77,3 +77,15 @@ it("leaves port 25 to the host in a deployment", async () => {
   await consul.put(register, { Name: "mail", Check: { TCP: "localhost:25", Interval: "10s" } });
   expect((await consul.get<ById>("/v1/agent/checks"))["service:mail"]?.["Output"]).toMatch(/port 25.*synod check/);
 });
+
+it.each([
+  [{ HTTP: "10.0.0.1:8080/health" }, "must begin with http:// or https://"],
+  [{ HTTP: "shop.example.org/health" }, "must begin with http:// or https://"],
+  [{ HTTP: "http://shop.example.org:99999/" }, "no valid host or port"],
+  [{ Header: { "X-Team": ["Büro"] } }, "header X-Team must be ASCII"],
+  [{ Header: { "X Team": ["a"] } }, 'header name "X Team"'],
+])("the refusal of a check with %j names the cause", async (part, cause) => {
+  const Check = { HTTP: "https://example.org/", Interval: "10s", ...part };
+  const refusal = await new ConsulGateway().refused("PUT", "/v1/agent/service/register", { Name: "web", Check });
+  expect(refusal).toEqual([400, expect.stringContaining(cause)]);
+});
