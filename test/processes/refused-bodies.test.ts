@@ -66,10 +66,13 @@ it("so is a request that expects 100 Continue, and does not wait for it", async 
 it.each([
   ["PUT", "/kv/state", 413],
   ["PUT", "/nowhere", 404],
+  ["PATCH", "/kv/state", 405],
+  ["DELETE", "/nowhere", 404],
+  ["DELETE", "/v1/kv/state", 200],
   ["POST", "/v3/kv/put", 400],
   ["POST", "/v3/watch", 500],
 ])("so is a body of unknown length: %s %s", async (method, path, status) => {
-  const chunks = zeros(8).flatMap((bytes) => [Buffer.from(`${MiB.toString(16)}\r\n`), bytes, Buffer.from("\r\n")]);
+  const chunks = zeros(12).flatMap((bytes) => [Buffer.from(`${MiB.toString(16)}\r\n`), bytes, Buffer.from("\r\n")]);
   const body = [...chunks, Buffer.from("0\r\n\r\n")];
   expect(await statusAfter(method, path, ["Transfer-Encoding: chunked"], body)).toBe(status);
 });

@@ -12,12 +12,15 @@ export const acceptedBytes = 64 * 1024;
 function sendsMuch({ headers, method }: Request): boolean {
   // `Expect: 100-continue` makes no difference: Python sends its body without waiting.
   const announced = headers.get("content-length");
-  if (announced === null) return method === "PUT" || method === "POST";
+  if (announced === null) return method !== "GET" && method !== "HEAD";
   return Number(announced) > acceptedBytes && Number(announced) <= limits.discardedBytes;
 }
 
-const ignoresBody = (request: Request): boolean =>
-  request.method !== "GET" && !request.bodyUsed && request.headers.has("content-length");
+/** A POST of unknown length may be a stream, which is read after the answer has begun. */
+function ignoresBody(request: Request): boolean {
+  const { method } = request;
+  return method !== "GET" && !request.bodyUsed && (method !== "POST" || request.headers.has("content-length"));
+}
 
 /**
  * @param mayStayOpen whether the client may leave its body open until it has read the answer.
