@@ -169,15 +169,22 @@ describe("authentication", () => {
     },
   );
 
-  it.each(["/version", "/health", "/livez", "/readyz", "/readyz/linearizable_read"])(
-    "gets %s before it logs in",
-    async (path) => {
-      const asked = { method: "GET", body: null };
-      expect((await at(closed, asked, path)).status).toBe(200);
-      const isStored = path === "/health" || path.startsWith("/readyz");
-      expect((await at(closed, asked, `/ns/other${path}`)).status).toBe(isStored ? 401 : 200);
-    },
-  );
+  it.each([
+    "/version",
+    "/health",
+    "/livez",
+    "/livez/serializable_read",
+    "/readyz",
+    "/readyz/linearizable_read",
+    "/readyz/serializable_read",
+    "/readyz/data_corruption",
+    "/readyz/non_learner",
+  ])("gets %s before it logs in", async (path) => {
+    const asked = { method: "GET", body: null };
+    expect((await at(closed, asked, path)).status).toBe(200);
+    const isStored = path === "/health" || path.startsWith("/readyz");
+    expect((await at(closed, asked, `/ns/other${path}`)).status).toBe(isStored ? 401 : 200);
+  });
 
   it("is no page of another origin, where there is no token", async () => {
     const stranger = { headers: { origin: "http://elsewhere.test" } };

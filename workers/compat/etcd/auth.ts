@@ -18,10 +18,11 @@ import type { Message } from "./message.ts";
  * objects for another one.
  */
 export function isBeforeLogin(path: string, namespace: string | null): boolean {
-  if (path === "/health" || path === "/readyz" || path === "/readyz/linearizable_read") return namespace === null;
+  if (path === "/health" || path === "/readyz" || path.startsWith("/readyz/")) return namespace === null;
   return (
     path === "/version" ||
     path === "/livez" ||
+    path === "/livez/serializable_read" ||
     /^\/v3(alpha|beta)?\/(auth\/(authenticate|status)|cluster\/member\/list)$/.test(path)
   );
 }

@@ -1,4 +1,5 @@
 /** The services `Maintenance` and `Cluster`, and etcd's version and health routes. */
+import type { Consistency } from "../../../src/replica/messages.ts";
 import { assert } from "../../../src/support/assert.ts";
 import { byteString } from "../../../src/support/bytes.ts";
 import { Hash } from "../../../src/support/hash.ts";
@@ -109,11 +110,14 @@ export async function members({ context, url }: Call): Promise<object> {
   };
 }
 
-/** The namespace is healthy if a linearizable read succeeds. */
-export async function isHealthy({ context }: Pick<Call, "context">): Promise<boolean> {
+/** The namespace is healthy if a read succeeds. */
+export async function isHealthy(
+  { context }: Pick<Call, "context">,
+  consistency: Consistency = { type: "linearizable" },
+): Promise<boolean> {
   try {
     const query = { ...allOf({ key: userKey(new Uint8Array([0])), end: null }), countOnly: true };
-    const { result } = await readRange(context, { type: "linearizable" }, query);
+    const { result } = await readRange(context, consistency, query);
     assert(result.entries.length === 0, "a count holds no entries");
     return true;
   } catch {

@@ -79,8 +79,12 @@ const refused = new Map([...Object.keys(unary), ...Object.keys(streaming)].map((
 
 /** The same calls under the paths of etcd 3.2 and 3.3, which older clients use. */
 const roots = ["/v3", "/v3beta", "/v3alpha"] as const;
+const live = ["/livez", "/livez/serializable_read"];
+const ready = ["/readyz", "/readyz/linearizable_read"];
+/** etcd's checks of one member. They need no majority. */
+const readyLocally = ["/readyz/serializable_read", "/readyz/data_corruption", "/readyz/non_learner"];
 /** Routes that need no service. */
-const plain = ["/version", "/health", "/livez", "/readyz", "/readyz/linearizable_read"] as const;
+const plain: readonly string[] = ["/version", "/health", ...live, ...ready, ...readyLocally];
 
 /** True if errors at this path must have etcd's format. */
 export const isEtcdPath = (path: string): boolean =>
@@ -98,10 +102,14 @@ export function addEtcdRoutes(app: App): void {
     const healthy = await isHealthy(variables);
     return Response.json({ health: String(healthy) }, { status: healthy ? 200 : 503 });
   });
-  app.get("/livez", () => text(200, "ok"));
-  app.on("GET", ["/readyz", "/readyz/linearizable_read"], async ({ var: variables }) => {
+  app.on("GET", live, () => text(200, "ok"));
+  app.on("GET", ready, async ({ var: variables }) => {
     const isReady = await isHealthy(variables);
     return isReady ? text(200, "ok") : text(503, "[-]linearizable_read failed: no majority answered");
+  });
+  app.on("GET", readyLocally, async ({ var: variables }) => {
+    const isReady = await isHealthy(variables, { type: "local", maxAgeMs: null });
+    return isReady ? text(200, "ok") : text(503, "[-]serializable_read failed: no replica answered");
   });
   for (const path of plain) app.all(path, notAllowed);
 }
