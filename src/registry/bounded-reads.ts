@@ -16,8 +16,13 @@ export function withinLimits<Found>(
   lookUp: (reads: RegistryReads) => Found,
   mostKeys: number = limits.lookupKeys,
 ): Found | null {
+  return unlessExceeded(() => lookUp(boundedReads(store, mostKeys)));
+}
+
+/** For a part of a lookup. @returns null if it exceeds a limit: then the lookup must read nothing more. */
+export function unlessExceeded<Found>(read: () => Found): Found | null {
   try {
-    return lookUp(boundedReads(store, mostKeys));
+    return read();
   } catch (error) {
     if (error instanceof LimitExceeded) return null;
     throw error;
@@ -55,6 +60,8 @@ function boundedReads(store: Store, mostKeys: number): RegistryReads {
       if (page.type === "page") for (const { key, value } of page.entries) addBytes(key.length + value.length);
       return page;
     },
+    // Limited by its argument. `Reader.hasReadEnough` limits the sum.
+    stretch: (range, atMost) => store.stretch(range, atMost),
     // Beyond the limit the index is the current revision, which S5 allows.
     lastChange(range) {
       const before = store.examined;

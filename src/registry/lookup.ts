@@ -4,9 +4,11 @@
  */
 import type { ByteString, RegionName, Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
+import type { Entry } from "../store/command.ts";
 import { serviceSpace } from "../store/key-space.ts";
-import { covers } from "../store/transaction.ts";
+import { covers, prefixRange } from "../store/transaction.ts";
 import type { KeyRange } from "../store/transaction.ts";
+import { unlessExceeded } from "./bounded-reads.ts";
 import { ServiceCache } from "./cache.ts";
 import type { ServiceSnapshot } from "./cache.ts";
 import { needsChecker } from "./health.ts";
@@ -294,52 +296,78 @@ export interface ChecksWanted {
   readonly after: ByteString | null;
 }
 
-/** Checks of nodes, then of instances. The last instance of a page may exceed the limit with its checks. */
+/**
+ * Checks of nodes, then of instances. The last instance of a page may exceed the limit with its checks, and a page may be
+ * empty. Refused only if one instance or node alone exceeds the limits of a lookup, and never with `activeOnly` (SPEC L11).
+ */
 export function findChecks(reads: RegistryReads, wanted: ChecksWanted): ChecksFound {
   const reader = new Reader(reads);
   const basis = basisOf(reader, [keys.allServices, keys.allNodeChecks, keys.allNodeStates]);
   const checks: LocatedCheck[] = [];
-  for (const { key, places } of eachPlace(reader, wanted)) {
+  let done: ByteString | null = null;
+  for (const { key, read } of eachPlace(reader, wanted)) {
+    const places: readonly LocatedCheck[] | null = done === null && !wanted.activeOnly ? read() : unlessExceeded(read);
+    // The next page begins with this place. If this page did, it is left out: it must not stop the Checkers of all others.
+    if (places === null) return { checks, next: done ?? key, ...basis };
     checks.push(...places.filter((place) => isWanted(place, wanted)));
     if (checks.length >= wanted.limit || reader.hasReadEnough) return { checks, next: key, ...basis };
+    done = key;
   }
   return { checks, next: null, ...basis };
 }
 
+/** A key after which a page of checks can end, and the checks that belong to it. */
+interface Place {
+  readonly key: ByteString;
+  readonly read: () => readonly LocatedCheck[];
+}
+
+const noChecks = (): readonly LocatedCheck[] => [];
+
+const restOf = (range: KeyRange, after: ByteString | null): KeyRange =>
+  after === null || after < range.key ? range : { ...range, key: keys.after(after) };
+
 /** Reads one instance at a time, so that a page can end within a service. */
-function* eachPlace(
-  reader: Reader,
-  { after, activeOnly }: ChecksWanted,
-): Generator<{ readonly key: ByteString; readonly places: readonly LocatedCheck[] }, void> {
-  if (after === null || after < keys.allServices.key) {
-    for (const { key } of reader.each(keys.allNodeChecks.key, after)) {
-      const named = keys.nodeCheckOf(key);
-      if (named === null) continue;
-      const { view, checks } = reader.node(named.node);
-      const own = checks.filter(({ definition }) => definition.check === named.check);
-      yield { key, places: own.map((one) => ofNode(view?.name ?? named.node, one)) };
-    }
+function* eachPlace(reader: Reader, { after, activeOnly }: ChecksWanted): Generator<Place, void> {
+  for (const { key, entry } of reader.walk(restOf(keys.allNodeChecks, after))) {
+    yield { key, read: entry === null ? noChecks : () => nodeCheckAt(reader, key) };
   }
-  const start =
-    after === null || after < keys.allServices.key ? null : (keys.serviceKeyOf(after)?.place.service ?? null);
-  for (const service of eachService(reader, start)) {
-    for (const entry of reader.each(keys.instancesPrefix(service), service === start ? after : null)) {
-      const instance = reader.instanceIn(entry, ({ checks }) => !activeOnly || checks.some(needsChecker));
-      yield { key: entry.key, places: instance?.states.map((one) => ofInstance(instance, one)) ?? [] };
+  for (let from = after; ;) {
+    const first = yield* untilEntry(reader, restOf(keys.allServices, from));
+    if (first === null) return;
+    const service = keys.serviceKeyOf(first)?.place.service;
+    const own = service === undefined ? null : prefixRange(keys.instancesPrefix(service));
+    let isEmpty = true;
+    for (const { key, entry } of own === null ? [] : reader.walk(first > own.key ? { ...own, key: first } : own)) {
+      isEmpty = false;
+      yield { key, read: entry === null ? noChecks : () => checksIn(reader, entry, activeOnly) };
     }
+    // A key of another form, or a state that has outlived its instance.
+    if (isEmpty) yield { key: first, read: noChecks };
+    from = service === undefined ? first : endOf(service);
   }
 }
 
-/** @param first the service to begin with; null for all services. */
-function* eachService(reader: Reader, first: ServiceName | null): Generator<ServiceName, void> {
-  if (first !== null) yield first;
-  for (let after = first === null ? keys.allServices.key : endOf(first); ;) {
-    const next = reader.next(serviceSpace, after);
-    if (next === null) return;
-    const name = keys.serviceKeyOf(next.key)?.place.service;
-    after = name === undefined ? next.key : endOf(name);
-    if (name !== undefined) yield name;
+/** Passes over deleted keys. @returns the first key of the range that exists, or null. */
+function* untilEntry(reader: Reader, range: KeyRange): Generator<Place, ByteString | null> {
+  for (const { key, entry } of reader.walk(range, 1)) {
+    if (entry !== null) return key;
+    yield { key, read: noChecks };
   }
+  return null;
+}
+
+function nodeCheckAt(reader: Reader, key: ByteString): readonly LocatedCheck[] {
+  const named = keys.nodeCheckOf(key);
+  if (named === null) return [];
+  const { view, checks } = reader.node(named.node);
+  const own = checks.filter(({ definition }) => definition.check === named.check);
+  return own.map((one) => ofNode(view?.name ?? named.node, one));
+}
+
+function checksIn(reader: Reader, entry: Entry, activeOnly: boolean): readonly LocatedCheck[] {
+  const instance = reader.instanceIn(entry, ({ checks }) => !activeOnly || checks.some(needsChecker));
+  return instance?.states.map((one) => ofInstance(instance, one)) ?? [];
 }
 
 const isWanted = ({ view, region }: LocatedCheck, wanted: ChecksWanted): boolean =>

@@ -9,6 +9,7 @@ import type { ByteString, LeaseId, Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import type { Entry } from "../store/command.ts";
 import type { Lease } from "../store/leases.ts";
+import type { Stretch } from "../store/ranges.ts";
 import type { Listing, Page, Unreadable } from "../store/store.ts";
 import type { KeyRange } from "../store/transaction.ts";
 import { maintenance, viewOf, worstOf } from "./health.ts";
@@ -35,6 +36,7 @@ export interface RegistryReads {
   readonly revision: Revision;
   get(key: ByteString): Entry | null;
   list(listing: Listing): Page | Unreadable;
+  stretch(range: KeyRange, atMost: number): Stretch | null;
   count(prefix: ByteString, atMost: number): number;
   lease(id: LeaseId): Pick<Lease, "heldUntil"> | null;
   leases(after: string, limit: number): readonly Pick<Lease, "id">[];
@@ -74,6 +76,7 @@ export class Reader {
   /** A lookup found no instance. It could appear under any service, so the answer depends on all of them. */
   #missedInstance = false;
   #bytes = 0;
+  #walkedKeys = 0;
   readonly #target: AliasTarget = (alias) => this.#statusesOf(alias);
 
   constructor(reads: RegistryReads) {
@@ -87,7 +90,7 @@ export class Reader {
 
   /** Whether a listing has read so much that it must continue on its next page. */
   get hasReadEnough(): boolean {
-    return this.#bytes > limits.lookupPageBytes;
+    return this.#bytes > limits.lookupPageBytes || this.#walkedKeys >= limits.lookupPageKeys;
   }
 
   /** The key ranges that everything read so far depends on. */
@@ -281,6 +284,27 @@ export class Reader {
       yield* entries;
       after = entries.at(-1)?.key ?? null;
       if (!more || after === null) return;
+    }
+  }
+
+  /**
+   * The entries of a range. Between them are deleted keys, without an entry, at which a listing can end its page.
+   * @param size the keys that are read first. It doubles up to a page.
+   */
+  *walk(
+    range: KeyRange,
+    size: number = limits.pageKeys,
+  ): Generator<{ readonly key: ByteString; readonly entry: Entry | null }, void> {
+    for (let [from, most] = [range.key, size]; ; most = Math.min(2 * most, limits.pageKeys)) {
+      const stretch = this.#reads.stretch({ key: from, end: range.end }, most);
+      if (stretch === null) return;
+      const { entries, last } = stretch;
+      for (const { key, value } of entries) this.#bytes += key.length + value.length;
+      this.#walkedKeys += stretch.keys;
+      for (const entry of entries) yield { key: entry.key, entry };
+      if (entries.at(-1)?.key !== last) yield { key: last, entry: null };
+      if (!stretch.more) return;
+      from = keys.after(last);
     }
   }
 

@@ -67,9 +67,6 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       return { type: "jobs", jobs: store.namedJobs(query.queue, query.names), next: null };
     case "claimable":
       return { type: "claimable", ...store.claimable(query.queue, clock) };
-    // Its pages end early instead: a refusal for one large service would stop the Checkers of all others.
-    case "checks":
-      return lookUp(store, query);
     default:
       return withinLimits(store, (reads) => lookUp(reads, query)) ?? tooManyKeys(store);
   }

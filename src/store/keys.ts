@@ -412,6 +412,19 @@ export class Keys {
     return { keys: Math.min(keys, atMost), deleted };
   }
 
+  /** The number of the first keys of a span, deleted ones included, and the last of them. Null if there are none. */
+  first(span: Span, atMost: number): { readonly keys: number; readonly last: ByteString } | null {
+    this.flush(span);
+    const [row] = this.#sql.all(
+      `${namesIn(span)} SELECT count(name) AS n, max(name) AS last FROM (SELECT name FROM names LIMIT ? + 0)`,
+      ...spanBindings(span),
+      atMost,
+    );
+    assert(row !== undefined, "a count has a row");
+    const keys = numberIn(row, "n");
+    return keys === 0 ? null : { keys, last: byteString(bytesIn(row, "last")) };
+  }
+
   /** The newest change among the first keys of a span, deletions included, as far as its rows are kept. 0 if there is none. */
   lastChange(span: Span, atMost: number): { readonly mod: Revision; readonly keys: number } {
     this.flush(span);

@@ -17,6 +17,16 @@ export interface RangePlace {
   readonly skip: number;
 }
 
+/** The first keys of a range. The work to read them is limited, however many keys are deleted. */
+export interface Stretch {
+  readonly entries: readonly Entry[];
+  /** The keys that were passed over, deleted ones included, and the last of them. */
+  readonly keys: number;
+  readonly last: ByteString;
+  /** False if the range has no key after `last`. */
+  readonly more: boolean;
+}
+
 export const rangeStart: RangePlace = { after: null, skip: 0 };
 
 export const isStart = ({ after, skip }: RangePlace): boolean => after === null && skip === 0;
@@ -92,6 +102,17 @@ export class Ranges {
     const { mod, keys } = this.#keys.lastChange(asSpan(range, null), atMost + 1);
     this.#examined += keys;
     return keys > atMost ? null : mod;
+  }
+
+  /** @param atMost keys, deleted ones included. @returns null if the range has none. */
+  stretch(range: KeyRange, at: Revision, atMost: number): Stretch | null {
+    const first = this.#isEmpty(range) ? null : this.#keys.first(asSpan(range, null), atMost);
+    if (first === null) return null;
+    this.#examined += first.keys;
+    const span = asSpan({ key: range.key, end: `${first.last}\0` as ByteString }, null);
+    const { rows, more } = this.#keys.page(span, at, { limit: atMost, maxBytes: limits.pageBytes });
+    const last = (more ? rows.at(-1)?.key : undefined) ?? first.last;
+    return { entries: rows, keys: first.keys, last, more: more || first.keys === atMost };
   }
 
   /** All entries of a range in key order, read page by page. */

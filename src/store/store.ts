@@ -38,7 +38,7 @@ import type { Remembered } from "./outcomes.ts";
 import { openTables } from "./tables.ts";
 import type { StoreTables } from "./tables.ts";
 import type { RemoveRow } from "./changes.ts";
-import type { RangePlace } from "./ranges.ts";
+import type { RangePlace, Stretch } from "./ranges.ts";
 import { RegistryFormat } from "./registry-format.ts";
 import { isEvaluatedAgain, isNext } from "./rules.ts";
 import {
@@ -271,6 +271,11 @@ export class Store {
   countWithin(range: KeyRange, at: Revision | null, atMost: number, limit: number): number | null {
     const { keys, deleted } = this.#tables.ranges.scan(range, at ?? this.revision, Math.min(atMost, limit + 1), limit);
     return keys + deleted > limit ? null : keys;
+  }
+
+  /** As in `Ranges`, at the current revision. */
+  stretch(range: KeyRange, atMost: number): Stretch | null {
+    return this.#tables.ranges.stretch(range, this.revision, atMost);
   }
 
   /** One page of a range. @returns `more` also if `bounds` left no space for the rest. */

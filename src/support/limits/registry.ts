@@ -113,6 +113,8 @@ export const registryLimits = {
   consulListingBytes: 32 * MiB,
   /** A page of services, nodes or checks ends after it has read this much, so that other requests are served in between. */
   lookupPageBytes: 4 * MiB,
+  /** A page of checks also ends after it has passed over this many keys, deleted ones included. */
+  lookupPageKeys: 100_000,
   /** The instances of a service that are read: limits the time of a lookup. */
   instancesPerService: 20_000,
   /** The instances in an isolate's cache of decoded services, about 1 KiB each. A local Synod has three replicas. */

@@ -291,4 +291,15 @@ export const healthChecks: readonly Twin[] = [
     check: "test/unit/registry/lookup-limits.test.ts",
     expected: /pages of services and checks end early/,
   },
+  {
+    name: "lists-checks-past-any-number-of-deleted-keys",
+    area,
+    rule: "L11",
+    wrong: "A page of checks does not count the deleted keys that it passes over.",
+    file: "src/registry/reader.ts",
+    find: "this.#walkedKeys += stretch.keys;",
+    replace: "this.#walkedKeys += entries.length;",
+    check: "test/unit/registry/lookup-limits.test.ts",
+    expected: /pages of checks end among deleted keys/,
+  },
 ];

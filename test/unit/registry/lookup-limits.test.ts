@@ -1,17 +1,18 @@
 /** The work of one lookup is limited, and listings continue on further pages. */
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { findChecks, findNodes, findServices, wholeService } from "../../../src/registry/lookup.ts";
 import type { NodeName } from "../../../src/registry/model.ts";
 import { agentRecord } from "../../../src/registry/records.ts";
-import { deregister, putNode, register } from "../../../src/registry/register.ts";
+import { deregister, putNode, putNodeCheck, register, removeNodeCheck } from "../../../src/registry/register.ts";
 import { answer } from "../../../src/replica/query.ts";
 import { instant } from "../../../src/support/brand.ts";
+import type { ByteString } from "../../../src/support/brand.ts";
 import { LookupReads } from "../../../workers/compat/consul/lookup-reads.ts";
 import { checksOf } from "../../../workers/compat/consul/lookups.ts";
 import { OneStore } from "../workers/one-store.ts";
 import { lower } from "../../sim/small-pages.ts";
 import { Driver } from "../store/driver.ts";
-import { checks, placeOf, recordOf } from "./examples.ts";
+import { checkOf, checks, nodeOf, placeOf, recordOf } from "./examples.ts";
 
 const many = Array.from({ length: 20 }, (_, at) => placeOf("many", `many-${at}`));
 
@@ -93,4 +94,61 @@ it("the pages behind one answer of Consul's API are limited together", async () 
   expect(await list()).toHaveLength(20);
   onTestFinished(lower({ consulListingBytes: 2000 }));
   await expect(list()).rejects.toThrow("more than 2000 bytes");
+});
+
+/** All pages of the listing of checks: the names, and the keys that each page examined besides those of its index. */
+function listed({ store }: Driver, activeOnly = false): { readonly names: string[]; readonly examined: number[] } {
+  const found = { names: [] as string[], examined: [] as number[] };
+  const query = { type: "checks", status: null, region: null, activeOnly, limit: 100 } as const;
+  const index = vi.spyOn(store, "lastChange").mockReturnValue(store.revision);
+  onTestFinished(() => index.mockRestore());
+  for (let after: ByteString | null = null; ;) {
+    const before = store.examined;
+    const page = answer(store, { ...query, after }, instant(0));
+    if (page.type !== "checks") return { ...found, names: [...found.names, page.type] };
+    found.names.push(...page.checks.map(({ instance, view }) => instance ?? view.definition.check));
+    found.examined.push(store.examined - before);
+    if (page.next === null) return found;
+    after = page.next;
+  }
+}
+
+const passing = { status: "passing", output: "" } as const;
+
+it("[L11] pages of checks end among deleted keys, and together miss nothing", () => {
+  const driver = new Driver();
+  const record = recordOf({ checks: [checks[4]] });
+  const kept: string[] = [];
+  for (let at = 100; at < 200; at += 1) {
+    const [node, places] = [nodeOf(`n${at}`), [placeOf("many", `a${at}`), placeOf(`own${at}`, `b${at}`)]];
+    const definition = { ...checks[4], check: checkOf(`c${at}`) };
+    for (const part of putNodeCheck(node, { definition, state: passing })) driver.one(part);
+    for (const place of places)
+      driver.one(register({ place, record, initial: { "by-hand": passing }, indexed: false }));
+    if (at % 40 === 0) kept.push(definition.check, ...places.map(({ instance }) => instance));
+    else
+      driver.apply(
+        ...[removeNodeCheck(node, definition.check), ...places.map((place) => deregister(place, []))].map((one) =>
+          driver.command(one),
+        ),
+      );
+  }
+  onTestFinished(lower({ lookupPageKeys: 10, pageKeys: 5 }));
+  const { names, examined } = listed(driver);
+  expect(names.toSorted()).toEqual(kept.toSorted());
+  expect(examined.length).toBeGreaterThan(20);
+  expect(Math.max(...examined)).toBeLessThan(25);
+});
+
+it("[S10] an instance that alone exceeds the limits is left out for the Checkers, and refused for others", () => {
+  const driver = new Driver();
+  const registerWith = (name: string, check: string): void => {
+    const record = recordOf({ checks: [{ ...checks[2], check }] });
+    driver.one(register({ place: placeOf("web", name), record, initial: { [check]: passing }, indexed: false }));
+  };
+  for (const name of ["a", "c"]) registerWith(name, "port");
+  for (let at = 0; at < 20; at += 1) registerWith("b", `port-${at}`);
+  onTestFinished(lower({ lookupKeys: 10 }));
+  expect(listed(driver, true).names).toEqual(["a", "c"]);
+  expect(listed(driver).names).toEqual(["a", "refused"]);
 });

@@ -238,6 +238,7 @@ test("cached results equal fresh reads", () => {
         revision: store.revision,
         get: (key) => store.get(key),
         list: (listing) => store.list(listing),
+        stretch: (range, atMost) => store.stretch(range, atMost),
         count: (prefix, atMost) => store.count(prefix, atMost),
         lease: (id) => store.lease(id),
         leases: (after, limit) => store.leases(after, limit),
