@@ -263,7 +263,11 @@ const ofInstance = ({ node, service, instance, region, tags }: InstanceView, vie
   view,
 });
 
-/** Finds a check by its name: among the node's checks, in the instance that the name suggests, or by the index. */
+/**
+ * Finds a check by its name: among the node's checks, in the instance that the name suggests, or by the index. Heartbeats
+ * ask this, and no client sees the answer's index. So it is the current revision, unless the check is one of the node: the
+ * last change of a service costs a pass over all its keys.
+ */
 export function findCheck(reads: RegistryReads, node: NodeName, check: CheckName): CheckFound {
   const reader = new Reader(reads);
   const known = reader.node(node);
@@ -271,14 +275,15 @@ export function findCheck(reads: RegistryReads, node: NodeName, check: CheckName
   if (own !== undefined) {
     return { check: ofNode(known.view?.name ?? node, own), instance: null, ...basisOf(reader) };
   }
+  const index = reads.revision;
   for (const instance of [...keys.instancesNamedBy(check), ...indexed(reads, node, check)]) {
     const found = reader.instance(node, instance);
     const view = found?.states.find(({ definition }) => definition.check === check);
     if (found !== null && view !== undefined) {
-      return { check: ofInstance(found, view), instance: found, ...basisOf(reader) };
+      return { check: ofInstance(found, view), instance: found, index, ranges: reader.ranges() };
     }
   }
-  return { check: null, instance: null, ...basisOf(reader, [keys.allServices, keys.nodeChecksRange(node)]) };
+  return { check: null, instance: null, index, ranges: [keys.allServices, keys.nodeChecksRange(node)] };
 }
 
 function indexed(reads: RegistryReads, node: NodeName, check: CheckName): readonly InstanceName[] {

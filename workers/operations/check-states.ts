@@ -1,13 +1,6 @@
 /** Sets the states of checks that clients report, for all APIs. A result counts only for its registration (SPEC S8). */
 import { assert } from "../../src/support/assert.ts";
-import type {
-  CheckDefinition,
-  CheckName,
-  CheckState,
-  InstancePlace,
-  InstanceView,
-  NodeName,
-} from "../../src/registry/model.ts";
+import type { CheckDefinition, CheckName, CheckState, InstancePlace, NodeName } from "../../src/registry/model.ts";
 import { asRegistered } from "../../src/registry/probes.ts";
 import * as operations from "../../src/registry/register.ts";
 import type { RequestContext } from "../context.ts";
@@ -16,7 +9,8 @@ import { Problem, withOutcome } from "../http/problems.ts";
 import { wasApplied } from "../replicas/earlier-attempts.ts";
 import { anonymousAuthor, changeAll, plainly } from "./changes.ts";
 import type { Author, Change, Result } from "./changes.ts";
-import { find, instanceWith, missing } from "./registry.ts";
+import { find, missing, registeredAt } from "./registry.ts";
+import type { Registered } from "./registry.ts";
 
 /** A check's name on its node. With `of`, it must belong to this instance. */
 export interface CheckAddress {
@@ -80,7 +74,7 @@ export async function setCheck(
   }
 }
 
-function changeOf(instance: InstanceView, definition: CheckDefinition, state: CheckState, attempt: number): Change {
+function changeOf(instance: Registered, definition: CheckDefinition, state: CheckState, attempt: number): Change {
   const operation =
     attempt === lastAttempt
       ? operations.setStateOfSameCheck(instance, instance, definition, state)
@@ -114,14 +108,13 @@ async function findCheck(
   { node, check, of }: CheckAddress,
   kinds: readonly Kind[],
   near: boolean,
-): Promise<{ readonly instance: InstanceView | null; readonly definition: CheckDefinition; readonly index: number }> {
+): Promise<{ readonly instance: Registered | null; readonly definition: CheckDefinition; readonly index: number }> {
   const isExpected = (one: CheckDefinition | undefined): boolean =>
     near && one !== undefined && kinds.includes(asRegistered(one).kind);
   if (of !== undefined) {
-    const isMeant = (one: InstanceView): boolean => one.service === of.service;
-    const own = (one: InstanceView) => one.checks.find((each) => each.check === check);
-    const found = await instanceWith(context, node, of.instance, (one) => isMeant(one) && isExpected(own(one)));
-    if (found === null || !isMeant(found)) {
+    const own = (one: Registered) => one.checks.find((each) => each.check === check);
+    const found = await registeredAt(context, of, (one) => isExpected(own(one)));
+    if (found === null) {
       throw new Problem("instance-not-found", `the service ${of.service} has no instance ${of.instance}`);
     }
     const definition = own(found);

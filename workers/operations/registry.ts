@@ -9,15 +9,15 @@ import { limits } from "../../src/support/limits.ts";
 import * as keys from "../../src/registry/keys.ts";
 import type {
   CheckName,
-  InstanceName,
   InstancePlace,
-  InstanceView,
+  InstanceRecord,
   Lookup,
   NodeCheck,
   NodeName,
   NodeRecord,
   Registration,
 } from "../../src/registry/model.ts";
+import { decodeInstance } from "../../src/registry/records.ts";
 import * as operations from "../../src/registry/register.ts";
 import type { Consistency, ReadRequest, RegistryResult } from "../../src/replica/messages.ts";
 import type { Outcome } from "../../src/store/command.ts";
@@ -61,16 +61,25 @@ export async function find<Type extends RegistryResult["type"]>(
   return (await read(context, { type: "linearizable" }, query, query.type)) as Read<Type>;
 }
 
-/** Finds an instance for which `holds` returns true. A local result for which it does not is read again. */
-export async function instanceWith(
+/** An instance as it is registered, without its health. */
+export type Registered = InstancePlace & InstanceRecord & { readonly modRevision: Revision };
+
+/**
+ * Reads the one key of an instance. A lookup would also compute the index of its service, which grows with that.
+ * @param holds a local result for which it returns false is read again.
+ */
+export async function registeredAt(
   context: RequestContext,
-  node: NodeName,
-  instance: InstanceName,
-  holds: (found: InstanceView) => boolean,
-): Promise<InstanceView | null> {
-  const query = { type: "instance", node, instance } as const;
-  const { result } = await find(context, query, (found) => found.instance !== null && holds(found.instance));
-  return result.instance;
+  place: InstancePlace,
+  holds: (found: Registered) => boolean,
+): Promise<Registered | null> {
+  const readWith = async (consistency: Consistency): Promise<Registered | null> => {
+    const { entry } = (await read(context, consistency, { type: "get", key: keys.instanceKey(place) }, "entry")).result;
+    const record = entry === null ? null : decodeInstance(entry.value);
+    return entry === null || record === null ? null : { ...place, ...record, modRevision: entry.modRevision };
+  };
+  const near = await readWith({ type: "local", maxAgeMs: limits.lookupStaleMs });
+  return near !== null && holds(near) ? near : readWith({ type: "linearizable" });
 }
 
 /**
