@@ -111,3 +111,12 @@ it("the caches of services share one limit, and no entries", () => {
   two.set(web, large);
   expect([one.get(web), two.get(web)]).toEqual([null, large]);
 });
+
+it("a service that is larger than the whole cache is cached alone", () => {
+  const [web, small] = ["web" as ServiceName, "small" as ServiceName];
+  const large = { bytes: limits.cachedInstances * 1024, found: { length: 1 } } as ServiceSnapshot;
+  const cache = new ServiceCache();
+  cache.set(small, { ...large, bytes: 0 });
+  cache.set(web, large);
+  expect([cache.get(web), cache.get(small)]).toEqual([large, null]);
+});
