@@ -56,16 +56,32 @@ export const allReplies = ({ keys, driver, pipelines, registry }: RunState): rea
   ...registry.told,
 ];
 
+/**
+ * A reported outcome as canonical text. For a request that was sent in parts (L10), the gateway adds the revision that
+ * includes all parts. It is left out if it does include them, because the outcome of the first part does not have it.
+ */
+export function comparable({ carried }: Replay, name: string, outcome: Outcome): string {
+  if (outcome.type !== "put" || outcome.others === undefined) return canonical(outcome);
+  const { others, ...first } = outcome;
+  const command = carried.get(name)?.command;
+  if (command === undefined || command.operation.type === "together") return canonical(outcome);
+  const partAt = (index: number) => carried.get(nameOfCommand(`part/${index}/${command.id}`, command.fingerprint));
+  let parts = 1;
+  for (let part = partAt(parts); part !== undefined && part.after <= others; part = partAt(parts)) parts += 1;
+  return canonical(parts > 1 && partAt(parts) === undefined ? first : outcome);
+}
+
 /** The first command whose reported outcome differs from the model's, or null if all agree. */
 export function firstMismatch(
   runState: RunState,
 ): (AppliedCommand & { readonly name: string; readonly told: string }) | null {
-  const { carried, first: copies, outcomes } = replayOf(runState.chosen);
+  const replayed = replayOf(runState.chosen);
+  const { carried, first: copies, outcomes } = replayed;
   let first: (AppliedCommand & { readonly name: string; readonly told: string }) | null = null;
   for (const { id, reply } of allReplies(runState)) {
     if (id === null || reply?.type !== "outcome") continue;
     const place = carried.get(id) ?? copies.get(id);
-    const told = canonical(reply.outcome);
+    const told = comparable(replayed, id, reply.outcome);
     if (place === undefined || outcomes.get(id)?.has(told) === true) continue;
     if (first === null || place.slot < first.slot || (place.slot === first.slot && place.after < first.after))
       first = { ...place, name: id, told };
