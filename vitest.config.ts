@@ -1,10 +1,11 @@
 /**
  * The four kinds of tests. `unit` is plain Node and quick: the core and the tooling. `runtime` runs inside the platform's
  * own runtime, with its Durable Objects. `simulation` computes for long: models, random runs, whole clusters in virtual
- * time. `processes` starts real processes and kills them, and mostly waits: these two run beside each other. Files share
- * what they run in (`isolate`), which starts in half a second or five: none of them may leave anything behind.
+ * time. `processes` starts real processes and kills them, and mostly waits. Files share their workers (`isolate`), which
+ * take up to five seconds to start, so no file may leave anything behind. `scripts/test.ts` runs two kinds at a time.
  */
 import { cloudflareTest } from "@cloudflare/vitest-plugin";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer } from "vitest/node";
@@ -21,19 +22,12 @@ const retry = { count: 1, condition: /timed out/i };
 const longest =
   /\/(sim|survival|chaos|bench|client|hung-region|closed-sockets|greedy-clients|ntp|registry|objects|locks|snapshot-size)\.test\.ts$/;
 
-/** The projects take turns with their files. Else all files of one would come first. */
-class TakingTurns extends BaseSequencer {
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number => (longest.test(moduleId) ? 0 : 1);
-    const sorted = (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
-    const projects = [...Map.groupBy(sorted, ({ project }) => project.name).values()];
-    const most = Math.max(0, ...projects.map(({ length }) => length));
-    return Array.from({ length: most }, (_, i) => projects.flatMap((own) => own.slice(i, i + 1))).flat();
+    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
   }
 }
-
-/** Two files that compute and two that wait keep two cores busy. */
-const besideEachOther = { maxWorkers: 4, sequence: { groupOrder: 2 } };
 
 // Tests start hundreds of Node processes. With this cache only the first one strips the types of a module and compiles it.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/compiled");
@@ -53,7 +47,8 @@ const native = {
 
 export default defineConfig({
   test: {
-    sequence: { sequencer: TakingTurns },
+    sequence: { sequencer: LongestFirst },
+    maxWorkers: availableParallelism(),
     projects: [
       {
         test: {
@@ -62,7 +57,6 @@ export default defineConfig({
           include: ["test/{unit,scenario,linearizability,twins}/**/*.test.ts"],
           testTimeout: 300_000,
           expect: { poll: { timeout: 120_000 } },
-          maxWorkers: 2,
           isolate: false,
           sequence: { groupOrder: 1 },
         },
@@ -104,19 +98,17 @@ export default defineConfig({
       },
       {
         test: {
-          ...besideEachOther,
           ...native,
           name: "simulation",
           include: ["test/{model,property,sim,time}/**/*.test.ts"],
-          setupFiles: [...native.setupFiles, "test/sim/last-in-line.ts"],
           // How long they compute is the machine's business.
           testTimeout: 3_600_000,
           isolate: false,
+          sequence: { groupOrder: 2 },
         },
       },
       {
         test: {
-          ...besideEachOther,
           ...native,
           name: "processes",
           include: ["test/{processes,interop}/**/*.test.ts"],
@@ -126,6 +118,9 @@ export default defineConfig({
           testTimeout: 180_000,
           hookTimeout: 180_000,
           retry,
+          maxWorkers: 4,
+          isolate: false,
+          sequence: { groupOrder: 3 },
         },
       },
     ],

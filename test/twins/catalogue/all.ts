@@ -99,6 +99,6 @@ export const harmless: Twin = {
   file: "src/paxos/learner.ts",
   find: "acceptors.add(acceptor);",
   replace: "acceptors.add(`${acceptor}`);",
-  check: "simulation",
+  check: "service simulation",
   expected: /./,
 };

@@ -1,0 +1,65 @@
+/**
+ * `npm test`: runs the tests that compute beside those that mostly wait. Each half has a Vitest of its own, because
+ * Vitest keeps a worker, with its compiled code, only while the next file belongs to the same project. With arguments it
+ * is `vitest run`.
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, statfsSync } from "node:fs";
+import { freemem } from "node:os";
+import { fileURLToPath } from "node:url";
+
+const vitest = fileURLToPath(new URL("../node_modules/vitest/vitest.mjs", import.meta.url));
+
+/** Several times what the databases of all tests need at once. */
+const roomBytes = 8 * 2 ** 30;
+
+/**
+ * Tests commit to thousands of small databases, and a disk costs them a tenth of their time. No test can cut the power,
+ * so none needs a disk. @returns null if there is no large file system in memory that can run programs.
+ */
+function directoryInMemory(): string | null {
+  try {
+    const { bavail, bsize } = statfsSync("/dev/shm");
+    const runsPrograms = !/ \/dev\/shm .*noexec/.test(readFileSync("/proc/mounts", "utf8"));
+    return runsPrograms && Math.min(bavail * bsize, freemem()) > roomBytes ? mkdtempSync("/dev/shm/synod-") : null;
+  } catch {
+    return null;
+  }
+}
+
+interface Run {
+  readonly passed: boolean;
+  /** Empty unless the output was held back. */
+  readonly output: Buffer;
+}
+
+async function run(args: readonly string[], output: "inherit" | "pipe"): Promise<Run> {
+  const child = spawn(process.execPath, [vitest, "run", ...args], { stdio: ["ignore", output, output] });
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => child.kill(signal));
+  const chunks: Buffer[] = [];
+  for (const stream of [child.stdout, child.stderr]) stream?.on("data", (chunk: Buffer) => chunks.push(chunk));
+  await once(child, "close");
+  return { passed: child.exitCode === 0, output: Buffer.concat(chunks) };
+}
+
+async function runAll(): Promise<boolean> {
+  const [waiting, computing] = await Promise.all([
+    run(["--project=runtime", "--project=processes"], "inherit"),
+    run(["--project=unit", "--project=simulation", "--reporter=minimal"], "pipe"),
+  ]);
+  const verdict = ({ passed }: Run): string => (passed ? "passed" : "FAILED");
+  process.stdout.write(computing.output);
+  process.stdout.write(`runtime and processes: ${verdict(waiting)}; unit and simulation: ${verdict(computing)}\n`);
+  return waiting.passed && computing.passed;
+}
+
+const temporary = process.env["TMPDIR"] === undefined ? directoryInMemory() : null;
+if (temporary !== null) {
+  process.env["TMPDIR"] = temporary;
+  process.on("exit", () => rmSync(temporary, { recursive: true, force: true }));
+}
+
+const args = process.argv.slice(2);
+const passed = args.length === 0 ? await runAll() : (await run(args, "inherit")).passed;
+process.exitCode = passed ? 0 : 1;
