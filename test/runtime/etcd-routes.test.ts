@@ -197,3 +197,15 @@ describe("authentication", () => {
     expect((await etcdError(response)).slice(0, 2)).toEqual([400, 3]);
   });
 });
+
+it("[X1] grants one lease to a request and its retry, and tells both its id", async () => {
+  const ns = freshNamespace();
+  const grant = async (): Promise<unknown> => {
+    const sent = { headers: { "idempotency-key": "once" }, body: '{"TTL":600}' };
+    const granted: { readonly ID: string } = await (await send("POST", `${ns}/v3/lease/grant`, sent)).json();
+    return granted.ID;
+  };
+  const id = await grant();
+  expect(await grant()).toBe(id);
+  expect(await etcd(`${ns}/v3/lease/leases`)).toMatchObject({ leases: [{ ID: id }] });
+});
