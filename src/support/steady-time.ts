@@ -1,3 +1,4 @@
+/** A monotonic clock for replicas and gateways. It reads no clock itself: its callers pass the machine's time. */
 import { instant } from "./brand.ts";
 import type { Instant } from "./brand.ts";
 
