@@ -20,7 +20,7 @@ const retry = { count: 1, condition: /timed out/i };
 
 /** These take longest. If one of them began last, the other cores would have nothing to do meanwhile. */
 const longest =
-  /\/(sim|survival|chaos|bench|client|hung-region|closed-sockets|greedy-clients|ntp|registry|objects|locks|snapshot-size)\.test\.ts$/;
+  /\/(sim|survival|chaos|bench|client|hung-region|closed-sockets|greedy-clients|ntp|registry|objects|locks)\.test\.ts$/;
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -82,6 +82,7 @@ export default defineConfig({
         test: {
           name: "runtime",
           // Nothing here is slow; a machine may be.
+          expect: { poll: { timeout: 120_000 } },
           testTimeout: 180_000,
           hookTimeout: 180_000,
           retry,

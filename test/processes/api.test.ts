@@ -172,7 +172,7 @@ describe("a cluster of processes", () => {
     expect(await status.json()).toMatchObject({
       acceptors: [{ reachable: true }, { reachable: false }, { reachable: false }],
     });
-  }, 60_000);
+  });
 
   it("looks services up in a minority, marked as stale where their age is not known", async () => {
     const local = "/services/web?consistency=local";
@@ -204,7 +204,7 @@ describe("a cluster of processes", () => {
     expect([byConsul.status, await byConsul.json()]).toMatchObject([200, [{ Service: { ID: "web-1" } }]]);
     expect((await fetch(url("wnam", "/dns-query?name=web.service.synod&type=A"))).status).toBe(200);
     expect((await timed(fetch(url("wnam", "/services/web?consistency=linearizable")))).response.status).toBe(503);
-  }, 60_000);
+  });
 
   async function expectTooStale(): Promise<void> {
     const { response, inTime } = await timed(fetch(url("wnam", "/kv/a?consistency=local&max-age=1")));

@@ -45,10 +45,9 @@ function start(args: readonly string[], { url = server.url, input = "", env = {}
 }
 const run = async (args: readonly string[], more = {}) => start(args, more).ended;
 const node = (program: string): readonly string[] => ["--", process.execPath, "--eval", program];
-const within = { timeout: 30_000 } as const;
 
 describe("synod work", () => {
-  it("runs a command for each job, and fences its writes", within, async () => {
+  it("runs a command for each job, and fences its writes", async () => {
     const { stdout } = await run(["enqueue", "q", '{"n":20}']);
     const text = await run(["enqueue", "q"], { input: "text\n" });
     const program = `
@@ -66,7 +65,7 @@ describe("synod work", () => {
     expect(await worker.ended).toMatchObject({ code: 0 });
   });
 
-  it("ends the command of a job that was cancelled", within, async () => {
+  it("ends the command of a job that was cancelled", async () => {
     const { stdout } = await run(["enqueue", "r", "1"]);
     await fetch(`${server.url}/queues/r`, {
       method: "PUT",
@@ -88,7 +87,7 @@ describe("synod workflow, run and schedule", () => {
     return stderr === "" ? JSON.parse(stdout) : stderr;
   };
 
-  it("starts a run, which is cancelled, retried and approved", within, async () => {
+  it("starts a run, which is cancelled, retried and approved", async () => {
     const steps = JSON.stringify({ steps: { review: { event: "approved" } } });
     expect(await answer(["workflow", "put", "release"], steps)).toMatchObject({ version: 1 });
     const id = (await run(["run", "start", "release", '{"n":1}'])).stdout.trim();
@@ -99,7 +98,7 @@ describe("synod workflow, run and schedule", () => {
     expect(await synod.run(id).get()).toMatchObject({ input: { n: 1 }, steps: { review: { result: "fine" } } });
   });
 
-  it("sets and lists schedules", within, async () => {
+  it("sets and lists schedules", async () => {
     await answer(["schedule", "put", "yearly", "@yearly", "--zone", "Asia/Tokyo", "--queue", "y", "--data", "[1]"]);
     const shown = await synod.schedule("yearly").get({ next: 1 });
     expect(shown).toMatchObject({
@@ -180,7 +179,7 @@ describe("synod lock", () => {
   it("ends the command and its children when the lock is lost, and refuses its writes", async () => {
     const wait = "(trap '' TERM; echo $SYNOD_LOCK; sleep 400); true";
     const holder = start(["lock", "deploy", "--ttl", "6", "--", "sh", "-c", wait]);
-    await expect.poll(() => holder.printed.stdout, within).toMatch(/^deploy;\d+\n$/);
+    await expect.poll(() => holder.printed.stdout).toMatch(/^deploy;\d+\n$/);
     const held = holder.printed.stdout.trim();
     await fetch(`${server.url}/locks/deploy/${held.split(";")[1]}`, { method: "DELETE" });
     expect(await run(["kv", "put", "guarded", "1"], { env: { SYNOD_LOCK: held } })).toMatchObject({ code: 1 });
@@ -192,7 +191,7 @@ describe("synod lock", () => {
   it("passes a signal on", async () => {
     const program = "process.on('SIGTERM', () => process.exit(9)); console.log('up'); setInterval(() => {}, 1000)";
     const holder = start(["elect", "primary", "--value", "me", ...node(program)]);
-    await expect.poll(() => holder.printed.stdout, within).toBe("up\n");
+    await expect.poll(() => holder.printed.stdout).toBe("up\n");
     holder.child.kill("SIGTERM");
     expect(await holder.ended).toMatchObject({ code: 9 });
   });
@@ -223,7 +222,7 @@ describe("synod watch", () => {
         .split("\n")
         .map((line) => (JSON.parse(line) as { readonly value: string }).value);
     const first = start(args);
-    await expect.poll(() => readable(state), within).not.toBe("");
+    await expect.poll(() => readable(state)).not.toBe("");
     await synod.put("jobs/2", "bad");
     expect(await first.ended).toMatchObject({ code: 1 });
     expect(values()).toEqual(["first", "bad"]);

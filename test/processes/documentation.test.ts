@@ -29,7 +29,7 @@ const namespace = (name: string): string => `${synod?.url ?? ""}/ns/${name}`;
 beforeAll(async () => {
   for (const [name, text] of programsOf(tutorial)) writeFileSync(join(directory, name), text);
   synod = await launch(resolve(import.meta.dirname, "../.."), join(directory, "data"));
-}, 180_000);
+});
 
 afterAll(async () => {
   for (const child of children) child.kill("SIGKILL");
@@ -68,8 +68,8 @@ interface Running {
 describe.concurrent.each([
   { language: "JavaScript", command: process.execPath, ending: "mjs" },
   { language: "Python", command: "python3", ending: "py" },
-])("the programs in $language", { timeout: 180_000 }, ({ command, ending }) => {
-  const pollOptions = { timeout: 60_000, interval: 50 };
+])("the programs in $language", ({ command, ending }) => {
+  const pollOptions = { interval: 50 };
 
   function run(program: string, url: string, ...words: string[]): Running {
     const child = spawn(command, [`${program}.${ending}`, ...words], { cwd: directory, env: environment(url) });

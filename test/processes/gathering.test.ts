@@ -72,7 +72,7 @@ it("gives each remaining client its own answer", async () => {
   // The disconnected clients must not block later requests.
   const later = await Promise.all(Array.from({ length: 32 }, async (_, n) => send("PUT", `/kv/later-${n}`, "x")));
   expect(later.map((answer) => answer?.status)).toEqual(later.map(() => 201));
-}, 60_000);
+});
 
 it("never ends a request, because its client has left, while others depend on it", () => {
   expect(logged).toEqual([]);

@@ -39,7 +39,7 @@ it("closes a pipeline whose client does not read, and holds little for it meanwh
   client.readOn();
   await expect.poll(() => client.received.slice(-200)).toContain("answers were not read");
   client.reset();
-}, 90_000);
+});
 
 it("opens a pipeline when all places are taken: the client that was silent longest gives way", async () => {
   const clients: RawSocket[] = [];
@@ -57,4 +57,4 @@ it("opens a pipeline when all places are taken: the client that was silent longe
   await expect.poll(() => another.received).toContain('"id":2');
   expect(first?.received).not.toContain("silent longest");
   for (const client of [...clients, another]) client.reset();
-}, 90_000);
+});

@@ -58,4 +58,4 @@ it("does not fill the leader's memory with what it does not take, and catches up
   await eventually("a write through the region that hung", async () =>
     (await put(`${urlOf(cluster, hung)}/kv/back`, "yes")).ok ? true : null,
   );
-}, 180_000);
+});

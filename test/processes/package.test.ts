@@ -209,7 +209,6 @@ describe("the examples", () => {
     const ended = once(child, "close").then(() => printed);
     return { child, ended, printed: () => printed };
   }
-  const within = { timeout: 30_000 } as const;
 
   it("worker: coordinates with the Synod inside it, and serves the API to those with the token", async () => {
     const reports = await Promise.all([fetch(url), fetch(url)]);
@@ -234,11 +233,11 @@ describe("the examples", () => {
 
   it("leader: another process follows when the first one ends", async () => {
     const first = example("leader.ts", "first");
-    await expect.poll(first.printed, within).toBe("first leads\n");
+    await expect.poll(first.printed).toBe("first leads\n");
     const second = example("leader.ts", "second");
     first.child.kill("SIGTERM");
     expect(await first.ended).toBe("first leads\nfirst ends\n");
-    await expect.poll(second.printed, within).toBe("second leads\n");
+    await expect.poll(second.printed).toBe("second leads\n");
     second.child.kill("SIGTERM");
     expect(await second.ended).toBe("second leads\nsecond ends\n");
   });
@@ -261,8 +260,8 @@ describe("the examples", () => {
     const synod = new Synod(`${url}/synod`, { token: "secret" });
     await synod.put("config/colour", "blue");
     const reader = example("configuration.ts");
-    await expect.poll(reader.printed, within).toBe('{"config/colour":"blue"}\n');
+    await expect.poll(reader.printed).toBe('{"config/colour":"blue"}\n');
     await synod.put("config/colour", "red");
-    await expect.poll(reader.printed, within).toContain('{"config/colour":"red"}\n');
+    await expect.poll(reader.printed).toContain('{"config/colour":"red"}\n');
   });
 });

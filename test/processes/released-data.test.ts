@@ -18,22 +18,18 @@ let stopServing: () => Promise<void> = async () => undefined;
 
 beforeAll(async () => {
   stopServing = await serveChecked();
-}, 180_000);
+});
 afterAll(async () => stopServing());
 
 describe.each(released)("what %s stored", (version) => {
-  it.each(setNames)(
-    "is read in full: %s",
-    async (name) => {
-      const archive = readArchive(version, name);
-      const synod = await open(root, setOf(name).shape, archive);
-      try {
-        const observed = await readSet(name, synod, archive.notes);
-        expect(reportOn(readRecording(version, name), observed, corrections).join("\n")).toBe("");
-      } finally {
-        await synod.stop();
-      }
-    },
-    180_000,
-  );
+  it.each(setNames)("is read in full: %s", async (name) => {
+    const archive = readArchive(version, name);
+    const synod = await open(root, setOf(name).shape, archive);
+    try {
+      const observed = await readSet(name, synod, archive.notes);
+      expect(reportOn(readRecording(version, name), observed, corrections).join("\n")).toBe("");
+    } finally {
+      await synod.stop();
+    }
+  });
 });

@@ -125,7 +125,7 @@ it("[N1] [N2] [N3] delivers every change to the remaining clients, once and in o
   }
   const ends = [...staying, ...later.map(({ watcher }) => watcher)];
   for (const watcher of ends) watcher.hangUp();
-}, 120_000);
+});
 
 it("[N2] serves the waiting clients when the one that made the shared request disconnects", async () => {
   const [asks, ...others] = await opened(10, "key=quiet");
@@ -135,4 +135,4 @@ it("[N2] serves the waiting clients when the one that made the shared request di
   for (let i = 0; i < 3; i += 1) await put("elsewhere");
   await allTold(others, [await put("quiet")]);
   for (const watcher of others) watcher.hangUp();
-}, 120_000);
+});

@@ -34,7 +34,7 @@ describe("regions that are far apart", () => {
         expect(await (await ask(`${url(reader)}/kv/from-${region}`)).text()).toBe(region);
       }
     }
-  }, 30_000);
+  });
 
   it("replace a leader that hangs, and are not harmed when it goes on", async () => {
     const leader = await leaderAt(url("wnam"));
@@ -58,5 +58,5 @@ describe("regions that are far apart", () => {
     await writers.stop();
     await converged(cluster, first);
     await nothingLost(cluster, all, writers);
-  }, 120_000);
+  });
 });

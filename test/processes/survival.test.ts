@@ -63,7 +63,7 @@ describe("a killed region", () => {
     await writers.stop();
     print(`one region killed: ${writers.summary()}`);
     await nothingLost(cluster, [leader, other], writers);
-  }, 90_000);
+  });
 
   it("is replaced without a hand if it led", async () => {
     const leader = await leading(url("wnam"));
@@ -82,7 +82,7 @@ describe("a killed region", () => {
     await revive(leader);
     await converged(cluster, leader);
     await nothingLost(cluster, [leader], writers);
-  }, 90_000);
+  });
 
   it("[F6] blocks the initialization of new namespaces, while existing ones work", async () => {
     expect((await put(`${url("enam")}/ns/early/kv/a`, "1")).status).toBe(201);
@@ -112,7 +112,7 @@ describe("a killed region", () => {
     expect(await founded.json()).toMatchObject({ revision: 2 });
     expect((await ask(`${url("weur")}/ns/late/kv/refused`)).status).toBe(404);
     expect((await ask(`${url("weur")}/ns/late/decisions/refused`)).status).toBe(404);
-  }, 60_000);
+  });
 });
 
 describe("all regions", () => {
@@ -132,7 +132,7 @@ describe("all regions", () => {
     print(`killed seven times: ${writers.summary()}`);
     await converged(cluster, "wnam");
     await nothingLost(cluster, all, writers);
-  }, 120_000);
+  });
 
   it("are verified by a check that detects lost, changed and wrongly applied writes", async () => {
     const writers = new Writers(cluster, "forged/", ["wnam"], 1);
@@ -154,7 +154,7 @@ describe("all regions", () => {
     }
     writers.writes.splice(0, 1);
     await expect(nothingLost(cluster, ["wnam"], writers)).rejects.toThrow("was never written");
-  }, 60_000);
+  });
 });
 
 describe("two killed regions of three", () => {
@@ -214,7 +214,7 @@ describe("two killed regions of three", () => {
     const { replicas } = await converged(cluster, survivor);
     expect(replicas.map(({ halted }) => halted)).toEqual([undefined, undefined, undefined]);
     await nothingLost(cluster, all, writers);
-  }, 120_000);
+  });
 });
 
 describe("a cut between two regions", () => {
@@ -247,7 +247,7 @@ describe("a cut between two regions", () => {
     await writers.stop();
     await converged(cluster, between);
     await nothingLost(cluster, all, writers);
-  }, 90_000);
+  });
 });
 
 describe("a leader", () => {
@@ -255,30 +255,26 @@ describe("a leader", () => {
     ["hears nobody", true, false],
     ["cannot send", false, true],
     ["is quite alone", true, true],
-  ])(
-    "that %s is replaced, and does no harm when it is back",
-    async (what, deaf, mute) => {
-      const leader = await leading(url("wnam"));
-      const others = except(leader);
-      const writers = new Writers(cluster, `${what.replaceAll(" ", "-")}/`, all);
-      await writers.progress(all, 10);
-      const cut = performance.now();
-      for (const other of others) {
-        if (deaf) cluster.link(other, leader, { cut: true });
-        if (mute) cluster.link(leader, other, { cut: true });
-      }
-      await writers.progress(others, 50);
-      const gap = Math.max(...writers.gaps(others, cut));
-      expect(others).toContain(await leaderAt(url(others[0] ?? "")));
-      cluster.heal();
-      await writers.progress(all, 10);
-      await writers.stop();
-      print(`a leader ${what}: longest gap of the others ${gap.toFixed(0)} ms; ${writers.summary()}`);
-      await converged(cluster, leader);
-      await nothingLost(cluster, all, writers);
-    },
-    90_000,
-  );
+  ])("that %s is replaced, and does no harm when it is back", async (what, deaf, mute) => {
+    const leader = await leading(url("wnam"));
+    const others = except(leader);
+    const writers = new Writers(cluster, `${what.replaceAll(" ", "-")}/`, all);
+    await writers.progress(all, 10);
+    const cut = performance.now();
+    for (const other of others) {
+      if (deaf) cluster.link(other, leader, { cut: true });
+      if (mute) cluster.link(leader, other, { cut: true });
+    }
+    await writers.progress(others, 50);
+    const gap = Math.max(...writers.gaps(others, cut));
+    expect(others).toContain(await leaderAt(url(others[0] ?? "")));
+    cluster.heal();
+    await writers.progress(all, 10);
+    await writers.stop();
+    print(`a leader ${what}: longest gap of the others ${gap.toFixed(0)} ms; ${writers.summary()}`);
+    await converged(cluster, leader);
+    await nothingLost(cluster, all, writers);
+  });
 });
 
 describe("a decision", () => {
@@ -305,7 +301,7 @@ describe("a decision", () => {
     for (const region of all) {
       expect(await (await ask(`${url(region)}/decisions/contested`)).json()).toMatchObject({ value: decided });
     }
-  }, 60_000);
+  });
 });
 
 describe("the internal entrypoint", () => {

@@ -103,7 +103,7 @@ it("delivers the same events in the same order to WebSockets at every gateway", 
     expect(client.told.map(({ modRevision }) => modRevision)).toEqual(revisions);
     client.close();
   }
-}, 60_000);
+});
 
 it("[N3] resumes at another region's gateway after a crash, without lost or repeated events", async () => {
   await putKey(url("wnam"), "before", "x");
@@ -138,7 +138,7 @@ it("[N3] resumes at another region's gateway after a crash, without lost or repe
   expect(told).toEqual([...new Set(told)].toSorted((a, b) => a - b));
   expect(told).toEqual(expect.arrayContaining(acknowledged));
   await cluster.restart("weur");
-}, 120_000);
+});
 
 it("reports uncertainty while its region is cut off, and delivers the missed events afterwards", async () => {
   const client = await opened("weur", "key=cut");
@@ -161,4 +161,4 @@ it("reports uncertainty while its region is cut off, and delivers the missed eve
   expect(client.told.map(({ key }) => key)).toEqual(expect.arrayContaining(["cut"]));
   expect((await ask(`${url("weur")}/kv/cut?consistency=local`)).status).toBe(200);
   client.close();
-}, 90_000);
+});

@@ -14,22 +14,18 @@ function standStill(ms: number): void {
 it.each([
   [200, "passing"],
   [500, "critical"],
-])(
-  "[S7] a check is repeated if its process stood still meanwhile (%d)",
-  { timeout: 30_000 },
-  async (status, expected) => {
-    const target = `stalled-${crypto.randomUUID()}`;
-    await fetch(`${server}/control/${target}`, {
-      method: "PUT",
-      body: JSON.stringify({ status, body: "", delayMs: 200 }),
-    });
-    const run = runCheck(
-      { ...checks[1], headers: {}, url: `${server}/${target}`, timeoutMs: 1000 },
-      { allowPrivate: true, allowAddresses: true },
-      new ObjectTimers().after,
-    );
-    // The request has not left yet.
-    standStill(2500);
-    expect(await run).toMatchObject({ status: expected });
-  },
-);
+])("[S7] a check is repeated if its process stood still meanwhile (%d)", async (status, expected) => {
+  const target = `stalled-${crypto.randomUUID()}`;
+  await fetch(`${server}/control/${target}`, {
+    method: "PUT",
+    body: JSON.stringify({ status, body: "", delayMs: 200 }),
+  });
+  const run = runCheck(
+    { ...checks[1], headers: {}, url: `${server}/${target}`, timeoutMs: 1000 },
+    { allowPrivate: true, allowAddresses: true },
+    new ObjectTimers().after,
+  );
+  // The request has not left yet.
+  standStill(2500);
+  expect(await run).toMatchObject({ status: expected });
+});

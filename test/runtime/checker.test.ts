@@ -75,7 +75,7 @@ async function endGracePeriod(ns: string): Promise<void> {
 }
 
 describe.concurrent("an HTTP check", () => {
-  it("is critical until its first run, and then follows its server's answer", { timeout: 60_000 }, async () => {
+  it("is critical until its first run, and then follows its server's answer", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "all is well" });
@@ -93,7 +93,7 @@ describe.concurrent("an HTTP check", () => {
     expect(await untilStatus(ns, "critical")).toContain("no answer within 1000 ms");
   });
 
-  it("sends the configured request, and reads no more than it keeps", { timeout: 60_000 }, async () => {
+  it("sends the configured request, and reads no more than it keeps", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "x".repeat(1_000_000) });
@@ -107,7 +107,7 @@ describe.concurrent("an HTTP check", () => {
     });
   });
 
-  it("changes its status after the configured number of results", { timeout: 60_000 }, async () => {
+  it("changes its status after the configured number of results", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -122,7 +122,7 @@ describe.concurrent("an HTTP check", () => {
     expect((await asked(target)).length - before).toBeGreaterThanOrEqual(3);
   });
 
-  it("goes on after its Checker was evicted", { timeout: 60_000 }, async () => {
+  it("goes on after its Checker was evicted", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -133,7 +133,7 @@ describe.concurrent("an HTTP check", () => {
     await untilStatus(ns, "critical");
   });
 
-  it("stops with its instance: no alarm, no row", { timeout: 120_000 }, async () => {
+  it("stops with its instance: no alarm, no row", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -153,7 +153,7 @@ describe.concurrent("an HTTP check", () => {
     expect(left).toEqual({ alarm: null, tables: [] });
   });
 
-  it("of an instance outside the deployed regions is run from the nearest one", { timeout: 60_000 }, async () => {
+  it("of an instance outside the deployed regions is run from the nearest one", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -170,7 +170,7 @@ describe.concurrent("an HTTP check", () => {
     expect(await jsonIn(await get(`${ns}/status`))).not.toHaveProperty("checkers");
   });
 
-  it("removes its instance when that was critical for too long", { timeout: 60_000 }, async () => {
+  it("removes its instance when that was critical for too long", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -184,7 +184,7 @@ describe.concurrent("an HTTP check", () => {
 });
 
 describe.concurrent("a TCP check", () => {
-  it("passes while the port is open", { timeout: 60_000 }, async () => {
+  it("passes while the port is open", async () => {
     const ns = freshNamespace();
     const port = await listen();
     const check = { kind: "tcp", host: "127.0.0.1", port, interval: 1 };
@@ -206,7 +206,7 @@ describe.concurrent("a check of another kind", () => {
     expect(await leftOf(ns)).toEqual({ alarm: null, tables: [] });
   });
 
-  it("that is plain removes its instance too, if it says so", { timeout: 60_000 }, async () => {
+  it("that is plain removes its instance too, if it says so", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [{ kind: "plain", deregisterAfter: 2 }] });
     await until("it is gone", async () => ((await shownOf(ns)) === null ? true : null), 45_000);
@@ -256,7 +256,7 @@ async function costsOf(ns: string): Promise<Costs> {
 }
 
 describe.concurrent("the cost of checks with unchanged results", () => {
-  it("is a request each, one alarm for all of a moment, and a look now and then", { timeout: 60_000 }, async () => {
+  it("is a request each, one alarm for all of a moment, and a look now and then", async () => {
     const ns = freshNamespace();
     const targets = Array.from({ length: 5 }, freshTarget);
     for (const target of targets) await steer(target, { status: 200, body: "" });

@@ -340,7 +340,7 @@ describe("reading the catalog", () => {
     expect(Object.keys(node["Services"] as Json)).toEqual(names);
     await many.done("catalog/deregister", { Node: "n1" });
     expect(await many.json("catalog/service/web")).toEqual([]);
-  }, 30_000);
+  });
 
   it("answers null, or nothing, for a node that is not there", async () => {
     expect(await consul.json("catalog/node/nowhere")).toBeNull();

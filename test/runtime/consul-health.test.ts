@@ -275,7 +275,7 @@ describe("a check with a TTL", () => {
     expect(await consul.json("health/checks/web")).toMatchObject([{ Status: "critical", Output: "TTL expired" }]);
     await consul.done("agent/check/pass/service:web?note=back");
     expect(await consul.json("health/checks/web")).toMatchObject([{ Status: "passing", Output: "back" }]);
-  }, 30_000);
+  });
 
   it("takes its service along after DeregisterCriticalServiceAfter", async () => {
     const consul = new Consul();
@@ -286,5 +286,5 @@ describe("a check with a TTL", () => {
       return Object.keys(services).length === 0 ? true : null;
     });
     expect(await consul.json("health/state/any")).toMatchObject([serfHealth]);
-  }, 30_000);
+  });
 });

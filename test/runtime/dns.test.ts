@@ -14,7 +14,7 @@ import { contextWith } from "./contexts.ts";
 
 const ns = freshNamespace();
 const type = { "content-type": "application/dns-message" };
-const patience = { timeout: 8_000, interval: 50 };
+const patience = { interval: 50 };
 const maxAge = `private, max-age=${limits.lookupMaxAgeSeconds}`;
 
 beforeAll(async () => {

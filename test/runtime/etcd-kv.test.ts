@@ -54,7 +54,7 @@ describe("a range", () => {
     const refused = await post(`${ns}/v3/kv/range`, all);
     expect(await etcdError(refused)).toEqual([429, 8, "grpc: received message larger than max (16777216)"]);
     expect(await etcd(`${ns}/v3/kv/range`, { ...all, keys_only: true })).toMatchObject({ count: "33" });
-  }, 30_000);
+  });
 });
 
 describe("a put", () => {

@@ -110,7 +110,7 @@ describe("a watch", () => {
       ]),
     );
     await watch.close();
-  }, 30_000);
+  });
 
   it.each([
     ["garbage", 500, 2, "invalid character 'g' looking for beginning of value"],
@@ -199,7 +199,7 @@ describe("a lock", () => {
     await expect.poll(async () => places(ns)).toBe("2");
     hangUp.abort();
     await expect(waiting).rejects.toThrow(/abort/i);
-    await expect.poll(async () => places(ns), { timeout: 10_000 }).toBe("1");
+    await expect.poll(async () => places(ns)).toBe("1");
   });
 
   it("is lost with its lease, also while it is waited for", async () => {

@@ -97,7 +97,7 @@ describe("POST /locks/{name}", () => {
     expect((await last).status).toBe(201);
   });
 
-  it("passes it on when the holder's time to live is over", { timeout: 20_000 }, async () => {
+  it("passes it on when the holder's time to live is over", async () => {
     const ns = freshNamespace();
     const token = await take(ns, { ttl: 1 });
     const next = await postJson(lock(ns), { ttl: 60, wait: 20 });
@@ -105,7 +105,7 @@ describe("POST /locks/{name}", () => {
     await expectProblem(await send("PUT", `${lock(ns)}/${token}`), 404, "lock-not-found", "not-applied");
   });
 
-  it("keeps a place alive that waits longer than it lives", { timeout: 20_000 }, async () => {
+  it("keeps a place alive that waits longer than it lives", async () => {
     const ns = freshNamespace();
     const token = await take(ns, { ttl: 60 });
     const waiting = postJson(lock(ns), { ttl: 1, wait: 30 });
@@ -226,7 +226,7 @@ describe("a lock that is held", () => {
     await expectProblem(await send("PUT", `${lock(ns)}/${token}`), 404, "lock-not-found", "not-applied");
   });
 
-  it("lives as long as it renews", { timeout: 20_000 }, async () => {
+  it("lives as long as it renews", async () => {
     const ns = freshNamespace();
     const token = await take(ns, { ttl: 2 });
     for (const end = Date.now() + 5_000; Date.now() < end;) {

@@ -73,18 +73,14 @@ describe("an acceptor", () => {
     expect(JSON.stringify((await jsonIn(await get(`${ns}/status`)))["warnings"])).toContain("weur");
   });
 
-  it(
-    "[F1] two of three that lost everything stop the namespace: nothing is chosen twice",
-    { timeout: 30_000 },
-    async () => {
-      const ns = freshNamespace();
-      await put(`${ns}/decisions/colour`, "red");
-      await put(`${ns}/kv/a`, "1");
-      for (const region of ["enam", "weur"]) await empty("ACCEPTOR", ns, region);
-      expect((await put(`${ns}/decisions/shape`, "round")).status).toBe(503);
-      expect((await put(`${ns}/kv/a`, "2")).status).toBe(503);
-    },
-  );
+  it("[F1] two of three that lost everything stop the namespace: nothing is chosen twice", async () => {
+    const ns = freshNamespace();
+    await put(`${ns}/decisions/colour`, "red");
+    await put(`${ns}/kv/a`, "1");
+    for (const region of ["enam", "weur"]) await empty("ACCEPTOR", ns, region);
+    expect((await put(`${ns}/decisions/shape`, "round")).status).toBe(503);
+    expect((await put(`${ns}/kv/a`, "2")).status).toBe(503);
+  });
 
   it("[F5] whose rows were copied into another object retires there", async () => {
     const ns = freshNamespace();
@@ -126,7 +122,7 @@ describe("a replica", () => {
     expect((await postJson(`${ns}/batch`, { operations })).status).toBe(200);
     expect(await valueOf(await get(`${ns}/kv/k7`))).toBe("997");
     const written = async () => (await rows("REPLICA", ns, "wnam", "SELECT count(*) AS n FROM entries"))[0]?.["n"];
-    await expect.poll(written, { timeout: 10_000 }).toBe(operations.length);
+    await expect.poll(written).toBe(operations.length);
     await abortAllDurableObjects();
     expect(await valueOf(await get(`${ns}/kv/k7`))).toBe("997");
   });
@@ -227,9 +223,7 @@ describe("a replica", () => {
     expect(await gone()).toBe(true);
     // With no lease left, an alarm that was set before is followed by no other.
     await expect
-      .poll(async () => runInDurableObject(objectOf("REPLICA", ns, "wnam"), (_, state) => state.storage.getAlarm()), {
-        timeout: 60_000,
-      })
+      .poll(async () => runInDurableObject(objectOf("REPLICA", ns, "wnam"), (_, state) => state.storage.getAlarm()))
       .toBeNull();
   });
 });
@@ -251,6 +245,6 @@ it("an acceptor that the platform has moved reports its new data centre", async 
   await rows("ACCEPTOR", ns, "weur", "UPDATE acceptor SET data_centre = 'FRA'");
   await abortAllDurableObjects();
   await expect
-    .poll(async () => (await jsonIn(await get(`${ns}/status`)))["acceptors"], { timeout: 20_000 })
+    .poll(async () => (await jsonIn(await get(`${ns}/status`)))["acceptors"])
     .toContainEqual(expect.objectContaining({ region: "weur", dataCentre: "local" }));
 });

@@ -48,7 +48,7 @@ describe("a registration with checks", () => {
     const before = await revisionOf(ns);
     await expectProblem(await putJson(`${ns}/services/web/i1`, body, order), 409, "out-of-order", "not-applied");
     expect([await passing(ns), await revisionOf(ns)]).toEqual([0, before]);
-  }, 30_000);
+  });
 });
 
 describe("a registration at Consul's catalogue", () => {

@@ -174,5 +174,5 @@ describe("POST /services", () => {
       revision,
       services: [{ instances: 100 }],
     });
-  }, 30_000);
+  });
 });

@@ -49,7 +49,7 @@ describe("checks", () => {
       status: "critical",
       checks: [{ output: "TTL expired" }],
     });
-  }, 20_000);
+  });
 
   it("stand for other instances", async () => {
     const ns = freshNamespace();

@@ -45,7 +45,7 @@ describe("GET /services/{service}/events", () => {
     await send("DELETE", `${ns}/services/web/w2`);
     expect(await next(stream)).toMatchObject({ event: "deregistered", data: { service: "web", instance: "w2" } });
     await stream.close();
-  }, 30_000);
+  });
 
   it("resumes with nothing, or with the full state if the client missed a change", async () => {
     const ns = freshNamespace();
@@ -68,7 +68,7 @@ describe("GET /services/{service}/events", () => {
     await third.close();
     const { headers } = { headers: { "last-event-id": "x" } };
     await expectProblem(await get(`${ns}/services/web/events`, headers), 400, "invalid-header");
-  }, 30_000);
+  });
 });
 
 describe("GET /services/events?prefix=", () => {
@@ -90,7 +90,7 @@ describe("GET /services/events?prefix=", () => {
     await send("DELETE", `${ns}/services/web/w1`);
     expect(await next(stream)).toMatchObject({ event: "deregistered", data: { service: "web", instance: "w1" } });
     await stream.close();
-  }, 30_000);
+  });
 
   it("reports the removal of a whole service to a client that resumes", async () => {
     const ns = freshNamespace();
@@ -104,7 +104,7 @@ describe("GET /services/events?prefix=", () => {
     expect(await next(second)).toMatchObject({ event: "state", data: { service: "api" } });
     expect(await next(second)).toMatchObject({ event: "ready", data: { services: 1 } });
     await second.close();
-  }, 30_000);
+  });
 });
 
 describe("an alias check", () => {
@@ -125,6 +125,5 @@ describe("an alias check", () => {
       }
       await stream.close();
     },
-    30_000,
   );
 });

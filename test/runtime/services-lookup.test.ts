@@ -165,5 +165,5 @@ describe("GET /services/{service}?index=&wait=", () => {
     expect(answered).toEqual({ web: 500, api: 0 });
     await send("DELETE", `${ns}/services/api/a1`);
     for (const body of await Promise.all(api)) expect(body).toMatchObject({ index: 8, instances: [] });
-  }, 60_000);
+  });
 });

@@ -291,7 +291,7 @@ describe("GET /services", () => {
       instances: [{ instance: "brief" }, { instance: "lasting" }],
     });
     await expect
-      .poll(async () => jsonIn(await get(`${ns}/services/web`)), { timeout: 8_000, interval: 200 })
+      .poll(async () => jsonIn(await get(`${ns}/services/web`)), { interval: 200 })
       .toMatchObject({ instances: [{ instance: "lasting" }] });
-  }, 12_000);
+  });
 });

@@ -54,7 +54,7 @@ async function takeOver(ns: string): Promise<void> {
 }
 
 describe.concurrent("a standby Checker", () => {
-  it("[S10] runs the checks of a silent one, which takes them back", { timeout: 60_000 }, async () => {
+  it("[S10] runs the checks of a silent one, which takes them back", async () => {
     const ns = freshNamespace();
     const target = `standby-${crypto.randomUUID()}`;
     await steer(target, 200);
@@ -69,7 +69,7 @@ describe.concurrent("a standby Checker", () => {
     await untilStatus(ns, "passing");
   });
 
-  it("[S10] runs nothing while the Checker in charge objects", { timeout: 60_000 }, async () => {
+  it("[S10] runs nothing while the Checker in charge objects", async () => {
     const ns = freshNamespace();
     const target = `standby-${crypto.randomUUID()}`;
     await steer(target, 200);
@@ -86,7 +86,7 @@ describe.concurrent("a standby Checker", () => {
     await until("it waits again", async () => ((await recordOf(ns)) === null ? true : null));
   });
 
-  it("leaves nothing behind when no check is left", { timeout: 60_000 }, async () => {
+  it("leaves nothing behind when no check is left", async () => {
     const ns = freshNamespace();
     const target = `standby-${crypto.randomUUID()}`;
     await steer(target, 200);

@@ -85,9 +85,7 @@ describe("GET /status", () => {
   it("shows the leader, the progress of each region, and equal digests", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "x");
-    await expect
-      .poll(async () => (await statusOf(ns)).replicas.map(({ lag }) => lag), { timeout: 5_000 })
-      .toEqual([0, 0, 0]);
+    await expect.poll(async () => (await statusOf(ns)).replicas.map(({ lag }) => lag)).toEqual([0, 0, 0]);
     const status = await statusOf(ns, "?digest=true");
     expect(status.leader).toMatch(/^(wnam|enam|weur)$/);
     expect(status.warnings).toEqual([]);

@@ -113,7 +113,7 @@ describe("a WebSocket at /watch", () => {
     }
     await writers;
     expect(told).toEqual(acknowledged.toSorted((a, b) => a - b));
-  }, 30_000);
+  });
 
   it("reports its progress, which includes all acknowledged writes", async () => {
     const ns = freshNamespace();

@@ -199,7 +199,7 @@ describe("GET /watch", () => {
     await writers;
     expect(told).toEqual(acknowledged.toSorted((a, b) => a - b));
     await stream.close();
-  }, 30_000);
+  });
 
   it("goes on from a place in the query, too", async () => {
     const ns = freshNamespace();

@@ -190,7 +190,7 @@ describe("a lease", () => {
 });
 
 describe("leadership", () => {
-  it("is not taken over by a region that reaches the leader, and no majority", { timeout: 120_000 }, async () => {
+  it("is not taken over by a region that reaches the leader, and no majority", async () => {
     const regions = ["wnam", "enam", "weur", "eeur", "oc"];
     const town = new Town(regions, { placement: { windowMs: 1_000, commands: 4, share: 0.75, restMs: 3_000 } });
     await town.put("wnam");

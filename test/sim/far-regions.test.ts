@@ -5,18 +5,14 @@ import { farRegions } from "./swarm.ts";
 
 const promise = /acceptor-turn \w+ prepare log \d+ by (\w+ \d+) > promise/;
 
-it.each([1, 2])(
-  "leadership stays where it is, however many read and write (seed %i)",
-  { timeout: 300_000 },
-  async (seed) => {
-    const ballots = new Set<string>();
-    const trace = (line: string): void => {
-      const [, ballot] = promise.exec(line) ?? [];
-      if (ballot !== undefined) ballots.add(ballot);
-    };
-    await run({ seed, swarm: farRegions, api: true, trace });
-    // Some replicas compete for the first slot.
-    expect(ballots.size).toBeLessThanOrEqual(8);
-    expect(ballots.size).toBeGreaterThan(0);
-  },
-);
+it.each([1, 2])("leadership stays where it is, however many read and write (seed %i)", async (seed) => {
+  const ballots = new Set<string>();
+  const trace = (line: string): void => {
+    const [, ballot] = promise.exec(line) ?? [];
+    if (ballot !== undefined) ballots.add(ballot);
+  };
+  await run({ seed, swarm: farRegions, api: true, trace });
+  // Some replicas compete for the first slot.
+  expect(ballots.size).toBeLessThanOrEqual(8);
+  expect(ballots.size).toBeGreaterThan(0);
+});

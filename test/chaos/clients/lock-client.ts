@@ -58,7 +58,8 @@ export class LockClient {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ ttl: ttlMs / 1_000, wait: waitMs / 1_000, owner: this.#name }),
-      timeLimitMs: defaultTimeoutMs + waitMs,
+      // Besides the wait, the gateway creates the entry, confirms or removes it, and reads the queue.
+      timeLimitMs: 3 * defaultTimeoutMs + waitMs,
     });
     const told = this.#conclude("POST lock", reply, ["lock-held", ...isGone]);
     if (told !== "acknowledged" || reply.type !== "answered") return null;

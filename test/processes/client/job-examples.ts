@@ -97,7 +97,7 @@ describe("the example", { timeout: 300_000 }, () => {
     const workers: ReturnType<typeof start>[] = [];
     for (const count of [1, 4]) {
       while (workers.length < count) workers.push(start());
-      await expect.poll(() => proxy.unanswered, { timeout: 60_000 }).toBe(count);
+      await expect.poll(() => proxy.unanswered).toBe(count);
       expect((await start(["text", `counts-${count}`]).ended).code).toBe(0);
       expect(
         readFileSync(join(cwd, `counts-${count}`), "utf8")

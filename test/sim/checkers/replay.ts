@@ -60,7 +60,7 @@ export const allReplies = ({ keys, driver, pipelines, registry }: RunState): rea
  * A reported outcome as canonical text. For a request that was sent in parts (L10), the gateway adds the revision that
  * includes all parts. It is left out if it does include them, because the outcome of the first part does not have it.
  */
-export function comparable({ carried }: Replay, name: string, outcome: Outcome): string {
+function comparable({ carried }: Replay, name: string, outcome: Outcome): string {
   if (outcome.type !== "put" || outcome.others === undefined) return canonical(outcome);
   const { others, ...first } = outcome;
   const command = carried.get(name)?.command;

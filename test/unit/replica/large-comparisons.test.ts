@@ -27,4 +27,4 @@ it("a transaction may compare the values of a range only up to a number of bytes
   // The keys themselves count, too.
   compare(2, "");
   expect(harness.answer(2)).toMatchObject({ type: "failed", failure: "too-large", outcome: "not-applied" });
-}, 60_000);
+});
