@@ -21,6 +21,13 @@ export interface Held {
   readonly from: string;
 }
 
+/**
+ * Whether an earlier attempt of this request can have had a temporary refusal (X6). A put without a lease never has one.
+ * Without a deadline in the request, each replica gives its copy another one, and copies would count as attempts.
+ */
+const mayBeLaterAttempt = ({ fingerprint, deadline, operation }: WriteRequest): boolean =>
+  fingerprint !== undefined && deadline !== undefined && (operation.type !== "put" || operation.lease !== undefined);
+
 export class NewForms {
   readonly #peers: Peers;
   readonly #store: Pick<Store, "leaseKeys" | "provenSemantics">;
@@ -57,7 +64,9 @@ export class NewForms {
    */
   formed(step: Step, held: Held, command: Command, isLater: boolean, source: Source): Command | null {
     const divided = this.#divided(command);
-    const newest: Command = isLater ? { ...divided, again: true } : divided;
+    // A replica that is behind has not applied the earlier attempt yet.
+    const again = isLater || (mayBeLaterAttempt(held.request) && this.areAllUpgraded);
+    const newest: Command = again ? { ...divided, again } : divided;
     if (semanticsOf(newest) <= this.#common) return newest;
     if (this.#hold(step, source, held)) return null;
     if (semanticsOf(command) === oldestSemantics) return command;

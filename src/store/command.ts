@@ -209,7 +209,7 @@ export interface Command {
   readonly order?: { readonly session: string; readonly sequence: number };
   /** `If-Lock`: the command is refused unless the guard holds when it is applied. */
   readonly guard?: Guard;
-  /** A later attempt after a temporary refusal. The store evaluates it again (SPEC X6). */
+  /** If an earlier attempt had a temporary refusal, the store evaluates this one again (SPEC X6). */
   readonly again?: true;
   readonly operation: Operation;
 }

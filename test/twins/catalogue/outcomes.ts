@@ -128,6 +128,18 @@ export const outcomes: readonly Twin[] = [
     expected: /\[X6\]|\[L10\]/,
   },
   {
+    name: "marks-only-attempts-whose-refusal-it-has-applied",
+    area,
+    rule: "X6",
+    wrong:
+      "A retry through a replica that is behind gets the refusal of the first attempt, although the queue has room.",
+    file: "src/replica/new-forms.ts",
+    find: "isLater || (mayBeLaterAttempt(held.request) && this.areAllUpgraded)",
+    replace: "isLater",
+    check: "test/unit/replica/later-attempts.test.ts",
+    expected: /\[X6\] before it has applied that rejection, marks/,
+  },
+  {
     name: "takes-two-attempts-for-one",
     area,
     rule: "U1",

@@ -17,6 +17,9 @@ const attempt = (number: number): WriteRequest => ({
   operation,
 });
 
+/** As a gateway of version 0.1.0 sends it. */
+const withoutDeadline = ({ deadline: _, ...request }: WriteRequest): WriteRequest => request;
+
 /** A replica that has applied the refusal of the first attempt. */
 function refused(): ReplicaHarness {
   const source = new Driver();
@@ -70,6 +73,19 @@ describe("a replica with a stored temporary rejection", () => {
     const [command] = passedOn(harness);
     expect(command).toMatchObject({ id: "key/k" });
     expect(command).not.toHaveProperty("again");
+  });
+
+  it.each([
+    ["marks an attempt", attempt(2), 2, true],
+    ["does not mark it while another replica is older", attempt(2), 1, undefined],
+    ["does not mark one whose copies get different deadlines", withoutDeadline(attempt(2)), 2, undefined],
+  ])("[X6] before it has applied that rejection, %s", (_, request, knows, again) => {
+    const harness = new ReplicaHarness(undefined, members);
+    harness.now = startTime;
+    harness.learn(new Driver().batch([]));
+    know(harness, knows);
+    harness.ask(1, request);
+    expect(passedOn(harness).map((command) => command.again)).toEqual([again]);
   });
 
   it("[U1] keeps two attempts apart that wait at the same time", () => {
