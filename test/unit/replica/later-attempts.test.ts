@@ -18,7 +18,10 @@ const attempt = (number: number): WriteRequest => ({
 });
 
 /** As a gateway of version 0.1.0 sends it. */
-const withoutDeadline = ({ deadline: _, ...request }: WriteRequest): WriteRequest => request;
+function withoutDeadline(request: WriteRequest): WriteRequest {
+  const { deadline: _, ...rest } = request;
+  return rest;
+}
 
 /** A replica that has applied the refusal of the first attempt. */
 function refused(): ReplicaHarness {
