@@ -21,7 +21,6 @@ export const simulations = {
   "crowd simulation": ["--crowds"],
   "API simulation": ["--api"],
   "job simulation": ["--jobs"],
-  "disk simulation": ["--fault", "failing-disk"],
   "clock simulation": ["--clocks", "wrong"],
 } as const;
 

@@ -24,8 +24,8 @@ export const executors: readonly Twin[] = [
     file: replica,
     find: "      this.#platform.stop(event, error);\n      throw error;",
     replace: `      if (event === "write") return undefined as Result;\n      throw error;`,
-    check: "disk simulation",
-    expected: /\b[A-Z]\d\b|liveness/,
+    check: "test/unit/adapters/replica-executor.test.ts",
+    expected: /\[L2\] a write stays in the history/,
   },
   {
     name: "keeps-in-memory-what-was-rolled-back",
