@@ -1,5 +1,6 @@
 /** S8: results of checks belong to one registration of an instance, and to one kind of check. */
 import { describe, expect, test } from "vitest";
+import { statesRange } from "../../../src/registry/keys.ts";
 import { findCheck, findInstance, findServices } from "../../../src/registry/lookup.ts";
 import type { CheckDefinition, CheckStatus } from "../../../src/registry/model.ts";
 import * as operations from "../../../src/registry/register.ts";
@@ -14,6 +15,14 @@ function set(registry: Registry, check: CheckDefinition, status: CheckStatus) {
   const { instance } = findInstance(registry.driver.store, web1.node, web1.instance);
   if (instance === null) throw new Error("not registered");
   return registry.do(operations.setState(web1, instance, check, { status, output: "" }));
+}
+
+/** The checks of web-1 that have a stored result. */
+function storedResults({ driver: { store } }: Registry): readonly string[] {
+  const prefix = statesRange(web1).key;
+  const page = store.list({ prefix, limit: 100, maxBytes: Infinity });
+  if (page.type !== "page") throw new Error(page.type);
+  return page.entries.map(({ key }) => key.slice(prefix.length));
 }
 
 describe("results of checks", () => {
@@ -37,12 +46,23 @@ describe("results of checks", () => {
     expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
   });
 
+  test("[S8] of another kind do not count if a registration has left them, as those of version 0.1.0 did", () => {
+    const registry = new Registry();
+    const before = { ...plain, check: same };
+    registry.register(web1, { ttlMs: null, checks: [before] });
+    set(registry, before, "passing");
+    // Without the earlier record, this form resets no result.
+    registry.register(web1, { ttlMs: null, checks: [{ ...ttl, check: same }] }, { indexed: true });
+    expect(storedResults(registry)).toEqual(["same"]);
+    expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
+  });
+
   test("[S8] do not count for the next registration after the instance was gone", () => {
     const registry = new Registry();
     registry.register(web1, { checks: [long] });
     set(registry, long, "passing");
     registry.pass(11_000);
-    expect(registry.names("web")).toEqual([]);
+    expect([registry.names("web"), storedResults(registry)]).toEqual([[], []]);
     registry.register(web1, { checks: [long] });
     expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
     set(registry, long, "passing");
@@ -65,6 +85,7 @@ describe("results of checks", () => {
     expect(findInstance(store, web1.node, web1.instance).instance).toMatchObject({
       states: [{ status: "passing" }, { output: "disk" }],
     });
+    expect(storedResults(registry)).toEqual(["_service_maintenance:web-1", "check-69"]);
     registry.register(web1, { checks: [checkAt(0), checkAt(69)] });
     registry.do(operations.setMaintenance(web1, null));
     expect(registry.find("web").instances[0]?.states).toMatchObject([{ status: "critical" }, { status: "passing" }]);
