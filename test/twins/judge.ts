@@ -19,16 +19,33 @@ export interface Budget {
   readonly timeoutMs: number;
 }
 
-export async function judge(twin: Twin, { seeds, timeoutMs }: Budget): Promise<Judgement> {
+const mostOtherFailures = 20;
+
+export async function judge(twin: Twin, budget: Budget): Promise<Judgement> {
   const began = performance.now();
   const { check, name } = twin;
   const verdict = isSimulation(check)
-    ? await runSimulation(check, name, seeds, timeoutMs)
-    : await runTests(name, check, timeoutMs);
+    ? await simulate(twin, check, budget)
+    : await runTests(name, check, budget.timeoutMs);
   const seconds = (performance.now() - began) / 1000;
   if (verdict.type === "passed") return { twin, verdict, type: "survived", seconds };
   const fits = verdict.type === "failed" && twin.expected.test(verdict.message);
   return { twin, verdict, type: fits ? "caught" : "misfit", seconds };
+}
+
+/** A run ends at its first violation, which may be that of another rule. Then later seeds must show the expected one. */
+async function simulate(
+  { name, expected }: Twin,
+  kind: keyof typeof simulations,
+  { seeds, timeoutMs }: Budget,
+): Promise<Verdict> {
+  const first = await runSimulation(kind, name, seeds, timeoutMs);
+  let last = first;
+  for (let others = 0; others < mostOtherFailures && !expected.test(last.message); others += 1) {
+    if (last.seed === undefined || last.seed >= seeds) break;
+    last = await runSimulation(kind, name, seeds, timeoutMs, last.seed + 1);
+  }
+  return expected.test(last.message) ? last : first;
 }
 
 export const isSimulation = (check: Twin["check"]): check is keyof typeof simulations =>

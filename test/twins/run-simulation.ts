@@ -3,20 +3,30 @@ import { runNode } from "./process.ts";
 import { simulations } from "./twin.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** @param twin null for the unchanged code. */
+/** @param twin null for the unchanged code. @param seeds the last seed. */
 export async function runSimulation(
   kind: keyof typeof simulations,
   twin: string | null,
   seeds: number,
   timeoutMs: number,
+  from = 1,
 ): Promise<Verdict> {
   const hook = twin === null ? [] : ["--import", "./test/twins/hook.ts"];
-  const args = [...hook, "test/sim/main.ts", "--seeds", String(seeds), "--stop", ...simulations[kind]];
+  const args = [
+    ...hook,
+    "test/sim/main.ts",
+    "--from",
+    String(from),
+    "--seeds",
+    String(seeds - from + 1),
+    "--stop",
+    ...simulations[kind],
+  ];
   const { code, output, errors } = await runNode(args, twin, timeoutMs);
   const failed = /^seed (\d+) FAILED: ([^]*?)^to see it: /m.exec(output);
   if (failed !== null) {
     const [, seed = "", stack = ""] = failed;
-    return { type: "failed", by: finderIn(stack), message: stack.trim(), tried: `${seed} seeds` };
+    return { type: "failed", by: finderIn(stack), message: stack.trim(), tried: `${seed} seeds`, seed: Number(seed) };
   }
   if (code === null)
     return { type: "hung", by: "time limit", message: `nothing failed within ${timeoutMs / 1000} s`, tried: "" };

@@ -28,7 +28,13 @@ export async function runTests(twin: string, file: string, timeoutMs: number): P
 }
 
 async function runReporting(twin: string, file: string, timeoutMs: number, reportFile: string): Promise<Verdict> {
-  const options = ["--config", "test/twins/vitest.config.ts", "--reporter=json", `--outputFile=${reportFile}`];
+  const options = [
+    "--config",
+    "test/twins/vitest.config.ts",
+    "--bail=1",
+    "--reporter=json",
+    `--outputFile=${reportFile}`,
+  ];
   const ended = await runNode(["node_modules/vitest/vitest.mjs", "run", ...options, file], twin, timeoutMs);
   if (ended.code === null)
     return { type: "hung", by: "time limit", message: `no end within ${timeoutMs} ms`, tried: "" };

@@ -8,4 +8,6 @@ export interface Verdict {
   readonly message: string;
   /** How much was tried until then, e.g. `3 seeds`. */
   readonly tried: string;
+  /** The seed of the simulation that failed. */
+  readonly seed?: number;
 }

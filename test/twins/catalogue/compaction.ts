@@ -47,8 +47,8 @@ export const compaction: readonly Twin[] = [
     file: operations,
     find: `if (operation.revision <= this.#compaction.compacted) return this.#refused("compacted", context);`,
     replace: "",
-    check: "simulation",
-    expected: /\[(V3|X1|R1|N2)\]/,
+    check: "test/unit/store/compaction.test.ts",
+    expected: /\[V4\] refusals follow from what was compacted before/,
   },
   {
     name: "tells-by-what-it-keeps-itself",

@@ -52,7 +52,7 @@ export const locks: readonly Twin[] = [
     wrong: "After the first entry is removed, a new entry gets the name of a waiting one and replaces it.",
     file: operations,
     find: "const key = placeKey(queue, context.revision);",
-    replace: "const key = placeKey(queue, revision(ranges.count(prefixRange(queue), context.revision) + 1));",
+    replace: "const key = placeKey(queue, revision(this.#queues.of(queue, context.revision).length + 1));",
     check: "simulation",
     expected: /\[(K1|E1|L2|L3|X1)\]/,
   },
