@@ -37,6 +37,8 @@ export interface ApiCall {
   readonly calledAt: number;
   /** When the last attempt was sent. The response belongs to that attempt. */
   askedAt: number;
+  /** When the last attempt was sent that waited for a `Retry-After`, or else the first attempt. */
+  askedAsAdvisedAt: number;
   returnedAt: number | null;
   /** Null if no response arrived. */
   status: number | null;
@@ -204,6 +206,7 @@ export class ApiDriver {
       sent,
       calledAt: this.now,
       askedAt: this.now,
+      askedAsAdvisedAt: this.now,
       returnedAt: null,
       status: null,
       headers: new Headers(),
@@ -240,6 +243,7 @@ export class ApiDriver {
       const isPatient = this.rng.chance(0.5);
       const afterSeconds = isPatient ? Number(answer?.headers.get("retry-after") ?? 0) : 0;
       await this.pause(afterSeconds * 1_000 + this.rng.between(1, 300));
+      if (afterSeconds > 0) call.askedAsAdvisedAt = this.now;
     }
   }
 

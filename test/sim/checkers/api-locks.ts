@@ -20,11 +20,14 @@ export const apiLocks: CheckerOf = ({ cluster, chosen, api }) => ({
     const { model } = replayOf(chosen);
     // The exceptions of X6: a clock that jumps, and a replica that is not known to support later attempts.
     const retriedFrom = ["true", "skewed"].includes(cluster.swarm.clocks) ? upgradedAt(chosen) : Infinity;
-    /** X6: a retry fails with a full queue only if the queue is full during that attempt. */
+    /** X6: a retry after `Retry-After` fails with a full queue only if the queue is still full. */
     const judgeFullness = ({ call, queue }: Held): void => {
       if (json(call.body)["code"] !== "queue-full") return;
       cluster.world.count("api-queue-full");
-      const present = presentOf(chosen, call.calledAt <= retriedFrom ? call : { ...call, calledAt: call.askedAt });
+      const present = presentOf(
+        chosen,
+        call.calledAt <= retriedFrom ? call : { ...call, calledAt: call.askedAsAdvisedAt },
+      );
       const places = present.map((at) => placesIn(queue, model.past[at] ?? new Map()).length);
       if (Math.max(...places) < limits.queuePlaces)
         violated(
