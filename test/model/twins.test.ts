@@ -20,7 +20,7 @@ for (const { name, rule, roles, budgets, firstBreaks } of twins) {
 
     // Checking only agreement shows that the bug breaks safety within these budgets.
     const alone = { "C2 agreement": invariants["C2 agreement"] };
-    const last = explore({ ...singleDecree(budgets, roles), invariants: alone });
+    const last = firstBreaks in alone ? first : explore({ ...singleDecree(budgets, roles), invariants: alone });
     expect(last.violation?.invariant).toBe("C2 agreement");
     table.push([name.padEnd(34), firstBreaks.padEnd(38), cost(first), cost(last)].join(" "));
   });

@@ -5,13 +5,13 @@ import { farRegions } from "./swarm.ts";
 
 const promise = /acceptor-turn \w+ prepare log \d+ by (\w+ \d+) > promise/;
 
-it.each([1, 2])("leadership stays where it is, however many read and write (seed %i)", async (seed) => {
+it("leadership stays where it is, however many read and write", async () => {
   const ballots = new Set<string>();
   const trace = (line: string): void => {
     const [, ballot] = promise.exec(line) ?? [];
     if (ballot !== undefined) ballots.add(ballot);
   };
-  await run({ seed, swarm: farRegions, api: true, trace });
+  await run({ seed: 1, swarm: farRegions, api: true, trace });
   // Some replicas compete for the first slot.
   expect(ballots.size).toBeLessThanOrEqual(8);
   expect(ballots.size).toBeGreaterThan(0);

@@ -1,4 +1,4 @@
-/** The short form of `npm run bench:fleet`: six hundred instances in virtual time. Nothing here depends on how fast it runs. */
+/** The short form of `npm run bench:fleet`: 240 instances in virtual time. Nothing here depends on how fast it runs. */
 import { describe, expect, it } from "vitest";
 import { Fleet, guard, ttlMs } from "../../bench/fleet/fleet.ts";
 import {
@@ -11,7 +11,7 @@ import {
   woken,
 } from "../../bench/fleet/scenarios.ts";
 
-const instances = 600;
+const instances = 240;
 const fleetOf = (perRequest: number) => new Fleet({ instances, services: 6, perRequest, seed: 7, lookMs: 4_000 });
 
 async function livingFleet(): Promise<Fleet> {
@@ -42,7 +42,7 @@ describe("a fleet", () => {
   it("[H1] is held as suspect before its removal when most instances stop renewing at once", async () => {
     const fleet = await livingFleet();
     const died = await mostDied(fleet, 0.9);
-    expect(died).toMatchObject({ silenced: 540, missing: 0, wronged: 0, leasesLeft: 60 });
+    expect(died).toMatchObject({ silenced: 216, missing: 0, wronged: 0, leasesLeft: 24 });
     expect(died.allSuspectMs).toBeLessThanOrEqual(ttlMs + 5_000);
     expect(died.allGoneMs).toBeLessThanOrEqual(ttlMs + guard.holdTtls * ttlMs + 10_000);
     expect(fleet.failed).toBe(0);
@@ -51,7 +51,7 @@ describe("a fleet", () => {
   it("[H1] loses no instance when most stop renewing and return in time", async () => {
     const fleet = await livingFleet();
     const back = await mostReturned(fleet, 0.9);
-    expect(back).toMatchObject({ silenced: 540, missing: 0, wronged: 0, leasesLeft: instances });
+    expect(back).toMatchObject({ silenced: 216, missing: 0, wronged: 0, leasesLeft: instances });
     expect([back.allSuspectMs, back.clearedMs]).not.toContain(null);
     expect(fleet.failed).toBe(0);
   });

@@ -15,7 +15,7 @@ describe("broken twins", () => {
     "answers-repeats-without-counting",
     "learns-from-one-vote",
     "applies-by-its-own-clock",
-    "forgets-a-deletion-with-its-history",
+    "applies-half-a-transaction",
   ])("%s is caught at its first seeds", async (name) => {
     const twin = catalogue.find((one) => one.name === name);
     if (twin === undefined) throw new Error(`no twin is called ${name}`);
