@@ -33,7 +33,7 @@ test("every reachable state is visited once", () => {
     states: 16,
     transitions: 96,
     depth: 7,
-    landmarks: { "four litres": 2, "six litres": 0 },
+    reached: ["four litres"],
     violation: null,
   });
 });

@@ -37,8 +37,8 @@ export interface Exploration {
   readonly transitions: number;
   /** Steps to the state furthest from the start. */
   readonly depth: number;
-  /** In how many states each landmark holds. */
-  readonly landmarks: Readonly<Record<string, number>>;
+  /** The landmarks that hold in some state, in the order of their discovery. */
+  readonly reached: readonly string[];
   /** Null: every reachable state was visited and every invariant holds in it. */
   readonly violation: Violation | null;
 }
@@ -52,8 +52,8 @@ export function explore<State>(model: Model<State>, maxStates = 5_000_000): Expl
   const events: string[] = [];
   const eventNumbers = new Map<string, number>();
   const invariants = Object.entries(model.invariants);
-  const landmarks = Object.entries(model.landmarks);
-  const reached: Record<string, number> = Object.fromEntries(landmarks.map(([name]) => [name, 0]));
+  const unreached = new Map(Object.entries(model.landmarks));
+  const reached: string[] = [];
   let transitions = 0;
   let depth = 0;
 
@@ -61,7 +61,7 @@ export function explore<State>(model: Model<State>, maxStates = 5_000_000): Expl
     states: visited.size,
     transitions,
     depth,
-    landmarks: reached,
+    reached,
     violation,
   });
   const traceTo = (index: number): readonly string[] => {
@@ -78,7 +78,7 @@ export function explore<State>(model: Model<State>, maxStates = 5_000_000): Expl
     }
     parents.push(parent);
     causes.push(cause);
-    for (const [name, holds] of landmarks) if (holds(state)) reached[name] = (reached[name] ?? 0) + 1;
+    for (const [name, holds] of unreached) if (holds(state) && unreached.delete(name)) reached.push(name);
     return invariants.find(([, holds]) => !holds(state))?.[0] ?? null;
   };
 

@@ -100,11 +100,12 @@ const large = process.env["SYNOD_MODEL"] === "large";
 
 for (const { title, budgets, states, absent = [] } of large ? [...models, ...largeModels] : models) {
   test(`[C2] agreement in every state: ${title}`, () => {
-    const found = explore(singleDecree({ ...noBudgets, ...budgets }));
+    const model = singleDecree({ ...noBudgets, ...budgets });
+    const found = explore(model);
     console.log(`model: ${title}: ${found.states} states, ${found.transitions} steps, depth ${found.depth}`);
     expect(found.violation).toBeNull();
     expect(found.states).toBe(states);
-    const missed = Object.entries(found.landmarks).filter(([, count]) => count === 0);
-    expect(missed.map(([name]) => name).toSorted()).toEqual([...absent].toSorted());
+    const missed = Object.keys(model.landmarks).filter((name) => !found.reached.includes(name));
+    expect(missed.toSorted()).toEqual([...absent].toSorted());
   });
 }

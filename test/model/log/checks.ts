@@ -28,8 +28,7 @@ export function checkModels(claim: string, models: readonly Pinned[], largeModel
       );
       expect(found.violation).toBeNull();
       expect(found.states).toBe(states);
-      const seen = Object.entries(found.landmarks).filter(([, count]) => count > 0);
-      expect(seen.map(([name]) => name).toSorted()).toEqual([...reached].toSorted());
+      expect(found.reached.toSorted()).toEqual([...reached].toSorted());
     });
   }
 }

@@ -5,10 +5,11 @@ import { admit } from "../../../src/paxos/enrolment.ts";
 import { Barriers } from "../../../src/replica/barriers.ts";
 import { Log } from "../../../src/replica/log.ts";
 import type { Model } from "../explorer.ts";
+import { remember } from "../memo.ts";
 import { Canonical } from "./canonical.ts";
 import type { Rule } from "./observer.ts";
 import { Shell } from "./shell.ts";
-import type { Budgets, Roles, State } from "./state.ts";
+import type { AcceptorState, Budgets, Roles, State } from "./state.ts";
 
 export const realRoles: Roles = {
   admit,
@@ -44,10 +45,15 @@ export function logModel(budgets: Budgets, roles: Roles = realRoles): Model<Stat
   };
 }
 
+const acceptorTexts = new WeakMap<AcceptorState, string>();
+
 /** The part of a state outside the replicas: acceptors, network and observer. */
 export function outsideOf({ acceptors, sent, used, chosen }: State): string {
-  const parts = acceptors.map(({ storage: { enrolment, subjectStates, votes }, cast }) =>
-    JSON.stringify([enrolment?.retired, subjectStates, votes, cast]),
+  const parts = acceptors.map((acceptor) =>
+    remember(acceptorTexts, acceptor, () => {
+      const { enrolment, subjectStates, votes } = acceptor.storage;
+      return JSON.stringify([enrolment?.retired, subjectStates, votes, acceptor.cast]);
+    }),
   );
   const values = [...sent.values].map(([pair, value]) => `${pair}=${value}`);
   return [...values.toSorted(), used.join(), chosen, ...parts.toSorted()].join(" ");

@@ -49,6 +49,7 @@ export class Shell {
   readonly #acceptors = new Map<string, AcceptorState>();
   readonly #acceptorNumbers = new Map<string, number>();
   readonly #outcomes = new WeakMap<AcceptorState, Map<number, Outcome>>();
+  #lastRead: { readonly state: State | null; readonly readings: Readings[] } = { state: null, readings: [] };
 
   constructor(budgets: Budgets, roles: Roles) {
     this.#budgets = budgets;
@@ -267,6 +268,12 @@ export class Shell {
 
   /** The possible results when a replica reads its pending answers in this state. */
   readings(state: State, p: number): Readings {
+    // The explorer asks several invariants about one state in a row.
+    if (this.#lastRead.state !== state) this.#lastRead = { state, readings: [] };
+    return (this.#lastRead.readings[p] ??= this.#readingsAnew(state, p));
+  }
+
+  #readingsAnew(state: State, p: number): Readings {
     const machine = at(state.machines, p);
     const waiting: Waiting[] = [];
     for (const [i, answers] of state.answers.entries()) {

@@ -5,6 +5,7 @@
  */
 import type { Attempt } from "../../../src/paxos/decision.ts";
 import type { AcceptorStorage } from "../../support/memory-acceptor.ts";
+import { PairCache, remember } from "../memo.ts";
 import { regions } from "./state.ts";
 import type { AcceptorState, Flight, ProposerState, State } from "./state.ts";
 
@@ -18,16 +19,16 @@ interface AttemptParts {
 export class Canonical {
   readonly #numbers = new Map<string, number>();
   readonly #acceptors = new WeakMap<AcceptorState, number>();
-  readonly #flights = new WeakMap<Flight, string>();
+  readonly #flights = new WeakMap<Flight, number>();
   readonly #attempts = new WeakMap<Attempt, AttemptParts>();
   readonly #proposers = new WeakMap<ProposerState, number>();
   readonly #sent = new WeakMap<readonly string[], number>();
   /** Interns equal states, so that they share cached results. */
   readonly #firstAcceptors = new Map<string, AcceptorState>();
   readonly #firstAttempts = new Map<string, Attempt>();
-  readonly #firstFlights = new Map<string, Flight>();
+  readonly #firstFlights = new Map<number, Flight>();
   readonly #firstProposers = new Map<string, ProposerState>();
-  readonly #withAttempts = new WeakMap<ProposerState, WeakMap<Attempt, ProposerState>>();
+  readonly #withAttempts = new PairCache<ProposerState, Attempt, ProposerState>();
 
   textOf(state: State): string {
     const { left, acceptors, proposers } = state;
@@ -35,7 +36,7 @@ export class Canonical {
     const attempts = proposers.map((p) => (p.attempt === null ? null : this.#attemptParts(p.attempt)));
     for (const proposer of proposers) text += `,${this.#proposerNumber(proposer)}`;
     const parts = acceptors.map((acceptor, index) => {
-      let part = `|${this.#acceptorNumber(acceptor)}/${this.#flightText(state.flights[index] ?? [])}`;
+      let part = `|${this.#acceptorNumber(acceptor)}/${this.#flightNumber(state.flights[index] ?? [])}`;
       for (const attempt of attempts) part += `/${attempt?.of[index] ?? ""}`;
       return part;
     });
@@ -51,7 +52,7 @@ export class Canonical {
   }
 
   firstFlight(flight: Flight): Flight {
-    return first(this.#firstFlights, flight.map((text) => this.number(text)).join(), flight);
+    return first(this.#firstFlights, this.#flightNumber(flight), flight);
   }
 
   firstProposer(proposer: ProposerState): ProposerState {
@@ -61,8 +62,7 @@ export class Canonical {
   }
 
   withAttempt(proposer: ProposerState, attempt: Attempt): ProposerState {
-    const known = remember(this.#withAttempts, proposer, () => new WeakMap<Attempt, ProposerState>());
-    return remember(known, attempt, () => this.firstProposer({ ...proposer, attempt }));
+    return this.#withAttempts.remember(proposer, attempt, () => this.firstProposer({ ...proposer, attempt }));
   }
 
   /** The same number for the same text. */
@@ -79,8 +79,8 @@ export class Canonical {
     });
   }
 
-  #flightText(flight: Flight): string {
-    return remember(this.#flights, flight, () => flight.map((text) => this.number(text)).join(","));
+  #flightNumber(flight: Flight): number {
+    return remember(this.#flights, flight, () => this.number(flight.map((text) => this.number(text)).join(",")));
   }
 
   #sentNumber(sent: readonly string[]): number {
@@ -121,14 +121,6 @@ const storageParts = ({ enrolment, subjectStates, votes }: AcceptorStorage): unk
 function first<Key, Value>(known: Map<Key, Value>, key: Key, value: Value): Value {
   const before = known.get(key);
   if (before !== undefined) return before;
-  known.set(key, value);
-  return value;
-}
-
-function remember<Key extends object, Value>(known: WeakMap<Key, Value>, key: Key, compute: () => Value): Value {
-  const before = known.get(key);
-  if (before !== undefined) return before;
-  const value = compute();
   known.set(key, value);
   return value;
 }

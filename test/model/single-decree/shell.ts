@@ -9,16 +9,24 @@ import type { Attempt, AttemptStep } from "../../../src/paxos/decision.ts";
 import type { ProtocolReply, ProtocolRequest } from "../../../src/paxos/messages.ts";
 import { addressOf, emptyStorage, enrolledStorage, persist, viewOf } from "../../support/memory-acceptor.ts";
 import type { Successor } from "../explorer.ts";
+import { PairCache, remember } from "../memo.ts";
 import type { Canonical } from "./canonical.ts";
 import { chosenValues, members, regions, subject, unlimited } from "./state.ts";
-import type { AcceptorState, Budgets, ProposerState, Roles, State } from "./state.ts";
+import type { AcceptorState, Budgets, Flight, ProposerState, Roles, State } from "./state.ts";
 
 interface Message {
   readonly type: "request" | "answer";
   readonly proposer: number;
   /** The request's id: which of the proposer's attempts asked. */
   readonly attempt: number;
-  readonly body: ProtocolRequest | ProtocolReply;
+  /** A request or a reply, as JSON. */
+  readonly body: string;
+}
+
+/** A step of an attempt, with its requests as JSON. */
+interface Step extends Omit<AttemptStep, "send"> {
+  /** `accept` is `ballot=value` for a request of phase 2. */
+  readonly send: readonly { readonly to: number; readonly body: string; readonly accept: string | null }[];
 }
 
 /** An event's steps change a draft, and the draft becomes the next state. */
@@ -37,8 +45,15 @@ export class Shell {
   readonly #roles: Roles;
   readonly #canonical: Canonical;
   readonly #messages = new Map<string, Message>();
-  readonly #asked = new WeakMap<AcceptorState, Map<string, AcceptorResult>>();
-  readonly #stepped = new WeakMap<Attempt, Map<number, AttemptStep>>();
+  /** The text of a message by its body, then by proposer and attempt. */
+  readonly #texts = new Map<string, string[]>();
+  readonly #posted = new PairCache<Flight, string, Flight>();
+  readonly #delivered = new PairCache<Flight, string, Flight>();
+  readonly #withoutAnswers = new PairCache<Flight, number, Flight>();
+  readonly #asked = new PairCache<AcceptorState, string, AcceptorResult>();
+  readonly #stepped = new PairCache<Attempt, number, Step>();
+  readonly #ended = new PairCache<ProposerState, Step, ProposerState>();
+  readonly #begun = new PairCache<ProposerState, number, { readonly proposer: ProposerState; readonly step: Step }>();
 
   constructor(budgets: Budgets, roles: Roles, canonical: Canonical) {
     this.#budgets = budgets;
@@ -56,7 +71,7 @@ export class Shell {
     const { duplications, proposerCrashes, emptiedAcceptors } = this.#budgets;
     const draft: Draft = {
       acceptors,
-      flights: regions.map(() => []),
+      flights: regions.map(() => this.#canonical.firstFlight([])),
       proposers: own.map((value) => ({
         attempt: null,
         attempts: 0,
@@ -128,13 +143,13 @@ export class Shell {
     const message = this.#read(text);
     const event = last ? `${regions[index]} ${text}` : `${regions[index]} ${text} (stays in flight)`;
     const receive = (draft: Draft): void => {
-      if (last) this.#replaceFlight(draft, index, (flight) => flight.filter((t) => t !== text));
+      if (last) this.#replaceFlight(draft, index, this.#delivered, text, (flight) => flight.filter((t) => t !== text));
       else draft.left = { ...draft.left, duplications: draft.left.duplications - 1 };
     };
     if (message.type === "answer") {
       yield* this.#event(state, event, (draft) => {
         receive(draft);
-        this.#answered(draft, message.proposer, index, bodyText(text));
+        this.#answered(draft, message.proposer, index, message.body);
       });
       return;
     }
@@ -142,7 +157,7 @@ export class Shell {
     for (const arrives of atOnce ? [true, false] : [true]) {
       yield* this.#event(state, arrives ? event : `${event}, answer lost`, (draft) => {
         receive(draft);
-        const { after, answer } = this.#ask(at(draft.acceptors, index), index, text);
+        const { after, answer } = this.#ask(at(draft.acceptors, index), index, message.body);
         this.#keep(draft, index, after);
         if (answer === null || !arrives || !this.#awaited(draft, message)) return;
         if (!this.#budgets.refusalsDelivered && answer.startsWith('{"type":"outranked"')) return;
@@ -153,11 +168,7 @@ export class Shell {
   }
 
   #read(text: string): Message {
-    const known = this.#messages.get(text);
-    if (known !== undefined) return known;
-    const message = JSON.parse(text) as Message;
-    this.#messages.set(text, message);
-    return message;
+    return remember(this.#messages, text, () => ({ ...(JSON.parse(text) as Message), body: bodyText(text) }));
   }
 
   /** Q2: an answer reaches only the attempt that asked. */
@@ -167,24 +178,29 @@ export class Shell {
   }
 
   #post(draft: Draft, index: number, type: string, proposer: number, attempt: number, body: string): void {
-    const text = `{"type":"${type}","proposer":${proposer},"attempt":${attempt},"body":${body}}`;
-    this.#replaceFlight(draft, index, (flight) => including(flight, text));
+    const texts = remember(this.#texts, body, (): string[] => []);
+    const text = (texts[attempt * names.length + proposer] ??=
+      `{"type":"${type}","proposer":${proposer},"attempt":${attempt},"body":${body}}`);
+    this.#replaceFlight(draft, index, this.#posted, text, (flight) => including(flight, text));
   }
 
-  #replaceFlight(draft: Draft, index: number, change: (flight: readonly string[]) => readonly string[]): void {
+  #replaceFlight<Key>(
+    draft: Draft,
+    index: number,
+    cache: PairCache<Flight, Key, Flight>,
+    key: Key,
+    change: (flight: Flight) => Flight,
+  ): void {
     const before = at(draft.flights, index);
-    const after = change(before);
-    if (after !== before) draft.flights = draft.flights.with(index, this.#canonical.firstFlight(after));
+    const after = cache.remember(before, key, () => this.#canonical.firstFlight(change(before)));
+    if (after !== before) draft.flights = draft.flights.with(index, after);
   }
 
   /** An acceptor's event: admit, step, persist, answer. */
-  #ask(acceptor: AcceptorState, index: number, text: string): AcceptorResult {
-    const known = this.#asked.get(acceptor)?.get(text);
-    if (known !== undefined) return known;
-    const asked = this.#askUncached(acceptor, at(regions, index), JSON.parse(bodyText(text)) as ProtocolRequest);
-    const cache = this.#asked.get(acceptor) ?? new Map<string, AcceptorResult>();
-    this.#asked.set(acceptor, cache.set(text, asked));
-    return asked;
+  #ask(acceptor: AcceptorState, index: number, body: string): AcceptorResult {
+    return this.#asked.remember(acceptor, body, () =>
+      this.#askUncached(acceptor, at(regions, index), JSON.parse(body) as ProtocolRequest),
+    );
   }
 
   #askUncached(acceptor: AcceptorState, region: string, request: ProtocolRequest): AcceptorResult {
@@ -216,16 +232,21 @@ export class Shell {
     if (attempt !== null) this.#follow(draft, proposer, this.#step(attempt, at(regions, index), answer));
   }
 
-  #step(attempt: Attempt, region: string, answer: string | null): AttemptStep {
+  #step(attempt: Attempt, region: string, answer: string | null): Step {
     const key = this.#canonical.number(answer ?? "") * regions.length + regions.indexOf(region);
-    const known = this.#stepped.get(attempt)?.get(key);
-    if (known !== undefined) return known;
-    const reply = answer === null ? null : (JSON.parse(answer) as ProtocolReply);
-    const step = this.#roles.stepAttempt(attempt, region, reply);
-    const kept = { ...step, state: this.#canonical.firstAttempt(step.state) };
-    const cache = this.#stepped.get(attempt) ?? new Map<number, AttemptStep>();
-    this.#stepped.set(attempt, cache.set(key, kept));
-    return kept;
+    return this.#stepped.remember(attempt, key, () => {
+      const reply = answer === null ? null : (JSON.parse(answer) as ProtocolReply);
+      return this.#encoded(this.#roles.stepAttempt(attempt, region, reply));
+    });
+  }
+
+  #encoded(step: AttemptStep): Step {
+    const send = step.send.map(({ to, body }) => ({
+      to: regions.indexOf(to),
+      body: JSON.stringify(body),
+      accept: body.type === "accept" ? `${ballotText(body.ballot)}=${body.value}` : null,
+    }));
+    return { ...step, state: this.#canonical.firstAttempt(step.state), send };
   }
 
   /** Fails all open calls, which ends the attempt. The next ballot exceeds all ballots that the proposer has seen. */
@@ -242,59 +263,65 @@ export class Shell {
     const own = proposer.own === null ? null : `${names[index]}-again`;
     if (own !== null) draft.given = including(draft.given, own);
     draft.left = { ...draft.left, proposerCrashes: draft.left.proposerCrashes - 1 };
-    this.#update(draft, index, { attempt: null, above: null, starts: proposer.starts + 1, own });
+    const restarted = { ...proposer, attempt: null, above: null, starts: proposer.starts + 1, own };
+    draft.proposers = draft.proposers.with(index, this.#canonical.firstProposer(restarted));
     this.#begin(draft, index);
   }
 
-  #update(draft: Draft, index: number, change: Partial<ProposerState>): void {
-    draft.proposers = draft.proposers.with(
-      index,
-      this.#canonical.firstProposer({ ...at(draft.proposers, index), ...change }),
-    );
-  }
-
   #begin(draft: Draft, index: number): void {
-    const { attempts, lastRound, starts, above, own } = at(draft.proposers, index);
+    const before = at(draft.proposers, index);
+    const { attempts, lastRound, starts, above, own } = before;
     const last = attempts >= this.#ballotsOf(index);
     if (last || !this.#budgets.strayAnswers) this.#dropAnswers(draft, index);
     if (last) return;
-    const ballot = this.#roles.freshBallot(at(names, index), lastRound, starts, above);
     const beganAfterChoice = own === null && draft.chosen.length > 0;
-    this.#update(draft, index, { attempts: attempts + 1, lastRound: ballot.round, beganAfterChoice });
-    this.#follow(draft, index, this.#roles.startAttempt(subject, members, ballot, own));
+    const { proposer, step } = this.#begun.remember(before, 2 * index + Number(beganAfterChoice), () => {
+      const ballot = this.#roles.freshBallot(at(names, index), lastRound, starts, above);
+      const next = { ...before, attempts: attempts + 1, lastRound: ballot.round, beganAfterChoice };
+      return {
+        proposer: this.#canonical.firstProposer(next),
+        step: this.#encoded(this.#roles.startAttempt(subject, members, ballot, own)),
+      };
+    });
+    draft.proposers = draft.proposers.with(index, proposer);
+    this.#follow(draft, index, step);
   }
 
   /** Drops the answers to a proposer's finished attempt. */
   #dropAnswers(draft: Draft, index: number): void {
-    const prefix = `{"type":"answer","proposer":${index},`;
     for (const region of regions.keys()) {
-      this.#replaceFlight(draft, region, (flight) =>
-        flight.some((text) => text.startsWith(prefix)) ? flight.filter((text) => !text.startsWith(prefix)) : flight,
+      this.#replaceFlight(draft, region, this.#withoutAnswers, index, (flight) =>
+        flight.filter((text) => !text.startsWith(`{"type":"answer","proposer":${index},`)),
       );
     }
   }
 
-  #follow(draft: Draft, index: number, step: AttemptStep): void {
+  #follow(draft: Draft, index: number, step: Step): void {
     const before = at(draft.proposers, index);
     if (step.state !== before.attempt)
       draft.proposers = draft.proposers.with(index, this.#canonical.withAttempt(before, step.state));
-    const { attempts, beganAfterChoice } = at(draft.proposers, index);
-    for (const { to, body } of step.send) {
-      this.#post(draft, regions.indexOf(to), "request", index, attempts, JSON.stringify(body));
-      if (body.type === "accept") draft.sent = including(draft.sent, `${ballotText(body.ballot)}=${body.value}`);
+    const proposer = at(draft.proposers, index);
+    for (const { to, body, accept } of step.send) {
+      this.#post(draft, to, "request", index, proposer.attempts, body);
+      if (accept !== null) draft.sent = including(draft.sent, accept);
     }
     const { result } = step;
     if (result === null) return;
-    if (result.type === "refused") {
-      this.#update(draft, index, { attempt: null, above: result.above });
-      this.#begin(draft, index);
-      return;
-    }
-    const chosen = result.type === "chosen";
-    this.#update(draft, index, chosen ? { believes: result.value } : { missedChoice: beganAfterChoice });
-    this.#update(draft, index, { attempt: null });
-    this.#dropAnswers(draft, index);
+    const ended = this.#ended.remember(proposer, step, () =>
+      this.#canonical.firstProposer(afterAttempt(proposer, result)),
+    );
+    draft.proposers = draft.proposers.with(index, ended);
+    if (result.type === "refused") this.#begin(draft, index);
+    else this.#dropAnswers(draft, index);
   }
+}
+
+/** The proposer after its attempt has ended with `result`. */
+function afterAttempt(proposer: ProposerState, result: NonNullable<AttemptStep["result"]>): ProposerState {
+  const idle = { ...proposer, attempt: null };
+  if (result.type === "refused") return { ...idle, above: result.above };
+  if (result.type === "chosen") return { ...idle, believes: result.value };
+  return { ...idle, missedChoice: proposer.beganAfterChoice };
 }
 
 /** The observer notes every vote that is durable now. */

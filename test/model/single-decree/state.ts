@@ -136,7 +136,7 @@ export const invariants = {
   "C2 agreement": (s: State) => s.chosen.length <= 1,
   validity: (s: State) => s.chosen.every((value) => s.given.includes(value)),
   "P4 one value for each ballot": (s: State) =>
-    s.sent.every((a, i) => i === 0 || a.split("=")[0] !== s.sent[i - 1]?.split("=")[0]),
+    s.sent.every((a, i) => i === 0 || s.sent[i - 1]?.startsWith(a.slice(0, a.indexOf("=") + 1)) !== true),
   "A1-A3 no promise goes down": (s: State) =>
     s.acceptors.every(
       (a) =>
