@@ -18,7 +18,19 @@ async function crowd(ns: string): Promise<readonly Socket[]> {
   return sockets;
 }
 
-afterEach(() => void vi.useRealTimers());
+/** Drops the timers that send events, and counts them. Other timers keep running, because a write may need them. */
+function dropEventTimers(): { count: number } {
+  const dropped = { count: 0 };
+  const real = setTimeout;
+  vi.stubGlobal("setTimeout", (callback: () => void, ms?: number) => {
+    if (!String(callback).includes("#sendEvents")) return real(callback, ms);
+    dropped.count += 1;
+    return 0;
+  });
+  return dropped;
+}
+
+afterEach(() => void vi.unstubAllGlobals());
 
 it("[N1] [N2] tells each of many every write, one after the other, and each once", async () => {
   const ns = freshNamespace();
@@ -44,9 +56,9 @@ it("[N4] reports progress only after the events that wait for their timer", asyn
   const ns = freshNamespace();
   const sockets = await crowd(ns);
   const last = sockets.at(-1) as Socket;
-  // From here on, no timer delivers events.
-  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  const dropped = dropEventTimers();
   await put(`${ns}/kv/a`, "1");
   expect(await last.progress()).toMatchObject({ type: "events", next: "3" });
   expect(await last.next()).toMatchObject({ type: "progress", revision: 2, next: "3", confirmed: true });
+  expect(dropped.count).toBe(1);
 });
