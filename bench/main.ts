@@ -45,6 +45,8 @@ async function start(resources: Resources, { connections }: Options): Promise<Co
   return { synod, single, etcd, ceilings };
 }
 
+const kinds = ["puts", "linearizable", "local", "mixed"] as const;
+
 /** Each ceiling is measured in the same rounds as the load that it bounds. */
 const besides: Readonly<Partial<Record<Load, readonly (keyof Compared["ceilings"])[]>>> = {
   puts: ["row", "replicated"],
@@ -195,13 +197,14 @@ async function run(options: Options, resources: Resources): Promise<void> {
   for (const system of [synod, single, etcd]) {
     if (system !== undefined) before.set(system.name, used(system).residentMiB);
   }
-  for (const system of [synod, single, etcd, ...Object.values(ceilings)]) {
+  progress("warm-up");
+  const measured = kinds.filter((load) => options.only.has(load));
+  const measuredCeilings = measured.flatMap((load) => besides[load] ?? []).map((step) => ceilings[step]);
+  for (const system of [synod, single, etcd, ...measuredCeilings]) {
     if (system !== undefined) await warmUp(resources, system, options.preparedSeconds);
   }
   const results = new Results();
-  for (const load of ["puts", "linearizable", "local", "mixed"] as const) {
-    if (options.only.has(load)) await results.kind(resources, options, compared, load);
-  }
+  for (const load of measured) await results.kind(resources, options, compared, load);
   if (options.only.has("batch")) await results.oneClient(resources, options, compared);
   if (options.only.has("fan-out")) await results.fanOut(resources, options, compared);
   if (options.only.has("disk")) results.disk(resources, options);

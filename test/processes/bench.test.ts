@@ -73,7 +73,7 @@ describe.skipIf(missing.length > 0)("npm run bench", () => {
 
   it("leaves nothing behind when it is interrupted", async () => {
     const { ended, interrupt, said } = bench("--only", "puts");
-    await expect.poll(said).toContain("puts, 3 ...");
+    await expect.poll(said).toContain("warm-up ...");
     expect(processesNaming(directory).length).toBeGreaterThan(6);
     interrupt();
     expect(await ended).toBe(1);
