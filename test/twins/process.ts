@@ -5,6 +5,7 @@ import { environmentName } from "./chosen.ts";
 
 const repository = fileURLToPath(new URL("../..", import.meta.url));
 const flags = ["--disable-warning=ExperimentalWarning", "--min-semi-space-size=32", "--single-threaded-gc"];
+const exitTimeoutMs = 10_000;
 
 export interface Ended {
   /** Null after a timeout. */
@@ -26,9 +27,11 @@ export async function runNode(args: readonly string[], twin: string | null, time
   let late = false;
   child.stdout.setEncoding("utf8").on("data", (text: string) => (output += text));
   child.stderr.setEncoding("utf8").on("data", (text: string) => (errors += text));
-  const timer = setTimeout(() => {
+  let timer = setTimeout(() => {
     late = true;
-    child.kill("SIGKILL");
+    // After SIGTERM Vitest ends its runtimes. After SIGKILL they would keep running.
+    child.kill("SIGTERM");
+    timer = setTimeout(() => child.kill("SIGKILL"), exitTimeoutMs);
   }, timeoutMs);
   child.on("error", reject);
   child.on("close", (code) => {
