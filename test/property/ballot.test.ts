@@ -3,9 +3,10 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ballot, compareBallots, higherBallot, outranks, sameBallot } from "../../src/paxos/ballot.ts";
 import type { Ballot } from "../../src/paxos/ballot.ts";
+import { anyCharacter } from "../support/any-character.ts";
 
 /** Few rounds and short texts, so that ties in one or two parts are common. */
-const text = fc.oneof(fc.constantFrom("", "a", "b", "ab"), fc.string({ unit: "binary", maxLength: 2 }));
+const text = fc.oneof(fc.constantFrom("", "a", "b", "ab"), fc.string({ unit: anyCharacter, maxLength: 2 }));
 const ballots = fc
   .tuple(fc.oneof(fc.integer({ min: 1, max: 3 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })), text, text)
   .map(([round, proposer, incarnation]) => ballot(round, proposer, incarnation));

@@ -7,7 +7,8 @@ import { checkPlatformLimits } from "./platform-limits.ts";
 export class NodeSql implements Sql {
   readonly #database: DatabaseSync;
   readonly #prepared = new Map<string, StatementSync>();
-  #bytesRead = 0;
+  /** Null outside of `bytesReadBy`. */
+  #bytesRead: number | null = null;
 
   /** @param path a database file that another instance can reopen. The default is in memory. */
   constructor(path = ":memory:") {
@@ -18,6 +19,7 @@ export class NodeSql implements Sql {
   all(statement: string, ...bindings: readonly SqlValue[]): readonly SqlRow[] {
     checkPlatformLimits(statement, bindings);
     const rows = this.#prepare(statement).all(...bindings) as unknown as readonly SqlRow[];
+    if (this.#bytesRead === null) return rows;
     for (const row of rows) {
       for (const value of Object.values(row)) if (value instanceof Uint8Array) this.#bytesRead += value.length;
     }
@@ -31,9 +33,11 @@ export class NodeSql implements Sql {
 
   /** The bytes of keys and values that the database returns during `work`. */
   bytesReadBy(work: () => void): number {
-    const before = this.#bytesRead;
+    this.#bytesRead = 0;
     work();
-    return this.#bytesRead - before;
+    const bytes = this.#bytesRead;
+    this.#bytesRead = null;
+    return bytes;
   }
 
   /** Names of all tables: empty as long as nothing was written. */

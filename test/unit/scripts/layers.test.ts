@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { checkImport } from "../../../scripts/lint/layers.ts";
 
 describe("import direction", () => {
@@ -56,29 +56,7 @@ describe("import direction", () => {
 
 describe("the linter", () => {
   const root = resolve(import.meta.dirname, "../../..");
-  let directory: string;
-
-  beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), "synod-lint-"));
-    cpSync(join(root, ".oxlintrc.json"), join(directory, ".oxlintrc.json"));
-    cpSync(join(root, "scripts/lint"), join(directory, "scripts/lint"), { recursive: true });
-  });
-  afterEach(() => rmSync(directory, { recursive: true, force: true }));
-
-  function lint(file: string, text: string): { readonly status: number | null; readonly output: string } {
-    mkdirSync(join(directory, dirname(file)), { recursive: true });
-    writeFileSync(join(directory, file), text);
-    const run = spawnSync("oxlint", ["--deny-warnings", "src"], { cwd: directory, encoding: "utf8" });
-    return { status: run.status, output: run.stdout + run.stderr };
-  }
-
-  it("accepts a synchronous core that imports downwards", () => {
-    lint("src/support/limits.ts", "export const batchLimit = 3;\n");
-    const text = 'import { batchLimit } from "../support/limits.ts";\nexport const twice = batchLimit * 2;\n';
-    expect(lint("src/paxos/good.ts", text)).toMatchObject({ status: 0 });
-  });
-
-  it.each([
+  const mistakes = [
     ["an import against the direction", 'export { step } from "../store/step.ts";\n', "synod(import-direction)"],
     ["a package", 'import { Hono } from "hono";\nexport const app = new Hono();\n', "synod(import-direction)"],
     ["an async function", "export async function step(): Promise<void> {}\n", "synod(no-async)"],
@@ -86,9 +64,42 @@ describe("the linter", () => {
     ["randomness", "export const draw = (): number => Math.random();\n", "Math.random"],
     ["a timer", "export const wait = (): unknown => setTimeout(() => undefined, 1);\n", "setTimeout"],
     ["a long file", "export const line = 1;\n" + "export {};\n".repeat(400), "max-lines"],
-  ])("refuses %s in the core", (_, text, complaint) => {
-    const { status, output } = lint("src/paxos/bad.ts", text);
-    expect(status).not.toBe(0);
-    expect(output).toContain(complaint);
+  ] as const;
+  const fileWith = (mistake: string): string => `src/paxos/${mistake.replaceAll(" ", "-")}.ts`;
+  const directory = mkdtempSync(join(tmpdir(), "synod-lint-"));
+  let status: number | null;
+  let findings: readonly { readonly filename: string; readonly code: string; readonly message: string }[];
+
+  function write(file: string, text: string): void {
+    mkdirSync(join(directory, dirname(file)), { recursive: true });
+    writeFileSync(join(directory, file), text);
+  }
+
+  const findingsIn = (file: string): readonly string[] =>
+    findings.filter(({ filename }) => filename === file).map(({ code, message }) => `${code} ${message}`);
+
+  // One run checks all files, because the linter starts slowly.
+  beforeAll(() => {
+    cpSync(join(root, ".oxlintrc.json"), join(directory, ".oxlintrc.json"));
+    cpSync(join(root, "scripts/lint"), join(directory, "scripts/lint"), { recursive: true });
+    write("src/support/limits.ts", "export const batchLimit = 3;\n");
+    write(
+      "src/paxos/good.ts",
+      'import { batchLimit } from "../support/limits.ts";\nexport const twice = batchLimit * 2;\n',
+    );
+    for (const [mistake, text] of mistakes) write(fileWith(mistake), text);
+    const run = spawnSync("oxlint", ["--deny-warnings", "--format=json", "src"], { cwd: directory, encoding: "utf8" });
+    ({ status } = run);
+    findings = (JSON.parse(run.stdout) as { readonly diagnostics: typeof findings }).diagnostics;
+  }, 300_000);
+  afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+  it("accepts a synchronous core that imports downwards", () => {
+    expect(["src/support/limits.ts", "src/paxos/good.ts"].flatMap(findingsIn)).toEqual([]);
+  });
+
+  it.each(mistakes)("refuses %s in the core", (mistake, _, complaint) => {
+    expect(status).toBe(1);
+    expect(findingsIn(fileWith(mistake))).toContainEqual(expect.stringContaining(complaint));
   });
 });

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { ConsulError } from "../../../workers/compat/consul/errors.ts";
 import { filterOf } from "../../../workers/compat/consul/filter.ts";
 import type { Field } from "../../../workers/compat/consul/filter.ts";
+import { anyCharacter } from "../../support/any-character.ts";
 
 const fields: Field = {
   type: "object",
@@ -194,7 +195,7 @@ describe("an invalid filter", () => {
     const words = ["and", "or", "not", "in", "is", "empty", "contains", "matches", " ", "\\", "é", "\u0000"];
     const expression = fc.array(fc.constantFrom(...pieces, ...words), { maxLength: 20 }).map((all) => all.join(" "));
     fc.assert(
-      fc.property(fc.oneof(expression, fc.string({ unit: "binary" })), (text) => {
+      fc.property(fc.oneof(expression, fc.string({ unit: anyCharacter })), (text) => {
         try {
           expect(typeof filterOf(text, fields)(web)).toBe("boolean");
         } catch (error) {

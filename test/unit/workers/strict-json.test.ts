@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/support/limits.ts";
 import { strictJson } from "../../../workers/http/strict-json.ts";
+import { anyCharacter } from "../../support/any-character.ts";
 
 const lookedAt = (text: string): ReturnType<typeof strictJson> => strictJson(`${text} `);
 
@@ -59,7 +60,7 @@ const words = [
   "\ud800",
   "\u2028",
 ];
-const name = fc.oneof(fc.constantFrom(...words), fc.string({ unit: "binary", maxLength: 3 }));
+const name = fc.oneof(fc.constantFrom(...words), fc.string({ unit: anyCharacter, maxLength: 3 }));
 const named = name.chain((text) => spelled(text).map((spelling) => [text, spelling] as const));
 const numbers = [
   "0",
@@ -170,7 +171,7 @@ describe("strict JSON", () => {
 
   it("both paths agree on arbitrary text", () => {
     fc.assert(
-      fc.property(fc.string({ unit: "binary" }), (text) => void alike(text)),
+      fc.property(fc.string({ unit: anyCharacter }), (text) => void alike(text)),
       { numRuns: 1_000 },
     );
     const unit = fc.constantFrom(...unitsOf('{}[]",:\\ 01au'));
