@@ -54,7 +54,7 @@ export default defineConfig({
         test: {
           ...native,
           name: "unit",
-          include: ["test/{unit,scenario,linearizability,twins}/**/*.test.ts"],
+          include: ["test/{unit,scenario,twins}/**/*.test.ts"],
           testTimeout: 300_000,
           expect: { poll: { timeout: 120_000 } },
           isolate: false,
@@ -89,7 +89,7 @@ export default defineConfig({
           include: ["test/runtime/**/*.test.ts"],
           // What checks look at must listen outside of the runtime.
           globalSetup: ["test/runtime/checked-server.ts"],
-          setupFiles: ["test/runtime/warm-up.ts"],
+          setupFiles: ["test/runtime/worker-import.ts", "test/runtime/warm-up.ts", "test/runtime/clean-up.ts"],
           // They wait more than they compute; left to itself vitest runs one file at a time on two cores. No other project is
           // in their group: a runtime is kept only for a file that follows at once.
           maxWorkers: 3,
@@ -101,7 +101,7 @@ export default defineConfig({
         test: {
           ...native,
           name: "simulation",
-          include: ["test/{model,property,sim,time}/**/*.test.ts"],
+          include: ["test/{linearizability,model,property,sim,time}/**/*.test.ts"],
           // How long they compute is the machine's business.
           testTimeout: 3_600_000,
           isolate: false,

@@ -12,6 +12,7 @@ import type { Readable } from "node:stream";
 import packet from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startSingle, type Single } from "../../scripts/runtime/single.ts";
+import { pollPauseMs } from "../support/polling.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const hasDig = spawnSync("sh", ["-c", "command -v dig"]).status === 0;
@@ -26,9 +27,9 @@ interface Bridge {
 }
 
 async function until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
-  for (const end = Date.now() + 20_000; Date.now() < end;) {
+  for (const start = Date.now(); Date.now() < start + 20_000;) {
     if (await holds()) return;
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await new Promise((resolve) => setTimeout(resolve, pollPauseMs(Date.now() - start)));
   }
   throw new Error(`${what} is not there`);
 }

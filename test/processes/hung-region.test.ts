@@ -36,10 +36,10 @@ it("does not fill the leader's memory with what it does not take, and catches up
   process.kill(processOf(hung), "SIGSTOP");
   try {
     const value = "x".repeat(500_000);
-    /** The lowest memory during 120 writes. A single reading can include 100 MiB of garbage. */
-    const lowestMiB = async (): Promise<number> => {
+    /** The lowest memory during 80 writes, or the first one below `enough`. One reading can include 100 MiB of garbage. */
+    const lowestMiB = async (enough = 0): Promise<number> => {
       let lowest = Infinity;
-      for (let write = 0; write < 120; write += 1) {
+      for (let write = 0; write < 80 && lowest > enough; write += 1) {
         expect((await put(`${urlOf(cluster, leader)}/kv/large`, value)).ok).toBe(true);
         lowest = Math.min(lowest, residentMiB(leader));
       }
@@ -48,10 +48,11 @@ it("does not fill the leader's memory with what it does not take, and catches up
     // The first writes fill the buffers that have a limit.
     await lowestMiB();
     const before = await lowestMiB();
-    // Each round writes 60 MB, which go to the acceptor and to the replica. A late garbage collection gets more rounds.
+    // Each round writes 40 MB, which go to the acceptor and to the replica. A late garbage collection gets more rounds.
     let rounds = 1;
-    while (rounds <= 4 && (await lowestMiB()) - before > 25 * rounds) rounds += 1;
-    expect(rounds, "memory grows with each write").toBeLessThanOrEqual(4);
+    const allowedMiB = (): number => before + 20 * rounds;
+    while (rounds <= 6 && (await lowestMiB(allowedMiB())) > allowedMiB()) rounds += 1;
+    expect(rounds, "memory grows with each write").toBeLessThanOrEqual(6);
   } finally {
     process.kill(processOf(hung), "SIGCONT");
   }

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { startCluster, type Cluster } from "../../scripts/runtime/cluster.ts";
 import { startRegionCaller, type RegionCaller } from "./support/region-caller.ts";
-import { ask, highestRound, leaderAt, eventually, pause, put, putKey, statusOf, urlOf } from "./support/gateway.ts";
+import { ask, highestRound, leaderAt, eventually, put, putKey, statusOf, urlOf } from "./support/gateway.ts";
 import { converged, nothingLost } from "./support/survivors.ts";
 import { Writers } from "./support/writers.ts";
 
@@ -221,7 +221,7 @@ describe("a cut between two regions", () => {
   it("is worked around through the third, without a race of ballots", async () => {
     const leader = await leading(url("wnam"));
     const [apart = "", between = ""] = except(leader);
-    const writers = new Writers(cluster, "cut/", all);
+    const writers = new Writers(cluster, "cut/", all, 3, 150);
     await writers.progress(all, 20);
     const before = highestRound(await statusOf(url(between)));
     for (const [from, to] of [
@@ -233,10 +233,7 @@ describe("a cut between two regions", () => {
     const cut = performance.now();
     await writers.progress([leader, apart], 20);
     // Long enough for a relay to be used, to time out, and to be used again.
-    while (performance.now() - cut < 7_000) {
-      await writers.progress([leader, apart], 20);
-      await pause(200);
-    }
+    while (performance.now() - cut < 7_000) await writers.progress([leader, apart], 20);
     const gap = Math.max(...writers.gaps([leader, apart], cut));
     const rounds = highestRound(await statusOf(url(between))) - before;
     const seconds = ((performance.now() - cut) / 1_000).toFixed(0);

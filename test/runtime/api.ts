@@ -3,6 +3,7 @@
  */
 import { exports } from "cloudflare:workers";
 import { expect } from "vitest";
+import { pollPauseMs } from "../support/polling.ts";
 import { expectDeclared } from "./declared.ts";
 
 let count = 0;
@@ -39,11 +40,11 @@ export const postJson = async (path: string, body: unknown, headers: Sent["heade
 
 /** Polls until there is a result. Timers and alarms run between attempts. @throws {Error} after a timeout. */
 export async function until<T>(what: string, ask: () => Promise<T | null>, atMostMs = 120_000): Promise<T> {
-  for (const end = Date.now() + atMostMs; Date.now() < end;) {
+  for (const start = Date.now(); Date.now() < start + atMostMs;) {
     const found = await ask();
     if (found !== null) return found;
     await new Promise((resolve) => {
-      setTimeout(resolve, 20);
+      setTimeout(resolve, pollPauseMs(Date.now() - start));
     });
   }
   throw new Error(`not within ${atMostMs} ms: ${what}`);

@@ -26,6 +26,6 @@ it.each([
     new ObjectTimers().after,
   );
   // The request has not left yet.
-  standStill(2500);
+  standStill(1200);
   expect(await run).toMatchObject({ status: expected });
 });

@@ -8,13 +8,19 @@ import { routes } from "../../workers/routes.ts";
 /** What is answered before a route is known. */
 const unrouted: readonly string[] = ["not-found", "method-not-allowed"];
 
-/** Matches like the router, which prefers the more specific route. */
+const holes = (route: Route): number => route.path.split("{").length;
+
+/** The router prefers the more specific route. */
+const patterns = routes
+  .toSorted((a, b) => holes(a) - holes(b))
+  .map((route) => {
+    const source = route.path.replaceAll(/\{\+\w+\}/g, ".*").replaceAll(/\{\w+\}/g, "[^/]+");
+    return { route, pattern: new RegExp(`^${source}$`, "s") };
+  });
+
 function routeOf(method: string, path: string): Route | null {
-  const fits = ({ path: template }: Route): boolean =>
-    new RegExp(`^${template.replaceAll(/\{\+\w+\}/g, ".*").replaceAll(/\{\w+\}/g, "[^/]+")}$`, "s").test(path);
-  const found = routes.filter((route) => route.method === (method === "HEAD" ? "GET" : method) && fits(route));
-  const holes = (route: Route): number => route.path.split("{").length;
-  return found.toSorted((a, b) => holes(a) - holes(b))[0] ?? null;
+  const asked = method === "HEAD" ? "GET" : method;
+  return patterns.find(({ route, pattern }) => route.method === asked && pattern.test(path))?.route ?? null;
 }
 
 /** Headers that say something about the answer, and are therefore part of the API. */

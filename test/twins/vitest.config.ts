@@ -45,7 +45,7 @@ export default defineConfig({
           name: "runtime",
           include: ["test/runtime/**/*.test.ts"],
           // On a busy machine sound code needs the warm-up and the time limits of the runtime tests, too.
-          setupFiles: ["test/runtime/warm-up.ts"],
+          setupFiles: ["test/runtime/worker-import.ts", "test/runtime/warm-up.ts"],
           expect: { poll: { timeout: 30_000 } },
           testTimeout: 180_000,
           hookTimeout: 180_000,
