@@ -1,3 +1,4 @@
+/** Compares the store with a simple model in random runs, and tests its codec with random input. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { decodeBatch } from "../../src/store/batch-codec.ts";

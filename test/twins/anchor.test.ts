@@ -1,3 +1,4 @@
+/** Tests how a twin finds the code that it replaces. */
 import { describe, expect, it } from "vitest";
 import { placesOf } from "./anchor.ts";
 import { fileOf } from "./sources.ts";

@@ -1,3 +1,4 @@
+/** Tests when schedules start their jobs and runs, also after an outage. */
 import { describe, expect, test } from "vitest";
 import { dueSchedules } from "../../../src/jobs/plan.ts";
 import { offsetOf, plannedText } from "../../../src/store/schedules/record.ts";

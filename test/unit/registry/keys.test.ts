@@ -1,3 +1,4 @@
+/** Tests the registry's names, and the keys that are built from them. */
 import { describe, expect, test } from "vitest";
 import { isAddress } from "../../../src/registry/addresses.ts";
 import { limits } from "../../../src/support/limits.ts";

@@ -1,3 +1,4 @@
+/** Tests lookups in the registry, and their cache. */
 import { describe, expect, test } from "vitest";
 import { agentNode, allServices, instanceLease } from "../../../src/registry/keys.ts";
 import {

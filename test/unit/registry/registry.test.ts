@@ -1,3 +1,4 @@
+/** Tests changes of the registry: registrations, checks, nodes and suspect instances. */
 import { describe, expect, test } from "vitest";
 import {
   agentNode,

@@ -1,3 +1,4 @@
+/** Tests which instances a lookup returns, and in which order. */
 import { describe, expect, test } from "vitest";
 import type { InstanceView, Lookup } from "../../../src/registry/model.ts";
 import { wholeService } from "../../../src/registry/lookup.ts";

@@ -1,3 +1,4 @@
+/** Tests the encoding of commands, batches and outcomes. */
 import { describe, expect, test } from "vitest";
 import { decodeBatch, encodeBatch } from "../../../src/store/batch-codec.ts";
 import { batchOverheadBytes, commandBytes, decodeCommand, encodeCommand } from "../../../src/store/command-codec.ts";

@@ -1,3 +1,4 @@
+/** Tests compaction of the history, and snapshots that are taken meanwhile. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../../src/store/command.ts";
 import { revision } from "../../../src/support/brand.ts";

@@ -1,3 +1,4 @@
+/** Tests a store that has never been written. */
 import { expect, test } from "vitest";
 import { allOf } from "../../../src/store/ranges.ts";
 import { Driver, key } from "./driver.ts";

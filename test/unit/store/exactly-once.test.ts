@@ -1,3 +1,4 @@
+/** Tests command ids, deadlines and the order of a session's commands. */
 import { describe, expect, test } from "vitest";
 import type { Command, Outcome } from "../../../src/store/command.ts";
 import { logTime, requestId } from "../../../src/support/brand.ts";

@@ -1,3 +1,4 @@
+/** Tests reads at earlier revisions, and the removal of old history. */
 import { describe, expect, test } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import { Driver, expire, key, loadFrom, put, remove, smallLimits } from "./driver.ts";

@@ -1,3 +1,4 @@
+/** Tests puts, deletes and listings, and the rows that they write. */
 import { describe, expect, test } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import type { ByteString } from "../../../src/support/brand.ts";

@@ -1,3 +1,4 @@
+/** Tests rare combinations of leases with queues and transactions. */
 import { expect, test } from "vitest";
 import { leaseId } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";

@@ -1,3 +1,4 @@
+/** Tests leases, their keys and their expiry. */
 import { describe, expect, test } from "vitest";
 import type { Operation } from "../../../src/store/command.ts";
 import { instant, leaseId } from "../../../src/support/brand.ts";

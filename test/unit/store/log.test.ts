@@ -1,3 +1,4 @@
+/** Tests that stores which apply the same log have the same state. */
 import { expect, test } from "vitest";
 import { logTime, slot } from "../../../src/support/brand.ts";
 import { seededRandom } from "../../../src/support/random.ts";

@@ -1,3 +1,4 @@
+/** Tests the queues of locks, and writes that a lock guards. */
 import { describe, expect, test } from "vitest";
 import type { Outcome } from "../../../src/store/command.ts";
 import { placeKey, tokenOf } from "../../../src/store/queues.ts";

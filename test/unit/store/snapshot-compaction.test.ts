@@ -1,3 +1,4 @@
+/** Tests snapshots whose source is compacted during the transfer. */
 import { expect, test } from "vitest";
 import { revision } from "../../../src/support/brand.ts";
 import { Driver, put, remove, smallLimits } from "./driver.ts";

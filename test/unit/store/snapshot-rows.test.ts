@@ -1,3 +1,4 @@
+/** Tests the encoding of the rows of a snapshot. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeRows, encodeRow } from "../../../src/store/snapshot-rows.ts";

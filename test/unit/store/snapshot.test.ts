@@ -1,3 +1,4 @@
+/** Tests how a store catches up: by a snapshot, or by batches. */
 import { describe, expect, test } from "vitest";
 import { revision, slot } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";

@@ -1,3 +1,4 @@
+/** Tests the encoding of transactions, and their limits. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { decodeChanges, eachSuperseded } from "../../../src/store/changes.ts";

@@ -1,3 +1,4 @@
+/** Tests the buffering of SQL writes. */
 import { describe, expect, test } from "vitest";
 import { BufferedSql } from "../../../src/support/buffered-sql.ts";
 import type { Sql } from "../../../src/support/sql.ts";

@@ -1,3 +1,4 @@
+/** Tests that each limit is declared once. */
 import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
 import { limits } from "../../../src/support/limits.ts";

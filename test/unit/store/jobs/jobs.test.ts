@@ -1,3 +1,4 @@
+/** Tests the jobs of a queue in the store: their order, their keys and cancellation. */
 import { describe, expect, test } from "vitest";
 import { recordKey, wakeKey } from "../../../../src/store/jobs/keys.ts";
 import { revision } from "../../../../src/support/brand.ts";

@@ -1,3 +1,4 @@
+/** Tests the runs of workflows in the store. */
 import { describe, expect, test } from "vitest";
 import { recordKey } from "../../../../src/store/jobs/keys.ts";
 import { contentsOf, workflowKey } from "../../../../src/store/workflows/keys.ts";
