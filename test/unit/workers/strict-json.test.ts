@@ -20,6 +20,12 @@ function alike(text: string): ReturnType<typeof strictJson> {
   return answer;
 }
 
+/**
+ * After Node 24 has parsed a member name with a backslash, `JSON.parse` can return that name for another name that has
+ * an escape. Random texts therefore have no such names. workerd does not have this fault.
+ */
+const hasBackslashInName = (text: string): boolean => /\\(?:\\|u005c)(?:[^"\\]|\\.)*"\s*:/i.test(text);
+
 /** Serializes a value with the details that `JSON.stringify` loses: -0, infinities and lone surrogates. */
 function shape(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(shape).join()}]`;
@@ -127,6 +133,7 @@ describe("strict JSON", () => {
     fc.assert(
       fc.property(document, fc.constantFrom("", "", " ", "\n\t"), (document, blank) => {
         const text = written(document, blank);
+        fc.pre(!hasBackslashInName(text));
         const answer = alike(text);
         expect(answer.ok).toBe(!saysTwice(document) && depthOf(document) <= limits.jsonDepth);
         if (answer.ok) expect(shape(answer.value)).toBe(shape(JSON.parse(text)));
@@ -142,6 +149,7 @@ describe("strict JSON", () => {
     fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 10 }), (value) => {
         const text = JSON.stringify(value);
+        fc.pre(!hasBackslashInName(text));
         expect(shape(alike(text))).toBe(shape({ ok: true, value: JSON.parse(text) as unknown }));
       }),
       { numRuns: 1_000 },
@@ -162,6 +170,7 @@ describe("strict JSON", () => {
         const text = written(document, "");
         const at = seed % (text.length + 1);
         const corrupted = text.slice(0, at) + piece + text.slice(at + length);
+        fc.pre(!hasBackslashInName(corrupted));
         if (alike(corrupted).ok) stillJson += 1;
       }),
       { numRuns: 3_000 },
@@ -190,6 +199,7 @@ describe("strict JSON", () => {
     '[{"a":{"b":1,"c":[],"b":1}}]',
     '{"\\ud800":1,"\\uD800":1}',
     '{"1":1,"1":1}',
+    '{"twice":1,"\\\\":1,"\\u005c":1}',
     // Serializing the parsed value gives a text of the original length.
     '{"a":1,"a":1e8}',
   ])("a member twice is refused: %s", (text) => {
@@ -203,6 +213,7 @@ describe("strict JSON", () => {
     '{"__proto__":{"polluted":true}}',
     '{"constructor":1,"toJSON":2,"hasOwnProperty":3}',
     '{"2":1,"1":2}',
+    '{"once":1,"\\\\":1,"b\\\\":"\\\\","b":1}',
     '["\\ud800"]',
     '{"a":-0}',
     '{"a":1e400}',
