@@ -1,6 +1,6 @@
 /**
  * Imports the Worker once in each runtime. Vitest's plugin imports it again for every request and every call of an
- * object, and each import asks Vitest's main process for the path. In watch mode a changed file starts a new runtime.
+ * object, and each import asks Vitest's main process for the path.
  */
 
 interface ModuleRunner {
