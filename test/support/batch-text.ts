@@ -9,5 +9,7 @@ import type { Batch, Command } from "../../src/store/commands/command.ts";
 export const semanticsIn = (commands: readonly Command[]): number =>
   Math.max(oldestSemantics, ...commands.map((command) => semanticsOf(command)));
 
-export const batchText = ({ stamp, commands }: Pick<Batch, "stamp" | "commands">): string =>
-  encodeBatch(stamp, commands.map(encodeCommand), semanticsIn(commands));
+export const batchText = (
+  { stamp, commands }: Pick<Batch, "stamp" | "commands">,
+  atLeast: number = oldestSemantics,
+): string => encodeBatch(stamp, commands.map(encodeCommand), Math.max(atLeast, semanticsIn(commands)));

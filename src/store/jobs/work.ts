@@ -7,6 +7,7 @@ import { revision } from "../../support/brand.ts";
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
 import { prefixEnd, utf8 } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
+import { jobSemantics } from "../commands/command.ts";
 import type { Entry } from "../keys/entry.ts";
 import type { BatchContext, KeyChanges } from "../keys/key-changes.ts";
 import { allOf } from "../keys/ranges.ts";
@@ -46,6 +47,8 @@ export class JobWork {
   /** The revision of all changes. */
   readonly at: Revision;
   readonly now: number;
+  /** False until the log has recorded `jobSemantics`. Until then a command must do exactly what it does in 0.2.0. */
+  readonly isCurrent: boolean;
   readonly order: JobOrder;
   readonly limits: StoreLimits;
   readonly #tables: StoreTables;
@@ -66,6 +69,7 @@ export class JobWork {
     this.#context = context;
     this.at = revision(context.revision + 1);
     this.now = context.now;
+    this.isCurrent = tables.semantics.newest >= jobSemantics;
     this.order = tables.jobOrder;
     this.limits = tables.limits;
     this.#budget = budget;

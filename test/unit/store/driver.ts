@@ -3,6 +3,7 @@
  * test and the store. Used by the store's and the registry's tests.
  */
 import { decodeBatch } from "../../../src/store/commands/batch-codec.ts";
+import { oldestSemantics } from "../../../src/store/commands/command.ts";
 import type {
   Command,
   Condition,
@@ -155,6 +156,8 @@ export class Driver {
   store: Store;
   /** The stamp of the next batch. */
   now = startTime;
+  /** The lowest semantics of the next batch. */
+  semantics: number = oldestSemantics;
   #lastId = 0;
 
   constructor(options: StoreOptions = {}, sql: NodeSql = new NodeSql()) {
@@ -176,7 +179,7 @@ export class Driver {
   }
 
   batch(commands: readonly Command[]): string {
-    return batchText({ stamp: logTime(this.now), commands });
+    return batchText({ stamp: logTime(this.now), commands }, this.semantics);
   }
 
   applyText(text: string): readonly Outcome[] {

@@ -142,10 +142,10 @@ describe("with three versions", () => {
     [1, 3, [true, false, false]],
     [3, 2, [true, true, false]],
     [3, 3, [true, true, true]],
-    [4, 4, [true, true, true]],
+    [5, 5, [true, true, true]],
   ])("[L10] admits only what peers with semantics %i and %i can apply", (enam, weur, admitted) => {
     vi.spyOn(operationTable.compact, "since", "get").mockReturnValue(3);
-    const common = Math.min(enam, weur, 3);
+    const common = Math.min(enam, weur, 4);
     const results = requests.map((request) => {
       const harness = among(enam, weur);
       harness.ask(1, request);

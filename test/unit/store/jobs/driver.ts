@@ -1,4 +1,5 @@
 /** Builds the commands of job queues, and reads the records of jobs. */
+import { jobSemantics, oldestSemantics } from "../../../../src/store/commands/command.ts";
 import type { Command, Operation } from "../../../../src/store/commands/command.ts";
 import type { JobAnswer, JobCommand, NewJob, Report, AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
 import { recordKey, stateKey } from "../../../../src/store/jobs/keys.ts";
@@ -22,6 +23,20 @@ let commands = 0;
 
 export class Jobs extends Driver {
   readonly queue: string = "encode";
+  override semantics: number = jobSemantics;
+
+  /** Applies commands as version 0.2.0 does, until `upgrade` is called. Must be called before the first command. */
+  beforeUpgrade(): this {
+    this.semantics = oldestSemantics;
+    return this;
+  }
+
+  /** Records the current semantics in an empty batch, as a leader does. */
+  upgrade(): this {
+    this.semantics = jobSemantics;
+    this.apply();
+    return this;
+  }
 
   override command(operation: Operation, parts: CommandParts = {}): Command {
     return super.command(operation, { id: `jobs-${(commands += 1)}`, ...parts });
