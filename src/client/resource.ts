@@ -1,4 +1,5 @@
 /** One path of the API that takes and returns JSON. Queues, schedules, workflows and runs are built on it. */
+import { jsonOf } from "./json.ts";
 import type { CallOptions } from "./keys/store.ts";
 import { segment } from "./transport.ts";
 import type { Request, Transport } from "./transport.ts";
@@ -29,7 +30,7 @@ export function resource(transport: Transport, kind: string, name: string): Reso
       method,
       path: `${path}${rest}${wait === 0 ? "" : `?wait=${wait}`}`,
       headers: body === undefined ? {} : { "content-type": "application/json" },
-      body: JSON.stringify(body),
+      body: jsonOf(body),
       repeatable: method === "GET" ? "reads" : "once",
       signal,
       waitMs: wait * 1000,

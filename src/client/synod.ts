@@ -14,6 +14,7 @@ import { stand, takeLock } from "./locks/wait-list.ts";
 import type { Lock, LockOptions, Seat, StandOptions } from "./locks/wait-list.ts";
 import { Registration } from "./services/registration.ts";
 import type { RegisterOptions } from "./services/registration.ts";
+import { jsonOf } from "./json.ts";
 import { resource } from "./resource.ts";
 import type { WaitOptions } from "./resource.ts";
 import { schedule } from "./jobs/schedule.ts";
@@ -135,7 +136,7 @@ export class Synod extends Store {
     { signal, ...options }: EnqueueOptions & CallOptions = {},
   ): Promise<Added> {
     const path = `/queues/${segment(queue, "the queue's name")}/jobs`;
-    const body = JSON.stringify({ ...options, data });
+    const body = jsonOf({ ...options, data });
     const headers = { "content-type": "application/json" };
     const request = { method: "POST", path, headers, body, repeatable: "once", signal } as const;
     const { status, json } = await this.#transport.send(request);

@@ -7,6 +7,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { Job } from "../../client/index.ts";
 import { textOf } from "../../support/bytes.ts";
+import { roundedNumberIn } from "../../support/json-numbers.ts";
 import { limits } from "../../support/limits.ts";
 import { CommandError } from "../errors.ts";
 
@@ -24,7 +25,7 @@ export class CannotStart extends CommandError {
   override readonly exitCode = 127;
 }
 
-/** JSON if the text is JSON, otherwise the text itself. @throws {CommandError} for an integer that would be rounded. */
+/** JSON if the text is JSON, otherwise the text itself. @throws {CommandError} for a number that would be rounded. */
 export function valueIn(text: string): unknown {
   const trimmed = text.replace(/^\uFEFF/, "").trimEnd();
   let value: unknown;
@@ -33,11 +34,11 @@ export function valueIn(text: string): unknown {
   } catch {
     return trimmed;
   }
-  for (const [token] of trimmed.matchAll(/"(?:[^"\\]|\\.)*"|[0-9][0-9.eE+-]*/g)) {
-    if (/^[0-9]+$/.test(token) && String(Number(token)) !== token)
-      throw new CommandError(`the number ${token.slice(0, 40)} would be rounded: put it in quotes`);
-  }
-  return value;
+  const rounded = roundedNumberIn(trimmed);
+  if (rounded === null) return value;
+  const error = new CommandError(`the number ${rounded.number} would be rounded: put it in quotes`);
+  // Another attempt at a job would print it again.
+  throw Object.assign(error, { retry: false });
 }
 
 /** @returns the result. @throws {Error} with the end of the command's standard error, if it fails. */

@@ -3,6 +3,7 @@
  * can end. Only Synod decides which attempt is valid (SPEC J1), so a late abort costs work, but changes no result.
  */
 import { invalid, SynodError } from "../error.ts";
+import { jsonOf } from "../json.ts";
 import { moment, msSince, stopTimer } from "../limited.ts";
 import type { Timer } from "../limited.ts";
 import { isRefusal } from "./reports.ts";
@@ -14,7 +15,7 @@ const trustedShare = 0.8;
 /** The report of an attempt that ended with this error. */
 export function failure(error: unknown): object {
   const { message = error, retry, after } = Object(error) as Readonly<Record<string, unknown>>;
-  const seconds = typeof after === "number" ? Math.ceil(after) : undefined;
+  const seconds = Number.isFinite(after) ? Math.ceil(Number(after)) : undefined;
   return { failed: { message: String(message).slice(0, 1000), retry: retry !== false, after: seconds } };
 }
 
@@ -44,7 +45,7 @@ export class Attempt {
   readonly progress = (share: number, checkpoint?: unknown): void => {
     if (!(share >= 0 && share <= 1)) throw invalid(`progress must be a number from 0 to 1, not ${share}`);
     // A copy, because the handler may change its object before it is sent.
-    const copy: unknown = checkpoint === undefined ? this.#news.checkpoint : JSON.parse(JSON.stringify(checkpoint));
+    const copy: unknown = checkpoint === undefined ? this.#news.checkpoint : JSON.parse(jsonOf(checkpoint));
     this.#news = { progress: share, checkpoint: copy };
   };
 
@@ -84,7 +85,8 @@ export class Attempt {
     } catch (error) {
       this.#onError(error);
       // The result is too large, or is not JSON.
-      if (isRefusal(error) || !SynodError.is(error)) await this.#report(failure(error)).catch(this.#onError);
+      if (isRefusal(error) || !SynodError.is(error) || error.code === "invalid-argument")
+        await this.#report(failure(error)).catch(this.#onError);
     }
   }
 

@@ -3,6 +3,7 @@
  * command in the log. A report that Synod refuses does not affect the others.
  */
 import { SynodError } from "../error.ts";
+import { jsonOf } from "../json.ts";
 import type { ReportedJson, ReportResultsJson } from "../json-types.ts";
 import type { Transport } from "../transport.ts";
 
@@ -36,7 +37,7 @@ export class Reports {
   async send(report: { readonly id: string; readonly token: number }, timeoutMs: number): Promise<ReportedJson> {
     return new Promise((resolve, reject) => {
       const until = performance.now() + timeoutMs;
-      this.#waiting.add({ id: report.id, text: JSON.stringify(report), until, resolve, reject });
+      this.#waiting.add({ id: report.id, text: jsonOf(report), until, resolve, reject });
       if (this.#isSending) return;
       this.#isSending = true;
       // Jobs that end together add their reports first.

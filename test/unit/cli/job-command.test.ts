@@ -17,6 +17,8 @@ it("names output that cannot be a result", async () => {
   await expect(shell("printf '\\377'")).rejects.toThrow("not UTF-8");
   await expect(shell("head -c 2000000 /dev/zero")).rejects.toThrow("printed 2000000 bytes");
   await expect(shell("echo [9007199254740993]")).rejects.toThrow("would be rounded");
+  await expect(shell("echo 1e400")).rejects.toMatchObject({ retry: false });
+  expect(() => valueIn('{"price":12345678901234567.89}')).toThrow("12345678901234567.89 would be rounded");
   expect(valueIn('\uFEFF[0.30000000000000004,"9007199254740993"]\r\n')).toEqual([0.1 + 0.2, "9007199254740993"]);
 });
 

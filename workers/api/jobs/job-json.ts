@@ -1,6 +1,7 @@
 /** JSON in the bodies and answers of the job API: data, results and checkpoints are any JSON value. Pure. */
 import * as v from "valibot";
 import { utf8Length } from "../../../src/support/bytes.ts";
+import { roundedNumberIn } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { shownState } from "../../../src/store/jobs/attempts.ts";
 import { jobId, jobOfId } from "../../../src/store/jobs/keys.ts";
@@ -11,7 +12,6 @@ import { invalid } from "../../http/bodies/fields.ts";
 import { about, anyJson, fields, integer, named, timestamp } from "../../http/bodies/schemas.ts";
 import type { FieldsJson } from "../../http/bodies/schemas.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { roundedNumberIn } from "../../http/bodies/strict-json.ts";
 
 /** @param at the field's path in the body. @throws {Problem} if the value is too large. */
 export function jsonTextOf(value: unknown, at: string): string {
@@ -22,14 +22,23 @@ export function jsonTextOf(value: unknown, at: string): string {
   throw new Problem("body-too-large", detail);
 }
 
+/** The fields whose values Synod only passes on. Others, such as `progress`, may be rounded. */
+const dataFields = new Set<string | number>(["data", "input", "done", "checkpoint"]);
+
 /** JSON allows numbers that JavaScript rounds. Job data must come back as it was sent, so they are refused. */
 export const withoutRounding = <T>(body: RequestBody<ParsedJson<T>>): RequestBody<ParsedJson<T>> => ({
   ...body,
   async read(request) {
     const parsed = await body.read(request);
-    const rounded = roundedNumberIn(new TextDecoder().decode(parsed.bytes));
+    const rounded = roundedNumberIn(new TextDecoder().decode(parsed.bytes), (path) =>
+      path.some((name) => dataFields.has(name)),
+    );
     if (rounded === null) return parsed;
-    throw invalid(rounded.slice(0, 40), "this number would be rounded: send it as text, in quotes");
+    const at = rounded.path.map((name) => (typeof name === "number" ? `[${name}]` : `.${name}`)).join("");
+    throw invalid(
+      at.slice(1, 200).toWellFormed(),
+      `the number ${rounded.number} would be rounded: send it as text, in quotes`,
+    );
   },
 });
 

@@ -51,16 +51,6 @@ export function strictJson(text: string): StrictJson {
   return { ok: true, value };
 }
 
-/** @param text valid JSON. @returns its first integer that JavaScript would round, or null. */
-export function roundedNumberIn(text: string): string | null {
-  if (!/[0-9]{16}/.test(text)) return null;
-  for (const [lexeme] of text.matchAll(/"(?:[^"\\]|\\.)*"|[0-9][0-9.eE+-]*/g)) {
-    if (!/^[0-9]{16,}$/.test(lexeme)) continue;
-    if (!Number.isFinite(Number(lexeme)) || BigInt(lexeme) !== BigInt(Number(lexeme))) return lexeme;
-  }
-  return null;
-}
-
 export const utf16Fault = "the body is UTF-16: save or send it as UTF-8";
 
 /** In UTF-16, one byte of each Latin letter is zero. Its byte order marks are not valid UTF-8. */

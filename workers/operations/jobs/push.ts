@@ -3,6 +3,7 @@
  * Only hosts that health checks may ask are called, and no redirection is followed.
  */
 import { utf8Length } from "../../../src/support/bytes.ts";
+import { roundedNumberIn } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { checkTarget } from "../../../src/registry/checks/check-target.ts";
 import type { Allowed } from "../../../src/registry/checks/check-target.ts";
@@ -13,7 +14,7 @@ import { jobId } from "../../../src/store/jobs/keys.ts";
 import type { Push } from "../../../src/store/jobs/record.ts";
 import type { RequestContext } from "../../context.ts";
 import { chunksOf } from "../../http/bodies/bodies.ts";
-import { roundedNumberIn, strictJson } from "../../http/bodies/strict-json.ts";
+import { strictJson } from "../../http/bodies/strict-json.ts";
 import type { FoundJob } from "./jobs.ts";
 
 /** A claimed job as its worker gets it, in the answer to a claim or as the body of a push. */

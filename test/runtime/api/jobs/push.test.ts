@@ -80,6 +80,7 @@ describe("the answer to a push", () => {
     ["text", { body: "OK" }, { result: '"OK"' }],
     ["JSON with a byte-order mark", { body: "\ufeff[1]" }, { result: "[1]" }],
     ["a number that would be rounded", { body: "9007199254740993" }, { result: '"9007199254740993"' }],
+    ["a fraction that would be rounded", { body: "[1e400]" }, { result: '"[1e400]"' }],
     ["too much", { body: "x".repeat(65_537) }, { retry: false }],
     ["429", { status: 429, headers: { "retry-after": "7" } }, { retry: true, afterMs: 7000 }],
     ["503", { status: 503, headers: dates }, { retry: true, afterMs: 60_000 }],
