@@ -22,9 +22,9 @@ import { routedRoutes, routes } from "./routes.ts";
 /** Authorizes a request and creates its context. @throws {Problem} if the request is not authorized. */
 type Enter = (request: Request, env: Bindings, execution: Pick<ExecutionContext, "waitUntil">) => RequestContext;
 
-type Answer = (request: Request, env: Bindings, execution: ExecutionContext) => Promise<Response> | Response;
+type Handler = (request: Request, env: Bindings, execution: ExecutionContext) => Promise<Response> | Response;
 
-export function answering(enter: Enter): Answer {
+export function answering(enter: Enter): Handler {
   // Routes see the path after `/ns/{namespace}` as sent, and decode it themselves.
   const app: App = new Hono<GatewayEnv>({ getPath: (request) => partsOf(request.url).path });
 

@@ -4,7 +4,7 @@ import { problemSchema } from "../../workers/http/responses/problem-schema.ts";
 import { problemKind } from "../../workers/http/responses/problems.ts";
 import { responseHeaders } from "../../workers/http/responses/response-headers.ts";
 import { aboutHeader } from "../../workers/http/routing/request-headers.ts";
-import { codesOf, shownPath } from "../../workers/http/routing/declaration.ts";
+import { codesOf, publicPath } from "../../workers/http/routing/declaration.ts";
 import type { DeclaredResponse, Route } from "../../workers/http/routing/declaration.ts";
 import { segmentText } from "../../workers/http/routing/segments.ts";
 import { SchemaConverter } from "./json-schema.ts";
@@ -34,7 +34,7 @@ export function openApiDocument(subjects: Subjects) {
   const paths: Record<string, Record<string, object>> = {};
   for (const [tag, all] of Object.entries(subjects)) {
     for (const { route } of all) {
-      (paths[shownPath(route.path)] ??= {})[route.method.toLowerCase()] = {
+      (paths[publicPath(route.path)] ??= {})[route.method.toLowerCase()] = {
         operationId: route.id,
         tags: [tag],
         summary: `${route.about.charAt(0).toUpperCase()}${route.about.slice(1)}`,

@@ -119,8 +119,8 @@ export class SynodClock {
   #observe(): void {
     const { base, wall } = this.#platform;
     const since = base();
-    const shown = wall();
-    if (this.#synchroniser.observe(base(), shown, since) && this.#running) this.#wake();
+    const json = wall();
+    if (this.#synchroniser.observe(base(), json, since) && this.#running) this.#wake();
   }
 
   #wake(): void {
@@ -147,16 +147,16 @@ export class SynodClock {
     const { base, after } = this.#platform;
     const giveUp = new AbortController();
     const forget = after(this.#timeoutMs, () => giveUp.abort());
-    const asked = await source.ask(base, AbortSignal.any([giveUp.signal, this.#stopping.signal]));
+    const request = await source.ask(base, AbortSignal.any([giveUp.signal, this.#stopping.signal]));
     forget();
     if (!this.#running) return;
     // The machine may have slept during the exchange.
     this.#observe();
     const now = base();
     this.#execute(
-      asked.type === "answer"
-        ? this.#synchroniser.answer(id, asked.answer, now)
-        : this.#synchroniser.failure(id, asked, now),
+      request.type === "answer"
+        ? this.#synchroniser.answer(id, request.answer, now)
+        : this.#synchroniser.failure(id, request, now),
     );
   }
 }

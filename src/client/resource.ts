@@ -10,17 +10,17 @@ export interface WaitOptions extends CallOptions {
 }
 
 /** @param rest what follows the resource's path. Writes take effect once, however often they are repeated. */
-export type Resource = <Answer>(
+export type Resource = <ReceivedResponse>(
   method: Request["method"],
   rest: string,
   options?: WaitOptions,
   body?: unknown,
-) => Promise<Answer>;
+) => Promise<ReceivedResponse>;
 
 /** @param kind in the singular, such as `queue`. */
 export function resource(transport: Transport, kind: string, name: string): Resource {
   const path = `/${kind}s/${segment(name, `the ${kind}`)}`;
-  return async <Answer>(
+  return async <ReceivedResponse>(
     method: Request["method"],
     rest: string,
     { signal, wait = 0 }: WaitOptions = {},
@@ -36,6 +36,6 @@ export function resource(transport: Transport, kind: string, name: string): Reso
       waitMs: wait * 1000,
       timeoutMs: wait * 1000 + transport.timeoutMs,
     });
-    return json as Answer;
+    return json as ReceivedResponse;
   };
 }

@@ -37,10 +37,10 @@ export interface Request {
   /** Problems that only the caller can solve, although a repetition might succeed. */
   readonly final?: readonly ErrorCode[];
   /** Called with each answer. Throws an error to have the request treated as failed with it. */
-  readonly accept?: (answer: Answer) => void;
+  readonly accept?: (answer: ReceivedResponse) => void;
 }
 
-export interface Answer {
+export interface ReceivedResponse {
   readonly status: number;
   readonly json: unknown;
   /** When the attempt that succeeded was sent. */
@@ -116,7 +116,7 @@ export class Transport {
   }
 
   /** @throws {SynodError} */
-  async send(request: Request): Promise<Answer> {
+  async send(request: Request): Promise<ReceivedResponse> {
     const { repeatable, signal, timeoutMs = this.timeoutMs } = request;
     const until = performance.now() + timeoutMs;
     const isWrite = repeatable !== "reads";
@@ -146,7 +146,7 @@ export class Transport {
     }
   }
 
-  async #attempt(request: Request, remainingMs: number): Promise<Answer> {
+  async #attempt(request: Request, remainingMs: number): Promise<ReceivedResponse> {
     const { method, path, headers = {}, body, signal, waitMs = 0 } = request;
     const ms = Math.max(0, Math.min(remainingMs, attemptMs + waitMs));
     const late = (): SynodError => {

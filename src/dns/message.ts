@@ -164,12 +164,12 @@ export function parseQuery(bytes: Uint8Array): ParsedQuery {
     refusal: { header, question, edns, code },
   });
   // A query has exactly one question (RFC 9619). Other opcodes get NOTIMP, whatever follows the header.
-  const asked = uint16(bytes, 4) === 1 ? readQuestion(bytes) : null;
-  const edns = asked === null ? "malformed" : readEdns(bytes, asked.end);
+  const request = uint16(bytes, 4) === 1 ? readQuestion(bytes) : null;
+  const edns = request === null ? "malformed" : readEdns(bytes, request.end);
   const understood = edns === "malformed" ? null : edns;
-  if (header.opcode !== 0) return refused(dnsCodes.NOTIMP, asked?.question, understood);
-  if (asked === null) return refused(dnsCodes.FORMERR);
-  const { question } = asked;
+  if (header.opcode !== 0) return refused(dnsCodes.NOTIMP, request?.question, understood);
+  if (request === null) return refused(dnsCodes.FORMERR);
+  const { question } = request;
   if (edns === "malformed" || question.type === dnsTypes.OPT) return refused(dnsCodes.FORMERR, question, understood);
   if (edns !== null && edns.version > 0) return refused(dnsCodes.BADVERS, question, edns);
   return { type: "query", query: { header, question, edns } };
@@ -233,14 +233,14 @@ export interface AnswerLayout {
 /** @returns null unless `bytes` are a complete and well-formed answer to one question. */
 export function parseAnswer(bytes: Uint8Array): AnswerLayout | null {
   if (bytes.length < headerBytes || (uint16(bytes, 2) & 0x8000) === 0 || uint16(bytes, 4) !== 1) return null;
-  const asked = readQuestion(bytes);
-  if (asked === null) return null;
+  const request = readQuestion(bytes);
+  if (request === null) return null;
   const [first, second, third] = [uint16(bytes, 6), uint16(bytes, 8), uint16(bytes, 10)];
-  const records = readRecords(bytes, asked.end, first + second + third);
-  if (records === null || (records.at(-1)?.end ?? asked.end) !== bytes.length) return null;
+  const records = readRecords(bytes, request.end, first + second + third);
+  if (records === null || (records.at(-1)?.end ?? request.end) !== bytes.length) return null;
   return {
-    question: asked.question,
-    questionEnd: asked.end,
+    question: request.question,
+    questionEnd: request.end,
     answers: records.slice(0, first),
     authorities: records.slice(first, first + second),
     additionals: records.slice(first + second),

@@ -13,7 +13,7 @@ import type { Members } from "./membership.ts";
 import type { PromiseReply, Vote } from "./messages.ts";
 
 /** What one acceptor has promised so far, on one or several pages. */
-interface Answer {
+interface AcceptorReply {
   readonly votes: readonly Vote[];
   readonly complete: boolean;
   readonly floor: Slot;
@@ -25,7 +25,7 @@ export interface Preparing {
   readonly ballot: Ballot;
   /** The first open slot. This proposer has learned the chosen values of all slots below. */
   readonly from: Slot;
-  readonly answers: ReadonlyMap<string, Answer>;
+  readonly answers: ReadonlyMap<string, AcceptorReply>;
 }
 
 export interface Leading {
@@ -87,7 +87,7 @@ export function receivePromise(
   if (incarnationOf(members, acceptor) === null) return { type: "ignored" };
   const before = state.answers.get(acceptor);
   if (before?.complete === true) return { type: "ignored" };
-  const answer: Answer = {
+  const answer: AcceptorReply = {
     votes: [...(before?.votes ?? []), ...reply.votes],
     complete: reply.next === null,
     floor: slot(Math.max(before?.floor ?? 0, reply.floor)),
@@ -103,7 +103,7 @@ export function receivePromise(
   return lead(next, answers, hole);
 }
 
-function lead(state: Preparing, answers: readonly Answer[], hole: string | null): PromiseOutcome {
+function lead(state: Preparing, answers: readonly AcceptorReply[], hole: string | null): PromiseOutcome {
   // P3: each slot gets the value with the highest accepted ballot in the majority, because it may have been chosen.
   const adopted = new Map<Slot, Vote>();
   for (const vote of answers.flatMap((a) => a.votes)) {

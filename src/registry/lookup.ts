@@ -33,7 +33,7 @@ import { select } from "./selection.ts";
 export type { RegistryReads } from "./reader.ts";
 
 /** What every answer depends on. */
-export interface AnswerBasis {
+export interface LookupBasis {
   /** The newest revision that changed any of the ranges. */
   readonly index: Revision;
   readonly ranges: readonly KeyRange[];
@@ -49,29 +49,29 @@ export interface ServiceSummary {
   readonly tags: readonly string[];
 }
 
-type Answer<Fields> = Fields & AnswerBasis;
+type WithBasis<Fields> = Fields & LookupBasis;
 /** `nodes` are those of the instances. */
-export type InstancesFound = Answer<{
+export type InstancesFound = WithBasis<{
   readonly instances: readonly InstanceView[];
   readonly nodes: readonly NodeView[];
   readonly more: boolean;
 }>;
-export type ServicesFound = Answer<{ readonly services: readonly ServiceSummary[]; readonly more: boolean }>;
-export type NodesFound = Answer<{ readonly nodes: readonly NodeView[]; readonly more: boolean }>;
-export type NodeFound = Answer<{
+export type ServicesFound = WithBasis<{ readonly services: readonly ServiceSummary[]; readonly more: boolean }>;
+export type NodesFound = WithBasis<{ readonly nodes: readonly NodeView[]; readonly more: boolean }>;
+export type NodeFound = WithBasis<{
   readonly node: NodeView | null;
   readonly instances: readonly InstanceView[];
   readonly checks: readonly CheckView[];
   readonly more: boolean;
 }>;
 /** `next` is the `after` of the next page; null on the last page. */
-export type ChecksFound = Answer<{ readonly checks: readonly LocatedCheck[]; readonly next: ByteString | null }>;
-export type InstanceFound = Answer<{
+export type ChecksFound = WithBasis<{ readonly checks: readonly LocatedCheck[]; readonly next: ByteString | null }>;
+export type InstanceFound = WithBasis<{
   readonly instance: InstanceView | null;
   readonly nodes: readonly NodeView[];
 }>;
 /** `instance` is the one that the check belongs to; null for a check of a node. */
-export type CheckFound = Answer<{ readonly check: LocatedCheck | null; readonly instance: InstanceView | null }>;
+export type CheckFound = WithBasis<{ readonly check: LocatedCheck | null; readonly instance: InstanceView | null }>;
 
 /** A lookup for all instances of a service, in the order of names. */
 export const wholeService = (service: ServiceName): Lookup => ({
@@ -87,7 +87,7 @@ export const wholeService = (service: ServiceName): Lookup => ({
   after: null,
 });
 
-const basisOf = (reader: Reader, ranges = reader.ranges()): AnswerBasis => ({ index: reader.index(ranges), ranges });
+const basisOf = (reader: Reader, ranges = reader.ranges()): LookupBasis => ({ index: reader.index(ranges), ranges });
 
 export function findInstances(reads: RegistryReads, lookup: Lookup): InstancesFound {
   const { views, nodes, index, ranges } = snapshotOf(reads, lookup.service);

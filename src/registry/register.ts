@@ -5,7 +5,7 @@
 import type { Condition, Fallback, Operation, OwnLease, Part, Parts } from "../store/commands/command.ts";
 import type { Entry } from "../store/keys/entry.ts";
 import { dueFallbacks, withFallbacks } from "../store/commands/record-match.ts";
-import { together } from "../store/commands/together.ts";
+import { atomic } from "../store/commands/atomic.ts";
 import type { ByteString } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import { setNodeState, tiedToOwnLease } from "./checks/states.ts";
@@ -68,7 +68,7 @@ export function registerAll(request: NodeRegistration, basis: Basis = unread): O
   const isNew = registrations.some((each) => each.record.checks.length > 0 || each.record.spelling !== undefined);
   const older = registrations.map((each) => ({ ...each, record: records.olderRecord(each.record) }));
   const { required, optional } = join(changes);
-  return together(
+  return atomic(
     required,
     optional,
     isNew ? join(older.map((each) => changesOf(each, basis, false))) : undefined,

@@ -13,7 +13,7 @@ import type {
   ServicesFound,
 } from "../registry/lookup.ts";
 import type { CheckName, InstanceName, Lookup, NodeName, ServiceName } from "../registry/model.ts";
-import type { Guard, Operation, Outcome, Refusal } from "../store/commands/command.ts";
+import type { Fence, Operation, Outcome, Refusal } from "../store/commands/command.ts";
 import type { Entry } from "../store/keys/entry.ts";
 import type { RowRange } from "../store/page-digest.ts";
 import type { EndedReload, ReloadReason } from "../store/snapshot/reload.ts";
@@ -138,7 +138,7 @@ export interface WriteRequest {
    */
   readonly deadline?: LogTime;
   /** `If-Lock`: the write is refused unless this token holds the lock when it is applied (SPEC K1). */
-  readonly guard?: Guard;
+  readonly guard?: Fence;
   readonly operation: Operation;
   /** The encoded command as received. Set by the decoder if there is a deadline. */
   readonly encoded?: string;

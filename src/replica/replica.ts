@@ -192,14 +192,14 @@ export class Replica {
   }
 
   #write(step: Step, handle: number, request: WriteRequest, from: string): void {
-    const asked = commandOf(request, Math.max(step.logNow, this.#store.logTime));
-    const earlier = this.#store.remembered(asked.id);
-    const known = this.#known.of(step, asked, earlier);
+    const requested = commandOf(request, Math.max(step.logNow, this.#store.logTime));
+    const earlier = this.#store.remembered(requested.id);
+    const known = this.#known.of(step, requested, earlier);
     if (known !== null) return step.reply(handle, outcomeReply(known, this.#store.revision));
     const command = this.#forms.encodeForCluster(
       step,
       { handle, request, from },
-      asked,
+      requested,
       earlier !== null,
       this.#source(),
     );
@@ -210,7 +210,7 @@ export class Replica {
         "it would read too many values or deleted keys: use fewer or smaller ranges, or compact the history";
       return step.reply(handle, failed("too-large", "not-applied", detail));
     }
-    const encoded = command === asked && request.encoded !== undefined ? request.encoded : encodeCommand(command);
+    const encoded = command === requested && request.encoded !== undefined ? request.encoded : encodeCommand(command);
     if (!fitsBatch(encoded)) {
       return step.reply(handle, failed("too-large", "not-applied", "a command must fit one batch of the log"));
     }
@@ -365,7 +365,7 @@ export class Replica {
   #onMembersFound(step: Step, result: InitializationResult | null): void {
     if (result === null) return;
     if (result.type === "founded") return this.#readers.rejoin();
-    if (result.type === "unfounded") return this.#readers.serveUnfounded(step);
+    if (result.type === "unfounded") return this.#readers.serveUninitialized(step);
     const [failure, detail] = refusal(result);
     if (this.#queue.size > 0) this.#queue.failAll(step, failure, detail);
     this.#readers.failAside(step, result.type === "wrong-regions" ? failure : "no-quorum", detail);

@@ -9,7 +9,7 @@ import { equalBytes } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
 import type {
   ExpiryGuard,
-  Guard,
+  Fence,
   Operation,
   Outcome,
   OwnLease,
@@ -106,10 +106,10 @@ export class Operations {
         return this.#revoke(operation, context);
       case "compact":
         return this.#compact(operation, context);
-      case "enqueue":
-        return this.#enqueue(operation, context);
-      case "together":
-        return this.#together(operation, context);
+      case "join":
+        return this.#join(operation, context);
+      case "atomic":
+        return this.#atomic(operation, context);
       case "jobs":
         return this.#jobs.execute(operation.command, context);
       default:
@@ -118,7 +118,7 @@ export class Operations {
   }
 
   /** K1, J1: null if the guard's fencing token is that of the first entry of the wait list, or of the attempt that runs. */
-  guardRefuses({ queue: waitList, token, attempt }: Guard, context: BatchContext): Outcome | null {
+  guardRefuses({ key: waitList, token, attempt }: Fence, context: BatchContext): Outcome | null {
     if (attempt === true) return this.#jobs.isRunning(waitList, token) ? null : this.#refused("attempt-lost", context);
     const [key] = this.#waitLists.of(waitList, context.revision);
     const first = key === undefined ? null : this.#changes.existing(key);
@@ -209,7 +209,7 @@ export class Operations {
   // --- several as one ---
 
   /** V5: all parts are checked before anything is changed. */
-  #together(operation: Of<"together">, context: BatchContext): Outcome {
+  #atomic(operation: Of<"atomic">, context: BatchContext): Outcome {
     const due = dueFallbacks(operation.fallbacks ?? [], (key) => this.#tables.keys.current(key)?.value);
     const checked = this.#check(withFallbacks(operation, due), context);
     if ("type" in checked) return checked;
@@ -434,7 +434,7 @@ export class Operations {
 
   // --- wait lists, history ---
 
-  #enqueue({ queue: waitList, value, lease }: Of<"enqueue">, context: BatchContext): Outcome {
+  #join({ waitList, value, lease }: Of<"join">, context: BatchContext): Outcome {
     const { leases } = this.#tables;
     if (this.#isEnding(lease.id)) return this.#refused("busy", context);
     // A lease may also have other keys, and entries in other wait lists.
@@ -447,13 +447,13 @@ export class Operations {
     if (mine !== null) {
       this.#touch(cleared, revision(context.revision + 1), context);
       const key = entryKey(waitList, mine);
-      return { type: "enqueued", key, token: mine, created: false, revision: context.revision };
+      return { type: "joined", key, token: mine, created: false, revision: context.revision };
     }
     context.revision = revision(context.revision + 1);
     const key = entryKey(waitList, context.revision);
     this.#changes.put(key, null, value, lease.id, context.revision, context);
     this.#touch(cleared, context.revision, context);
-    return { type: "enqueued", key, token: context.revision, created: true, revision: context.revision };
+    return { type: "joined", key, token: context.revision, created: true, revision: context.revision };
   }
 
   #compact(operation: Of<"compact">, context: BatchContext): Outcome {

@@ -253,12 +253,12 @@ export class Store {
   }
 
   /** One page of a range. @returns `more` also if `bounds` left no space for the rest. */
-  range(query: RangeQuery, place: RangePosition, bounds: PageBounds, counted?: number): RangeResult | Unreadable {
+  range(query: RangeQuery, position: RangePosition, bounds: PageBounds, counted?: number): RangeResult | Unreadable {
     const at = query.revision ?? this.revision;
     const unreadable = this.#unreadable(at);
     if (unreadable !== null) return unreadable;
     return this.#exists
-      ? this.#tables.ranges.read(query, at, bounds, place, counted)
+      ? this.#tables.ranges.read(query, at, bounds, position, counted)
       : { entries: [], more: false, count: 0 };
   }
 

@@ -35,7 +35,7 @@ interface Planned {
   readonly id: number;
   readonly source: Source;
   readonly at: number;
-  asked: boolean;
+  isSent: boolean;
   /** How far our monotonic clock's offset may have changed since the question was sent. */
   shift: Interval;
 }
@@ -55,7 +55,7 @@ export class Synchroniser {
   #nextId = 1;
   /** The questions of the current round that are not answered or not sent yet. */
   #open = new Map<number, Planned>();
-  #asked = new Set<Source>();
+  #isSent = new Set<Source>();
   #running = false;
   #nextRound = -Infinity;
   #begun = -Infinity;
@@ -99,11 +99,11 @@ export class Synchroniser {
     if (this.#shiftedMs > stepThresholdMs) this.#askSoon(now);
     if (jump > jumpMs) {
       this.#estimator.disrupt();
-      for (const { id, asked } of [...this.#open.values()]) if (asked) this.#open.delete(id);
+      for (const { id, isSent } of [...this.#open.values()]) if (isSent) this.#open.delete(id);
       return true;
     }
     this.#estimator.shift(shift);
-    for (const planned of this.#open.values()) if (planned.asked) planned.shift = shifted(planned.shift, shift);
+    for (const planned of this.#open.values()) if (planned.isSent) planned.shift = shifted(planned.shift, shift);
     return false;
   }
 
@@ -126,7 +126,7 @@ export class Synchroniser {
       if (this.#estimator.isContradictedBy(answer)) this.#askSoon(now);
     }
     const planned = this.#open.get(id);
-    if (planned?.asked === true) {
+    if (planned?.isSent === true) {
       this.#open.delete(id);
       const failure = this.#estimator.answer(planned.source, answer, this.#poll.milliseconds, planned.shift);
       if (failure !== null) this.#dropQuestions(planned.source);
@@ -140,7 +140,7 @@ export class Synchroniser {
       this.#check = null;
     }
     const planned = this.#open.get(id);
-    if (planned?.asked === true) {
+    if (planned?.isSent === true) {
       this.#open.delete(id);
       planned.source.failure(failure, now, this.#poll.milliseconds);
       if (failure.type !== "lost") this.#dropQuestions(planned.source);
@@ -154,15 +154,15 @@ export class Synchroniser {
     this.#begun = now;
     this.#again = false;
     this.#check = null;
-    this.#asked = new Set();
+    this.#isSent = new Set();
     const questions = this.#estimator.doubtful ? firstBurst : burst;
     const isUrgent = this.#estimator.knownFor(now) <= 0;
     for (const source of this.#estimator.sources) {
       if (!source.begin(now, isUrgent)) continue;
-      this.#asked.add(source);
+      this.#isSent.add(source);
       for (let i = 0; i < source.burst(questions); i += 1) {
         const at = now + spacingMs * (i + this.#random.next());
-        this.#open.set(this.#nextId, { id: this.#nextId, source, at, asked: false, shift: noShift });
+        this.#open.set(this.#nextId, { id: this.#nextId, source, at, isSent: false, shift: noShift });
         this.#nextId += 1;
       }
     }
@@ -178,14 +178,14 @@ export class Synchroniser {
     source.check(now);
     const id = this.#nextId;
     this.#nextId += 1;
-    this.#check = { id, source, at: now, asked: true, shift: noShift };
+    this.#check = { id, source, at: now, isSent: true, shift: noShift };
     return { id, source: source.name };
   }
 
   /** Drops the source's remaining questions of this round. */
   #dropQuestions(source: Source): void {
     for (const planned of [...this.#open.values()])
-      if (planned.source === source && !planned.asked) this.#open.delete(planned.id);
+      if (planned.source === source && !planned.isSent) this.#open.delete(planned.id);
   }
 
   #step(now: number): Step {
@@ -193,11 +193,11 @@ export class Synchroniser {
     let wakeAt = Infinity;
     for (const planned of this.#open.values()) {
       const { id, source, at } = planned;
-      if (!planned.asked && now >= at) {
-        planned.asked = true;
+      if (!planned.isSent && now >= at) {
+        planned.isSent = true;
         ask.push({ id, source: source.name });
       }
-      wakeAt = Math.min(wakeAt, planned.asked ? at + this.#settings.timeoutMs : at);
+      wakeAt = Math.min(wakeAt, planned.isSent ? at + this.#settings.timeoutMs : at);
     }
     if (this.#running && this.#open.size > 0) return { ask, wakeAt, concluded: null };
     const concluded = this.#running ? this.#end(now) : null;
@@ -209,7 +209,7 @@ export class Synchroniser {
 
   #end(now: number): Conclusion {
     this.#running = false;
-    for (const source of this.#estimator.sources) source.end(this.#asked.has(source));
+    for (const source of this.#estimator.sources) source.end(this.#isSent.has(source));
     const pause = this.#poll.draw();
     const concluded = this.#estimator.conclude(now, this.#agreementTimeout(now, pause));
     if (concluded.type === "steered") {

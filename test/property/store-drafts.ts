@@ -4,8 +4,8 @@
  * model supplies the state.
  */
 import fc from "fast-check";
-import type { Batch, Command, Condition, Guard, Operation, Part } from "../../src/store/commands/command.ts";
-import { asTransaction } from "../../src/store/commands/together.ts";
+import type { Batch, Command, Condition, Fence, Operation, Part } from "../../src/store/commands/command.ts";
+import { asTransaction } from "../../src/store/commands/atomic.ts";
 import { changesKeyTwice, prefixRange } from "../../src/store/transactions/transaction.ts";
 import type {
   Compare,
@@ -296,7 +296,7 @@ const compact = fc.integer({ min: -2, max: 12 }).map((back): Late<Operation> => 
   revision: revision(Math.max(1, state.revision - back)),
 }));
 
-const enqueue = fc.record({ type: fc.constant("enqueue" as const), queue, value, lease }).map(
+const join = fc.record({ type: fc.constant("join" as const), waitList: queue, value, lease }).map(
   (operation): Late<Operation> =>
     () =>
       operation,
@@ -320,7 +320,7 @@ const several = fc
       const one = late(state);
       if (!changesKeyTwice(asTransaction([...taken, one]))) taken.push(one);
     }
-    return { type: "together", required: taken.slice(0, count), optional: taken.slice(count) };
+    return { type: "atomic", required: taken.slice(0, count), optional: taken.slice(count) };
   });
 
 const operation: fc.Arbitrary<Late<Operation>> = fc.oneof(
@@ -334,12 +334,12 @@ const operation: fc.Arbitrary<Late<Operation>> = fc.oneof(
   },
   { weight: 4, arbitrary: byLease },
   { weight: 2, arbitrary: compact },
-  { weight: 3, arbitrary: enqueue },
+  { weight: 3, arbitrary: join },
 );
 
 /** The token of the queue's first entry, or one that is off by one. */
-const guard: fc.Arbitrary<Late<Guard>> = fc.tuple(queue, off).map(([queue, off]) => (state) => ({
-  queue,
+const guard: fc.Arbitrary<Late<Fence>> = fc.tuple(queue, off).map(([queue, off]) => (state) => ({
+  key: queue,
   token: revision(Math.max(1, (inOrder(state.keys, prefixRange(queue))[0]?.[1].created ?? 1) + off)),
 }));
 

@@ -7,7 +7,7 @@ import type {
   Batch,
   Command,
   ExpiryGuard,
-  Guard,
+  Fence,
   Operation,
   Outcome,
   Part,
@@ -153,7 +153,7 @@ export class StoreModel {
     return this.#operation(command.operation);
   }
 
-  #isHeld({ queue, token }: Guard): boolean {
+  #isHeld({ key: queue, token }: Fence): boolean {
     const [first] = inOrder(this.#keys, prefixRange(queue));
     return first?.[1].created === token;
   }
@@ -176,9 +176,9 @@ export class StoreModel {
         return this.#revoke(operation);
       case "compact":
         return this.#compact(operation.revision);
-      case "enqueue":
+      case "join":
         return this.#enqueue(operation);
-      case "together":
+      case "atomic":
         return this.#together(operation);
       case "grace":
       case "jobs":
@@ -239,7 +239,7 @@ export class StoreModel {
   }
 
   /** V5: all parts are evaluated before anything changes. */
-  #together({ required, optional }: Of<"together">): Outcome {
+  #together({ required, optional }: Of<"atomic">): Outcome {
     const parts = [...required, ...optional];
     const granted = required.map((part) => (part.type === "put" ? part.lease?.id : undefined));
     const hasLease = (id: string): boolean => this.leases.has(id) || granted.some((one) => one === id);
@@ -397,7 +397,7 @@ export class StoreModel {
 
   // --- queues, history ---
 
-  #enqueue({ queue, value, lease }: Of<"enqueue">): Outcome {
+  #enqueue({ waitList: queue, value, lease }: Of<"join">): Outcome {
     if (this.#ending.has(lease.id)) return this.#refused("busy");
     const mine = this.keysOf(lease.id).find((key) => key.startsWith(queue) && key.length === queue.length + 16);
     const touched = (this.leases.get(lease.id)?.heldUntil ?? null) === null ? [] : this.keysOf(lease.id);
@@ -409,7 +409,7 @@ export class StoreModel {
       for (const one of touched) touch(draft, this.#keys, one);
     });
     const token = revision(this.#keys.get(key)?.created ?? 0);
-    return { type: "enqueued", key, token, created: mine === undefined, revision: this.revision };
+    return { type: "joined", key, token, created: mine === undefined, revision: this.revision };
   }
 
   #compact(to: Revision): Outcome {

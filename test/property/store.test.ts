@@ -276,8 +276,8 @@ function kindsOf(outcome: Outcome): readonly string[] {
         `txn: ${outcome.succeeded ? "success" : "failure"}`,
         ...(outcome.responses ?? []).flatMap(kindsOfResponse),
       ];
-    case "enqueued":
-      return [outcome.created ? "enqueued" : "enqueued: again"];
+    case "joined":
+      return [outcome.created ? "joined" : "enqueued: again"];
     case "refused":
       return [`refused: ${outcome.why}`];
     default:
@@ -302,7 +302,7 @@ function kindsOfResponse(response: TxnResponse): readonly string[] {
 const kinds = [
   ...["put", "put: kept", "deleted", "deleted: nothing", "expired", "expired: nothing", "revoked", "revoked: nothing"],
   ...["txn: success", "txn: failure", "txn: put", "txn: put over", "txn: delete", "txn: delete many", "txn: range"],
-  ...["txn: range cut", "txn: nested", "granted", "renewed", "compacted", "enqueued", "enqueued: again"],
+  ...["txn: range cut", "txn: nested", "granted", "renewed", "compacted", "joined", "enqueued: again"],
   ...["refused: key-not-found", "refused: lease-not-found", "refused: lease-exists", "refused: lock-lost"],
   ...[
     "suspected",

@@ -46,17 +46,17 @@ type HttpCheck = Extract<ActiveCheck, { kind: "http" }>;
 
 /** Each target of a redirection is judged like that of the check. */
 async function follow(check: HttpCheck, control: RunControl, signal: AbortSignal): Promise<CheckState | null> {
-  let asked = check;
+  let requested = check;
   for (let redirects = 0; ; redirects += 1) {
-    const response = await request(asked, signal);
-    const next = check.followsRedirects === true ? redirected(asked, response) : null;
-    if (next === null) return httpResult(asked, response.status, response.statusText, await beginningOf(response));
+    const response = await request(requested, signal);
+    const next = check.followsRedirects === true ? redirected(requested, response) : null;
+    if (next === null) return httpResult(requested, response.status, response.statusText, await beginningOf(response));
     response.body?.cancel().catch(() => undefined);
     const refused = refusalOf(next, control.allowed);
     if (refused !== null) return refused;
     if (redirects === limits.checkRedirects) return errorResult(next, `more than ${redirects} redirections`);
     if (!control.mayRequest()) return null;
-    asked = next;
+    requested = next;
   }
 }
 

@@ -6,7 +6,7 @@ import { revision } from "../../src/support/brand.ts";
 import type { ByteString } from "../../src/support/brand.ts";
 import { textOf } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
-import type { Guard } from "../../src/store/commands/command.ts";
+import type { Fence } from "../../src/store/commands/command.ts";
 import { jobOfId, recordKey } from "../../src/store/jobs/keys.ts";
 import { electionPrefix, lockPrefix } from "../../src/store/key-space.ts";
 import { percentDecoded } from "./routing/paths.ts";
@@ -30,7 +30,7 @@ const kinds = [
  * The name is percent-encoded as in a path, because it may contain any byte but zero.
  * @returns null if no such header is present. @throws {Problem} if a header is malformed, or if there are several.
  */
-export function guardIn(headers: Headers): Guard | null {
+export function guardIn(headers: Headers): Fence | null {
   const [kind, other] = kinds.filter(({ header }) => headers.has(header));
   if (kind === undefined) return null;
   if (other !== undefined) throw new Problem("invalid-header", `${kind.header} and ${other.header} exclude each other`);
@@ -42,7 +42,7 @@ export function guardIn(headers: Headers): Guard | null {
   if (waitList === null || digits === "" || !Number.isSafeInteger(token)) {
     throw new Problem("invalid-header", `${kind.header} takes ${kind.detail}`);
   }
-  return { queue: waitList, token: revision(token), ...(kind.header === "If-Attempt" ? { attempt: true } : {}) };
+  return { key: waitList, token: revision(token), ...(kind.header === "If-Attempt" ? { attempt: true } : {}) };
 }
 
 /** @returns null if the name is not the id of a job. */

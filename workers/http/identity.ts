@@ -4,7 +4,7 @@
  */
 import { requestId } from "../../src/support/brand.ts";
 import type { RequestId } from "../../src/support/brand.ts";
-import type { Guard } from "../../src/store/commands/command.ts";
+import type { Fence } from "../../src/store/commands/command.ts";
 import { utf8 } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
 import { randomIdentity } from "../../src/support/random.ts";
@@ -18,7 +18,7 @@ export interface RequestParts {
   readonly path: string;
   readonly condition: string;
   /** The lock or election that the write requires. */
-  readonly guard?: Guard;
+  readonly guard?: Fence;
   readonly body: Uint8Array;
 }
 
@@ -52,13 +52,13 @@ export interface WriteIdentity {
 }
 
 /** @throws {Problem} if one of the headers is invalid. */
-export async function identityOf(headers: Headers, random: Random, asked: RequestParts): Promise<WriteIdentity> {
+export async function identityOf(headers: Headers, random: Random, request: RequestParts): Promise<WriteIdentity> {
   const key = idempotencyKey(headers);
   const order = orderOf(headers);
   const ordered = order === null ? {} : { order };
   return key === null
     ? { ...freshIdentity(random), ...ordered }
-    : { id: idOf.whole(key), fingerprint: await fingerprintOf(asked), ...ordered };
+    : { id: idOf.whole(key), fingerprint: await fingerprintOf(request), ...ordered };
 }
 
 /** The identity of a write without an idempotency key, or of one that the gateway itself sends and never repeats. */
@@ -67,9 +67,9 @@ export const freshIdentity = (random: Random): WriteIdentity => ({ id: idOf.fres
 /**
  * The identity of one of several operations in a request. With an idempotency key, a retry finds the outcome of each.
  */
-export async function partIdentity(key: string | null, random: Random, index: number, asked: RequestParts) {
+export async function partIdentity(key: string | null, random: Random, index: number, request: RequestParts) {
   if (key === null) return freshIdentity(random);
-  return { id: idOf.part(key, index), fingerprint: await fingerprintOf(asked) };
+  return { id: idOf.part(key, index), fingerprint: await fingerprintOf(request) };
 }
 
 /**
@@ -108,7 +108,7 @@ function orderOf(headers: Headers): Order | null {
 
 /** The lengths are included, so two different requests never give the same bytes. */
 async function fingerprintOf({ method, path, condition, guard, body }: RequestParts): Promise<string> {
-  const held = guard === undefined ? [] : [guard.queue, guard.token];
+  const held = guard === undefined ? [] : [guard.key, guard.token];
   const head = utf8(JSON.stringify([method, path, condition, body.length, ...held]));
   const all = new Uint8Array(head.length + body.length);
   all.set(head);

@@ -53,8 +53,8 @@ export class Acceptor extends DurableObject<Bindings> {
 
   async status({ region }: ObjectAddress): Promise<string> {
     // The platform may have moved the object. The stored location counts only if the platform does not answer.
-    const asked = await this.#recordLocation();
-    const location = this.#executor.storage.dataCentre ?? asked;
+    const request = await this.#recordLocation();
+    const location = this.#executor.storage.dataCentre ?? request;
     return JSON.stringify(statusOf(this.#executor.storage, region, location));
   }
 }

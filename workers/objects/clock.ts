@@ -10,7 +10,7 @@ import type { Bindings } from "../bindings.ts";
 
 export class Clock extends DurableObject<Bindings> {
   #location: string;
-  #askedAt = -Infinity;
+  #requestedAt = -Infinity;
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
@@ -19,13 +19,13 @@ export class Clock extends DurableObject<Bindings> {
 
   read({ region }: ObjectAddress): string {
     const t2 = Date.now();
-    if (this.#location === "unknown" && t2 - this.#askedAt > limits.locationAgainMs) this.#learnLocation(t2);
+    if (this.#location === "unknown" && t2 - this.#requestedAt > limits.locationAgainMs) this.#learnLocation(t2);
     return JSON.stringify({ region, dataCentre: this.#location, t2, t3: Date.now() });
   }
 
   /** Runs in the background. Until it ends, answers contain "unknown". */
   #learnLocation(now: number): void {
-    this.#askedAt = now;
+    this.#requestedAt = now;
     const learning = dataCentre(this.env.SYNOD_TRACE_URL).then((location) => {
       this.#location = location;
     });

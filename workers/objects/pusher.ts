@@ -6,7 +6,7 @@
 import { limits } from "../../src/support/limits.ts";
 import type { Random } from "../../src/support/random.ts";
 import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
-import type { JobAnswer, JobCommand, Report, AttemptUpdate } from "../../src/store/jobs/commands.ts";
+import type { JobResult, JobCommand, Report, AttemptUpdate } from "../../src/store/jobs/commands.ts";
 import { dataKey, recordKey, settingsKey } from "../../src/store/jobs/keys.ts";
 import { readJob, readSettings, storedText } from "../../src/store/jobs/record.ts";
 import type { Push } from "../../src/store/jobs/record.ts";
@@ -149,7 +149,7 @@ export class Pusher {
   }
 
   /** Repeats the command under the same id until the log has answered. @returns null if no try succeeded. */
-  async #write(command: JobCommand, tries: number = limits.pushWriteTries): Promise<JobAnswer | null> {
+  async #write(command: JobCommand, tries: number = limits.pushWriteTries): Promise<JobResult | null> {
     let identity = freshIdentity(this.#platform.random);
     for (let tried = 0; tried < tries; tried += 1) {
       if (tried > 0) await this.#pause(Math.min(limits.silenceMinMs * 2 ** tried, limits.jobTimerPauseMs));

@@ -86,12 +86,12 @@ export class WaitingStandby {
 
   /** The wait is over. */
   async end(address: ObjectAddress): Promise<void> {
-    const [reports, context, askedAt] = [this.#reports, this.#platform.contextOf(address), this.#platform.now()];
+    const [reports, context, requestedAt] = [this.#reports, this.#platform.contextOf(address), this.#platform.now()];
     const { region: own, standbyFor: region = "" } = address;
     const found = await listChecks(context, region, "linearizable", 0).catch(() => null);
     if (this.#reports !== reports) return;
     // Without a majority no check can be taken over. An announced check may not be stored yet.
-    if (found === null || (found.checks.length === 0 && this.#stored().armedUntil > askedAt)) {
+    if (found === null || (found.checks.length === 0 && this.#stored().armedUntil > requestedAt)) {
       return this.#platform.setAlarm(this.#platform.now() + this.#silenceMs(address, this.#stored().standby));
     }
     if (found.checks.length === 0) return this.#platform.transaction(() => this.#storage.drop());

@@ -394,8 +394,8 @@ function read({ kind, window }: Watcher, round: Pass): Page | "compacted" {
 
 function pageOf({ events, next }: ReturnType<typeof wholeRevisions>, { query }: Window): Page {
   if (events.length === 0) return { text: null, next };
-  const shown = events.map((one) => eventJson(one, query.previous));
-  return { text: JSON.stringify({ type: "events", events: shown, next: encodePosition(next) }), next };
+  const json = events.map((one) => eventJson(one, query.previous));
+  return { text: JSON.stringify({ type: "events", events: json, next: encodePosition(next) }), next };
 }
 
 function close(socket: WebSocket, code: number, reason: string): void {

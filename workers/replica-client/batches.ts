@@ -55,21 +55,21 @@ interface Round {
 }
 
 /** @returns null if no replica answered in this round, but one did in an earlier round. */
-async function askRound(context: RequestContext, asked: readonly Open[], until: number): Promise<Round | null> {
-  const request = { type: "batch", requests: asked.map((one) => one.request) } as const;
-  for (const { copies } of asked) copies.sent();
+async function askRound(context: RequestContext, requested: readonly Open[], until: number): Promise<Round | null> {
+  const request = { type: "batch", requests: requested.map((one) => one.request) } as const;
+  for (const { copies } of requested) copies.sent();
   const answer = await askInLogTime(context, request, until).catch((error: unknown) => {
-    if (asked.some(({ failed }) => failed === null)) throw error;
+    if (requested.some(({ failed }) => failed === null)) throw error;
     // Other requests of the batch have their answers, so this error concerns only the open ones.
-    if (problemOf(error).options.outcome === "not-applied") for (const { copies } of asked) copies.settled();
+    if (problemOf(error).options.outcome === "not-applied") for (const { copies } of requested) copies.settled();
     return null;
   });
   if (answer === null) return null;
   const { reply, region } = answer;
-  assert(reply.type === "batch" && reply.replies.length === asked.length, "a batch is answered one by one");
+  assert(reply.type === "batch" && reply.replies.length === requested.length, "a batch is answered one by one");
   const parts: [number, Part][] = [];
   const open: Open[] = [];
-  for (const [index, one] of asked.entries()) {
+  for (const [index, one] of requested.entries()) {
     const itemReply = reply.replies[index];
     assert(
       itemReply !== undefined && itemReply.type !== "batch" && itemReply.type !== "status",

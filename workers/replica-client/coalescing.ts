@@ -94,9 +94,9 @@ async function answerTo(
     await promise;
     cancel();
     if (mine.answer === null) continue;
-    const { reply, together } = mine.answer;
+    const { reply, coalesced } = mine.answer;
     // The requests of a call share the size limit of its message. A single request can use all of it.
-    const lackedRoom = together > 1 && reply?.type === "failed" && reply.failure === "too-large";
+    const lackedRoom = coalesced > 1 && reply?.type === "failed" && reply.failure === "too-large";
     return lackedRoom ? askAlone(context, region, mine, timeoutMs) : reply;
   }
 }
@@ -127,7 +127,7 @@ async function send(
   timeoutMs: number,
 ): Promise<readonly ClientReply[]> {
   const startedAt = context.now();
-  const askedAt = context.memory.entries.now(startedAt);
+  const requestedAt = context.memory.entries.now(startedAt);
   const [nearest = region] = context.regions;
   const bodies = requests.map(({ body }) => body);
   const message = clientMessage(bodies, region === nearest ? null : nearest, context.clock());
@@ -137,7 +137,15 @@ async function send(
   context.memory.semantics.set(replicaName(context, region), decoded.semantics ?? oldestSemantics);
   const replies = repliesIn(decoded.body, requests.length);
   try {
-    remember(context, { region, leader: decoded.region, clock: decoded.clock, requests, replies, startedAt, askedAt });
+    remember(context, {
+      region,
+      leader: decoded.region,
+      clock: decoded.clock,
+      requests,
+      replies,
+      startedAt,
+      requestedAt,
+    });
   } catch (error) {
     // The replica has answered. An error here must not turn an applied write into a failed one.
     console.error(JSON.stringify({ message: "answers could not be remembered", error: String(error) }));
@@ -154,12 +162,12 @@ interface Answered {
   readonly requests: readonly EncodedRequest[];
   readonly replies: readonly ClientReply[];
   readonly startedAt: number;
-  readonly askedAt: Instant;
+  readonly requestedAt: Instant;
 }
 
 /** Stores what the answers reveal about replicas and keys, for later requests. */
 function remember(context: RequestContext, answered: Answered): void {
-  const { region, leader, clock, requests, replies, startedAt, askedAt } = answered;
+  const { region, leader, clock, requests, replies, startedAt, requestedAt } = answered;
   const { entries, leaders, logLeads, unreachable } = context.memory;
   const answeredAt = context.now();
   const isNew = leader !== undefined && leaders.record(context.namespace, leader, answeredAt);
@@ -180,11 +188,11 @@ function remember(context: RequestContext, answered: Answered): void {
   relevant.forEach((reply, at) => {
     const encoded = requests[at];
     if (encoded === undefined) return;
-    entries.record(replica, encoded.request, reply, askedAt, now);
+    entries.record(replica, encoded.request, reply, requestedAt, now);
     // After a write through another region's replica, the client must not get an older state that was cached for the
     // nearest one.
     if (region !== nearest && reply.type !== "result")
-      entries.record(nearestReplica, encoded.request, reply, askedAt, now);
+      entries.record(nearestReplica, encoded.request, reply, requestedAt, now);
   });
 }
 
@@ -203,12 +211,12 @@ async function askFor(
   const requests: EncodedRequest[] = own === null ? [...toSend] : [...toSend, own];
   const ended = lane.begin(context.now(), timeoutMs, allPending.length + (own === null ? 0 : 1));
   const work = send(context, region, requests, timeoutMs).then((replies) => {
-    const together = requests.length + toInfer.length;
-    toSend.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, together }));
+    const coalesced = requests.length + toInfer.length;
+    toSend.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, coalesced }));
     const confirming = replies.find((reply) => reply.type === "result") ?? replies.at(-1) ?? null;
     const unanswered = toInfer.filter((pending) => {
       const reply = inferred(context, region, pending, confirming);
-      if (reply !== "unknown") pending.settle({ reply, together });
+      if (reply !== "unknown") pending.settle({ reply, coalesced });
       return reply === "unknown";
     });
     if (unanswered.length > 0) context.afterwards(askAgain(context, region, unanswered, timeoutMs));
@@ -228,7 +236,7 @@ async function askAgain(
   timeoutMs: number,
 ): Promise<void> {
   const replies = await send(context, region, allPending, timeoutMs);
-  allPending.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, together: allPending.length }));
+  allPending.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, coalesced: allPending.length }));
 }
 
 /**
@@ -271,9 +279,9 @@ function inferred(
   return reply;
 }
 
-function repliesIn(reply: ClientReply, asked: number): readonly ClientReply[] {
-  if (asked === 1) return [reply];
-  return reply.type === "batch" && reply.replies.length === asked ? reply.replies : [];
+function repliesIn(reply: ClientReply, request: number): readonly ClientReply[] {
+  if (request === 1) return [reply];
+  return reply.type === "batch" && reply.replies.length === request ? reply.replies : [];
 }
 
 /** True if a write may be sent in one call with others. */

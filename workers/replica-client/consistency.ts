@@ -21,13 +21,14 @@ export const consistencyParameters: readonly Parameter<unknown>[] = [levelParame
 
 /** @throws {Problem} if a parameter belongs to another consistency level. */
 export function consistencyIn(query: Query): Consistency {
-  const asked = query.get(levelParameter) ?? "linearizable";
+  const request = query.get(levelParameter) ?? "linearizable";
   const atLeast = query.get(atLeastParameter);
   const maxAgeMs = query.get(maxAgeParameter);
-  if (atLeast !== null && asked !== "session")
+  if (atLeast !== null && request !== "session")
     throw new Problem("invalid-query", "at-least requires consistency=session");
-  if (maxAgeMs !== null && asked !== "local") throw new Problem("invalid-query", "max-age requires consistency=local");
-  switch (asked) {
+  if (maxAgeMs !== null && request !== "local")
+    throw new Problem("invalid-query", "max-age requires consistency=local");
+  switch (request) {
     case "linearizable":
       return { type: "linearizable" };
     case "session":

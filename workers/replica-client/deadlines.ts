@@ -10,7 +10,7 @@ import type { ClientReply, ClientRequest, ReadRequest, WriteRequest } from "../.
 import type { RequestContext } from "../context.ts";
 import { Problem } from "../http/responses/problems.ts";
 import { askReplicas } from "./replicas.ts";
-import type { Answer } from "./replicas.ts";
+import type { ReplicaReply } from "./replicas.ts";
 
 /** @param fingerprint set if the client chose the id. Then the outcome is stored for longer. */
 export const deadlineOf = (context: RequestContext, { fingerprint }: Pick<WriteRequest, "fingerprint">): LogTime =>
@@ -26,7 +26,7 @@ export async function askInLogTime(
   context: RequestContext,
   request: ClientRequest,
   latest = Infinity,
-): Promise<Answer> {
+): Promise<ReplicaReply> {
   const until = Math.min(latest, context.now() + limits.gatewayMs);
   const answer = await askReplicas(context, request, until);
   // X4: another copy may have been applied in time, and its outcome may already be deleted.
@@ -70,7 +70,7 @@ async function askOnceMore(
   context: RequestContext,
   again: ReadonlyMap<number, WriteRequest>,
   until: number,
-): Promise<Answer | Problem> {
+): Promise<ReplicaReply | Problem> {
   const request = { type: "batch", requests: [...again.values()] } as const;
   return askReplicas(context, request, until).catch((error: unknown) => {
     if (error instanceof Problem) return error;
@@ -80,11 +80,11 @@ async function askOnceMore(
 
 /** Replaces the refusals by the later answers. */
 function withLaterReplies(
-  answer: Answer,
+  answer: ReplicaReply,
   replies: readonly ClientReply[],
   again: ReadonlyMap<number, WriteRequest>,
-  later: Answer | Problem,
-): Answer {
+  later: ReplicaReply | Problem,
+): ReplicaReply {
   const merged = [...replies];
   const isAnswer = !(later instanceof Problem);
   const found = isAnswer && later.reply.type === "batch" ? later.reply.replies : [];

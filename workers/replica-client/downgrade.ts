@@ -1,7 +1,7 @@
 /**
  * Sends each request in the newest form that the replicas support (SPEC L10). A replica is never sent what it cannot
  * decode, because it would reject the other requests of the message, too. The older forms of a write are its
- * operation's `downgrade`, and for `together` (SPEC V5) separate commands in one message, whose results are merged.
+ * operation's `downgrade`, and for `atomic` (SPEC V5) separate commands in one message, whose results are merged.
  */
 import { assert } from "../../src/support/assert.ts";
 import { requestId, revision } from "../../src/support/brand.ts";
@@ -72,7 +72,7 @@ function semanticsOfRequest(request: ClientRequest): number {
 /** The newest form of a request that needs at most these semantics, whole or in parts. Null if there is none. */
 function formFor(request: Single, semantics: number): Single | null {
   const commands = semantics === oldestSemantics ? separately(request) : [request];
-  // A `together` that needs more than 2 has a field that its parts may not express.
+  // A `atomic` that needs more than 2 has a field that its parts may not express.
   const isExpressible = commands[0] === request || semanticsOfRequest(request) === 2;
   if (isExpressible && commands.every((one) => semanticsOfRequest(one) <= semantics)) return request;
   if (request.type !== "write" || request.operation.downgrade === undefined) return null;
@@ -172,7 +172,7 @@ function firstPartOf(
   request: Single,
   reply: ClientReply | null,
 ): { readonly key: ByteString; readonly revision: Revision } | null {
-  if (request.type !== "write" || request.operation.type !== "together") return null;
+  if (request.type !== "write" || request.operation.type !== "atomic") return null;
   if (reply?.type !== "outcome" || reply.outcome.type !== "put" || reply.outcome.others !== undefined) return null;
   const oldest = formFor(request, oldestSemantics);
   const [first, ...others] =
@@ -188,17 +188,17 @@ const isNotKnown = (reply: ClientReply | null): boolean =>
 async function askOneByOne(
   context: RequestContext,
   region: string,
-  asked: readonly Single[],
+  request: readonly Single[],
   until: number,
 ): Promise<ClientReply[] | null> {
-  const groups = asked.map(separately);
+  const groups = request.map(separately);
   const answers: ClientReply[] = [];
   for (const requests of messagesOf(groups)) {
     const reply = await sendCoalesced(context, region, { type: "batch", requests }, until - context.now());
     if (reply?.type !== "batch" || reply.replies.length !== requests.length) return null;
     answers.push(...reply.replies);
   }
-  return asked.map((one, index) => joined(one, answers.splice(0, groups[index]?.length)));
+  return request.map((one, index) => joined(one, answers.splice(0, groups[index]?.length)));
 }
 
 /**
@@ -206,7 +206,7 @@ async function askOneByOne(
  * outcome (SPEC X1). The ids of the others have a prefix of their own.
  */
 function separately(request: Single): readonly Single[] {
-  if (request.type !== "write" || request.operation.type !== "together") return [request];
+  if (request.type !== "write" || request.operation.type !== "atomic") return [request];
   const { required, optional } = request.operation.older ?? request.operation;
   // The client's sequence counts requests, not their parts.
   const { order: _, ...rest } = request;
@@ -233,7 +233,7 @@ function* messagesOf(groups: readonly (readonly Single[])[]): Generator<readonly
 function joined(request: Single, replies: readonly ClientReply[]): ClientReply {
   const [first] = replies;
   assert(first !== undefined, "every request is answered");
-  if (request.type !== "write" || request.operation.type !== "together") return first;
+  if (request.type !== "write" || request.operation.type !== "atomic") return first;
   const failures = replies.filter((reply) => reply.type === "failed");
   const [failure] = failures;
   if (failure !== undefined) {

@@ -28,7 +28,7 @@ interface ReplicaPosition {
    * When the newest request that confirmed this revision was sent. The replica was at this revision after that. 0:
    * never confirmed.
    */
-  readonly askedAt: Instant;
+  readonly requestedAt: Instant;
   /** The age of the replica's state as it reported it then. */
   readonly ageMs: number | null;
 }
@@ -63,7 +63,7 @@ export class EntryCache {
     const { consistency, query } = request;
     const position = this.#positionOf(replica);
     if (position === null || consistency.type === "linearizable") return null;
-    const heldMs = now - position.askedAt;
+    const heldMs = now - position.requestedAt;
     if (heldMs > limits.cachedEntryMs) return null;
     if (consistency.type === "session" && position.revision < consistency.atLeast) return null;
     const ageMs = position.ageMs === null ? null : position.ageMs + heldMs;
@@ -100,9 +100,9 @@ export class EntryCache {
   }
 
   /**
-   * Stores an answer. @param askedAt from `now`, before the request was sent. @param now the current value of `now`.
+   * Stores an answer. @param requestedAt from `now`, before the request was sent. @param now the current value of `now`.
    */
-  record(replica: string, request: ClientRequest, reply: ClientReply, askedAt: Instant, now: Instant): void {
+  record(replica: string, request: ClientRequest, reply: ClientReply, requestedAt: Instant, now: Instant): void {
     if (reply.type === "outcome") return this.#changed(replica, reply.revision, now);
     if (reply.type === "batch") {
       const newest = reply.replies.reduce(
@@ -112,7 +112,7 @@ export class EntryCache {
       return this.#changed(replica, revisionOf(newest), now);
     }
     if (reply.type !== "result") return;
-    this.#stood(replica, reply, askedAt, now);
+    this.#stood(replica, reply, requestedAt, now);
     const { result, revision } = reply;
     if (result.type !== "entry" || request.type !== "read" || request.query.type !== "get") return;
     const name = nameOf(replica, request.query.key);
@@ -125,25 +125,25 @@ export class EntryCache {
   #changed(replica: string, revision: Revision, now: Instant): void {
     const position = this.#positions.get(replica);
     if (position !== null && position.revision >= revision) return;
-    this.#positions.set(replica, { revision, since: now, askedAt: instant(0), ageMs: null });
+    this.#positions.set(replica, { revision, since: now, requestedAt: instant(0), ageMs: null });
   }
 
-  #stood(replica: string, { revision, ageMs }: Result, askedAt: Instant, now: Instant): void {
+  #stood(replica: string, { revision, ageMs }: Result, requestedAt: Instant, now: Instant): void {
     const position = this.#positions.get(replica);
     if (position === null || position.revision < revision) {
-      this.#positions.set(replica, { revision, since: now, askedAt, ageMs });
+      this.#positions.set(replica, { revision, since: now, requestedAt, ageMs });
     } else if (position.revision === revision) {
-      if (position.askedAt < askedAt) this.#positions.set(replica, { ...position, askedAt, ageMs });
-    } else if (position.since < askedAt) {
+      if (position.requestedAt < requestedAt) this.#positions.set(replica, { ...position, requestedAt, ageMs });
+    } else if (position.since < requestedAt) {
       // This answer is newer than the last known write, so the replica is behind the one that applied the write.
-      this.#positions.set(replica, { revision, since: now, askedAt, ageMs });
+      this.#positions.set(replica, { revision, since: now, requestedAt, ageMs });
     }
   }
 
   /** Also null if the clock was set back in the meantime, because the age of the entry is then unknown. */
   #positionOf(replica: string): ReplicaPosition | null {
     const position = this.#positions.get(replica);
-    return position === null || position.askedAt < this.#time.setBackAt ? null : position;
+    return position === null || position.requestedAt < this.#time.setBackAt ? null : position;
   }
 }
 

@@ -3,11 +3,11 @@ import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
 import { limits } from "../../src/support/limits.ts";
 import { CallPacing } from "../../src/support/call-pacing.ts";
 
-interface Answer {
+interface LaneReply {
   /** Null if the call failed. */
   readonly reply: ClientReply | null;
   /** The number of requests in the call. */
-  readonly together: number;
+  readonly coalesced: number;
 }
 
 /** A request with its encoded form. */
@@ -21,7 +21,7 @@ export class PendingRequest implements EncodedRequest {
   readonly request: ClientRequest;
   readonly body: string;
   readonly since: number;
-  answer: Answer | null = null;
+  answer: LaneReply | null = null;
   /** Called when there is an answer, or when a call may leave. */
   wake: () => void = () => undefined;
 
@@ -31,7 +31,7 @@ export class PendingRequest implements EncodedRequest {
     this.since = since;
   }
 
-  settle(answer: Answer): void {
+  settle(answer: LaneReply): void {
     this.answer = answer;
     this.wake();
   }
@@ -55,11 +55,11 @@ export class Lane {
     return this.pace.nextAt(this.#underWay.size, this.waiting.length + more);
   }
 
-  /** @param carried the number of requests in the call. @returns a function to call when the call has ended. */
-  begin(now: number, timeoutMs: number, carried: number): (now: number) => void {
+  /** @param expectOutcome the number of requests in the call. @returns a function to call when the call has ended. */
+  begin(now: number, timeoutMs: number, expectOutcome: number): (now: number) => void {
     const call = { until: now + timeoutMs };
     this.#underWay.add(call);
-    this.pace.callSent(now, carried);
+    this.pace.callSent(now, expectOutcome);
     return (endedAt) => {
       this.#underWay.delete(call);
       this.pace.callAnswered(endedAt, endedAt - now, this.waiting.length);

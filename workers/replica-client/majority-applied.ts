@@ -6,7 +6,7 @@ import type { RequestContext } from "../context.ts";
 import { read } from "./reads.ts";
 
 /** Never throws, because the write was applied (SPEC U1). Ends when a majority has answered, or no further replica will. */
-export async function spread(context: RequestContext): Promise<void> {
+export async function awaitMajorityApplied(context: RequestContext): Promise<void> {
   const query = { type: "last-changes", ranges: [] } as const;
   let missing = Math.floor(context.regions.length / 2) + 1;
   return new Promise((resolve) => {

@@ -47,7 +47,7 @@ export function refusal(outcome: Outcome, inDoubt: boolean, headers: Readonly<Re
     case "renewed":
     case "revoked":
     case "compacted":
-    case "enqueued":
+    case "joined":
     case "jobs":
       throw new Error(`unexpected outcome ${outcome.type}`);
     default:

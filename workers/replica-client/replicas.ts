@@ -18,7 +18,7 @@ type Failed = Extract<ClientReply, { type: "failed" }>;
 type Settled = { readonly region: string; readonly reply: ClientReply | null };
 
 /** A successful answer, and the region that gave it. */
-export interface Answer {
+export interface ReplicaReply {
   readonly region: string;
   readonly reply: Exclude<ClientReply, Failed>;
   /** Another replica got the same request before, and its outcome is unknown. */
@@ -45,7 +45,11 @@ export const isFinal = (failure: Failure): boolean => final.includes(failure);
  * @param latest the time by which the caller needs an answer. By default, and at most, the gateway's own limit.
  * @throws {Problem} if no replica could answer in time.
  */
-export async function askReplicas(context: RequestContext, request: ClientRequest, latest = Infinity): Promise<Answer> {
+export async function askReplicas(
+  context: RequestContext,
+  request: ClientRequest,
+  latest = Infinity,
+): Promise<ReplicaReply> {
   // The time in which a watch waits for events does not count as silence.
   const waitMs = request.type === "watch" ? request.waitMs : 0;
   const arrivedAt = context.now();
@@ -60,7 +64,7 @@ export async function askReplicas(context: RequestContext, request: ClientReques
     counters.readsRemembered += 1;
     return { region: nearest, reply: known, inDoubt: false };
   }
-  const asked = new Map<string, Promise<Settled>>();
+  const requested = new Map<string, Promise<Settled>>();
   const failures: Failed[] = [];
   const copies = new Copies();
   const askNext = (): void => {
@@ -68,25 +72,29 @@ export async function askReplicas(context: RequestContext, request: ClientReques
     const left = until - context.now();
     if (region === undefined || left <= 0) return;
     copies.sent();
-    asked.set(region, ask(context, region, request, left));
+    requested.set(region, ask(context, region, request, left));
   };
   askNext();
   // If the leader has failed, the nearest replica needs enough time to detect that and take over.
   const hedgeDelays = [firstHedgeDelay(request)];
   if (leader !== null) hedgeDelays.unshift(context.memory.leaders.hedgeDelayMs(context.namespace));
-  while (asked.size > 0) {
+  while (requested.size > 0) {
     const hedgeAfterMs = waitMs + (hedgeDelays.shift() ?? limits.hedgeAgainMs);
     const left = until - context.now();
-    const settled = await firstOf(context, asked.values(), waiting.length === 0 ? left : Math.min(hedgeAfterMs, left));
+    const settled = await firstOf(
+      context,
+      requested.values(),
+      waiting.length === 0 ? left : Math.min(hedgeAfterMs, left),
+    );
     if (settled === null) {
       // The replica is asked last for a while. Its answer is still accepted, because it may only be slow.
-      for (const region of asked.keys()) avoid(context, region);
+      for (const region of requested.keys()) avoid(context, region);
       askNext();
       if (context.now() < until) continue;
       break;
     }
     const { region, reply } = settled;
-    asked.delete(region);
+    requested.delete(region);
     if (reply !== null && !isOpen(reply)) copies.settled();
     if (reply !== null && reply.type !== "failed") {
       resumeCleanUps(context);
@@ -146,7 +154,7 @@ const firstHedgeDelay = (request: ClientRequest): number =>
 /** The first answer, or null after `hedgeDelayMs`. */
 const firstOf = (
   context: RequestContext,
-  asked: Iterable<Promise<Settled>>,
+  request: Iterable<Promise<Settled>>,
   hedgeDelayMs: number,
 ): Promise<Settled | null> =>
   new Promise((resolve, reject) => {
@@ -159,7 +167,7 @@ const firstOf = (
       cancel();
       reject(error instanceof Error ? error : new Error(String(error)));
     };
-    for (const one of asked) one.then(settle, fail);
+    for (const one of request) one.then(settle, fail);
   });
 
 /** True if a replica failed but may have forwarded the request. */

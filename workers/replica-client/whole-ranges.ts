@@ -84,8 +84,8 @@ async function readOnce(
       const at = query.revision ?? first?.revision ?? null;
       // Later pages are read at the revision of the first, so any replica that has reached it can answer.
       const level = first === null ? consistency : ({ type: "session", atLeast: first.revision } as const);
-      const asked = { type: "range", range: { ...query, limit, revision: at }, place: position } as const;
-      const page: Read<"range"> = await read(context, level, asked, "range");
+      const request = { type: "range", range: { ...query, limit, revision: at }, place: position } as const;
+      const page: Read<"range"> = await read(context, level, request, "range");
       first ??= page;
       if (entries.length === 0) ({ count } = page.result.range);
       entries.push(...page.result.range.entries);

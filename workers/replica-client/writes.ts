@@ -5,7 +5,7 @@
 import { assert } from "../../src/support/assert.ts";
 import type { Revision } from "../../src/support/brand.ts";
 import type { WriteRequest } from "../../src/replica/messages.ts";
-import type { Guard, Operation, Outcome } from "../../src/store/commands/command.ts";
+import type { Fence, Operation, Outcome } from "../../src/store/commands/command.ts";
 import { guardIn } from "../http/guards.ts";
 import { identityOf } from "../http/identity.ts";
 import type { RequestParts, WriteIdentity } from "../http/identity.ts";
@@ -29,19 +29,19 @@ export interface Written<Type extends AppliedOutcome> {
 export async function write<Type extends AppliedOutcome>(
   context: RequestContext,
   headers: Headers,
-  asked: RequestParts,
+  request: RequestParts,
   operation: Operation,
   type: Type,
 ): Promise<Written<Type>> {
   const guard = guardIn(headers);
-  const identity = await identityOf(headers, context.random, guard === null ? asked : { ...asked, guard });
+  const identity = await identityOf(headers, context.random, guard === null ? request : { ...request, guard });
   return await writeAs(context, { identity, guard, operation }, type);
 }
 
 /** A write with its identity. */
 export interface Intent {
   readonly identity: WriteIdentity;
-  readonly guard: Guard | null;
+  readonly guard: Fence | null;
   readonly operation: Operation;
   /** The time by which the caller needs an answer. By default the gateway's own limit. */
   readonly until?: number;
@@ -55,7 +55,7 @@ export async function writeAs<Type extends AppliedOutcome>(
 ): Promise<Written<Type>> {
   const { region, reply, inDoubt } = await askInLogTime(context, writeRequest(context, intent), intent.until);
   assert(reply.type === "outcome", "a write is answered with an outcome");
-  return carried(reply.outcome, type, inDoubt, writeHeadersOf(region, reply.revision));
+  return expectOutcome(reply.outcome, type, inDoubt, writeHeadersOf(region, reply.revision));
 }
 
 export function writeRequest(
@@ -75,7 +75,7 @@ const writeHeadersOf = (region: string, at: Revision): Written<AppliedOutcome>["
 });
 
 /** @throws {Problem} if the operation was refused. */
-export function carried<Type extends AppliedOutcome>(
+export function expectOutcome<Type extends AppliedOutcome>(
   outcome: Outcome,
   type: Type,
   inDoubt: boolean,

@@ -2,7 +2,7 @@
 import { command } from "../command.ts";
 import { CommandError } from "../errors.ts";
 import { print } from "../output.ts";
-import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line, shownValue } from "./client.ts";
+import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line, valueToJson } from "./client.ts";
 
 export const decide = command({
   name: "decide",
@@ -17,7 +17,7 @@ export const decide = command({
       const chosen = value === undefined ? await synod.decision(id) : await synod.decide(id, value);
       if (chosen === null) throw new CommandError(`no value was chosen for ${id} yet`);
       const yours = "yours" in chosen && chosen.yours;
-      print(switches.has("json") ? line({ ...shownValue(chosen), yours }) : `${chosen.text()}\n`);
+      print(switches.has("json") ? line({ ...valueToJson(chosen), yours }) : `${chosen.text()}\n`);
       return 0;
     }),
 });

@@ -83,19 +83,19 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
 }
 
 /** The value as the API shows it: text, or base64 with `encoding`. */
-export function shownValue({ bytes }: Value): object {
+export function valueToJson({ bytes }: Value): object {
   const text = textOf(bytes);
   return text === null ? { value: base64Of(bytes), encoding: "base64" } : { value: text };
 }
 
-export function shownKey(bytes: Uint8Array): object {
+export function keyToJson(bytes: Uint8Array): object {
   const text = textOf(bytes);
   return text === null ? { key: base64Of(bytes), keyEncoding: "base64" } : { key: text };
 }
 
-export const shownEntry = (entry: Entry): object => ({
-  ...shownKey(entry.keyBytes),
-  ...shownValue(entry),
+export const entryToJson = (entry: Entry): object => ({
+  ...keyToJson(entry.keyBytes),
+  ...valueToJson(entry),
   revision: entry.revision,
   version: entry.version,
 });

@@ -7,7 +7,7 @@ import { readNumber } from "../flags.ts";
 import { log, print } from "../output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, environmentOf, explained, line } from "./client.ts";
 import { CannotStart, runCommand, valueIn } from "./job-command.ts";
-import { printAnswer, readText } from "./resources.ts";
+import { printResponse, readText } from "./resources.ts";
 
 export const enqueue = command({
   name: "enqueue",
@@ -56,12 +56,12 @@ ${connectionNotes}`,
   run: async ({ values, words: [verb, id = ""] }) =>
     explained(async () => {
       const synod = clientOf(values);
-      if (verb === "cancel") return printAnswer(await synod.cancelJob(id));
-      if (verb === "retry") return printAnswer(await synod.retryJob(id));
-      if (verb === "get") return printAnswer(await synod.job(id));
+      if (verb === "cancel") return printResponse(await synod.cancelJob(id));
+      if (verb === "retry") return printResponse(await synod.retryJob(id));
+      if (verb === "get") return printResponse(await synod.job(id));
       for (;;) {
-        const shown = await synod.job(id, { wait: 30 });
-        if (["done", "dead", "cancelled"].includes(shown.state)) return printAnswer(shown, shown.state === "done");
+        const json = await synod.job(id, { wait: 30 });
+        if (["done", "dead", "cancelled"].includes(json.state)) return printResponse(json, json.state === "done");
       }
     }),
 });

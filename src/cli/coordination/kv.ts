@@ -6,7 +6,7 @@ import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
 import { readInput } from "../input.ts";
 import { print } from "../output.ts";
-import { clientOf, connectionFlags, connectionNotes, explained, line, shownEntry } from "./client.ts";
+import { clientOf, connectionFlags, connectionNotes, explained, line, entryToJson } from "./client.ts";
 
 const flags = {
   if: {
@@ -48,7 +48,7 @@ async function run({ values, switches, words: [verb, key, value] }: Invocation<k
       case "get": {
         const entry = await synod.get(key ?? "");
         if (entry === null) throw new CommandError(`the key ${key} does not exist`);
-        if (isJson) print(line(shownEntry(entry)));
+        if (isJson) print(line(entryToJson(entry)));
         else print(entry.bytes);
         return 0;
       }
@@ -66,7 +66,7 @@ async function run({ values, switches, words: [verb, key, value] }: Invocation<k
       }
       default: {
         for (const entry of (await synod.list(key ?? "")).entries) {
-          print(isJson ? line(shownEntry(entry)) : `${entry.key}\n`);
+          print(isJson ? line(entryToJson(entry)) : `${entry.key}\n`);
         }
         return 0;
       }

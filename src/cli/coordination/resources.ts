@@ -33,7 +33,7 @@ export function checkForm(name: string, forms: readonly string[], { words, value
 }
 
 /** @returns the exit code. */
-export function printAnswer(answer: unknown, isYes = true): number {
+export function printResponse(answer: unknown, isYes = true): number {
   print(line(answer));
   return isYes ? 0 : 1;
 }

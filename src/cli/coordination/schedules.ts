@@ -6,7 +6,7 @@ import { UsageError } from "../errors.ts";
 import { readNumber } from "../flags.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, transportOf } from "./client.ts";
 import { valueIn } from "./job-command.ts";
-import { checkForm, printAnswer, printList } from "./resources.ts";
+import { checkForm, printResponse, printList } from "./resources.ts";
 
 const forms = [
   "put NAME CRON --zone ZONE --queue NAME|--workflow NAME [--data DATA] [--missed HOW] [--overlap HOW] [--jitter SECONDS]",
@@ -49,8 +49,8 @@ ${connectionNotes}`,
       checkForm("schedule", forms, invocation);
       if (verb === "list") return printList(transportOf(values), "/schedules");
       const named = clientOf(values).schedule(name);
-      if (verb === "get") return printAnswer(await named.get({ next: readNumber("--next", values.next) }));
-      return printAnswer(await (verb === "put" ? named.put(settingsOf(cron, values)) : named.delete()));
+      if (verb === "get") return printResponse(await named.get({ next: readNumber("--next", values.next) }));
+      return printResponse(await (verb === "put" ? named.put(settingsOf(cron, values)) : named.delete()));
     }),
 });
 

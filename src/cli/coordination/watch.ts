@@ -18,8 +18,8 @@ import {
   environmentOf,
   explained,
   line,
-  shownEntry,
-  shownKey,
+  entryToJson,
+  keyToJson,
 } from "./client.ts";
 
 const flags = {
@@ -52,7 +52,7 @@ async function run({ values, switches, words, program }: Invocation<keyof typeof
     const watched = key === undefined ? { prefix: prefix ?? "" } : { key };
     const options = { initial: switches.has("initial"), relist: switches.has("relist"), place: position };
     for await (const change of clientOf(values).watch(watched, options)) {
-      const text = line(shown(change));
+      const text = line(json(change));
       if (program.length > 0) await handle(program, text, environmentOf(values));
       else if (!(await deliver(text))) break;
       if (state !== undefined && change.place !== null) keep(state, change.place);
@@ -61,10 +61,10 @@ async function run({ values, switches, words, program }: Invocation<keyof typeof
   });
 }
 
-function shown(change: Change): object {
+function json(change: Change): object {
   if (change.type === "reset") return { type: change.type };
   const { type, keyBytes, revision } = change;
-  return type === "put" ? { type, ...shownEntry(change.entry) } : { type, ...shownKey(keyBytes), revision };
+  return type === "put" ? { type, ...entryToJson(change.entry) } : { type, ...keyToJson(keyBytes), revision };
 }
 
 async function handle([command = "", ...args]: readonly string[], text: string, env: NodeJS.ProcessEnv): Promise<void> {

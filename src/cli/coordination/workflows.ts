@@ -4,7 +4,7 @@ import { command } from "../command.ts";
 import { print } from "../output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line, transportOf } from "./client.ts";
 import { valueIn } from "./job-command.ts";
-import { checkForm, printAnswer, printList, readText } from "./resources.ts";
+import { checkForm, printResponse, printList, readText } from "./resources.ts";
 
 const pathOf = (name: string): string => `/workflows/${segment(name, "the workflow")}`;
 const workflowForms = ["put NAME [FILE]", "get NAME", "delete NAME", "list"];
@@ -28,11 +28,11 @@ ${connectionNotes}`,
       const [verb, name = "", file = "-"] = words;
       const transport = transportOf(values);
       if (verb === "list") return printList(transport, "/workflows");
-      if (verb === "get" || verb === "delete") return printAnswer(await clientOf(values).workflow(name)[verb]());
+      if (verb === "get" || verb === "delete") return printResponse(await clientOf(values).workflow(name)[verb]());
       // Sent as it is, so that the server names the line of a mistake.
       const body = await readText(file);
       const headers = { "content-type": "application/json" };
-      return printAnswer(
+      return printResponse(
         (await transport.send({ method: "PUT", path: pathOf(name), headers, body, repeatable: "once" })).json,
       );
     }),
@@ -89,19 +89,19 @@ ${connectionNotes}`,
           );
         case "wait": {
           const ended = await synod.run(name).ended();
-          return printAnswer(ended, ended.state === "done");
+          return printResponse(ended, ended.state === "done");
         }
         case "parts":
           for await (const part of synod.run(name).parts(second)) print(line(part));
           return 0;
         case "send":
-          return printAnswer(await synod.run(name).send(second, valueIn(third)));
+          return printResponse(await synod.run(name).send(second, valueIn(third)));
         case "cancel":
-          return printAnswer(await synod.run(name).cancel());
+          return printResponse(await synod.run(name).cancel());
         case "retry":
-          return printAnswer(await synod.run(name).retry({ from: values.from }));
+          return printResponse(await synod.run(name).retry({ from: values.from }));
         default:
-          return printAnswer(await synod.run(name).get());
+          return printResponse(await synod.run(name).get());
       }
     }),
 });

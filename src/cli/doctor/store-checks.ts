@@ -31,7 +31,7 @@ export async function checkWriteAndRead(session: Session, lease: string): Promis
 export async function checkLock(session: Session, lease: string): Promise<Finding> {
   const path = `/locks/${session.id}`;
   const held = v.object({ token: v.number() });
-  const askedAt = performance.now();
+  const requestedAt = performance.now();
   const first = await session.ask(held, "POST", path, { ttl: lockTtl }, { repeatable: "once" });
   const heldAt = performance.now();
   const wait = Math.min(60, Math.ceil(session.within(lockWaitMs) / 1000));
@@ -51,8 +51,8 @@ export async function checkLock(session: Session, lease: string): Promise<Findin
   if (second === null)
     return failed(`${lock} had not passed to the next client after ${seconds(freeAt - heldAt)}`, advice);
   session.undoWith("DELETE", `${path}/${second.token}`);
-  if (freeAt - askedAt < lockTtl * 1000)
-    return failed(`${lock} ended after only ${seconds(freeAt - askedAt)}`, bugAdvice);
+  if (freeAt - requestedAt < lockTtl * 1000)
+    return failed(`${lock} ended after only ${seconds(freeAt - requestedAt)}`, bugAdvice);
   const headers = { "if-lock": `${session.id};${first.token}` };
   const late = await unless(
     ["lock-lost"],

@@ -92,14 +92,14 @@ export class Upstream {
     return {
       name: source.name,
       ask: async (base, signal) => {
-        const asked = await source.ask(base, signal);
-        if (asked.type === "answer") {
-          const { t1, t2, t3, t4, stratum } = asked.answer;
+        const request = await source.ask(base, signal);
+        if (request.type === "answer") {
+          const { t1, t2, t3, t4, stratum } = request.answer;
           this.#stratum = Math.max(1, stratum);
           const [newest = Infinity, ...older] = this.#delays;
           this.#delays = [Math.min(newest, Math.max(0, t4 - t1 - (t3 - t2))), ...older];
         }
-        return asked;
+        return request;
       },
     };
   }

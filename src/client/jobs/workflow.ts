@@ -76,8 +76,8 @@ export const run = (call: Resource, id: string): Run => ({
   get: async (options) => call("GET", "", options),
   async ended(options) {
     for (;;) {
-      const shown = await call<RunShown>("GET", "", { ...options, wait: 30 });
-      if (shown.state !== "running") return shown;
+      const json = await call<RunShown>("GET", "", { ...options, wait: 30 });
+      if (json.state !== "running") return json;
     }
   },
   async *parts(step, options) {

@@ -25,7 +25,7 @@ async function* readPages(
     const from: string = cursor === null ? "" : `&cursor=${encodeURIComponent(cursor)}`;
     const path = `/kv?prefix=${percent(range.prefix, "the prefix")}&limit=${pageLimit}${from}`;
     const page = (await transport.send({ method: "GET", path, repeatable: "reads", signal })).json as KeyPageJson;
-    yield { entries: page.keys.map((shown) => new Entry(shown)), revision: page.revision };
+    yield { entries: page.keys.map((json) => new Entry(json)), revision: page.revision };
     ({ cursor } = page);
   } while (cursor !== null);
 }
@@ -41,7 +41,7 @@ export async function readRange(transport: Transport, range: Range, signal: Abor
     const headers = { "content-type": "application/json" };
     const answer = await transport.send({ method: "POST", path: "/txn", headers, body, repeatable: "reads", signal });
     const { revision, results } = answer.json as TxnResponseJson;
-    return { entries: entriesIn(results[0]).map((shown) => new Entry(shown)), revision };
+    return { entries: entriesIn(results[0]).map((json) => new Entry(json)), revision };
   }
   const entries: Entry[] = [];
   let revision = 0;

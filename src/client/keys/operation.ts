@@ -34,7 +34,7 @@ export interface Operation<Result> {
   /** As the API takes it. */
   readonly body: object;
   /** @returns the result, or why there is none. */
-  readonly resultOf: (shown: BatchResultJson) => Result | SynodError;
+  readonly resultOf: (json: BatchResultJson) => Result | SynodError;
 }
 
 const conditionIn = (condition: Condition | undefined): object =>
@@ -46,16 +46,16 @@ type ResultWith<Field extends string> = Extract<BatchResultJson, Record<Field, u
 
 /** @param read gets the result of an operation that has succeeded. */
 const settled =
-  <Shown, Result>(read: (shown: Shown) => Result) =>
-  (shown: BatchResultJson): Result | SynodError =>
-    "problem" in shown ? problem({ ...shown.problem }) : read(shown as Shown);
+  <Json, Result>(read: (json: Json) => Result) =>
+  (json: BatchResultJson): Result | SynodError =>
+    "problem" in json ? problem({ ...json.problem }) : read(json as Json);
 
 export const op = {
   get: (key: Bytes): Operation<Entry | null> => ({
     isWrite: false,
     body: { get: keyFields(key) },
-    resultOf: (shown) => {
-      const result = settled((found: ResultWith<"modRevision">) => new Entry(found))(shown);
+    resultOf: (json) => {
+      const result = settled((found: ResultWith<"modRevision">) => new Entry(found))(json);
       return SynodError.is(result, "key-not-found") ? null : result;
     },
   }),

@@ -95,8 +95,8 @@ export class Store {
         signal: options.signal,
         // The request as a whole succeeds, so operations that failed are tried again by sending all of them again.
         accept: ({ json }) => {
-          const shown = (json as BatchResultsJson).results;
-          const found = operations.map((one, at) => one.resultOf(shown[at] as BatchResultJson));
+          const fields = (json as BatchResultsJson).results;
+          const found = operations.map((one, at) => one.resultOf(fields[at] as BatchResultJson));
           results = found;
           const failed = found.find((one): one is SynodError => SynodError.is(one) && one.retryable);
           if (failed !== undefined && (repeatable !== "never" || operations.length === 1)) throw failed;

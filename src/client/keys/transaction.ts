@@ -8,7 +8,7 @@ import { backOff } from "../transport.ts";
 import type { Transport } from "../transport.ts";
 import { entriesIn } from "./listing.ts";
 import { Entry, bytesFrom, keyFields, valueFields } from "./value.ts";
-import type { Bytes, ShownEntry } from "./value.ts";
+import type { Bytes, StoredEntryJson } from "./value.ts";
 import { byteString } from "../../support/bytes.ts";
 import type { TxnResponseJson } from "../json-types.ts";
 
@@ -19,7 +19,7 @@ const mostParts = 128;
 const listMark = "\u0100";
 
 interface Read {
-  readonly keys: readonly ShownEntry[];
+  readonly keys: readonly StoredEntryJson[];
   readonly revision: number;
 }
 
@@ -60,7 +60,7 @@ export class Transaction {
       throw invalid("list a prefix before the transaction writes one of its keys");
     }
     const { keys, revision } = await this.#read(selected);
-    const entries = keys.map((shown) => new Entry(shown));
+    const entries = keys.map((json) => new Entry(json));
     // Finds new and changed keys. The comparisons of the single keys find deleted ones.
     this.#comparisons.set(`${name}${listMark}`, { ...selected, modified: { less: revision + 1 } });
     for (const entry of entries) {

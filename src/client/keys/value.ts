@@ -66,17 +66,17 @@ export class Entry extends Value {
   /** The number of writes since the key was created. */
   readonly version: number;
 
-  constructor(shown: ShownEntry) {
-    super(bytesIn(shown.value ?? "", shown.encoding));
-    this.keyBytes = bytesIn(shown.key, shown.keyEncoding);
+  constructor(visible: StoredEntryJson) {
+    super(bytesIn(visible.value ?? "", visible.encoding));
+    this.keyBytes = bytesIn(visible.key, visible.keyEncoding);
     this.key = decoder.decode(this.keyBytes);
-    this.revision = shown.modRevision;
-    this.version = shown.version;
+    this.revision = visible.modRevision;
+    this.version = visible.version;
   }
 }
 
 /** The fields of an entry that `Entry` reads. */
-export type ShownEntry = Pick<EntryJson, "key" | "keyEncoding" | "value" | "encoding" | "modRevision" | "version">;
+export type StoredEntryJson = Pick<EntryJson, "key" | "keyEncoding" | "value" | "encoding" | "modRevision" | "version">;
 
 export const bytesIn = (text: string, encoding: string | undefined): Uint8Array =>
   encoding === undefined ? utf8(text) : (bytesOfBase64(text) ?? new Uint8Array());

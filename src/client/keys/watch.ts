@@ -127,13 +127,13 @@ async function refuseReset(
   throw new SynodError("reset", text, { details: { revision: current } });
 }
 
-function changeOf(shown: ChangeJson, position: string | null): Change {
-  const { type, previous } = shown;
+function changeOf(json: ChangeJson, position: string | null): Change {
+  const { type, previous } = json;
   const before = previous === undefined || previous === null ? previous : new Entry(previous);
-  if (type === "put") return putOf(new Entry(shown), before, position);
-  const keyBytes = bytesIn(shown.key, shown.keyEncoding);
-  const { key } = new Entry({ ...shown, version: 0 });
-  return { type, key, keyBytes, revision: shown.modRevision, previous: before, place: position };
+  if (type === "put") return putOf(new Entry(json), before, position);
+  const keyBytes = bytesIn(json.key, json.keyEncoding);
+  const { key } = new Entry({ ...json, version: 0 });
+  return { type, key, keyBytes, revision: json.modRevision, previous: before, place: position };
 }
 
 const putOf = (entry: Entry, previous: Entry | null | undefined, position: string | null): PutChange => {

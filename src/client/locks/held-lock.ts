@@ -9,7 +9,7 @@ import { checkOnRead, msSince, stopTimer } from "../limited.ts";
 import type { Moment, Timer } from "../limited.ts";
 import { Store } from "../keys/store.ts";
 import { backOff } from "../transport.ts";
-import type { Answer, Request, Transport } from "../transport.ts";
+import type { ReceivedResponse, Request, Transport } from "../transport.ts";
 
 /** @internal */
 export interface Held {
@@ -144,7 +144,7 @@ export async function renewal(
   transport: Transport,
   { path, token }: Held,
   more: Pick<Request, "body" | "signal"> & { readonly timeoutMs?: number },
-): Promise<Answer> {
+): Promise<ReceivedResponse> {
   const headers = more.body === undefined ? {} : { "content-type": "application/json" };
   return transport.send({ method: "PUT", path: `${path}/${token}`, headers, repeatable: "same-effect", ...more });
 }

@@ -1,6 +1,6 @@
 /** Builds the commands that store the states of checks. A state counts only for its registration (SPEC S8). Pure. */
 import type { Operation, Part } from "../../store/commands/command.ts";
-import { together } from "../../store/commands/together.ts";
+import { atomic } from "../../store/commands/atomic.ts";
 import type { Compare } from "../../store/transactions/transaction.ts";
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
 import { hasSameCheck } from "../earlier-results.ts";
@@ -76,7 +76,7 @@ export function setState(
 
 /** Version 0.1.0 gets the write without the comparisons. */
 const guarded = (part: Part, onlyIf: readonly Compare[]): Operation =>
-  together([part, refuseUnless(onlyIf)], [], { required: [part], optional: [] });
+  atomic([part, refuseUnless(onlyIf)], [], { required: [part], optional: [] });
 
 /** @param onlyIf applies only if the result is a transaction. */
 function putState(instance: Instance, check: CheckDefinition, state: CheckState, onlyIf: readonly Compare[]): Part {
@@ -92,7 +92,7 @@ function putState(instance: Instance, check: CheckDefinition, state: CheckState,
 export function setStateOfSameCheck(instance: Instance, check: CheckDefinition, state: CheckState): Operation {
   const refusal = { type: "delete", key: keys.neverStored, condition: { type: "present" } } as const;
   const fallback = { unless: hasSameCheck(instance, instance, check), part: refusal };
-  return together([putState(instance, check, state, [])], [], undefined, [fallback]);
+  return atomic([putState(instance, check, state, [])], [], undefined, [fallback]);
 }
 
 /** Holds while the instance is registered as it was read. */

@@ -28,7 +28,7 @@ export class AcceptorGroup {
   /** The log's time from the acceptors' clocks. */
   readonly clock = new LogClock(() => majorityOf(this.#members?.length ?? 0));
   #members: Members | null;
-  #founding: Initialization | null = null;
+  #initialization: Initialization | null = null;
   #round = 0;
 
   constructor(self: ReplicaIdentity, calls: Calls, members: Members | null) {
@@ -43,28 +43,28 @@ export class AcceptorGroup {
 
   /** The mode of the current search for the set, or null. */
   get searching(): Initialization["mode"] | null {
-    return this.#founding?.mode ?? null;
+    return this.#initialization?.mode ?? null;
   }
 
   /** Begins to look up or to initialize the set. Replaces a search in a weaker mode. */
   search(step: Step, mode: Initialization["mode"]): void {
-    if (this.#founding !== null && (this.#founding.mode === mode || mode === "lookup")) return;
+    if (this.#initialization !== null && (this.#initialization.mode === mode || mode === "lookup")) return;
     this.#follow(step, startInitialization(mode, this.#self.cluster, this.#self.acceptorRegions));
   }
 
-  /** Handles the answer to a `founding` call. @returns the result of the search, if this answer completed it. */
+  /** Handles the answer to a `initialization` call. @returns the result of the search, if this answer completed it. */
   answered(
     step: Step,
     purpose: Purpose & { readonly type: "founding" },
     reply: AcceptorReply | null,
   ): InitializationResult | null {
-    if (this.#founding === null || purpose.round !== String(this.#round)) return null;
+    if (this.#initialization === null || purpose.round !== String(this.#round)) return null;
     const identity = reply?.type === "identity" ? reply.identity : null;
-    return this.#follow(step, stepInitialization(this.#founding, purpose.region, identity));
+    return this.#follow(step, stepInitialization(this.#initialization, purpose.region, identity));
   }
 
   #follow(step: Step, next: InitializationStep): InitializationResult | null {
-    this.#founding = next.result === null ? next.state : null;
+    this.#initialization = next.result === null ? next.state : null;
     if (next.send.length > 0) this.#round += 1;
     for (const { to, body } of next.send) {
       this.#calls.send(

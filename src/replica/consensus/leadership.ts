@@ -189,7 +189,7 @@ export class Leadership {
    */
   #mayInherit(step: Step, { applied }: Reached): boolean {
     if (this.#log.reachesMajority(step.now)) return true;
-    if (step.now - this.#lookedAt < limits.majorityAskedMs) return false;
+    if (step.now - this.#lookedAt < limits.majorityInquiryMs) return false;
     this.#lookedAt = step.now;
     this.#log.askWhoIsThere(step, applied);
     return false;

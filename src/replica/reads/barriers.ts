@@ -20,7 +20,7 @@ interface Barrier<Reader> {
   readonly readers: readonly Reader[];
   readonly answers: Map<string, { readonly highest: Slot; readonly floor: Slot }>;
   readonly failed: Set<string>;
-  readonly asked: Set<string>;
+  readonly contacted: Set<string>;
   /** The time at which the remaining acceptors are asked. */
   othersAt: number;
   /** The slot that must be applied. Null until a majority has answered. */
@@ -97,7 +97,7 @@ export class Barriers<Reader> {
       readers: this.takeWaiting(),
       answers: new Map(),
       failed: new Set(),
-      asked: new Set(nearest),
+      contacted: new Set(nearest),
       othersAt: asksAll ? Infinity : step.now + this.#acceptorLatency.hedgeDelayMs(nearest),
       target: null,
     };
@@ -115,10 +115,10 @@ export class Barriers<Reader> {
         step.wakeBy(barrier.othersAt);
         continue;
       }
-      const late = [...barrier.asked].filter((region) => !barrier.answers.has(region));
+      const late = [...barrier.contacted].filter((region) => !barrier.answers.has(region));
       if (barrier.othersAt > -Infinity) for (const region of late) this.#acceptorLatency.failed(region);
-      const others = this.#everybody.filter((region) => !barrier.asked.has(region));
-      for (const region of others) barrier.asked.add(region);
+      const others = this.#everybody.filter((region) => !barrier.contacted.has(region));
+      for (const region of others) barrier.contacted.add(region);
       barrier.othersAt = Infinity;
       this.inquire(step, barrier.id, applied, others);
     }

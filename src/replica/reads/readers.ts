@@ -170,7 +170,7 @@ export class Readers {
    * F6: nothing was ever written in this namespace, and a read does not initialize it. The readers that waited for the
    * lookup get an empty store.
    */
-  serveUnfounded(step: Step): void {
+  serveUninitialized(step: Step): void {
     this.#applier.confirm(this.#asideAt);
     for (const reader of this.#takeAside()) this.#confirmed(step, reader);
   }

@@ -27,7 +27,7 @@ export class Expiry {
   /** The store or the clock may be wrong, so a barrier is needed whatever they show. */
   #isInDoubt = false;
   // These three are in steady time.
-  #askedAt = -Infinity;
+  #requestedAt = -Infinity;
   #askFrom = 0;
   #takeFrom = 0;
   /** The pause after the last barrier, if that found no majority. */
@@ -47,12 +47,12 @@ export class Expiry {
 
   /** There is a majority, so a pause for the lack of one ends. */
   progressed(): void {
-    this.#askFrom = Math.min(this.#askFrom, this.#askedAt + limits.leaseBarrierGapMs);
+    this.#askFrom = Math.min(this.#askFrom, this.#requestedAt + limits.leaseBarrierGapMs);
   }
 
   /** An acceptor has answered a call, or has failed to. Only failures near a barrier for leases are worth a row. */
   observe(region: string, isAnswered: boolean, sentAt: Instant): void {
-    if (isAnswered || sentAt <= this.#askedAt + limits.readMs) this.#availability.observe(region, isAnswered);
+    if (isAnswered || sentAt <= this.#requestedAt + limits.readMs) this.#availability.observe(region, isAnswered);
   }
 
   /**
@@ -74,7 +74,7 @@ export class Expiry {
     const isDue = now >= this.#takeFrom && this.#isDue(logNow - delayMs);
     if (!isDue && !this.#isInDoubt && this.#availability.next(logNow) > logNow) return [];
     this.#state = "confirming";
-    this.#askedAt = now;
+    this.#requestedAt = now;
     this.#askFrom = now + limits.leaseBarrierGapMs;
     return "confirm";
   }

@@ -33,7 +33,7 @@ export class VersionGate {
   /** The semantics that all replicas are known to support, because a peer has verified it. */
   #proven: number = oldestSemantics;
   readonly #held: { readonly held: Held; readonly needed: number }[] = [];
-  #askedAt = -Infinity;
+  #requestedAt = -Infinity;
   /** The start of the last period in which commands waited for replies. */
   #heldSince = -Infinity;
 
@@ -60,8 +60,8 @@ export class VersionGate {
 
   /** Asks the replicas that have not reported this version's semantics. They may have been upgraded since. */
   ask(step: Step, source: Source): void {
-    if (this.allSupport(SEMANTICS) || step.now < this.#askedAt + limits.semanticsMs) return;
-    this.#askedAt = step.now;
+    if (this.allSupport(SEMANTICS) || step.now < this.#requestedAt + limits.semanticsMs) return;
+    this.#requestedAt = step.now;
     this.#peers.askOlder(step, source);
   }
 

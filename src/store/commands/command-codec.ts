@@ -8,7 +8,7 @@ import { utf8Length } from "../../support/bytes.ts";
 import { isList, isTime, isTuple, isWhole, malformed, parseJson } from "../../support/json-shape.ts";
 import type { Malformed } from "../../support/json-shape.ts";
 import { limits } from "../../support/limits.ts";
-import type { Command, Guard } from "./command.ts";
+import type { Command, Fence } from "./command.ts";
 import { operationCodec } from "./operation-table.ts";
 import { isName, isStoredKey } from "./stored-names.ts";
 
@@ -22,7 +22,7 @@ export function encodeCommand(command: Command): string {
   const { id, deadline, fingerprint, order, guard, again, operation } = command;
   const entry = order === undefined ? 0 : [order.session, order.sequence];
   const parts = [id, deadline, fingerprint ?? 0, entry, operationCodec.pack(operation)];
-  const held = guard === undefined ? null : [guard.queue, guard.token, ...(guard.attempt === true ? [1] : [])];
+  const held = guard === undefined ? null : [guard.key, guard.token, ...(guard.attempt === true ? [1] : [])];
   if (again === true) return JSON.stringify([...parts, held, 1]);
   return JSON.stringify(held === null ? parts : [...parts, held]);
 }
@@ -55,7 +55,7 @@ export function readCommand(value: unknown): Command | Malformed {
   if (entry !== null && "type" in entry) return entry;
   const isAgain = value.length === 7;
   if (isAgain && again !== 1) return malformed("command that comes again");
-  const held = value.length === 5 || (isAgain && guard === null) ? null : readGuard(guard);
+  const held = value.length === 5 || (isAgain && guard === null) ? null : readFence(guard);
   if (held !== null && "type" in held) return held;
   const read = operationCodec.read(operation);
   if (read.type === "malformed") return read;
@@ -70,12 +70,12 @@ export function readCommand(value: unknown): Command | Malformed {
   };
 }
 
-function readGuard(value: unknown): Guard | Malformed {
+function readFence(value: unknown): Fence | Malformed {
   if (!isTuple(value, 2) && !isTuple(value, 3)) return malformed("command guard");
   const [waitList, token, attempt] = value;
   if (!isStoredKey(waitList) || !isWhole(token, 1, Number.MAX_SAFE_INTEGER)) return malformed("command guard");
   if (value.length === 3 && attempt !== 1) return malformed("command guard");
-  return { queue: waitList, token: revision(token), ...(value.length === 3 ? { attempt: true } : {}) };
+  return { key: waitList, token: revision(token), ...(value.length === 3 ? { attempt: true } : {}) };
 }
 
 function readOrder(value: unknown): NonNullable<Command["order"]> | Malformed {

@@ -4,7 +4,7 @@
  * no clock and no random numbers (SPEC L3).
  */
 import type { ByteString, LeaseId, LogTime, RequestId, Revision } from "../../support/brand.ts";
-import type { JobAnswer, JobCommand } from "../jobs/commands.ts";
+import type { JobResult, JobCommand } from "../jobs/commands.ts";
 import type { Transaction, TxnResponse } from "../transactions/transaction.ts";
 
 /**
@@ -128,9 +128,9 @@ type OperationVariant =
    * or leads the election.
    */
   | {
-      readonly type: "enqueue";
+      readonly type: "join";
       /** The prefix of all keys of the wait list. */
-      readonly queue: ByteString;
+      readonly waitList: ByteString;
       readonly value: Uint8Array;
       readonly lease: { readonly id: LeaseId; readonly ttlMs: number };
     }
@@ -140,17 +140,17 @@ type OperationVariant =
    * `optional` is left out if its condition does not hold. All are evaluated against the state before the command,
    * except for leases that the command itself grants. Each key is changed by one of them only.
    */
-  | ({ readonly type: "together"; readonly older?: Parts; readonly fallbacks?: readonly Fallback[] } & Parts)
+  | ({ readonly type: "atomic"; readonly older?: Parts; readonly fallbacks?: readonly Fallback[] } & Parts)
   /** Changes job queues. */
   | { readonly type: "jobs"; readonly command: JobCommand };
 
-/** The parts of `together`. Its field `older` replaces them where a replica may not know it (SPEC L10). It is never encoded. */
+/** The parts of `atomic`. Its field `older` replaces them where a replica may not know it (SPEC L10). It is never encoded. */
 export interface Parts {
   readonly required: readonly Part[];
   readonly optional: readonly Part[];
 }
 
-/** A part of `together` that is required unless a record matches. It then replaces the optional part for its key. */
+/** A part of `atomic` that is required unless a record matches. It then replaces the optional part for its key. */
 export interface Fallback {
   readonly unless: RecordMatch;
   readonly part: Extract<Part, { readonly type: "put" | "delete" }>;
@@ -167,14 +167,15 @@ export interface RecordMatch {
 /** Fields are compared by their JSON text. Null also stands for a missing field. */
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** Operations that can be part of `together`. */
+/** Operations that can be part of `atomic`. */
 export type Part = Extract<Operation, { readonly type: "put" | "delete" | "txn" }>;
 
 /** Holds while the first entry of the wait list was created by exactly this revision (SPEC K1). */
-export interface Guard {
-  readonly queue: ByteString;
+export interface Fence {
+  /** The prefix of the wait list, or with `attempt` the key of a job. */
+  readonly key: ByteString;
   readonly token: Revision;
-  /** `queue` is the key of a job. The guard holds while the attempt with this fencing token runs (SPEC J1). */
+  /** The fence holds while the attempt with this fencing token runs (SPEC J1). */
   readonly attempt?: true;
 }
 
@@ -197,7 +198,7 @@ export interface Command {
    */
   readonly order?: { readonly session: string; readonly sequence: number };
   /** `If-Lock`: the command is refused unless the guard holds when it is applied. */
-  readonly guard?: Guard;
+  readonly guard?: Fence;
   /** If an earlier attempt had a temporary refusal, the store evaluates this one again (SPEC X6). */
   readonly again?: true;
   readonly operation: Operation;
@@ -246,14 +247,14 @@ export type Outcome =
   | { readonly type: "compacted"; readonly revision: Revision }
   /** `token` is the revision that created the entry. Each later holder has a higher one. */
   | {
-      readonly type: "enqueued";
+      readonly type: "joined";
       readonly key: ByteString;
       readonly token: Revision;
       /** False: the lease already had an entry. */
       readonly created: boolean;
       readonly revision: Revision;
     }
-  | { readonly type: "jobs"; readonly answer: JobAnswer; readonly revision: Revision }
+  | { readonly type: "jobs"; readonly answer: JobResult; readonly revision: Revision }
   /** Nothing was changed. `revision` is the store's revision, and `compactedRevision` the first that can be read. */
   | {
       readonly type: "refused";

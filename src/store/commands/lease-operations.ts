@@ -66,11 +66,11 @@ export const expire: OperationKind<"expire"> = {
   coalesces: false,
 };
 
-export const enqueue: OperationKind<"enqueue"> = {
+export const join: OperationKind<"join"> = {
   tag: "q",
   since: 1,
-  fields: { queue: 1, value: 1, lease: 1 },
-  pack: ({ queue: waitList, value, lease }) => [waitList, packValue(value), [lease.id, lease.ttlMs]],
+  fields: { waitList: 1, value: 1, lease: 1 },
+  pack: ({ waitList, value, lease }) => [waitList, packValue(value), [lease.id, lease.ttlMs]],
   read: readJoin,
   cost: noCost,
   coalesces: true,
@@ -152,15 +152,15 @@ function readExpiryGuard(value: unknown): ExpiryGuard | Malformed {
   return { percent, atLeast, holdTtls };
 }
 
-function readJoin(parts: readonly unknown[]): OperationOf<"enqueue"> | Malformed {
+function readJoin(parts: readonly unknown[]): OperationOf<"join"> | Malformed {
   if (!isTuple(parts, 4)) return malformed("enqueue has four parts");
   const [, waitList, packed, tie] = parts;
   const value = typeof packed === "string" ? unpackBytes(packed) : null;
   const lease = readTie(tie);
   if ("type" in lease) return lease;
-  if (!isStoredKey(waitList) || waitList.length > limits.storedKeyBytes - entryDigits) return malformed("queue");
+  if (!isStoredKey(waitList) || waitList.length > limits.storedKeyBytes - entryDigits) return malformed("wait list");
   if (value === null || value.length > limits.valueBytes) return malformed("value");
-  return { type: "enqueue", queue: waitList, value, lease };
+  return { type: "join", waitList, value, lease };
 }
 
 /** Two parts for most leases, four for one with a lease group or prefixes. */

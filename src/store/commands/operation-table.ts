@@ -10,10 +10,10 @@ import type { Ranges } from "../keys/ranges.ts";
 import { oldestSemantics } from "./command.ts";
 import type { Command, Operation } from "./command.ts";
 import { compact, deletion, put, txn } from "./key-operations.ts";
-import { enqueue, expire, grace, grant, renew, revoke } from "./lease-operations.ts";
+import { join, expire, grace, grant, renew, revoke } from "./lease-operations.ts";
 import { noCost } from "./operation-kind.ts";
 import type { OperationKind, OperationOf } from "./operation-kind.ts";
-import { together } from "./together-operation.ts";
+import { atomic } from "./atomic-operation.ts";
 import { codecOf, semanticsBy, semanticsIn } from "./variants.ts";
 import type { Versions } from "./variants.ts";
 
@@ -27,8 +27,8 @@ export const operationTable: { readonly [Type in Operation["type"]]: OperationKi
   grace,
   revoke,
   expire,
-  enqueue,
-  together,
+  join,
+  atomic,
   jobs: {
     tag: "j",
     since: 2,

@@ -1,7 +1,7 @@
 /** Every outcome, with its encoding for stored rows and for messages, and whether its size is bounded. */
 import { revision } from "../../support/brand.ts";
 import { isTime, isTuple, isWhole, parseJson } from "../../support/json-shape.ts";
-import { jobAnswerCodec } from "../jobs/commands.ts";
+import { jobResultCodec } from "../jobs/commands.ts";
 import { isOneOf, packResponse, readResponses } from "../transactions/transaction-codec.ts";
 import type { Outcome, Refusal } from "./command.ts";
 import { isStoredKey, isTtl } from "./stored-names.ts";
@@ -101,7 +101,7 @@ const outcomeTable: { readonly [Type in Outcome["type"]]: OutcomeKind<Type> } = 
     read: (parts) =>
       parts.length === 2 && whole(parts[1]) ? { type: "compacted", revision: revision(parts[1]) } : null,
   },
-  enqueued: {
+  joined: {
     tag: "q",
     isSmall: false,
     pack: (outcome) => [outcome.key, outcome.token, outcome.created ? 1 : 0, outcome.revision],
@@ -110,9 +110,9 @@ const outcomeTable: { readonly [Type in Outcome["type"]]: OutcomeKind<Type> } = 
   jobs: {
     tag: "j",
     isSmall: false,
-    pack: (outcome) => [jobAnswerCodec.pack(outcome.answer), outcome.revision],
+    pack: (outcome) => [jobResultCodec.pack(outcome.answer), outcome.revision],
     read: (parts) => {
-      const answer = isTuple(parts, 3) ? jobAnswerCodec.read(parts[1]) : null;
+      const answer = isTuple(parts, 3) ? jobResultCodec.read(parts[1]) : null;
       return answer === null || !whole(parts[2]) ? null : { type: "jobs", answer, revision: revision(parts[2]) };
     },
   },
@@ -178,11 +178,11 @@ function readTxn(parts: readonly unknown[]): OutcomeOf<"txn"> | null {
   return { type: "txn", revision: revision(at), succeeded: succeeded === 1, responses };
 }
 
-function readJoined(parts: readonly unknown[]): OutcomeOf<"enqueued"> | null {
+function readJoined(parts: readonly unknown[]): OutcomeOf<"joined"> | null {
   if (!isTuple(parts, 5)) return null;
   const [, key, token, created, at] = parts;
   if (!isStoredKey(key) || !whole(token) || (created !== 0 && created !== 1) || !whole(at)) return null;
-  return { type: "enqueued", key, token: revision(token), created: created === 1, revision: revision(at) };
+  return { type: "joined", key, token: revision(token), created: created === 1, revision: revision(at) };
 }
 
 function readRefused(parts: readonly unknown[]): OutcomeOf<"refused"> | null {

@@ -7,7 +7,7 @@ import type { LeaseId } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { BatchContext } from "../keys/key-changes.ts";
 import type { Leases } from "../leases/leases.ts";
-import type { ChangedState, JobAnswer, JobCommand, Report, Reported, AttemptUpdate } from "./commands.ts";
+import type { ChangedState, JobResult, JobCommand, Report, Reported, AttemptUpdate } from "./commands.ts";
 import { leaseOfClaim, partsOf } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { revision } from "../../support/brand.ts";
@@ -17,7 +17,7 @@ import type { JobWork, OpenQueue } from "./work.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
 
-export function report(work: JobWork, { reports }: Of<"report">, leases: Leases, context: BatchContext): JobAnswer {
+export function report(work: JobWork, { reports }: Of<"report">, leases: Leases, context: BatchContext): JobResult {
   const answers = reports.map((one) => reportOne(work, one, leases, context));
   const queues = new Map(reports.map(({ queue }) => [queue, work.queue(queue)]));
   for (const queue of queues.values()) work.forgetOld(queue, 2 * reports.length);
@@ -127,7 +127,7 @@ export function leaseEnded(work: JobWork, lease: LeaseId, leases: Leases): numbe
   return keys.length;
 }
 
-export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "type">): JobAnswer {
+export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "type">): JobResult {
   const record = work.job(name, job);
   if (record === null) return { type: "changed", state: null };
   const queue = work.queue(name);
@@ -144,12 +144,12 @@ export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "
   return { type: "changed", state: "cancelled" };
 }
 
-export function retry(work: JobWork, { queue: name, job }: Of<"retry">): JobAnswer {
+export function retry(work: JobWork, { queue: name, job }: Of<"retry">): JobResult {
   const record = work.job(name, job);
   if (record === null) return { type: "changed", state: null };
   const hasFailed = record.state === "dead" || record.state === "cancelled";
   // A job of a run is retried with its run, which has recorded its end.
-  if (!hasFailed || record.part !== null) return { type: "changed", state: shownState(record) };
+  if (!hasFailed || record.part !== null) return { type: "changed", state: publicState(record) };
   const queue = work.queue(name);
   // Its time to start begins again.
   const again = { state: "waiting", attempts: 0, createdAt: work.now, readyAt: 0, endedAt: 0 } as const;
@@ -158,4 +158,4 @@ export function retry(work: JobWork, { queue: name, job }: Of<"retry">): JobAnsw
   return { type: "changed", state: "waiting" };
 }
 
-export const shownState = ({ state, cancelling }: JobRecord): ChangedState => (cancelling ? "cancelling" : state);
+export const publicState = ({ state, cancelling }: JobRecord): ChangedState => (cancelling ? "cancelling" : state);

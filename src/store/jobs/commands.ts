@@ -11,16 +11,16 @@ import type { Codec, CodecTable, OfType, VersionTable } from "../commands/varian
 import { isList, isTuple, isWhole, malformed } from "../../support/json-shape.ts";
 import type { Malformed } from "../../support/json-shape.ts";
 import {
-  packScheduleAnswer,
-  readScheduleAnswer,
+  packScheduleResult,
+  readScheduleResult,
   scheduleCommandCodec,
   semanticsOfScheduleCommand,
 } from "../schedules/commands.ts";
-import type { ScheduleAnswer, ScheduleCommand } from "../schedules/commands.ts";
+import type { ScheduleResult, ScheduleCommand } from "../schedules/commands.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import { packTransaction, readTransaction } from "../transactions/transaction-codec.ts";
-import { packRunAnswer, readRunAnswer, runCommandCodec, semanticsOfRunCommand } from "../workflows/commands.ts";
-import type { RunAnswer, RunCommand } from "../workflows/commands.ts";
+import { packRunResult, readRunResult, runCommandCodec, semanticsOfRunCommand } from "../workflows/commands.ts";
+import type { RunResult, RunCommand } from "../workflows/commands.ts";
 import { isJobName, isQueueName } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import type { QueueSettings } from "./record.ts";
@@ -84,7 +84,7 @@ export type Added = { readonly job: JobName; readonly created: boolean; readonly
 /** `cancel`: the attempt is valid, and should end. `lost`: the token is not valid any more, and nothing was changed. */
 export type Reported = "ok" | "cancel" | "lost";
 
-export type JobAnswer =
+export type JobResult =
   | { readonly type: "added"; readonly jobs: readonly Added[] }
   | {
       readonly type: "claimed";
@@ -98,8 +98,8 @@ export type JobAnswer =
   /** The state after the command. Null: the job does not exist. */
   | { readonly type: "changed"; readonly state: ChangedState | null }
   | { readonly type: "configured" }
-  | RunAnswer
-  | ScheduleAnswer;
+  | RunResult
+  | ScheduleResult;
 
 export const changedStates = ["waiting", "running", "cancelling", "done", "dead", "cancelled"] as const;
 export type ChangedState = (typeof changedStates)[number];
@@ -179,7 +179,7 @@ const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> 
 export const jobCommandCodec = codecOf<JobCommand, Malformed>(jobCommands, malformed("unknown job command"));
 export const semanticsOfJobCommand = (command: JobCommand): number => semanticsIn<JobCommand>(jobCommands, command);
 
-const jobAnswers: CodecTable<JobAnswer, null> = {
+const jobResults: CodecTable<JobResult, null> = {
   added: {
     tag: "a",
     pack: ({ jobs }) => [jobs.map(({ job, created, conflict }) => [job, created ? 1 : conflict ? 2 : 0])],
@@ -218,11 +218,11 @@ const jobAnswers: CodecTable<JobAnswer, null> = {
     },
   },
   configured: withoutFields("q", "configured"),
-  run: { tag: "w", pack: packRunAnswer, read: (parts) => readRunAnswer(parts.slice(1)) },
-  schedule: { tag: "s", pack: packScheduleAnswer, read: (parts) => readScheduleAnswer(parts.slice(1)) },
+  run: { tag: "w", pack: packRunResult, read: (parts) => readRunResult(parts.slice(1)) },
+  schedule: { tag: "s", pack: packScheduleResult, read: (parts) => readScheduleResult(parts.slice(1)) },
 };
 
-export const jobAnswerCodec = codecOf<JobAnswer, null>(jobAnswers, null);
+export const jobResultCodec = codecOf<JobResult, null>(jobResults, null);
 
 /** The codec of a command that only names a job. */
 function namingJob<Type extends string>(

@@ -15,7 +15,7 @@ import { settleParts } from "../workflows/progress.ts";
 import { applyToRun } from "../workflows/runs.ts";
 import { cancel, isValid, leaseEnded, report, retry } from "./attempts.ts";
 import { Budget } from "./budget.ts";
-import type { JobAnswer, JobCommand } from "./commands.ts";
+import type { JobResult, JobCommand } from "./commands.ts";
 import { settingsKey } from "./keys.ts";
 import { addJobs, claimJobs } from "./queues.ts";
 import { packSettings, readJob } from "./record.ts";
@@ -89,7 +89,7 @@ export class JobOperations {
     return this.#transactions.choose(writes, context);
   }
 
-  #apply(work: JobWork, command: JobCommand, context: BatchContext): JobAnswer | "queue-full" {
+  #apply(work: JobWork, command: JobCommand, context: BatchContext): JobResult | "queue-full" {
     const { leases } = this.#tables;
     switch (command.type) {
       case "add":

@@ -10,7 +10,7 @@ import type { BytesOrText } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import type { Leases } from "../leases/leases.ts";
 import type { BatchContext } from "../keys/key-changes.ts";
-import type { Added, JobAnswer, JobCommand, NewJob } from "./commands.ts";
+import type { Added, JobResult, JobCommand, NewJob } from "./commands.ts";
 import { dataKey, leaseOfClaim, uniqueKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { positionOf, priorityRankOf, rankOfGroup } from "./order.ts";
@@ -22,7 +22,7 @@ import type { JobWork, OpenQueue } from "./work.ts";
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
 
 /** @returns "queue-full" if not all jobs have space. Then nothing is added. */
-export function addJobs(work: JobWork, { queue: name, jobs }: Of<"add">): JobAnswer | "queue-full" {
+export function addJobs(work: JobWork, { queue: name, jobs }: Of<"add">): JobResult | "queue-full" {
   const queue = work.queue(name);
   const room = work.roomIn(name);
   const isNew = ({ key }: NewJob): boolean => key === null || work.named(name, key) === null;
@@ -64,7 +64,7 @@ export function claimJobs(
   { queue: name, max, worker, leaseGroup }: Of<"claim">,
   leases: Leases,
   context: BatchContext,
-): JobAnswer {
+): JobResult {
   const queue = work.queue(name);
   makeReady(work, queue);
   lookAtParked(work, queue);

@@ -27,7 +27,7 @@ export type ScheduleCommand = { readonly schedule: string } & (
 /** `missing`: the schedule to delete, or the workflow to start, does not exist. */
 const verdicts = ["created", "changed", "unchanged", "missing"] as const;
 
-export interface ScheduleAnswer {
+export interface ScheduleResult {
   readonly type: "schedule";
   readonly verdict: (typeof verdicts)[number];
   /** Of the record after `set`. */
@@ -95,10 +95,10 @@ function readTarget(value: unknown): Target | null {
   return isWhole(attemptsMax, 0, limits.jobAttemptsMax) ? { kind, name, data, group, priority, attemptsMax } : null;
 }
 
-export const packScheduleAnswer = ({ verdict, settledTo }: ScheduleAnswer): readonly unknown[] => [verdict, settledTo];
+export const packScheduleResult = ({ verdict, settledTo }: ScheduleResult): readonly unknown[] => [verdict, settledTo];
 
-/** @returns null if `parts` is not from `packScheduleAnswer`. */
-export function readScheduleAnswer(parts: readonly unknown[]): ScheduleAnswer | null {
+/** @returns null if `parts` is not from `packScheduleResult`. */
+export function readScheduleResult(parts: readonly unknown[]): ScheduleResult | null {
   const [sent, settledTo] = parts;
   const verdict = verdicts.find((one) => one === sent);
   return isTuple(parts, 2) && verdict !== undefined && isTime(settledTo)

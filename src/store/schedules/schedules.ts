@@ -12,17 +12,17 @@ import { workflowKey } from "../workflows/keys.ts";
 import { OpenRun } from "../workflows/open-run.ts";
 import { endRun } from "../workflows/progress.ts";
 import { startRun } from "../workflows/runs.ts";
-import type { Plan, ScheduleAnswer, ScheduleCommand } from "./commands.ts";
+import type { Plan, ScheduleResult, ScheduleCommand } from "./commands.ts";
 import { offsetOf, plannedText, rowsOfSchedule, scheduleCodec, scheduleKey } from "./record.ts";
 import type { ScheduleRecord, ScheduleSettings, SkipReason, Target } from "./record.ts";
 
-const answer = (verdict: ScheduleAnswer["verdict"], settledTo = 0): ScheduleAnswer => ({
+const answer = (verdict: ScheduleResult["verdict"], settledTo = 0): ScheduleResult => ({
   type: "schedule",
   verdict,
   settledTo,
 });
 
-export function applyToSchedule(work: JobWork, command: ScheduleCommand): ScheduleAnswer {
+export function applyToSchedule(work: JobWork, command: ScheduleCommand): ScheduleResult {
   const { schedule } = command;
   const entry = work.stored(scheduleKey(schedule));
   const before = entry === null ? null : scheduleCodec.read(entry.value);
@@ -40,7 +40,7 @@ function write(
   schedule: string,
   before: ScheduleRecord | null,
   after: ScheduleRecord | null,
-): ScheduleAnswer {
+): ScheduleResult {
   if (after === null) work.delete(scheduleKey(schedule));
   else work.put(scheduleKey(schedule), scheduleCodec.pack(after));
   work.order.replace(rowsOfSchedule(schedule, before), rowsOfSchedule(schedule, after));
@@ -53,7 +53,7 @@ function set(
   schedule: string,
   before: ScheduleRecord | null,
   settings: ScheduleSettings,
-): ScheduleAnswer {
+): ScheduleResult {
   const { cron, zone, target } = settings;
   if (target.kind === "run" && work.stored(workflowKey(target.name)) === null) return answer("missing");
   const after = { ...(before ?? scheduleCodec.defaults), ...settings };

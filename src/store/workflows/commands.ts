@@ -37,7 +37,7 @@ export type RunCommand =
 const verdicts = ["changed", "unchanged", "conflict", "wrong-state", "unknown"] as const;
 export type Verdict = (typeof verdicts)[number];
 
-export interface RunAnswer {
+export interface RunResult {
   readonly type: "run";
   /** Null: the run or the workflow does not exist, or the command names none. */
   readonly found: { readonly run: JobName; readonly state: RunState; readonly verdict: Verdict } | null;
@@ -101,11 +101,11 @@ function readStart(parts: readonly unknown[]): OfType<RunCommand, "start"> | nul
   return { type: "start", workflow, input, key, group, priority };
 }
 
-export const packRunAnswer = ({ found }: RunAnswer): readonly unknown[] =>
+export const packRunResult = ({ found }: RunResult): readonly unknown[] =>
   found === null ? [] : [found.run, found.state, found.verdict];
 
-/** @returns null if `parts` is not from `packRunAnswer`. */
-export function readRunAnswer(parts: readonly unknown[]): RunAnswer | null {
+/** @returns null if `parts` is not from `packRunResult`. */
+export function readRunResult(parts: readonly unknown[]): RunResult | null {
   if (parts.length === 0) return { type: "run", found: null };
   const [run] = parts;
   const state = runStates.find((one) => one === parts[1]);

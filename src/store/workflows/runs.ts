@@ -4,7 +4,7 @@ import { utf8 } from "../../support/bytes.ts";
 import { wholeNamespace } from "../jobs/order.ts";
 import { storedText } from "../jobs/record.ts";
 import type { JobWork } from "../jobs/work.ts";
-import type { NewRun, RunAnswer, RunCommand, Verdict } from "./commands.ts";
+import type { NewRun, RunResult, RunCommand, Verdict } from "./commands.ts";
 import { inputName, needsOf, readSteps } from "./definition.ts";
 import { eventKey, inputKey, pinnedKey, runOfId, uniqueRunKey, workflowKey } from "./keys.ts";
 import { OpenRun } from "./open-run.ts";
@@ -12,14 +12,14 @@ import { advance, endRun } from "./progress.ts";
 import { runForm, stepForm } from "./record.ts";
 import { deleteSome } from "./retention.ts";
 
-const nothing: RunAnswer = { type: "run", found: null };
+const nothing: RunResult = { type: "run", found: null };
 
-const answer = (run: OpenRun, verdict: Verdict): RunAnswer => ({
+const answer = (run: OpenRun, verdict: Verdict): RunResult => ({
   type: "run",
   found: { run: run.name.run, state: run.record.state, verdict },
 });
 
-export function applyToRun(work: JobWork, command: RunCommand): RunAnswer | "queue-full" {
+export function applyToRun(work: JobWork, command: RunCommand): RunResult | "queue-full" {
   if (command.type === "start") return startRun(work, command);
   if (command.type === "wake") return wake(work);
   const run = OpenRun.find(work, command);
@@ -35,7 +35,7 @@ export function applyToRun(work: JobWork, command: RunCommand): RunAnswer | "que
 }
 
 /** @returns "queue-full" if a queue of the workflow is full. Runs that have started may still add their jobs. */
-export function startRun(work: JobWork, wanted: NewRun): RunAnswer | "queue-full" {
+export function startRun(work: JobWork, wanted: NewRun): RunResult | "queue-full" {
   const { workflow, input, key, group, priority } = wanted;
   const named = key === null ? null : work.read(uniqueRunKey(workflow, key), storedText);
   const known = named === null ? null : OpenRun.find(work, { workflow, run: named });
@@ -92,7 +92,7 @@ function retry(run: OpenRun, from: string | null): Verdict {
   return "changed";
 }
 
-function wake(work: JobWork): RunAnswer {
+function wake(work: JobWork): RunResult {
   while (!work.isSpent) {
     const timer = work.order.first(wholeNamespace, "runTimers");
     if (timer === null || timer.rank > work.now) break;

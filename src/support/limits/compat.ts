@@ -38,7 +38,7 @@ export const compatLimits = {
    */
   answeredEntryBytes: 128,
   /** The entries that are encoded at once. Other requests are handled in between. */
-  shownAtOnce: 1000,
+  entriesEncodedAtOnce: 1000,
   /** The keys and values of one answer, in bytes. It is built in memory. */
   consulAnswerBytes: 16 * MiB,
   /** The payload of a user event, in bytes: Serf's limit for a whole event. */

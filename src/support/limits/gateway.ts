@@ -87,7 +87,7 @@ export const gatewayLimits = {
    * A pipeline while other clients are active: the requests of one batch, which take about as long as a call itself; the
    * round trip for each concurrent batch, in ms; and the most concurrent batches.
    */
-  sharedPipelineTogether: 100,
+  sharedPipelineCoalesced: 100,
   sharedPipelineGapMs: 20,
   sharedPipelineCalls: 10,
 
@@ -114,7 +114,7 @@ export const gatewayLimits = {
    * The most requests of one kind in one batch of a pipeline, and its concurrent batches: large enough to share the
    * cost of a call, and small enough that one batch is received while another is processed.
    */
-  pipelineTogether: 500,
+  pipelineCoalesced: 500,
   pipelineCalls: 2,
   /**
    * After this many batches a pipeline asks its client to open another socket, and earlier if the platform allows fewer

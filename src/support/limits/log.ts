@@ -8,7 +8,7 @@ export const logLimits = {
   /** The commands in one batch: limits the time of applying it. */
   batchCommands: 1000,
   /** The operations in one command. A registration in Consul's catalog needs the most. */
-  operationsTogether: 512,
+  atomicOperations: 512,
   /** This many commands share the cost of a batch well enough. They are proposed without waiting for more. */
   ampleBatch: 400,
   /**
@@ -144,5 +144,5 @@ export const logLimits = {
   /** The new leader must have had replies from a majority of acceptors within this time, in ms. */
   majorityContactMs: 1_000,
   /** How often it may ask the acceptors for that, in ms. Each answer costs them a row. */
-  majorityAskedMs: 5_000,
+  majorityInquiryMs: 5_000,
 } as const;

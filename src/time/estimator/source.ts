@@ -55,7 +55,7 @@ export class Source {
   #root = { rootDelay: 0, rootDispersion: 0 };
   #stratum = 16;
   #leap = 0;
-  #askedAt = -Infinity;
+  #requestedAt = -Infinity;
   /** The source has said to wait until then. */
   #notBefore = -Infinity;
   /** The shortest interval between rounds in ms, after the source has answered RATE. */
@@ -96,13 +96,13 @@ export class Source {
   mayAsk(now: number, isUrgent: boolean): boolean {
     const interval = Math.max(this.#interval, this.#denied ? urgentIntervalMs : 0);
     return (
-      now >= this.#notBefore && now >= this.#askedAt + (isUrgent ? Math.min(interval, urgentIntervalMs) : interval)
+      now >= this.#notBefore && now >= this.#requestedAt + (isUrgent ? Math.min(interval, urgentIntervalMs) : interval)
     );
   }
 
   /** A question outside of the rounds. */
   check(now: number): void {
-    this.#askedAt = now;
+    this.#requestedAt = now;
   }
 
   /** Begins a round. @param isUrgent the time is unknown. @returns whether the source may be asked in it. */
@@ -116,7 +116,7 @@ export class Source {
       return false;
     }
     this.#skipped = 0;
-    this.#askedAt = now;
+    this.#requestedAt = now;
     this.#reach = (this.#reach << 1) & reachMask;
     return true;
   }
@@ -147,11 +147,11 @@ export class Source {
   /** Stores an interval, and drops those that contradict it: one of the clocks was stepped after them. */
   #keep(proof: Proof, rate: Interval): void {
     const proofs = [proof, ...this.#proofs].slice(0, maxProofs);
-    let together: Interval | null = proof;
+    let common: Interval | null = proof;
     let kept = 0;
     for (const older of proofs) {
-      together = intersection(together, grown(older, rate, proof.at));
-      if (together === null) break;
+      common = intersection(common, grown(older, rate, proof.at));
+      if (common === null) break;
       kept += 1;
     }
     this.#proofs = proofs.slice(0, kept);
@@ -177,9 +177,9 @@ export class Source {
     }
   }
 
-  /** Ends a round. @param asked whether the source was asked in it. */
-  end(asked: boolean): void {
-    if (!asked || this.#answered) return;
+  /** Ends a round. @param request whether the source was asked in it. */
+  end(request: boolean): void {
+    if (!request || this.#answered) return;
     this.#missed += 1;
     if ((this.#reach & recentReach) === 0) this.#filter.miss();
     if (this.#reach === 0) this.reset();
@@ -207,21 +207,21 @@ export class Source {
   roundOffset(now: number, slope: number, skew: number): RoundOffset | null {
     const rate = { low: slope - skew, high: slope + skew };
     const fresh = this.#proofs.filter(({ round }) => round === this.#round);
-    const together = this.#intersected(now, rate, fresh);
-    return together === null ? null : { offset: middle(together), radius: halfWidth(together) };
+    const common = this.#intersected(now, rate, fresh);
+    return common === null ? null : { offset: middle(common), radius: halfWidth(common) };
   }
 
   /** Intersects the intervals from the newest on, up to the first contradiction. */
   #intersected(now: number, rate: Interval, proofs: readonly Proof[]): Interval | null {
-    let together: Interval | null = null;
+    let common: Interval | null = null;
     for (const proof of proofs) {
       if (now - proof.at > this.#proofMs) break;
       const today = grown(proof, rate, now);
-      const next: Interval | null = together === null ? today : intersection(together, today);
+      const next: Interval | null = common === null ? today : intersection(common, today);
       if (next === null) break;
-      together = next;
+      common = next;
     }
-    return together;
+    return common;
   }
 
   /** The jitter and the root distance, for weighing the sources. */

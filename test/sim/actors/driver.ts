@@ -13,7 +13,7 @@ import type {
   ReadRequest,
   WriteRequest,
 } from "../../../src/replica/messages.ts";
-import type { Guard, Operation, Outcome } from "../../../src/store/commands/command.ts";
+import type { Fence, Operation, Outcome } from "../../../src/store/commands/command.ts";
 import type { Cluster } from "../cluster.ts";
 import { isDeadlineRejection, nameOfCommand } from "../history.ts";
 import type { ClientResult } from "../nodes/gateway-node.ts";
@@ -201,13 +201,13 @@ export class Driver {
 }
 
 export interface WriteOptions {
-  readonly guard?: Guard;
+  readonly guard?: Fence;
   /** The region of the gateway. The default is a random one. */
   readonly region?: string;
 }
 
 const isOperation = (one: Operation | Query): one is Operation =>
-  ["put", "delete", "txn", "grant", "renew", "revoke", "compact", "enqueue", "expire"].includes(one.type);
+  ["put", "delete", "txn", "grant", "renew", "revoke", "compact", "join", "expire"].includes(one.type);
 
 const isOfType = <Type extends QueryResult["type"]>(
   result: QueryResult,

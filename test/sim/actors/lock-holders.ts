@@ -81,12 +81,12 @@ export class LockHolders {
     const driver = this.#driver;
     for (let attempt = 1; attempt <= 3 && driver.running; attempt += 1) {
       const outcome = await driver.write(client, {
-        type: "enqueue",
-        queue,
+        type: "join",
+        waitList: queue,
         value: utf8(client),
         lease: { id, ttlMs },
       });
-      if (outcome?.type === "enqueued") return outcome.token;
+      if (outcome?.type === "joined") return outcome.token;
     }
     return null;
   }
@@ -143,7 +143,7 @@ export class LockHolders {
   async #count({ client, lock, token }: LockAttempt): Promise<boolean> {
     const driver = this.#driver;
     const { world } = driver;
-    const guard = { queue: lock.queue, token: token as Revision };
+    const guard = { key: lock.queue, token: token as Revision };
     const read = await driver.read(client, { type: "get", key: lock.counter }, "entry");
     if (read === null) return true;
     const counted = Number(text.decode(read.result.entry?.value ?? utf8("0")));

@@ -28,7 +28,7 @@ export const compaction: CheckerOf = (runState) => ({
     );
     const agreed = agreedPrefix(runState);
     const until = agreed.slot === Infinity ? Infinity : runState.chosen.votedAt(agreed.slot);
-    for (const { who, revision, returnedAt, at, kept } of askedIn(runState)) {
+    for (const { who, revision, returnedAt, at, kept } of parseOperation(runState)) {
       if (returnedAt >= until) continue;
       runState.cluster.world.count(kept === null ? "past-checked" : "compaction-checked");
       if (at !== null) {
@@ -44,7 +44,7 @@ export const compaction: CheckerOf = (runState) => ({
   },
 });
 
-function askedIn({ driver, watchers }: RunState): readonly RevisionRequest[] {
+function parseOperation({ driver, watchers }: RunState): readonly RevisionRequest[] {
   const reads = driver.asked.flatMap(({ client: who, request, reply, returnedAt }): readonly RevisionRequest[] => {
     if (request.type !== "read" || request.query.type !== "range" || reply?.type !== "result") return [];
     const { revision } = request.query.range;

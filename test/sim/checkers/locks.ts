@@ -67,13 +67,13 @@ function holderIn(store: Store, queue: ByteString): number {
 /** A client that joins a queue after another client's entry was acknowledged gets a higher token. */
 function judgeTokens({ driver }: RunState): void {
   const places = driver.asked.flatMap(({ request, reply, calledAt, returnedAt }) => {
-    if (request.type !== "write" || request.operation.type !== "enqueue" || reply?.type !== "outcome") return [];
+    if (request.type !== "write" || request.operation.type !== "join" || reply?.type !== "outcome") return [];
     const { outcome } = reply;
-    if (outcome.type !== "enqueued" || returnedAt === null) return [];
+    if (outcome.type !== "joined" || returnedAt === null) return [];
     const { token, created } = outcome;
     // A client that was already queued gets its old token.
     if (!created) return [];
-    return [{ queue: request.operation.queue, lease: request.operation.lease.id, token, calledAt, returnedAt }];
+    return [{ queue: request.operation.waitList, lease: request.operation.lease.id, token, calledAt, returnedAt }];
   });
   for (const place of places) {
     const earlier = places.filter((other) => other.queue === place.queue && other.returnedAt < place.calledAt);
@@ -91,7 +91,7 @@ function judgeGuards(runState: RunState): void {
     if (request.type !== "write" || request.guard === undefined || reply?.type !== "outcome" || id === null) continue;
     const place = carried.get(id);
     if (place === undefined || place.slot > agreed.slot) continue;
-    const { queue, token } = request.guard;
+    const { key: queue, token } = request.guard;
     const keys = model.past[place.before];
     const holder = keys === undefined ? null : (firstPlace(keys, queue)?.createRevision ?? null);
     const wasHeld = holder === token;

@@ -59,7 +59,7 @@ export const oracle: CheckerOf = (runState) => ({
 /** The rule that the first mismatch violates. If only numbers differ, the cause is an earlier, unreported change. */
 function ruleOf({ command }: AppliedCommand, told: string, says: string): string {
   if (told.replaceAll(/\d+/g, "#") === says.replaceAll(/\d+/g, "#")) return "L3";
-  if (command.guard !== undefined || command.operation.type === "enqueue") return "K1";
+  if (command.guard !== undefined || command.operation.type === "join") return "K1";
   if (command.order !== undefined) return "X3";
   return { txn: "V2", grant: "E1", renew: "E1", revoke: "E1", compact: "V3" }[command.operation.type as string] ?? "X1";
 }

@@ -15,7 +15,7 @@ const stateOf = (view: InstanceView["states"][number] | PlainState) => ({
 });
 
 /** The members of an instance that both the result and the model have, as text. */
-export function shownInstance(one: InstanceView | PlainInstance): string {
+export function instanceToJson(one: InstanceView | PlainInstance): string {
   const { states, nodeStates, ...others } = one;
   return canonical({ ...others, states: states.map(stateOf), nodeStates: nodeStates.map(stateOf) });
 }
@@ -28,7 +28,7 @@ export function judgeInstances(
   plain: PlainRegistry,
 ): void {
   const chosen = chosenBy(lookup, plain.instances(lookup.service));
-  const shown = instances.map(shownInstance);
+  const shown = instances.map(instanceToJson);
   const asked = `${where} ${JSON.stringify(lookup)}`;
   const tell = (right: readonly string[]): never =>
     violated("S4", `${asked} is answered with ${shown.join(" ")}; the log says ${right.join(" ")}`);
@@ -44,12 +44,12 @@ export function judgeInstances(
   const count = rest?.length ?? chosen.length;
   if (more !== count > limit) violated("S4", `${asked} says more: ${more}; there are ${count}`);
   if (rest !== null) {
-    const right = rest.slice(0, limit).map(shownInstance);
+    const right = rest.slice(0, limit).map(instanceToJson);
     if (right.join() !== shown.join()) tell(right);
     return;
   }
   // A random selection must have the right size and only distinct, matching instances. `near` puts the nearest first.
-  const right = chosen.map(shownInstance);
+  const right = chosen.map(instanceToJson);
   const isOne = new Set(shown).size === shown.length && shown.every((one) => right.includes(one));
   if (!isOne || shown.length !== Math.min(limit, right.length)) tell(right);
   if (lookup.order.type !== "near") return;

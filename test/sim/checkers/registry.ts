@@ -13,7 +13,7 @@ import type { PlainStore } from "../replay/plain-store.ts";
 import type { CheckerOf, RunState } from "./checker.ts";
 import { violated } from "../violated.ts";
 import { mayBeginAt } from "./compaction.ts";
-import { judgeInstances, judgeServices, shownInstance } from "./registry-answers.ts";
+import { judgeInstances, judgeServices, instanceToJson } from "./registry-answers.ts";
 import { replayOf, agreedPrefix } from "./replay.ts";
 import type { Replay } from "./replay.ts";
 
@@ -84,7 +84,7 @@ function judgeLooks(runState: RunState): void {
     if (query.type === "services" && result.type === "services") judgeServices(where, query, result, known);
     if (query.type === "instance" && result.type === "instance") {
       const expected = known.instance(query.node, query.instance);
-      const [shown, right] = [result.instance, expected].map((one) => (one === null ? "nobody" : shownInstance(one)));
+      const [shown, right] = [result.instance, expected].map((one) => (one === null ? "nobody" : instanceToJson(one)));
       if (shown !== right) violated("S4", `${where} ${query.instance} is shown as ${shown}; the log says ${right}`);
     }
     judgeIndex(runState, replay, look);

@@ -64,7 +64,7 @@ function comparable({ carried }: Replay, name: string, outcome: Outcome): string
   if (outcome.type !== "put" || outcome.others === undefined) return canonical(outcome);
   const { others, ...first } = outcome;
   const command = carried.get(name)?.command;
-  if (command === undefined || command.operation.type === "together") return canonical(outcome);
+  if (command === undefined || command.operation.type === "atomic") return canonical(outcome);
   const partAt = (index: number) => carried.get(nameOfCommand(`part/${index}/${command.id}`, command.fingerprint));
   let parts = 1;
   for (let part = partAt(parts); part !== undefined && part.after <= others; part = partAt(parts)) parts += 1;

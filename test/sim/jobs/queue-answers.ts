@@ -63,17 +63,17 @@ export class QueueAnswers {
   /**
    * In a queue without limits, a claim must not miss a job that is ready throughout, or wait long while one is ready.
    */
-  #missedNothing({ client, body, askedAt, returnedAt }: ApiCall): void {
+  #missedNothing({ client, body, requestedAt, returnedAt }: ApiCall): void {
     const isEmpty = claimedIn(body).length === 0;
     const { clocks } = this.#api.driver.cluster.swarm;
-    const knowsTime = askedAt > this.#healthyFrom && clocks !== "wild" && clocks !== "set-back";
+    const knowsTime = requestedAt > this.#healthyFrom && clocks !== "wild" && clocks !== "set-back";
     for (const versions of this.#history.jobs.values()) {
       for (const [at, { id, queue, state, readyAt, chosenAt }] of versions.entries()) {
         if (queue !== "open" || state !== "waiting" || returnedAt === null) continue;
         const leftAt = versions[at + 1]?.chosenAt ?? Infinity;
-        if (isEmpty && readyAt === 0 && chosenAt < askedAt && leftAt > returnedAt)
+        if (isEmpty && readyAt === 0 && chosenAt < requestedAt && leftAt > returnedAt)
           violated("J4", `${client} got no job although ${id} was ready`);
-        const waitedMs = Math.min(leftAt, returnedAt) - Math.max(chosenAt, readyAt, askedAt);
+        const waitedMs = Math.min(leftAt, returnedAt) - Math.max(chosenAt, readyAt, requestedAt);
         if (knowsTime && waitedMs > noticeMs) violated("J4", `${client} waited ${waitedMs} ms while ${id} was ready`);
       }
     }

@@ -7,7 +7,7 @@ const includes = (record: Fields, wanted: Fields): boolean =>
   Object.keys(wanted).every((name) => isDeepStrictEqual(record[name] ?? null, wanted[name]));
 
 export function partsOf(
-  operation: Extract<Operation, { readonly type: "together" }>,
+  operation: Extract<Operation, { readonly type: "atomic" }>,
   valueOf: (key: ByteString) => Uint8Array | undefined,
 ): Parts {
   let { required, optional } = operation;

@@ -6,7 +6,7 @@ import type {
   Batch,
   Command,
   Condition,
-  Guard,
+  Fence,
   Operation,
   Outcome,
   Part,
@@ -104,7 +104,7 @@ export class PlainStore {
     return this.#operation(operation);
   }
 
-  #isHeld({ queue, token }: Guard): boolean {
+  #isHeld({ key: queue, token }: Fence): boolean {
     return this.firstOf(queue) === token;
   }
 
@@ -146,9 +146,9 @@ export class PlainStore {
         if (operation.revision <= this.compacted) return this.#refused("compacted");
         this.compacted = operation.revision;
         return { type: "compacted", revision: this.revision };
-      case "enqueue":
+      case "join":
         return this.#enqueue(operation);
-      case "together":
+      case "atomic":
         return this.#together(operation);
       case "jobs":
         throw new Error("jobs have a model of their own");
@@ -186,7 +186,7 @@ export class PlainStore {
     return { type: "deleted", existed: true, revision: this.revision };
   }
 
-  #enqueue({ queue, value, lease }: Extract<Operation, { readonly type: "enqueue" }>): Outcome {
+  #enqueue({ waitList: queue, value, lease }: Extract<Operation, { readonly type: "join" }>): Outcome {
     const places = [...this.#keys.values()].filter(({ key }) => key.startsWith(queue));
     const mine = places.find((place) => place.lease === lease.id);
     if (mine === undefined && places.length >= this.#limits.waitListEntries) return this.#refused("queue-full");
@@ -197,12 +197,12 @@ export class PlainStore {
       if (mine === undefined) this.#write(key, value, lease.id);
       for (const one of touched) this.#touch(one);
     });
-    return { type: "enqueued", key, token, created: mine === undefined, revision: this.revision };
+    return { type: "joined", key, token, created: mine === undefined, revision: this.revision };
   }
 
   // --- several as one (V5) ---
 
-  #together(operation: Extract<Operation, { readonly type: "together" }>): Outcome {
+  #together(operation: Extract<Operation, { readonly type: "atomic" }>): Outcome {
     const { required, optional } = partsOf(operation, (key) => this.#keys.get(key)?.value);
     const leases = required.map((part) => (part.type === "put" ? part.lease?.id : undefined));
     const isThere = (lease: LeaseId): boolean => this.leases.has(lease) || leases.includes(lease);

@@ -82,17 +82,17 @@ export class Observers {
   }
 
   async #lookUp(region: string, { by, path, parse, isLinearizable }: (typeof lookups)[number]): Promise<boolean> {
-    const askedAt = this.#deployment.world.now;
+    const requestedAt = this.#deployment.world.now;
     const answer = await this.#get(region, path);
     const addresses = answer === null ? null : parse(answer.text);
-    if (addresses !== null) this.#truth.judge({ by, addresses: new Set(addresses), askedAt, isLinearizable });
+    if (addresses !== null) this.#truth.judge({ by, addresses: new Set(addresses), requestedAt, isLinearizable });
     return addresses !== null;
   }
 
   #told(by: string, addresses: readonly string[]): void {
-    const askedAt = this.#deployment.world.now;
+    const requestedAt = this.#deployment.world.now;
     this.#views.set(by, addresses);
-    this.#truth.judge({ by, addresses: new Set(addresses), askedAt, isLinearizable: false });
+    this.#truth.judge({ by, addresses: new Set(addresses), requestedAt, isLinearizable: false });
   }
 
   async #block(region: string, { by, path, parse, header }: (typeof blockingQueries)[number]): Promise<void> {

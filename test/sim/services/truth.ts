@@ -23,7 +23,7 @@ export interface Answer {
   readonly by: string;
   readonly addresses: ReadonlySet<string>;
   /** When the request was sent. For the current view of a client that waits for changes: now. */
-  readonly askedAt: number;
+  readonly requestedAt: number;
   readonly isLinearizable: boolean;
 }
 
@@ -58,22 +58,22 @@ export class Truth {
 
   /** @throws {Error} naming the broken rule. */
   judge(answer: Answer): void {
-    const { by, addresses, askedAt } = answer;
-    const asOf = answer.isLinearizable ? askedAt : this.#oldestState(askedAt);
+    const { by, addresses, requestedAt } = answer;
+    const asOf = answer.isLinearizable ? requestedAt : this.#oldestState(requestedAt);
     this.#world.count(`judged-${by}`, [...addresses].toSorted().join(" "));
     for (const span of this.#spans) {
       if (span.until !== Infinity || asOf <= this.#listedBy(span) || addresses.has(span.setup.address)) continue;
-      violated("S11", `${by} misses a healthy instance at ${this.#time(askedAt)}: ${JSON.stringify(span.setup)}`);
+      violated("S11", `${by} misses a healthy instance at ${this.#time(requestedAt)}: ${JSON.stringify(span.setup)}`);
     }
     for (const address of addresses) this.#judgeListed(answer, address, asOf);
   }
 
-  #judgeListed({ by, askedAt, isLinearizable }: Answer, address: string, asOf: number): void {
+  #judgeListed({ by, requestedAt, isLinearizable }: Answer, address: string, asOf: number): void {
     const spans = this.#spans.filter(({ setup }) => setup.address === address);
     const last = spans.at(-1);
     if (last === undefined) return violated("S8", `${by} returns ${address}, which was never in service`);
     if (last.until === Infinity) return undefined;
-    const what = `${by} at ${this.#time(askedAt)} returns ${JSON.stringify(last.setup)}`;
+    const what = `${by} at ${this.#time(requestedAt)} returns ${JSON.stringify(last.setup)}`;
     const dead = `${what}, dead since ${this.#time(last.until)}`;
     if (asOf > last.maintainedAt) violated("S8", `${what}, which is in maintenance`);
     if (spans.every((span) => asOf > this.#goneBy(span))) violated("S11", dead);

@@ -218,7 +218,7 @@ describe("checks", () => {
       initial: {},
       indexed: false,
     });
-    const older = operation.type === "together" ? operation.older : undefined;
+    const older = operation.type === "atomic" ? operation.older : undefined;
     registry.do(...(older?.required ?? []), ...(older?.optional ?? []));
     const state = () => registry.find("web").instances[0]?.states[0];
     expect(registry.driver.store.count(serviceRange(web1.service).key, 10)).toBe(2);

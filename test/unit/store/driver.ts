@@ -8,7 +8,7 @@ import type {
   Command,
   Condition,
   ExpiryGuard,
-  Guard,
+  Fence,
   NeededLease,
   Operation,
   Outcome,
@@ -101,7 +101,7 @@ export const expire = (lease: string, renewal: number, guard?: ExpiryGuard): Ope
 
 export const txn = (transaction: Transaction): Part => ({ type: "txn", transaction });
 export const together = (required: readonly Part[], optional: readonly Part[] = []): Operation => ({
-  type: "together",
+  type: "atomic",
   required,
   optional,
 });
@@ -118,8 +118,8 @@ export const compact = (to: number): Operation => ({ type: "compact", revision: 
 export const queue = (name: string): ByteString => lockPrefix(utf8(name));
 
 export const enqueue = (name: string, lease: string, { ttlMs = 1_000, value = "" } = {}): Operation => ({
-  type: "enqueue",
-  queue: queue(name),
+  type: "join",
+  waitList: queue(name),
   value: utf8(value),
   lease: { id: leaseId(lease), ttlMs },
 });
@@ -129,7 +129,7 @@ export interface CommandParts {
   readonly deadline?: number;
   readonly fingerprint?: string;
   readonly order?: { readonly session: string; readonly sequence: number };
-  readonly guard?: Guard;
+  readonly guard?: Fence;
 }
 
 /**
@@ -138,11 +138,11 @@ export interface CommandParts {
 export function lookedAt(command: Command): Command {
   const { operation } = command;
   if (operation.type === "put") return { ...command, operation: valueLookedAt(operation) };
-  if (operation.type !== "together") return command;
+  if (operation.type !== "atomic") return command;
   const [required, optional] = [operation.required, operation.optional].map((parts) =>
     parts.map((part) => (part.type === "put" ? valueLookedAt(part) : part)),
   );
-  return { ...command, operation: { type: "together", required: required ?? [], optional: optional ?? [] } };
+  return { ...command, operation: { type: "atomic", required: required ?? [], optional: optional ?? [] } };
 }
 
 function valueLookedAt(put: Extract<Operation, { readonly type: "put" }>): typeof put {

@@ -69,7 +69,7 @@ export function randomParts(random: Random, now: number, stand: StorePosition): 
     case 4:
       return {
         deadline,
-        guard: { queue: queue(`queue${draw(2)}`), token: revision(Math.max(1, stand.revision - draw(9))) },
+        guard: { key: queue(`queue${draw(2)}`), token: revision(Math.max(1, stand.revision - draw(9))) },
       };
     default:
       return { deadline };

@@ -137,7 +137,7 @@ const clientRequests: readonly ClientRequest[] = [
   {
     type: "write",
     id: requestId("y"),
-    guard: { queue: lockPrefix(utf8("é")), token: revision(7) },
+    guard: { key: lockPrefix(utf8("é")), token: revision(7) },
     operation: { type: "txn", transaction },
   },
   { type: "write", id: requestId("z"), operation: { type: "grant", lease: leaseId("7"), ttlMs: 5 } },

@@ -4,7 +4,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { randomIdentity } from "../../../src/support/random.ts";
 import { bytesBody } from "../../http/bodies/bodies.ts";
 import { about, base64Mark, fields, integer, named } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { bytesField } from "../../../src/wire/bytes-field.ts";
 import { isKnown, knownTags } from "../../http/conditions.ts";
 import { decisionCacheControl } from "../../operations/decisions/decision-cache.ts";
@@ -91,7 +91,7 @@ const putRoute = route({
 
 export const decisionRoutes: readonly Served[] = [served(getRoute, get), served(putRoute, put)];
 
-const shown = (id: string, { proposal, ballot, acceptors }: Decided) => ({
+const toJson = (id: string, { proposal, ballot, acceptors }: Decided) => ({
   id,
   ...bytesField("value", "encoding", proposal.value),
   ballot,
@@ -111,7 +111,7 @@ async function put({
   if (yours && encodeProposal(decided.proposal) !== encodeProposal(proposal)) {
     throw new Problem("idempotency-key-reused", "the chosen proposal has the same key and another value");
   }
-  return jsonResponse({ ...shown(id, decided), yours }, yours ? 201 : 200, { "cache-control": "no-store" });
+  return jsonResponse({ ...toJson(id, decided), yours }, yours ? 201 : 200, { "cache-control": "no-store" });
 }
 
 async function get({ request, params, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
@@ -127,5 +127,5 @@ async function get({ request, params, context }: Call<typeof getRoute>): Respond
     "synod-cache": wasKept ? "hit" : "miss",
   };
   if (isKnown(known, headers.etag)) return new Response(null, { status: 304, headers });
-  return jsonResponse(shown(id, decided), 200, headers);
+  return jsonResponse(toJson(id, decided), 200, headers);
 }

@@ -2,7 +2,7 @@
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import type { Report, Reported, AttemptUpdate } from "../../../src/store/jobs/commands.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { jsonBody, noBody } from "../../http/bodies/bodies.ts";
 import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
 import { about, fields, named, revisionField } from "../../http/bodies/schemas.ts";
@@ -24,7 +24,7 @@ import {
 import { operationSchema, transactionIn } from "../../operations/keys/transactions.ts";
 import { readsThePast } from "../../../src/store/transactions/transaction.ts";
 import type { Transaction } from "../../../src/store/transactions/transaction.ts";
-import { jobFields, jobIn, jobStateSchema, jsonTextOf, shownJob, withoutRounding } from "./job-json.ts";
+import { jobFields, jobIn, jobStateSchema, jsonTextOf, jobToJson, withoutRounding } from "./job-json.ts";
 import { idIn } from "./requests.ts";
 
 const failedSchema = v.strictObject({
@@ -185,14 +185,14 @@ async function report({ request, body, context }: Call<typeof reportRoute>): Res
     if (seen.has(id)) throw invalid(`attempts.${at}`, "this job is already in the list");
     seen.add(id);
   }
-  const asked = { method: "POST", path: "/attempts", condition: "always", body: bytes };
+  const requested = { method: "POST", path: "/attempts", condition: "always", body: bytes };
   const command = { type: "report", reports, ...writesIn(value.attempts) } as const;
-  const { answer, headers } = await jobs.change(context, request.headers, asked, command, "reported");
-  const results = answer.reports.map((one, at) => ({ id: value.attempts[at]?.id ?? "", ...shownReport(one) }));
+  const { answer, headers } = await jobs.change(context, request.headers, requested, command, "reported");
+  const results = answer.reports.map((one, at) => ({ id: value.attempts[at]?.id ?? "", ...reportToJson(one) }));
   return jsonResponse({ results }, 200, headers);
 }
 
-const shownReport = (reported: Reported): Omit<Json<typeof reportedSchema>, "id"> =>
+const reportToJson = (reported: Reported): Omit<Json<typeof reportedSchema>, "id"> =>
   reported === "lost"
     ? { status: 412, code: "attempt-lost" }
     : { status: 200, ...(reported === "cancel" ? { cancel: true } : {}) };
@@ -236,7 +236,7 @@ async function get({ params, query, context }: Call<typeof getRoute>): Responds<
     waitMs === 0
       ? await jobs.jobNamed(context, consistencyIn(query), queue, job)
       : await jobs.jobEnded(context, queue, job, waitMs);
-  return jsonResponse({ ...shownJob(found.job), revision: found.revision }, 200, found.headers);
+  return jsonResponse({ ...jobToJson(found.job), revision: found.revision }, 200, found.headers);
 }
 
 async function change(
@@ -244,8 +244,8 @@ async function change(
   type: "cancel" | "retry",
 ): Responds<typeof cancelRoute> {
   const { id, queue, job } = params.id;
-  const asked = { method: type, path: `/jobs/${id}`, condition: "always", body: new Uint8Array(0) };
-  const { answer, headers } = await jobs.change(context, request.headers, asked, { type, queue, job }, "changed");
+  const requested = { method: type, path: `/jobs/${id}`, condition: "always", body: new Uint8Array(0) };
+  const { answer, headers } = await jobs.change(context, request.headers, requested, { type, queue, job }, "changed");
   if (answer.state === null)
     throw new Problem("job-not-found", "the queue has no such job, or has deleted it", { headers });
   if (type === "retry" && (answer.state === "dead" || answer.state === "cancelled")) {

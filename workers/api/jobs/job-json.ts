@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { utf8Length } from "../../../src/support/bytes.ts";
 import { roundedNumberIn } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { shownState } from "../../../src/store/jobs/attempts.ts";
+import { publicState } from "../../../src/store/jobs/attempts.ts";
 import { jobId, jobOfId } from "../../../src/store/jobs/keys.ts";
 import type { JobName } from "../../../src/store/jobs/keys.ts";
 import type { FoundJob } from "../../operations/jobs/jobs.ts";
@@ -78,13 +78,13 @@ export const jobFields = {
 };
 
 /** Parses what was stored. Fields without a value are left out. */
-export function shownJob({ queue, job, record, data }: FoundJob): FieldsJson<typeof jobFields> {
+export function jobToJson({ queue, job, record, data }: FoundJob): FieldsJson<typeof jobFields> {
   const { key, group, priority, attempts, token, worker, progress, checkpoint, result, errors } = record;
   const { createdAt, readyAt, endedAt } = record;
   return {
     id: jobId(queue, job),
     queue,
-    state: shownState(record),
+    state: publicState(record),
     ...(key === null ? {} : { key }),
     ...(group === "" ? {} : { group }),
     ...record.part,

@@ -47,10 +47,10 @@ export async function pushIn(
   return push;
 }
 
-export const shownPushSchema = fields({ url: v.string(), headerNames: v.array(v.string()), timeout: seconds });
+export const pushResponseSchema = fields({ url: v.string(), headerNames: v.array(v.string()), timeout: seconds });
 
 /** The values of headers are often secrets, and are not shown. */
-export const shownPush = ({ url, headers, timeoutMs }: Push): Json<typeof shownPushSchema> => ({
+export const pushToJson = ({ url, headers, timeoutMs }: Push): Json<typeof pushResponseSchema> => ({
   url,
   headerNames: Object.keys(headers),
   timeout: timeoutMs / 1000,

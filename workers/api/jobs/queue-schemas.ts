@@ -11,7 +11,7 @@ import {
   seconds,
 } from "../../http/bodies/schemas.ts";
 import { jobFields } from "./job-json.ts";
-import { shownPushSchema } from "./push-settings.ts";
+import { pushResponseSchema } from "./push-settings.ts";
 
 const settingsFields = {
   queue: v.string(),
@@ -20,7 +20,7 @@ const settingsFields = {
   concurrency: v.nullable(integer),
   perGroup: v.nullable(integer),
   startWithin: seconds,
-  push: v.optional(shownPushSchema),
+  push: v.optional(pushResponseSchema),
   revision: revisionField,
 };
 

@@ -9,7 +9,7 @@ import { jobId, settingsKey, stateKey } from "../../../src/store/jobs/keys.ts";
 import { defaultSettings, newQueue, readQueue, readSettings } from "../../../src/store/jobs/record.ts";
 import type { QueueSettings } from "../../../src/store/jobs/record.ts";
 import { allOf } from "../../../src/store/keys/ranges.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { handedOver } from "../../http/responses/handover.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
@@ -23,7 +23,7 @@ import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import * as claims from "../../operations/jobs/claims.ts";
 import * as jobs from "../../operations/jobs/jobs.ts";
 import type { FoundJob } from "../../operations/jobs/jobs.ts";
-import { shownClaimed } from "../../operations/jobs/push.ts";
+import { claimedToJson } from "../../operations/jobs/push.ts";
 import { read } from "../../replica-client/reads.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
 import {
@@ -34,8 +34,8 @@ import {
   writeHeaders,
 } from "../../replica-client/route-parts.ts";
 import { write } from "../../replica-client/writes.ts";
-import { jsonTextOf, shownJob, withoutRounding } from "./job-json.ts";
-import { pushIn, pushSchema, shownPush } from "./push-settings.ts";
+import { jsonTextOf, jobToJson, withoutRounding } from "./job-json.ts";
+import { pushIn, pushSchema, pushToJson } from "./push-settings.ts";
 import {
   addedSchema,
   addResultsSchema,
@@ -284,13 +284,13 @@ export const queueRoutes: readonly Served[] = [
   served(claimRoute, claim),
 ];
 
-const shownSettings = ({ leaseMs, attempts, concurrency, perGroup, startWithinMs, push }: QueueSettings) => ({
+const settingsToJson = ({ leaseMs, attempts, concurrency, perGroup, startWithinMs, push }: QueueSettings) => ({
   lease: leaseMs / 1000,
   attempts,
   concurrency,
   perGroup,
   startWithin: startWithinMs / 1000,
-  ...(push === null ? {} : { push: shownPush(push) }),
+  ...(push === null ? {} : { push: pushToJson(push) }),
 });
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
@@ -298,21 +298,21 @@ async function show({ params, query, context }: Call<typeof showRoute>): Respond
   const wanted = [settingsKey(queue), stateKey(queue)].map(
     (key) => ({ type: "range", query: allOf({ key, end: null }) }) as const,
   );
-  const asked = { type: "transaction", transaction: { compares: [], success: wanted, failure: [] } } as const;
-  const { result, revision, headers } = await read(context, consistencyIn(query), asked, "transaction");
+  const request = { type: "transaction", transaction: { compares: [], success: wanted, failure: [] } } as const;
+  const { result, revision, headers } = await read(context, consistencyIn(query), request, "transaction");
   const [settings, state] = result.responses.map((one) => (one.type === "range" ? one.entries[0]?.value : undefined));
   const { waiting, running, done, dead, cancelled } = state === undefined ? newQueue : readQueue(state);
   const at = { type: "session", atLeast: revision } as const;
   const oldest = await jobs.listJobs(context, at, { queue, which: "oldest", after: null, limit: 1 });
-  const shown = {
+  const json = {
     queue,
-    ...shownSettings(settings === undefined ? defaultSettings : readSettings(settings)),
+    ...settingsToJson(settings === undefined ? defaultSettings : readSettings(settings)),
     jobs: { waiting, running, done, dead, cancelled },
     // A worker that is missing shows here first.
     oldestReadyAt: oldest.jobs.map(({ record }) => Math.max(record.createdAt, record.readyAt))[0] ?? null,
     revision,
   };
-  return jsonResponse(shown, 200, headers);
+  return jsonResponse(json, 200, headers);
 }
 
 async function set({ request, params, body, context }: Call<typeof setRoute>): Responds<typeof setRoute> {
@@ -322,10 +322,10 @@ async function set({ request, params, body, context }: Call<typeof setRoute>): R
   const push = value.push === null ? null : await pushIn(context, queue, value.push);
   const concurrency = value.concurrency ?? (push === null ? null : limits.pushConcurrency);
   const settings = { leaseMs: lease * 1000, attempts, concurrency, perGroup, startWithinMs: startWithin * 1000, push };
-  const asked = { method: "PUT", path: `/queues/${queue}`, condition: "always", body: bytes };
+  const requested = { method: "PUT", path: `/queues/${queue}`, condition: "always", body: bytes };
   const operation = { type: "jobs", command: { type: "configure", queue, settings } } as const;
-  const { outcome, headers } = await write(context, request.headers, asked, operation, "jobs");
-  return jsonResponse({ queue, ...shownSettings(settings), revision: outcome.revision }, 200, headers);
+  const { outcome, headers } = await write(context, request.headers, requested, operation, "jobs");
+  return jsonResponse({ queue, ...settingsToJson(settings), revision: outcome.revision }, 200, headers);
 }
 
 type SentJob = v.InferOutput<typeof jobSchema>;
@@ -345,9 +345,9 @@ async function add({ request, params, body, context }: Call<typeof addRoute>): R
   const isMixed = several !== undefined && Object.keys(body.sent as object).length > 1;
   if (isMixed) throw invalid("jobs", "takes the members of each job inside the list, not beside it");
   const sent = (several ?? [one]).map((job, at) => newJob(job, several === undefined ? "data" : `jobs.${at}.data`));
-  const asked = { method: "POST", path: `/queues/${queue}/jobs`, condition: "always", body: bytes };
+  const requested = { method: "POST", path: `/queues/${queue}/jobs`, condition: "always", body: bytes };
   const command = { type: "add", queue, jobs: sent } as const;
-  const { answer, headers } = await jobs.change(context, request.headers, asked, command, "added");
+  const { answer, headers } = await jobs.change(context, request.headers, requested, command, "added");
   const results = answer.jobs.map(({ job, created, conflict }): Json<typeof addResultSchema> =>
     conflict
       ? { status: 422, id: jobId(queue, job), code: "job-key-reused" }
@@ -365,13 +365,13 @@ async function list({ params, query, context }: Call<typeof listRoute>): Respond
   const wanted = { queue, which, ...pageIn(query) };
   const { jobs: found, next, revision, headers } = await jobs.listJobs(context, consistencyIn(query), wanted);
   const cursor = cursorOf(revision, next);
-  return jsonResponse({ jobs: found.map(shownInList), cursor, revision }, 200, headers);
+  return jsonResponse({ jobs: found.map(listedJobToJson), cursor, revision }, 200, headers);
 }
 
 /** Large data is left out of lists. `GET /jobs/{id}` has it. */
-const shownInList = (job: FoundJob): Json<typeof listedJobSchema> => {
-  const { data, ...shown } = shownJob(job);
-  return job.record.data === null ? { ...shown, dataBytes: job.record.dataBytes } : { ...shown, data };
+const listedJobToJson = (job: FoundJob): Json<typeof listedJobSchema> => {
+  const { data, ...json } = jobToJson(job);
+  return job.record.data === null ? { ...json, dataBytes: job.record.dataBytes } : { ...json, data };
 };
 
 async function claim({ request, params, body, context }: Call<typeof claimRoute>): Responds<typeof claimRoute> {
@@ -383,9 +383,9 @@ async function claim({ request, params, body, context }: Call<typeof claimRoute>
   // If the client disconnects, its jobs must still be released.
   context.afterwards(claiming.catch(() => undefined));
   const { jobs: claimed, leaseMs, headers, hasWaited, release } = await claiming;
-  const shown = { jobs: claimed.map(shownClaimed), lease: leaseMs / 1000 };
-  if (claimed.length === 0 || !hasWaited) return jsonResponse(shown, 200, headers);
+  const json = { jobs: claimed.map(claimedToJson), lease: leaseMs / 1000 };
+  if (claimed.length === 0 || !hasWaited) return jsonResponse(json, 200, headers);
   // A closed connection shows after one round trip, which takes no time within one machine.
   const isLocal = ["127.0.0.1", "[::1]", "localhost"].includes(new URL(request.url).hostname);
-  return handedOver(context, signal, shown, headers, release, 200, isLocal ? 1 : limits.handoverMs);
+  return handedOver(context, signal, json, headers, release, 200, isLocal ? 1 : limits.handoverMs);
 }

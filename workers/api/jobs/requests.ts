@@ -69,7 +69,7 @@ export const recordSchema = <Value>(
     v.record(name, value),
   );
 
-export const askedOf = (method: string, path: string, body: Uint8Array = new Uint8Array(0)): RequestParts => ({
+export const requestPartsOf = (method: string, path: string, body: Uint8Array = new Uint8Array(0)): RequestParts => ({
   method,
   path,
   condition: "always",

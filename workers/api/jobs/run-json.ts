@@ -47,7 +47,7 @@ export const partSchema = named(
   }),
 );
 
-export function shownRun(name: RunName, record: RunRecord): FieldsJson<typeof runFields> {
+export function runToJson(name: RunName, record: RunRecord): FieldsJson<typeof runFields> {
   const { version, state, key, group, priority, error, createdAt, endedAt } = record;
   return {
     id: runId(name),
@@ -64,7 +64,7 @@ export function shownRun(name: RunName, record: RunRecord): FieldsJson<typeof ru
 }
 
 /** @param result JSON text, unless it is too large for the answer. */
-export function shownStep(
+export function stepToJson(
   { definition, record }: FoundStep,
   result: string | undefined,
 ): FieldsJson<typeof stepFields> {
@@ -80,7 +80,7 @@ export function shownStep(
   };
 }
 
-export function shownPart(
+export function partToJson(
   queue: string,
   index: number,
   { state, job, result, error, sameAs }: PartRecord,

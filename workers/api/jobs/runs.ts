@@ -5,7 +5,7 @@ import type { RunCommand } from "../../../src/store/workflows/commands.ts";
 import { indexOfPart, partsPrefix, runId, runOfId } from "../../../src/store/workflows/keys.ts";
 import type { RunName } from "../../../src/store/workflows/keys.ts";
 import { partForm } from "../../../src/store/workflows/record.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { jsonOrDefaults } from "../../http/bodies/bodies.ts";
 import { suggestion } from "../../http/bodies/did-you-mean.ts";
 import { about, anyJson, cursorField, fields, named, revisionField } from "../../http/bodies/schemas.ts";
@@ -26,8 +26,8 @@ import {
   writeHeaders,
 } from "../../replica-client/route-parts.ts";
 import { jsonTextOf, withoutRounding } from "./job-json.ts";
-import { askedOf, cursorOf, idIn, nameSchema, nameSegment, pageIn, pageParameters } from "./requests.ts";
-import { partSchema, runChangedSchema, runFields, shownPart, shownRun, shownStep, stepFields } from "./run-json.ts";
+import { requestPartsOf, cursorOf, idIn, nameSchema, nameSegment, pageIn, pageParameters } from "./requests.ts";
+import { partSchema, runChangedSchema, runFields, partToJson, runToJson, stepToJson, stepFields } from "./run-json.ts";
 
 const path = "/runs/{id}";
 const segments = { id: { about: "The run's id, such as `video:812-0`", read: runIn } };
@@ -189,9 +189,11 @@ async function show({ params, query, context }: Call<typeof showRoute>): Respond
   const found = await runNamed(context, consistencyIn(query), params.id);
   const run = await runEnded(context, found, (query.get(waitParameter) ?? 0) * 1000);
   const results = await resultsOf(context, run, run.steps);
-  const steps = Object.fromEntries(run.steps.map((step) => [step.definition.name, shownStep(step, results.get(step))]));
+  const steps = Object.fromEntries(
+    run.steps.map((step) => [step.definition.name, stepToJson(step, results.get(step))]),
+  );
   const input: unknown = JSON.parse(run.input);
-  return jsonResponse({ ...shownRun(run.name, run.record), input, steps, revision: run.revision }, 200, run.headers);
+  return jsonResponse({ ...runToJson(run.name, run.record), input, steps, revision: run.revision }, 200, run.headers);
 }
 
 async function showStep({ params, query, context }: Call<typeof stepRoute>): Responds<typeof stepRoute> {
@@ -209,9 +211,9 @@ async function showStep({ params, query, context }: Call<typeof stepRoute>): Res
     resultsOf(context, run, [step]),
   ]);
   const queue = step.definition.type === "jobs" ? step.definition.queue : "";
-  const parts = entries.map(({ key, value }) => shownPart(queue, indexOfPart(key), partForm.read(value)));
+  const parts = entries.map(({ key, value }) => partToJson(queue, indexOfPart(key), partForm.read(value)));
   return jsonResponse(
-    { ...shownStep(step, results.get(step)), parts, cursor: cursorOf(revision, next), revision },
+    { ...stepToJson(step, results.get(step)), parts, cursor: cursorOf(revision, next), revision },
     200,
     headers,
   );
@@ -225,8 +227,8 @@ async function changeRun(
   body?: Uint8Array,
 ) {
   const id = runId(command);
-  const asked = askedOf(request.method, `/runs/${id}${suffix}`, body);
-  const { answer, headers } = await change(context, request.headers, asked, { type: "run", command }, "run");
+  const requested = requestPartsOf(request.method, `/runs/${id}${suffix}`, body);
+  const { answer, headers } = await change(context, request.headers, requested, { type: "run", command }, "run");
   if (answer.found === null) throw noRun(headers);
   return { id, ...answer.found, headers };
 }

@@ -95,13 +95,13 @@ export const previewFields = {
   warning: v.optional(v.string()),
 };
 
-export function shownSettings(schedule: string, settings: ScheduleSettings): FieldsJson<typeof settingsFields> {
+export function settingsToJson(schedule: string, settings: ScheduleSettings): FieldsJson<typeof settingsFields> {
   const { cron, zone, missed, overlap, jitterMs, target } = settings;
   const offset = jitterMs === 0 ? {} : { offset: offsetOf(schedule, settings) / 1000 };
-  return { schedule, cron, zone, missed, overlap, jitter: jitterMs / 1000, ...offset, ...shownTarget(target) };
+  return { schedule, cron, zone, missed, overlap, jitter: jitterMs / 1000, ...offset, ...targetToJson(target) };
 }
 
-function shownTarget({
+function targetToJson({
   kind,
   name,
   data: text,
@@ -115,10 +115,10 @@ function shownTarget({
   return { job: { queue: name, data, ...order, ...(attemptsMax === 0 ? {} : { attempts: attemptsMax }) } };
 }
 
-export function shownSchedule(schedule: string, record: ScheduleRecord): FieldsJson<typeof scheduleFields> {
+export function scheduleToJson(schedule: string, record: ScheduleRecord): FieldsJson<typeof scheduleFields> {
   const { started, skipped, last, lastSkipped } = record;
   return {
-    ...shownSettings(schedule, record),
+    ...settingsToJson(schedule, record),
     started,
     skipped,
     ...(last === null ? {} : { last: { at: plannedText(last.at), id: last.id } }),

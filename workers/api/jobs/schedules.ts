@@ -5,7 +5,7 @@ import { previewOf } from "../../../src/jobs/preview.ts";
 import { scheduleCodec, scheduleKey, schedulesPrefix } from "../../../src/store/schedules/record.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { cursorField, fields, named, revisionField } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { wholeParameter } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
 import { Problem } from "../../http/responses/problems.ts";
@@ -22,26 +22,26 @@ import {
   writeCodes,
   writeHeaders,
 } from "../../replica-client/route-parts.ts";
-import { spread } from "../../replica-client/majority-applied.ts";
+import { awaitMajorityApplied } from "../../replica-client/majority-applied.ts";
 import { withoutRounding } from "./job-json.ts";
-import { askedOf, cursorOf, nameSegment, pageIn, pageParameters } from "./requests.ts";
+import { requestPartsOf, cursorOf, nameSegment, pageIn, pageParameters } from "./requests.ts";
 import {
   previewFields,
   scheduleFields,
   scheduleSchema,
   settingsFields,
   settingsIn,
-  shownSchedule,
-  shownSettings,
+  scheduleToJson,
+  settingsToJson,
 } from "./schedule-json.ts";
 import { noWorkflow } from "./workflows.ts";
 
 const path = "/schedules/{schedule}";
 const segments = { schedule: nameSegment("a schedule") };
-const shownTimes = 5;
+const timesToJson = 5;
 const nextParameter = wholeParameter(
   "next",
-  `Planned times to show; by default ${shownTimes}`,
+  `Planned times to show; by default ${timesToJson}`,
   0,
   limits.plannedAtOnce,
 );
@@ -50,7 +50,7 @@ const pageSchema = named(
   "SchedulePage",
   fields({ schedules: v.array(fields(scheduleFields)), cursor: cursorField, revision: revisionField }),
 );
-const shownSchema = named("Schedule", fields({ ...scheduleFields, ...previewFields, revision: revisionField }));
+const responseSchema = named("Schedule", fields({ ...scheduleFields, ...previewFields, revision: revisionField }));
 const storedSchema = named("ScheduleStored", fields({ ...settingsFields, ...previewFields }));
 
 const listRoute = route({
@@ -100,7 +100,7 @@ const showRoute = route({
   about: "one schedule with its last job and its next planned times",
   permission: needs("path", "jobs:read"),
   parameters: [nextParameter, ...consistencyParameters],
-  responses: { 200: { about: "The schedule", json: shownSchema, headers: readResponseHeaders } },
+  responses: { 200: { about: "The schedule", json: responseSchema, headers: readResponseHeaders } },
   problems: [...readCodes, "schedule-not-found"],
   example: {
     after: ["setSchedule"],
@@ -195,20 +195,20 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
     pageIn(query),
   );
   const schedules = entries.map(({ key, value }) =>
-    shownSchedule(key.slice(schedulesPrefix.length), scheduleCodec.read(value)),
+    scheduleToJson(key.slice(schedulesPrefix.length), scheduleCodec.read(value)),
   );
   return jsonResponse({ schedules, cursor: cursorOf(revision, next), revision }, 200, headers);
 }
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const { schedule } = params;
-  const count = query.get(nextParameter) ?? shownTimes;
-  const asked = { type: "get", key: scheduleKey(schedule) } as const;
-  const { result, revision, headers } = await read(context, consistencyIn(query), asked, "entry");
+  const count = query.get(nextParameter) ?? timesToJson;
+  const request = { type: "get", key: scheduleKey(schedule) } as const;
+  const { result, revision, headers } = await read(context, consistencyIn(query), request, "entry");
   if (result.entry === null) throw noSchedule(schedule, headers);
   const record = scheduleCodec.read(result.entry.value);
   const preview = previewOf(record.cron, record.zone, record.settledTo, record.next, count);
-  return jsonResponse({ ...shownSchedule(schedule, record), ...preview, revision }, 200, headers);
+  return jsonResponse({ ...scheduleToJson(schedule, record), ...preview, revision }, 200, headers);
 }
 
 async function set({ request, params, body, context }: Call<typeof setRoute>): Responds<typeof setRoute> {
@@ -219,15 +219,15 @@ async function set({ request, params, body, context }: Call<typeof setRoute>): R
   const { answer, headers } = await change(
     context,
     request.headers,
-    askedOf("PUT", `/schedules/${schedule}`, bytes),
+    requestPartsOf("PUT", `/schedules/${schedule}`, bytes),
     command,
     "schedule",
   );
   if (answer.verdict === "missing") throw noWorkflow(settings.target.name, headers);
-  await spread(context);
-  const preview = previewOf(settings.cron, settings.zone, answer.settledTo, null, shownTimes);
+  await awaitMajorityApplied(context);
+  const preview = previewOf(settings.cron, settings.zone, answer.settledTo, null, timesToJson);
   return jsonResponse(
-    { ...shownSettings(schedule, settings), ...preview },
+    { ...settingsToJson(schedule, settings), ...preview },
     answer.verdict === "created" ? 201 : 200,
     headers,
   );
@@ -239,7 +239,7 @@ async function remove({ request, params, context }: Call<typeof deleteRoute>): R
   const { answer, headers } = await change(
     context,
     request.headers,
-    askedOf("DELETE", `/schedules/${schedule}`),
+    requestPartsOf("DELETE", `/schedules/${schedule}`),
     command,
     "schedule",
   );

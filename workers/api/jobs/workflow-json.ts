@@ -108,10 +108,10 @@ function pathIn(text: string): Path {
 }
 
 /** The steps in a form that `stepsIn` takes again. JSON leaves out the fields that are undefined. */
-export const shownSteps = (steps: readonly StepDefinition[]): Readonly<Record<string, SentStep>> =>
-  Object.fromEntries(steps.map((step) => [step.name, { ...shownKind(step), after: [...step.after] }]));
+export const stepsToJson = (steps: readonly StepDefinition[]): Readonly<Record<string, SentStep>> =>
+  Object.fromEntries(steps.map((step) => [step.name, { ...kindToJson(step), after: [...step.after] }]));
 
-function shownKind(step: StepDefinition): Omit<SentStep, "after"> {
+function kindToJson(step: StepDefinition): Omit<SentStep, "after"> {
   switch (step.type) {
     case "jobs": {
       const job = { queue: step.queue, attempts: step.attemptsMax === 0 ? undefined : step.attemptsMax };

@@ -8,7 +8,7 @@ import { runCountsKey, runId, workflowKey, workflowsPrefix } from "../../../src/
 import { countsForm, runForm, runStates } from "../../../src/store/workflows/record.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { anyJson, cursorField, fields, integer, named, revisionField } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { choiceParameter } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
 import { Problem } from "../../http/responses/problems.ts";
@@ -27,9 +27,9 @@ import {
 } from "../../replica-client/route-parts.ts";
 import { write } from "../../replica-client/writes.ts";
 import { jsonTextOf, withoutRounding } from "./job-json.ts";
-import { askedOf, cursorOf, keySchema, nameSegment, orderSchemas, pageIn, pageParameters } from "./requests.ts";
-import { runChangedSchema, runFields, shownRun } from "./run-json.ts";
-import { shownSteps, stepSchema, stepsIn, workflowSchema } from "./workflow-json.ts";
+import { requestPartsOf, cursorOf, keySchema, nameSegment, orderSchemas, pageIn, pageParameters } from "./requests.ts";
+import { runChangedSchema, runFields, runToJson } from "./run-json.ts";
+import { stepsToJson, stepSchema, stepsIn, workflowSchema } from "./workflow-json.ts";
 
 const path = "/workflows/{workflow}";
 const segments = { workflow: nameSegment("a workflow") };
@@ -41,7 +41,7 @@ const pageSchema = named(
   "WorkflowPage",
   fields({ workflows: v.array(versionSchema), cursor: cursorField, revision: revisionField }),
 );
-const shownSchema = named(
+const responseSchema = named(
   "Workflow",
   fields({
     ...versionFields,
@@ -90,7 +90,7 @@ const showRoute = route({
   about: "the steps of a workflow, and its runs by state",
   permission: needs("path", "jobs:read"),
   parameters: consistencyParameters,
-  responses: { 200: { about: "The newest version", json: shownSchema, headers: readResponseHeaders } },
+  responses: { 200: { about: "The newest version", json: responseSchema, headers: readResponseHeaders } },
   problems: [...readCodes, "workflow-not-found"],
   example: {
     after: ["setWorkflow"],
@@ -236,7 +236,7 @@ async function show({ params, query, context }: Call<typeof showRoute>): Respond
   const { entries, revision, headers } = await readRecords(context, consistencyIn(query), keys);
   const [stored, counts] = keys.map((key) => entries.get(key));
   if (stored === undefined) throw noWorkflow(workflow, headers);
-  const steps = shownSteps(readSteps(stored.value));
+  const steps = stepsToJson(readSteps(stored.value));
   const runs = counts === undefined ? countsForm.defaults : countsForm.read(counts.value);
   return jsonResponse({ workflow, version: stored.version, steps, runs, revision }, 200, headers);
 }
@@ -255,7 +255,7 @@ async function set({ request, params, body, context }: Call<typeof setRoute>): R
   const { outcome, headers } = await write(
     context,
     request.headers,
-    askedOf("PUT", `/workflows/${workflow}`, bytes),
+    requestPartsOf("PUT", `/workflows/${workflow}`, bytes),
     put,
     "put",
   );
@@ -269,7 +269,7 @@ async function remove({ request, params, context }: Call<typeof deleteRoute>): R
   const { outcome, headers } = await write(
     context,
     request.headers,
-    askedOf("DELETE", `/workflows/${workflow}`),
+    requestPartsOf("DELETE", `/workflows/${workflow}`),
     operation,
     "deleted",
   );
@@ -282,8 +282,8 @@ async function start({ request, params, body, context }: Call<typeof startRoute>
   const { bytes, value } = body;
   const { key = null, group = "", priority } = value;
   const command = { type: "start", workflow, input: jsonTextOf(value.input, "input"), key, group, priority } as const;
-  const asked = askedOf("POST", `/workflows/${workflow}/runs`, bytes);
-  const { answer, headers } = await change(context, request.headers, asked, { type: "run", command }, "run");
+  const requested = requestPartsOf("POST", `/workflows/${workflow}/runs`, bytes);
+  const { answer, headers } = await change(context, request.headers, requested, { type: "run", command }, "run");
   if (answer.found === null) throw noWorkflow(workflow, headers);
   const { run, state, verdict } = answer.found;
   const id = runId({ workflow, run });
@@ -297,7 +297,7 @@ async function listRuns({ params, query, context }: Call<typeof runsRoute>): Res
   const wanted = { type: "jobs", queue: workflow, which, ...pageIn(query) } as const;
   const { result, revision, headers } = await read(context, consistencyIn(query), wanted, "jobs");
   const runs = result.jobs.map(({ key, value }) =>
-    shownRun({ workflow, run: partsOf(key)?.rest ?? "" }, runForm.read(value)),
+    runToJson({ workflow, run: partsOf(key)?.rest ?? "" }, runForm.read(value)),
   );
   return jsonResponse({ runs, cursor: cursorOf(revision, result.next), revision }, 200, headers);
 }

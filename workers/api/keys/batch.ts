@@ -3,14 +3,20 @@ import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import type { Consistency, ReadRequest, WriteRequest } from "../../../src/replica/messages.ts";
 import { askBatch } from "../../replica-client/batches.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { pause } from "../../context.ts";
 import { clientOf } from "../../http/access/fair-scheduler.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { fields, named } from "../../http/bodies/schemas.ts";
 import { guardIn } from "../../http/guards.ts";
 import { idempotencyKey, partIdentity } from "../../http/identity.ts";
-import { askedIn, batchResultSchema, fingerprinted, operationSchema, shown } from "../../operations/keys/batch-json.ts";
+import {
+  parseOperation,
+  batchResultSchema,
+  fingerprinted,
+  operationSchema,
+  toJson,
+} from "../../operations/keys/batch-json.ts";
 import type { ParsedOperation } from "../../operations/keys/batch-json.ts";
 import { invalidQuery } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
@@ -71,7 +77,7 @@ async function executeBatch({
   const { headers } = request;
   const { guard, key } = checked;
   const { value } = body;
-  const operations = value.operations.map((one, index) => askedIn(one, `operations.${index}`));
+  const operations = value.operations.map((one, index) => parseOperation(one, `operations.${index}`));
   const consistency = consistencyFor(query, operations);
   const gapMs = operations.length / limits.sharedOperationsPerMs;
   const delayMs = context.memory.clients.delayOf(`batch ${clientOf(headers)}`, context.now(), gapMs);
@@ -84,7 +90,7 @@ async function executeBatch({
     }),
   );
   const parts = await askBatch(context, requests);
-  const results = parts.map((part, index) => shown(part, operations[index], consistency));
+  const results = parts.map((part, index) => toJson(part, operations[index], consistency));
   return jsonResponse({ results }, 200, { "cache-control": "no-store" });
 }
 

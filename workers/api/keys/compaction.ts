@@ -1,7 +1,7 @@
 /** `POST /compaction`: deletes the history before a revision, for all clients. */
 import * as v from "valibot";
 import { revision } from "../../../src/support/brand.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { wholeSchema } from "../../http/bodies/fields.ts";
 import { fields, integer, revisionField } from "../../http/bodies/schemas.ts";
@@ -40,8 +40,8 @@ export const compactionRoutes: readonly Served[] = [served(compactRoute, compact
 
 async function compact({ request, body, context }: Call<typeof compactRoute>): Responds<typeof compactRoute> {
   const { bytes, value } = body;
-  const asked = { method: "POST", path: "/compaction", condition: "always", body: bytes };
+  const requested = { method: "POST", path: "/compaction", condition: "always", body: bytes };
   const operation = { type: "compact", revision: revision(value.revision) } as const;
-  const { outcome, headers } = await write(context, request.headers, asked, operation, "compacted");
+  const { outcome, headers } = await write(context, request.headers, requested, operation, "compacted");
   return jsonResponse({ compactedRevision: value.revision, revision: outcome.revision }, 200, headers);
 }

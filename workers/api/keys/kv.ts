@@ -9,7 +9,7 @@ import { userKey } from "../../../src/store/key-space.ts";
 import { allOf, rangeStart } from "../../../src/store/keys/ranges.ts";
 import { bytesBody } from "../../http/bodies/bodies.ts";
 import { cursorField, fields, named, revisionField } from "../../http/bodies/schemas.ts";
-import { answerWith, jsonResponse } from "../../http/responses/answers.ts";
+import { answerWith, jsonResponse } from "../../http/responses/responses.ts";
 import { describeCondition, isKnown, knownTags, tagOf, writeCondition } from "../../http/conditions.ts";
 import { decodeCursor, encodeCursor } from "../../http/routing/cursors.ts";
 import {
@@ -17,8 +17,8 @@ import {
   entryJson,
   entrySchema,
   putFields,
-  shownDeletion,
-  shownPut,
+  deletionToJson,
+  putToJson,
 } from "../../operations/keys/entries.ts";
 import { checkKeySize, keyIn, leaseIdOf } from "../../http/routing/names.ts";
 import type { NamedKey } from "../../http/routing/names.ts";
@@ -191,11 +191,11 @@ async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
 
   const tied = tie === null ? "" : ` lease=${tie}`;
   const conditionText = `${describeCondition(condition)}${tied}`;
-  const asked = { method: "PUT", path: canonicalPath(key), condition: conditionText, body: value };
+  const requested = { method: "PUT", path: canonicalPath(key), condition: conditionText, body: value };
   const operation = { type: "put", key: key.stored, value, condition, ...(tie === null ? {} : { tie }) } as const;
-  const { outcome, headers } = await write(context, request.headers, asked, operation, "put");
+  const { outcome, headers } = await write(context, request.headers, requested, operation, "put");
   const created = outcome.version === 1;
-  return jsonResponse(shownPut(key, outcome), created ? 201 : 200, headers, { etag: tagOf(outcome.revision) });
+  return jsonResponse(putToJson(key, outcome), created ? 201 : 200, headers, { etag: tagOf(outcome.revision) });
 }
 
 function leaseNamed(text: string): LeaseId {
@@ -208,15 +208,15 @@ async function remove({ request, params, context }: Call<typeof deleteRoute>): R
   const { key } = params;
   const { headers: sent } = request;
   const condition = writeCondition(sent);
-  const asked = {
+  const requested = {
     method: "DELETE",
     path: canonicalPath(key),
     condition: describeCondition(condition),
     body: new Uint8Array(0),
   };
   const operation = { type: "delete", key: key.stored, condition } as const;
-  const { outcome, headers } = await write(context, sent, asked, operation, "deleted");
-  return jsonResponse(shownDeletion(key, outcome), 200, headers);
+  const { outcome, headers } = await write(context, sent, requested, operation, "deleted");
+  return jsonResponse(deletionToJson(key, outcome), 200, headers);
 }
 
 async function get({ request, params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
@@ -268,14 +268,14 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
   checkKeySize(prefix, "a prefix");
   const stored = userKey(prefix);
   const limit = query.get(limitParameter) ?? limits.defaultPageKeys;
-  const asked = consistencyIn(query);
+  const request = consistencyIn(query);
   const cursor = query.get(cursorParameter);
   if (cursor !== null && !cursor.after.startsWith(stored)) {
     throw new Problem("invalid-cursor", "the cursor belongs to a list with another prefix");
   }
   // Later pages are read at the revision of the first page.
   const at = revisionIn(query) ?? cursor?.revision ?? null;
-  const consistency = at === null ? asked : asOf(at);
+  const consistency = at === null ? request : asOf(at);
   const page = {
     type: "list",
     prefix: stored,

@@ -26,13 +26,13 @@ export class PipelineWindow {
 
   /** How many requests the next call may carry. 0 if it must wait for an answer. */
   get room(): number {
-    if (!this.#isShared()) return this.#calls < limits.pipelineCalls ? limits.pipelineTogether : 0;
+    if (!this.#isShared()) return this.#calls < limits.pipelineCalls ? limits.pipelineCoalesced : 0;
     // Calls to a distant leader spend most of their time on the way, so several of them may overlap.
     const fitting = this.#quickestMs === Infinity ? 1 : Math.floor(this.#quickestMs / limits.sharedPipelineGapMs);
     const calls = Math.min(limits.sharedPipelineCalls, Math.max(1, fitting));
     const isFull =
-      this.#requests >= calls * limits.sharedPipelineTogether || this.#calls >= Math.max(calls, limits.pipelineCalls);
-    return isFull ? 0 : limits.sharedPipelineTogether;
+      this.#requests >= calls * limits.sharedPipelineCoalesced || this.#calls >= Math.max(calls, limits.pipelineCalls);
+    return isFull ? 0 : limits.sharedPipelineCoalesced;
   }
 
   #isShared(): boolean {
@@ -53,7 +53,7 @@ export class PipelineWindow {
       this.#calls -= 1;
       this.#requests -= requests;
       const now = this.#context.now();
-      if (parts.length > 0 && requests <= limits.sharedPipelineTogether) {
+      if (parts.length > 0 && requests <= limits.sharedPipelineCoalesced) {
         const tookMs = now - beganAt;
         this.#quickestMs = Math.min(this.#quickestMs, tookMs);
         // An earlier answer may have come without the leader. Only a call that waited for no other one corrects that.

@@ -15,7 +15,7 @@ import { freshIdentity, partIdentity } from "../../http/identity.ts";
 import type { WriteIdentity } from "../../http/identity.ts";
 import { faultText, readBy } from "../../http/bodies/field-faults.ts";
 import { wholeSchema } from "../../http/bodies/fields.ts";
-import { askedIn, fingerprinted, operationSchema, shown } from "../../operations/keys/batch-json.ts";
+import { parseOperation, fingerprinted, operationSchema, toJson } from "../../operations/keys/batch-json.ts";
 import type { ParsedOperation } from "../../operations/keys/batch-json.ts";
 import { Problem, problemDocument, problemOf } from "../../http/responses/problems.ts";
 import type { Conversation, SocketSink } from "../../http/streams/socket-sink.ts";
@@ -38,7 +38,7 @@ type Kind = "write" | "read" | "local";
 interface Waiting {
   readonly id: number;
   readonly kind: Kind;
-  readonly asked: ParsedOperation;
+  readonly parsed: ParsedOperation;
   readonly consistency: Consistency;
   readonly idempotencyKey: string | null;
   /** The size of the value in bytes. */
@@ -147,12 +147,12 @@ export class Pipeline implements Conversation {
   }
 
   #read(id: number, operation: object, givenKey: unknown, givenConsistency: unknown, at: string): Waiting {
-    const asked = askedIn(isPlainPut(operation) ? operation : parsedBy(operationSchema, operation, at), at);
+    const parsed = parseOperation(isPlainPut(operation) ? operation : parsedBy(operationSchema, operation, at), at);
     const idempotencyKey =
       givenKey === undefined ? null : (parsedBy(keySchema, givenKey, `${at}.idempotencyKey`) ?? null);
     const consistency =
       givenConsistency === undefined ? undefined : parsedBy(consistencySchema, givenConsistency, `${at}.consistency`);
-    if (asked.type === "get" ? idempotencyKey !== null : consistency !== undefined) {
+    if (parsed.type === "get" ? idempotencyKey !== null : consistency !== undefined) {
       throw new Problem("invalid-body", `${at}: a consistency applies to reads, an idempotency key to writes`);
     }
     if (this.#unanswered.size >= limits.pipelineUnanswered || this.#bytes > limits.pipelineBytes) {
@@ -160,9 +160,9 @@ export class Pipeline implements Conversation {
       throw new Problem("overloaded", `at most ${most} may be unanswered`);
     }
     const level = consistencyOf(consistency);
-    const kind = asked.type !== "get" ? "write" : level.type === "local" && level.maxAgeMs === null ? "local" : "read";
-    const size = asked.type === "get" || asked.operation.type === "delete" ? 0 : asked.operation.value.length;
-    return { id, kind, asked, consistency: level, idempotencyKey, size };
+    const kind = parsed.type !== "get" ? "write" : level.type === "local" && level.maxAgeMs === null ? "local" : "read";
+    const size = parsed.type === "get" || parsed.operation.type === "delete" ? 0 : parsed.operation.value.length;
+    return { id, kind, parsed, consistency: level, idempotencyKey, size };
   }
 
   /** More answers would fill this gateway's memory. @returns true while no further requests may be sent. */
@@ -193,50 +193,50 @@ export class Pipeline implements Conversation {
   #drive(lane: Lane): void {
     if (lane.waiting.length === 0 || this.#isHeldUp()) return;
     for (let { room } = lane.window; lane.waiting.length > 0 && room > 0; { room } = lane.window) {
-      const together = lane.waiting.splice(0, room);
+      const coalesced = lane.waiting.splice(0, room);
       this.#context.afterwards(
-        this.#carry(together, lane.window.begin(together.length)).finally(() => {
+        this.#carry(coalesced, lane.window.begin(coalesced.length)).finally(() => {
           if (!this.#closed) this.#drive(lane);
         }),
       );
     }
   }
 
-  async #carry(together: readonly Waiting[], ended: (parts: readonly Part[]) => void): Promise<void> {
+  async #carry(coalesced: readonly Waiting[], ended: (parts: readonly Part[]) => void): Promise<void> {
     this.#calls += 1;
     let parts: readonly Part[] = [];
     let results: readonly object[];
     try {
-      parts = await askBatch(this.#context, await this.#requestsOf(together));
-      results = together.map((one, index) => answerOf(one, parts[index]));
+      parts = await askBatch(this.#context, await this.#requestsOf(coalesced));
+      results = coalesced.map((one, index) => answerOf(one, parts[index]));
     } catch (error) {
       // The outcome of every request in the batch is unknown.
       const problem = problemOf(error);
-      results = together.map((one) => answerOf(one, { type: "problem", problem }));
+      results = coalesced.map((one) => answerOf(one, { type: "problem", problem }));
     }
     ended(parts);
-    for (const { id, size } of together) {
+    for (const { id, size } of coalesced) {
       this.#unanswered.delete(id);
       this.#bytes -= size;
     }
     this.#sendResults(results);
   }
 
-  async #requestsOf(together: readonly Waiting[]): Promise<readonly (WriteRequest | ReadRequest)[]> {
-    const isKeyed = together.some(({ idempotencyKey }) => idempotencyKey !== null);
-    const identities = isKeyed ? await Promise.all(together.map(async (one) => this.#identityOf(one))) : [];
-    return together.map((one, at) => this.#requestOf(one, identities[at] ?? null));
+  async #requestsOf(coalesced: readonly Waiting[]): Promise<readonly (WriteRequest | ReadRequest)[]> {
+    const isKeyed = coalesced.some(({ idempotencyKey }) => idempotencyKey !== null);
+    const identities = isKeyed ? await Promise.all(coalesced.map(async (one) => this.#identityOf(one))) : [];
+    return coalesced.map((one, at) => this.#requestOf(one, identities[at] ?? null));
   }
 
-  async #identityOf({ asked, idempotencyKey }: Waiting): Promise<WriteIdentity | null> {
-    if (asked.type === "get" || idempotencyKey === null) return null;
-    return partIdentity(idempotencyKey, this.#context.random, 0, fingerprinted(asked.operation, null));
+  async #identityOf({ parsed, idempotencyKey }: Waiting): Promise<WriteIdentity | null> {
+    if (parsed.type === "get" || idempotencyKey === null) return null;
+    return partIdentity(idempotencyKey, this.#context.random, 0, fingerprinted(parsed.operation, null));
   }
 
-  #requestOf({ asked, consistency }: Waiting, known: WriteIdentity | null): WriteRequest | ReadRequest {
-    if (asked.type === "get") return { type: "read", consistency, query: { type: "get", key: asked.key.stored } };
+  #requestOf({ parsed, consistency }: Waiting, known: WriteIdentity | null): WriteRequest | ReadRequest {
+    if (parsed.type === "get") return { type: "read", consistency, query: { type: "get", key: parsed.key.stored } };
     const identity = known ?? freshIdentity(this.#context.random);
-    return writeRequest(this.#context, { identity, guard: null, operation: asked.operation });
+    return writeRequest(this.#context, { identity, guard: null, operation: parsed.operation });
   }
 
   /**
@@ -262,8 +262,11 @@ export class Pipeline implements Conversation {
 const unreadBytes = ({ memory }: RequestContext): number =>
   Math.min(limits.pipelineUnreadBytes, limits.pipelinesUnreadBytes / Math.max(1, memory.pipelines.size));
 
-function answerOf({ id, asked, consistency }: Waiting, part: Part | undefined): object {
-  return { id, ...shown(part ?? { type: "problem", problem: new Problem("internal", "no part") }, asked, consistency) };
+function answerOf({ id, parsed, consistency }: Waiting, part: Part | undefined): object {
+  return {
+    id,
+    ...toJson(part ?? { type: "problem", problem: new Problem("internal", "no part") }, parsed, consistency),
+  };
 }
 
 /** True for a put with only a key and a value. Most requests are such puts, and this is faster than the schema. */

@@ -4,7 +4,7 @@ import { onlyReads, readsThePast } from "../../../src/store/transactions/transac
 import type { Transaction } from "../../../src/store/transactions/transaction.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { fields, named, revisionField } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { idempotencyKey } from "../../http/identity.ts";
 import { invalidQuery } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
@@ -14,7 +14,7 @@ import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import { read } from "../../replica-client/reads.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
-import { branchFields, shownResponses, transactionBody, transactionIn } from "../../operations/keys/transactions.ts";
+import { branchFields, responsesToJson, transactionBody, transactionIn } from "../../operations/keys/transactions.ts";
 import { readResponseHeaders, readCodes, writeCodes, writeHeaders } from "../../replica-client/route-parts.ts";
 import { write } from "../../replica-client/writes.ts";
 
@@ -71,9 +71,9 @@ async function lookUp(
 ): Responds<typeof transactionRoute> {
   refuseHeaders(request.headers, refusedOfReads);
   idempotencyKey(request.headers);
-  const asked = { type: "transaction", transaction } as const;
-  const { result, revision, headers } = await read(context, consistencyIn(query), asked, "transaction");
-  const results = shownResponses(transaction, result.succeeded, result.responses);
+  const requested = { type: "transaction", transaction } as const;
+  const { result, revision, headers } = await read(context, consistencyIn(query), requested, "transaction");
+  const results = responsesToJson(transaction, result.succeeded, result.responses);
   return jsonResponse({ succeeded: result.succeeded, revision, results }, 200, headers);
 }
 
@@ -86,9 +86,9 @@ async function executeWrites(
   if (readsThePast(transaction)) {
     throw new Problem("invalid-body", "a transaction that writes cannot read past revisions");
   }
-  const asked = { method: "POST", path: "/txn", condition: "always", body: body.bytes };
+  const requested = { method: "POST", path: "/txn", condition: "always", body: body.bytes };
   const operation = { type: "txn", transaction } as const;
-  const { outcome, headers } = await write(context, request.headers, asked, operation, "txn");
+  const { outcome, headers } = await write(context, request.headers, requested, operation, "txn");
   const { succeeded, revision, responses } = outcome;
   if (responses === null) {
     throw new Problem(
@@ -101,6 +101,6 @@ async function executeWrites(
       },
     );
   }
-  const results = shownResponses(transaction, succeeded, responses);
+  const results = responsesToJson(transaction, succeeded, responses);
   return jsonResponse({ succeeded, revision, results }, 200, headers);
 }

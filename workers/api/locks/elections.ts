@@ -8,7 +8,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { electionPrefix } from "../../../src/store/key-space.ts";
 import { startOf } from "../../../src/store/history/events.ts";
 import { prefixRange } from "../../../src/store/transactions/transaction.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { bytesField } from "../../../src/wire/bytes-field.ts";
 import { closingEvents, eventStream } from "../../http/streams/event-stream.ts";
 import type { EventSource, ServerEvent } from "../../http/streams/event-stream.ts";
@@ -162,20 +162,20 @@ export const electionRoutes: readonly Served[] = [
   served(resignRoute, resign),
 ];
 
-const shownValue = (value: Uint8Array | null) => bytesField("value", "encoding", value ?? new Uint8Array(0));
+const valueToJson = (value: Uint8Array | null) => bytesField("value", "encoding", value ?? new Uint8Array(0));
 
 async function campaign(call: Call<typeof campaignRoute>): Responds<typeof campaignRoute> {
-  const { bytes: body, value: asked } = call.body;
-  const value = bytesFrom(asked.value, asked.encoding, "value");
-  const { ttl, wait } = asked;
+  const { bytes: body, value: parts } = call.body;
+  const value = bytesFrom(parts.value, parts.encoding, "value");
+  const { ttl, wait } = parts;
   return waitLists.take(call, {
-    queue: call.params.name,
+    waitList: call.params.name,
     body,
     ttl,
     wait,
     owner: null,
     value,
-    shown: shownValue(value),
+    json: valueToJson(value),
     taken: led,
   });
 }
@@ -184,7 +184,7 @@ function led(first: WaitListEntry | null): Problem {
   if (first === null) return new Problem("not-elected", "another candidate led during the whole wait");
   const { token, value } = first;
   return new Problem("not-elected", `another candidate leads with token ${token}`, {
-    extra: { token, ...shownValue(value) },
+    extra: { token, ...valueToJson(value) },
   });
 }
 
@@ -193,24 +193,24 @@ async function speak(call: Call<typeof speakRoute>): Responds<typeof speakRoute>
   if (body === null) return keepLeading(call);
   const { name: waitList, token } = params;
   const value = bytesFrom(body.value.value, body.value.encoding, "value");
-  const asked = waitLists.askedOf("PUT", waitList, token, body.bytes);
-  const proclaimed = await proclaim(context, request.headers, asked, waitList, token, value);
+  const parts = waitLists.requestPartsOf("PUT", waitList, token, body.bytes);
+  const proclaimed = await proclaim(context, request.headers, parts, waitList, token, value);
   const { revision } = proclaimed.outcome;
-  const shown = {
-    ...waitLists.shownName(waitList),
+  const json = {
+    ...waitLists.nameToJson(waitList),
     token,
     ttl: proclaimed.ttlMs / 1000,
-    ...shownValue(value),
+    ...valueToJson(value),
     revision,
   };
-  return jsonResponse(shown, 200, proclaimed.headers);
+  return jsonResponse(json, 200, proclaimed.headers);
 }
 
 async function keepLeading({ request, params, context }: Call<typeof speakRoute>): Responds<typeof speakRoute> {
   const { name: waitList, token } = params;
-  const asked = waitLists.askedOf("PUT", waitList, token);
-  const { outcome, headers } = await renew(context, request.headers, asked, waitList, token);
-  return jsonResponse({ ...waitLists.shownName(waitList), token, ttl: outcome.ttlMs / 1000 }, 200, headers);
+  const parts = waitLists.requestPartsOf("PUT", waitList, token);
+  const { outcome, headers } = await renew(context, request.headers, parts, waitList, token);
+  return jsonResponse({ ...waitLists.nameToJson(waitList), token, ttl: outcome.ttlMs / 1000 }, 200, headers);
 }
 
 async function resign(call: Call<typeof resignRoute>): Responds<typeof resignRoute> {
@@ -218,19 +218,19 @@ async function resign(call: Call<typeof resignRoute>): Responds<typeof resignRou
   return jsonResponse({ ...entry, resigned: existed }, 200, headers);
 }
 
-const shownLeader = ({ token, ttlMs, value, modRevision }: WaitListEntry) => ({
+const leaderToJson = ({ token, ttlMs, value, modRevision }: WaitListEntry) => ({
   token,
   ttl: ttlMs / 1000,
-  ...shownValue(value),
+  ...valueToJson(value),
   modRevision,
 });
 
 async function lead({ params, query, context }: Call<typeof leadRoute>): Responds<typeof leadRoute> {
   const waitList = params.name;
-  const { places: entries, revision, headers } = await entriesOf(context, consistencyIn(query), waitList, 1);
+  const { entries, revision, headers } = await entriesOf(context, consistencyIn(query), waitList, 1);
   const [leader] = entries;
   if (leader === undefined) throw new Problem("no-leader", "the election has no candidates", { headers });
-  return jsonResponse({ ...waitLists.shownName(waitList), ...shownLeader(leader), revision }, 200, headers);
+  return jsonResponse({ ...waitLists.nameToJson(waitList), ...leaderToJson(leader), revision }, 200, headers);
 }
 
 async function observe({ request, params, context }: Call<typeof observeRoute>): Responds<typeof observeRoute> {
@@ -247,8 +247,8 @@ async function* observed(context: RequestContext, waitList: WaitList): EventSour
   let lastSent: ServerEvent["data"];
   let now = await entriesOf(context, { type: "linearizable" }, waitList, 1);
   for (;;) {
-    const [leader = null] = now.places;
-    const data = leader === null ? null : shownLeader(leader);
+    const [leader = null] = now.entries;
+    const data = leader === null ? null : leaderToJson(leader);
     if (JSON.stringify(data) !== JSON.stringify(lastSent)) {
       lastSent = data;
       const id = String(now.revision);

@@ -7,9 +7,9 @@ import { revision } from "../../../src/support/brand.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { LeaseState } from "../../../src/replica/messages.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { decodeCursor, encodeCursor } from "../../http/routing/cursors.ts";
-import { keyFields, shownName } from "../../operations/keys/entries.ts";
+import { keyFields, nameToJson } from "../../operations/keys/entries.ts";
 import { newLeaseId } from "../../operations/locks/lease-ids.ts";
 import { jsonBody, noBody } from "../../http/bodies/bodies.ts";
 import { leaseFrom, ttlSchema } from "../../http/bodies/fields.ts";
@@ -165,24 +165,24 @@ export const leaseRoutes: readonly Served[] = [
 async function grant({ request, body, context }: Call<typeof grantRoute>): Responds<typeof grantRoute> {
   const { bytes, value } = body;
   const lease = value.id === undefined ? await newLeaseId(context, request.headers) : leaseFrom(value.id, "id");
-  const asked = { method: "POST", path: "/leases", condition: "always", body: bytes };
+  const requested = { method: "POST", path: "/leases", condition: "always", body: bytes };
   const operation = { type: "grant", lease, ttlMs: value.ttl * 1000 } as const;
-  const { outcome, headers } = await write(context, request.headers, asked, operation, "granted");
+  const { outcome, headers } = await write(context, request.headers, requested, operation, "granted");
   return jsonResponse({ id: lease, ttl: outcome.ttlMs / 1000, revision: outcome.revision }, 201, headers);
 }
 
 async function renew({ request, params, context }: Call<typeof renewRoute>): Responds<typeof renewRoute> {
   const lease = params.id;
 
-  const asked = { method: "PUT", path: `/leases/${lease}`, condition: "always", body: new Uint8Array(0) };
-  const { outcome, headers } = await write(context, request.headers, asked, { type: "renew", lease }, "renewed");
+  const requested = { method: "PUT", path: `/leases/${lease}`, condition: "always", body: new Uint8Array(0) };
+  const { outcome, headers } = await write(context, request.headers, requested, { type: "renew", lease }, "renewed");
   return jsonResponse({ id: lease, ttl: outcome.ttlMs / 1000, revision: outcome.revision }, 200, headers);
 }
 
 async function revoke({ request, params, context }: Call<typeof revokeRoute>): Responds<typeof revokeRoute> {
   const lease = params.id;
-  const asked = { method: "DELETE", path: `/leases/${lease}`, condition: "always", body: new Uint8Array(0) };
-  const { outcome, headers } = await write(context, request.headers, asked, { type: "revoke", lease }, "revoked");
+  const requested = { method: "DELETE", path: `/leases/${lease}`, condition: "always", body: new Uint8Array(0) };
+  const { outcome, headers } = await write(context, request.headers, requested, { type: "revoke", lease }, "revoked");
   const { deletedKeys, revision: at } = outcome;
   return jsonResponse({ id: lease, revoked: true, deletedKeys, revision: at }, 200, headers);
 }
@@ -191,31 +191,31 @@ async function revoke({ request, params, context }: Call<typeof revokeRoute>): R
  * The remaining time is measured by the clock of the replica that answers. An expired lease ends only when the log
  * contains the command that ends it.
  */
-const shown = ({ id, ttlMs, remainingMs }: LeaseState) => ({ id, ttl: ttlMs / 1000, remaining: remainingMs / 1000 });
+const toJson = ({ id, ttlMs, remainingMs }: LeaseState) => ({ id, ttl: ttlMs / 1000, remaining: remainingMs / 1000 });
 
 async function get({ params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
   const lease = params.id;
   const withKeys = query.get(keysParameter) ?? false;
-  const asked = { type: "lease", lease, keys: withKeys ? limits.deletedKeys : 0 } as const;
-  const { result, revision: at, headers } = await read(context, consistencyIn(query), asked, "lease");
+  const request = { type: "lease", lease, keys: withKeys ? limits.deletedKeys : 0 } as const;
+  const { result, revision: at, headers } = await read(context, consistencyIn(query), request, "lease");
   if (result.lease === null) {
     throw new Problem("lease-not-found", "the lease has ended or was never granted", { headers });
   }
-  const keys = result.keys.map((key) => shownName({ bytes: userKeyBytes(key) ?? new Uint8Array(0) }));
-  return jsonResponse({ ...shown(result.lease), ...(withKeys ? { keys } : {}), revision: at }, 200, headers);
+  const keys = result.keys.map((key) => nameToJson({ bytes: userKeyBytes(key) ?? new Uint8Array(0) }));
+  return jsonResponse({ ...toJson(result.lease), ...(withKeys ? { keys } : {}), revision: at }, 200, headers);
 }
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
   const limit = query.get(limitParameter) ?? limits.defaultPageKeys;
-  const asked = { type: "leases", after: query.get(cursorParameter) ?? "", limit } as const;
-  const { result, revision: at, headers } = await read(context, consistencyIn(query), asked, "leases");
+  const request = { type: "leases", after: query.get(cursorParameter) ?? "", limit } as const;
+  const { result, revision: at, headers } = await read(context, consistencyIn(query), request, "leases");
   // The leases of services, locks and elections are not listed. Their ids are words, which sort after all numbers.
   const granted = result.leases.filter(({ id }) => leaseIdOf(id) !== null);
   const last = granted.at(-1)?.id;
   const more = result.more && granted.length === result.leases.length;
   const cursor =
     more && last !== undefined ? encodeCursor({ revision: revision(at), after: last as string as ByteString }) : null;
-  return jsonResponse({ leases: granted.map(shown), cursor, revision: at }, 200, headers);
+  return jsonResponse({ leases: granted.map(toJson), cursor, revision: at }, 200, headers);
 }
 
 /** Pages of leases are read at the newest revision. The cursor contains only the last id. */

@@ -5,7 +5,7 @@
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import { lockPrefix } from "../../../src/store/key-space.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { jsonBody, noBody } from "../../http/bodies/bodies.ts";
 import { ttlSchema } from "../../http/bodies/fields.ts";
 import { about, fields, integer, named, revisionField, seconds } from "../../http/bodies/schemas.ts";
@@ -164,13 +164,13 @@ async function take(call: Call<typeof takeRoute>): Responds<typeof takeRoute> {
   const { bytes: body, value } = call.body;
   const { ttl, wait, owner = null } = value;
   return waitLists.take(call, {
-    queue: call.params.name,
+    waitList: call.params.name,
     body,
     ttl,
     wait,
     owner,
     value: null,
-    shown: { owner },
+    json: { owner },
     taken: held,
   });
 }
@@ -183,9 +183,9 @@ function held(first: WaitListEntry | null): Problem {
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const waitList = params.name;
-  const { places: entries, revision, headers } = await entriesOf(context, consistencyIn(query), waitList);
+  const { entries, revision, headers } = await entriesOf(context, consistencyIn(query), waitList);
   const [holder = null, ...waiting] = entries.map(({ token, owner, ttlMs }) => ({ token, owner, ttl: ttlMs / 1000 }));
-  return jsonResponse({ ...waitLists.shownName(waitList), holder, waiting, revision }, 200, headers);
+  return jsonResponse({ ...waitLists.nameToJson(waitList), holder, waiting, revision }, 200, headers);
 }
 
 async function extend({ request, params, context }: Call<typeof extendRoute>): Responds<typeof extendRoute> {
@@ -193,11 +193,11 @@ async function extend({ request, params, context }: Call<typeof extendRoute>): R
   const { outcome, headers } = await renew(
     context,
     request.headers,
-    waitLists.askedOf("PUT", waitList, token),
+    waitLists.requestPartsOf("PUT", waitList, token),
     waitList,
     token,
   );
-  return jsonResponse({ ...waitLists.shownName(waitList), token, ttl: outcome.ttlMs / 1000 }, 200, headers);
+  return jsonResponse({ ...waitLists.nameToJson(waitList), token, ttl: outcome.ttlMs / 1000 }, 200, headers);
 }
 
 async function release(call: Call<typeof releaseRoute>): Responds<typeof releaseRoute> {

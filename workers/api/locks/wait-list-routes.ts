@@ -8,7 +8,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { entryKey } from "../../../src/store/locks/wait-list.ts";
 import { wholeSchema } from "../../http/bodies/fields.ts";
 import { about, base64Mark, integer, seconds } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { bytesField } from "../../../src/wire/bytes-field.ts";
 import { handedOver } from "../../http/responses/handover.ts";
 import { lockNameIn, fencingTokenIn } from "../../http/routing/names.ts";
@@ -40,7 +40,7 @@ export const tokenField = about("The fencing token. It grows from one holder to 
 export const heldFields = { ...nameFields, token: tokenField, ttl: seconds };
 export const waitField = about("Seconds to wait for it", v.optional(wholeSchema(0, limits.lockWaitSeconds), 0));
 
-export const shownName = ({ name }: WaitList) => bytesField("name", "nameEncoding", name);
+export const nameToJson = ({ name }: WaitList) => bytesField("name", "nameEncoding", name);
 
 /** Equal for every spelling of a name. */
 const canonicalPath = ({ kind, prefix }: WaitList, token?: Revision): string => `/${kind}s/${prefix}${token ?? ""}`;
@@ -48,7 +48,7 @@ const canonicalPath = ({ kind, prefix }: WaitList, token?: Revision): string => 
 const nothing = new Uint8Array(0);
 
 /** The parts of the request that identify a retry. */
-export const askedOf = (
+export const requestPartsOf = (
   method: string,
   waitList: WaitList,
   token?: Revision,
@@ -60,8 +60,8 @@ export const askedOf = (
   body,
 });
 
-export interface Taking<Shown> {
-  readonly queue: WaitList;
+export interface Taking<Json> {
+  readonly waitList: WaitList;
   /** The body as sent. */
   readonly body: Uint8Array<ArrayBuffer>;
   /** In seconds, like `wait`. */
@@ -70,27 +70,27 @@ export interface Taking<Shown> {
   readonly owner: string | null;
   readonly value: Uint8Array | null;
   /** Fields of the answer besides name, fencing token and ttl. */
-  readonly shown: Shown;
+  readonly json: Json;
   /** The problem if another client is first, or was first during the whole wait. */
   readonly taken: (first: WaitListEntry | null) => Problem;
 }
 
 /** @throws {Problem} from `taken`. */
-export async function take<Shown extends object>({ request, context }: Call, taking: Taking<Shown>) {
+export async function take<Json extends object>({ request, context }: Call, taking: Taking<Json>) {
   const { headers, signal } = request;
-  const { queue: waitList, ttl, wait, owner, value } = taking;
-  const asked = askedOf("POST", waitList, undefined, taking.body);
+  const { waitList, ttl, wait, owner, value } = taking;
+  const parts = requestPartsOf("POST", waitList, undefined, taking.body);
   const entry = { ttlMs: ttl * 1000, owner, value };
-  const acquiring = acquire(context, { queue: waitList, value: entry, waitMs: wait * 1000, asked, headers, signal });
+  const acquiring = acquire(context, { waitList, value: entry, waitMs: wait * 1000, parts, headers, signal });
   // If the client disconnects, its wait list entry must still be removed.
   context.afterwards(acquiring.catch(() => undefined));
   const acquired = await acquiring;
   if (acquired.type === "taken") throw taking.taken(acquired.first);
   const { token, headers: answerHeaders, leave } = acquired;
-  const shown = { ...shownName(waitList), token, ttl, ...taking.shown };
+  const json = { ...nameToJson(waitList), token, ttl, ...taking.json };
   return leave === null
-    ? jsonResponse(shown, 201, answerHeaders)
-    : handedOver(context, signal, shown, answerHeaders, leave, 201);
+    ? jsonResponse(json, 201, answerHeaders)
+    : handedOver(context, signal, json, answerHeaders, leave, 201);
 }
 
 /** Removes an entry, whether it is the first or waits. */
@@ -99,9 +99,9 @@ export async function leave({ request, context }: Call, waitList: WaitList, toke
   const { outcome, headers } = await write(
     context,
     request.headers,
-    askedOf("DELETE", waitList, token),
+    requestPartsOf("DELETE", waitList, token),
     operation,
     "deleted",
   );
-  return { entry: { ...shownName(waitList), token }, existed: outcome.existed, headers };
+  return { entry: { ...nameToJson(waitList), token }, existed: outcome.existed, headers };
 }

@@ -4,7 +4,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { checkName, instanceName, nodeNameRule } from "../../../src/registry/keys.ts";
 import type { NodeName } from "../../../src/registry/model.ts";
 import { nodeInSegment } from "../../http/routing/names.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { failureFields } from "../../http/responses/problem-schema.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { invalid } from "../../http/bodies/fields.ts";
@@ -19,7 +19,7 @@ import type { HostCheck } from "../../operations/registry/host-checks.ts";
 import { storeResults } from "../../operations/registry/run-results.ts";
 import type { RunResult } from "../../operations/registry/run-results.ts";
 import { readCodes, writeCodes } from "../../replica-client/route-parts.ts";
-import { shownView } from "./service-answers.ts";
+import { viewToJson } from "./service-json.ts";
 import { stateOf, stateSchema } from "./service-bodies.ts";
 import { checkFields } from "./service-schemas.ts";
 
@@ -151,10 +151,10 @@ async function list({ request, params, query, context }: Call<typeof listRoute>)
   const unchanged = since === null ? null : await unchangedUntil(context, host, since, waitMs, request.signal);
   if (unchanged !== null) return jsonResponse({ checks: null, revision: unchanged }, 200, noStore);
   const { checks, revision } = await listHostChecks(context, host);
-  return jsonResponse({ checks: checks.map(shownHostCheck), revision }, 200, noStore);
+  return jsonResponse({ checks: checks.map(hostCheckToJson), revision }, 200, noStore);
 }
 
-const shownHostCheck = ({ instance, version, view }: HostCheck) => ({ instance, version, ...shownView(view) });
+const hostCheckToJson = ({ instance, version, view }: HostCheck) => ({ instance, version, ...viewToJson(view) });
 
 async function report({ params, body, context }: Call<typeof reportRoute>): Responds<typeof reportRoute> {
   const sent = body.value.results.map((one, index) => resultOf(params.node, one, index));

@@ -7,7 +7,7 @@ import { assert } from "../../../src/support/assert.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { InstanceRef } from "../../../src/registry/model.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { failureFields } from "../../http/responses/problem-schema.ts";
 import { guardIn } from "../../http/guards.ts";
 import { idempotencyKey, partIdentity } from "../../http/identity.ts";
@@ -26,7 +26,7 @@ import type { Task } from "../../operations/registry/registry.ts";
 import { readCodes, writeCodes } from "../../replica-client/route-parts.ts";
 import type { RequestContext } from "../../context.ts";
 import { instanceFields, refOf, registrationOf } from "./service-bodies.ts";
-import { placeFields } from "./service-schemas.ts";
+import { instanceAddressFields } from "./service-schemas.ts";
 
 const refFields = { service: v.string(), instance: v.string() };
 const refSchema = v.strictObject(refFields);
@@ -53,10 +53,10 @@ const isBetween = (count: number): boolean => count >= 1 && count <= limits.batc
 const resultSchema = named(
   "InstanceResult",
   v.union([
-    fields({ ...placeFields, status: v.picklist([200, 201]), revision: revisionField, renewed: v.boolean() }),
-    fields({ ...placeFields, status: v.literal(200), ttl: seconds }),
-    fields({ ...placeFields, status: v.literal(200), deleted: v.boolean(), revision: revisionField }),
-    fields({ ...placeFields, ...failureFields }),
+    fields({ ...instanceAddressFields, status: v.picklist([200, 201]), revision: revisionField, renewed: v.boolean() }),
+    fields({ ...instanceAddressFields, status: v.literal(200), ttl: seconds }),
+    fields({ ...instanceAddressFields, status: v.literal(200), deleted: v.boolean(), revision: revisionField }),
+    fields({ ...instanceAddressFields, ...failureFields }),
   ]),
 );
 const resultsSchema = named(
@@ -102,9 +102,9 @@ export const bulkServed: Served = served(bulkRoute, applyBulk);
 async function applyBulk({ checked, body, context }: Call<typeof bulkRoute>): Responds<typeof bulkRoute> {
   const { guard, key } = checked;
   const { value } = body;
-  const asked = tasksIn(context, value);
+  const request = tasksIn(context, value);
   const identify = async (index: number) => {
-    const { task = null, at = "", members = null } = asked[index] ?? {};
+    const { task = null, at = "", members = null } = request[index] ?? {};
     const path = task === null ? at : pathOf(refIn(task));
     const bytes = utf8(JSON.stringify(members));
     const held = guard === null ? {} : { guard };
@@ -118,11 +118,11 @@ async function applyBulk({ checked, body, context }: Call<typeof bulkRoute>): Re
   };
   const results = await applyTasks(
     context,
-    asked.map(({ task }) => task),
+    request.map(({ task }) => task),
     { guard, identify },
   );
-  const shown = results.map((result, index) => shownResult(asked[index]?.task ?? null, result));
-  const take = (kind: keyof Body) => shown.splice(0, value[kind].length);
+  const json = results.map((result, index) => resultToJson(request[index]?.task ?? null, result));
+  const take = (kind: keyof Body) => json.splice(0, value[kind].length);
   const answer = { register: take("register"), renew: take("renew"), deregister: take("deregister") };
   return jsonResponse(answer, 200, { "cache-control": "no-store" });
 }
@@ -154,14 +154,14 @@ function tasksIn(context: RequestContext, body: Body): readonly BulkItem[] {
       return { task: { type, ref: positionNamed(members.service, members.instance, at) }, at, members };
     }),
   );
-  const asked = [...registered, ...others];
+  const request = [...registered, ...others];
   const seen = new Set<string>();
-  for (const { task, at } of asked) {
+  for (const { task, at } of request) {
     const { instance } = refIn(task);
     if (seen.has(instance)) throw invalid(at, `the instance ${instance} appears twice`);
     seen.add(instance);
   }
-  return asked;
+  return request;
 }
 
 function positionNamed(service: string, instance: string, at: string): InstanceRef {
@@ -173,7 +173,7 @@ function positionNamed(service: string, instance: string, at: string): InstanceR
 }
 
 /** The result of one instance, as its own request would have returned it. */
-function shownResult(task: Task | null, result: Result): Json<typeof resultSchema> {
+function resultToJson(task: Task | null, result: Result): Json<typeof resultSchema> {
   assert(task !== null, "each result belongs to a task");
   const ref = { service: refIn(task).service, instance: refIn(task).instance };
   if (result.type === "problem") {

@@ -28,8 +28,8 @@ import { wholeService } from "../../../src/registry/lookup.ts";
 import { readCodes } from "../../replica-client/route-parts.ts";
 import type { RequestContext } from "../../context.ts";
 import { readEvents } from "../../replica-client/watching/watching.ts";
-import { shownHealth, shownInstance, locatedJson } from "./service-answers.ts";
-import { instanceFields, lookupFields, placeFields } from "./service-schemas.ts";
+import { healthToJson, instanceToJson, locatedJson } from "./service-json.ts";
+import { instanceFields, lookupFields, instanceAddressFields } from "./service-schemas.ts";
 import { serviceSegment } from "./service-segments.ts";
 
 /** The services that are followed: one, or all whose names have a prefix. */
@@ -61,7 +61,7 @@ const responses = {
       changed: changeSchema,
       health: changeSchema,
       suspect: changeSchema,
-      deregistered: fields({ ...placeFields, node: v.optional(v.string()), revision: revisionField }),
+      deregistered: fields({ ...instanceAddressFields, node: v.optional(v.string()), revision: revisionField }),
       progress: fields({ revision: revisionField }),
       ...closingEvents,
     },
@@ -125,7 +125,7 @@ function seenIn(headers: Headers): Revision | null {
 
 /** The last sent state of an instance. */
 interface SentInstance {
-  readonly placed: string;
+  readonly location: string;
   readonly health: string;
   readonly suspect: boolean;
 }
@@ -206,8 +206,8 @@ class Follower {
     }
     const missed = seen === null || seen > at ? looks : looks.filter(({ index }) => index > seen);
     // A service that was removed in the meantime has no state. Then all other states are sent again.
-    const shown = missed.length > 0 || (await this.#wentSince(seen)) ? looks : [];
-    const states = shown.map((look): ServerEvent => ({ event: "state", data: stateOf(look) }));
+    const json = missed.length > 0 || (await this.#wentSince(seen)) ? looks : [];
+    const states = json.map((look): ServerEvent => ({ event: "state", data: stateOf(look) }));
     const ready = { event: "ready", id: String(at), data: { services: looks.length, revision: at } };
     return { events: [...states, ready], from: startOf(at + 1) };
   }
@@ -283,14 +283,14 @@ class Follower {
 }
 
 const sentFormOf = (view: InstanceView): SentInstance => ({
-  placed: JSON.stringify([locatedJson(view), view.createRevision]),
-  health: JSON.stringify([view.status, shownHealth(view).checks, shownHealth(view).nodeChecks]),
+  location: JSON.stringify([locatedJson(view), view.createRevision]),
+  health: JSON.stringify([view.status, healthToJson(view).checks, healthToJson(view).nodeChecks]),
   suspect: view.suspect,
 });
 
 const stateOf = ({ service, instances, index, revision: at }: ServiceSnapshot) => ({
   service,
-  instances: [...instances.values()].map(shownInstance),
+  instances: [...instances.values()].map(instanceToJson),
   index,
   revision: at,
 });
@@ -303,9 +303,9 @@ function changesIn(
   for (const [name, view] of instances) {
     const old = before.get(name);
     const now = sentFormOf(view);
-    const data = { service, ...shownInstance(view), revision: at };
+    const data = { service, ...instanceToJson(view), revision: at };
     if (old === undefined) events.push({ event: "registered", data });
-    else if (old.placed !== now.placed) events.push({ event: "changed", data });
+    else if (old.location !== now.location) events.push({ event: "changed", data });
     else if (old.suspect !== now.suspect) events.push({ event: "suspect", data });
     else if (old.health !== now.health) events.push({ event: "health", data });
   }

@@ -15,7 +15,7 @@ import type { Consistency } from "../../../src/replica/messages.ts";
 import { isLocationHint, locationHints } from "../../config.ts";
 import type { LocationHint } from "../../config.ts";
 import { about, cursorField, fields, named } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { isKnown, knownTags } from "../../http/conditions.ts";
 import { decodeCursor, encodeCursor } from "../../http/routing/cursors.ts";
 import { hexDigest } from "../../http/identity.ts";
@@ -40,7 +40,7 @@ import { lookUp, waitForChange } from "../../operations/registry/registry.ts";
 import { confirmSoon, isStale } from "../../operations/registry/staleness.ts";
 import { readResponseHeaders, readCodes } from "../../replica-client/route-parts.ts";
 import type { RequestContext } from "../../context.ts";
-import { shownInstance } from "./service-answers.ts";
+import { instanceToJson } from "./service-json.ts";
 import { lookupFields } from "./service-schemas.ts";
 import { serviceSegment } from "./service-segments.ts";
 
@@ -202,16 +202,16 @@ async function answerLookup({
   if (tag !== null && isKnown(known, tag)) return new Response(null, { status: 304, headers });
   const last = result.instances.at(-1);
   const after = last === undefined ? null : byteString(utf8(`${last.node}\0${last.instance}`));
-  const shown = {
+  const json = {
     service,
-    instances: result.instances.map(shownInstance),
+    instances: result.instances.map(instanceToJson),
     more: result.more,
     ...(lookup.order.type === "name" ? { cursor: result.more && after !== null ? cursorAt(at, after) : null } : {}),
     index: result.index,
     revision: at,
     ...(stale ? { stale } : {}),
   };
-  return jsonResponse(shown, 200, headers);
+  return jsonResponse(json, 200, headers);
 }
 
 const cursorAt = (at: number, after: ByteString): string => encodeCursor({ revision: revision(at), after });

@@ -48,12 +48,12 @@ const recordFields = {
   region: v.string(),
 };
 
-export const placeFields = { service: v.string(), instance: v.string() };
+export const instanceAddressFields = { service: v.string(), instance: v.string() };
 
 export const registeredSchema = named(
   "Registered",
   fields({
-    ...placeFields,
+    ...instanceAddressFields,
     ...recordFields,
     checks: v.array(fields(definitionFields)),
     revision: revisionField,

@@ -11,7 +11,7 @@ import type { Outcome } from "../../../src/store/commands/command.ts";
 import * as v from "valibot";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { cursorField, fields, integer, named, revisionField } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { decodeCursor, encodeCursor } from "../../http/routing/cursors.ts";
 import { guardIn } from "../../http/guards.ts";
 import { identityOf } from "../../http/identity.ts";
@@ -34,12 +34,18 @@ import {
   writeHeaders,
 } from "../../replica-client/route-parts.ts";
 import { nodeRoutes } from "./nodes.ts";
-import { shownInstance, shownRecord } from "./service-answers.ts";
+import { instanceToJson, recordToJson } from "./service-json.ts";
 import { instanceSchema, refOf, registrationOf, stateOf, stateSchema } from "./service-bodies.ts";
 import { bulkServed } from "./service-bulk.ts";
 import { eventsServed, servicePrefixParameter } from "./service-events.ts";
 import { lookupServed } from "./service-lookup.ts";
-import { indexField, instanceFields, placeFields, registeredSchema, statusSchema } from "./service-schemas.ts";
+import {
+  indexField,
+  instanceFields,
+  instanceAddressFields,
+  registeredSchema,
+  statusSchema,
+} from "./service-schemas.ts";
 import { checkSegment, instanceSegment, serviceSegment } from "./service-segments.ts";
 
 const reasonSchema = v.strictObject({ reason: v.pipe(v.string(), v.maxLength(limits.checkTextCharacters)) });
@@ -60,7 +66,7 @@ const foundSchema = named(
   "InstanceFound",
   fields({ service: v.string(), ...instanceFields, index: indexField, revision: revisionField }),
 );
-const changedFields = { ...placeFields, revision: revisionField };
+const changedFields = { ...instanceAddressFields, revision: revisionField };
 const removedSchema = named("Deregistered", fields({ ...changedFields, deleted: v.boolean() }));
 const maintenanceSchema = named(
   "Maintenance",
@@ -262,8 +268,8 @@ const pathOf = ({ service, instance }: InstanceRef): string => `/services/${serv
 function authorOf({ request, context }: Call, path: string, body: Uint8Array): Author {
   const { headers, method } = request;
   const guard = guardIn(headers);
-  const asked = { method, path, condition: "always", body, ...(guard === null ? {} : { guard }) };
-  return { guard, identify: async () => identityOf(headers, context.random, asked) };
+  const requested = { method, path, condition: "always", body, ...(guard === null ? {} : { guard }) };
+  return { guard, identify: async () => identityOf(headers, context.random, requested) };
 }
 
 type Done = Extract<Result, { readonly type: "done" }>;
@@ -298,7 +304,7 @@ async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
   const answerBody = {
     service,
     instance,
-    ...shownRecord(done.record ?? registration.record),
+    ...recordToJson(done.record ?? registration.record),
     revision: at,
     renewed: renewedOnly,
   };
@@ -316,13 +322,13 @@ async function remove(call: Call<typeof deleteRoute>): Responds<typeof deleteRou
 
 async function one({ params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
   const { service, instance } = params;
-  const asked = { type: "instance", node: agentNode, instance } as const;
-  const { result, revision: at, headers } = await read(context, consistencyIn(query), asked, "instance");
+  const request = { type: "instance", node: agentNode, instance } as const;
+  const { result, revision: at, headers } = await read(context, consistencyIn(query), request, "instance");
   if (result.instance?.service !== service) {
     const detail = `the service ${service} has no instance ${instance}`;
     throw new Problem("instance-not-found", detail, { extra: { revision: at }, headers });
   }
-  const answerBody = { service, ...shownInstance(result.instance), index: result.index, revision: at };
+  const answerBody = { service, ...instanceToJson(result.instance), index: result.index, revision: at };
   return jsonResponse(answerBody, 200, { ...headers, "synod-index": String(result.index) });
 }
 
@@ -363,8 +369,8 @@ async function takeIn(call: Call<typeof resumeRoute>): Responds<typeof resumeRou
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
   const limit = query.get(limitParameter) ?? limits.defaultPageKeys;
   const [after, prefix] = [query.get(cursorParameter), query.get(servicePrefixParameter) ?? ""];
-  const asked = { type: "services", limit, after, prefix } as const;
-  const { result, revision: at, headers } = await read(context, consistencyIn(query), asked, "services");
+  const request = { type: "services", limit, after, prefix } as const;
+  const { result, revision: at, headers } = await read(context, consistencyIn(query), request, "services");
   const last = result.services.at(-1)?.name;
   const cursor =
     result.more && last !== undefined

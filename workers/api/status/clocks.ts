@@ -4,7 +4,7 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 
-export interface ShownClock {
+export interface ClockSummary {
   readonly region: string;
   readonly reachable: boolean;
   /** The clock's offset to this gateway's clock. */
@@ -13,19 +13,19 @@ export interface ShownClock {
 }
 
 /** Adds each clock's lead over the median in ms. It is negative for a clock that is behind. */
-export function leadsOf(clocks: readonly ShownClock[]) {
+export function leadsOf(clocks: readonly ClockSummary[]) {
   const offsets = clocks.map(({ offsetMs }) => offsetMs ?? null).filter((offset) => offset !== null);
   const middle = offsets.toSorted((a, b) => a - b)[Math.floor((offsets.length - 1) / 2)];
   // Without a majority of the clocks, the median may be wrong.
   if (middle === undefined || 2 * offsets.length <= clocks.length) return { gateway: null, clocks, warnings: [] };
-  const shown = clocks.map((one) => (one.offsetMs === undefined ? one : { ...one, leadMs: one.offsetMs - middle }));
+  const json = clocks.map((one) => (one.offsetMs === undefined ? one : { ...one, leadMs: one.offsetMs - middle }));
   const delayMs = Math.min(...clocks.map((one) => one.delayMs ?? Infinity));
-  const warnings = shown.flatMap((one) =>
+  const warnings = json.flatMap((one) =>
     "leadMs" in one ? warningOf(`the clock in ${one.region}`, one.leadMs, one.delayMs ?? 0) : [],
   );
   return {
     gateway: { clockLeadMs: -middle },
-    clocks: shown,
+    clocks: json,
     warnings: [...warnings, ...warningOf("this gateway's clock", -middle, delayMs)],
   };
 }

@@ -2,8 +2,8 @@
 import * as v from "valibot";
 import { about, fields, named } from "../../http/bodies/schemas.ts";
 import type { Json } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
-import { byPath, shownPath } from "../../http/routing/declaration.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
+import { byPath, publicPath } from "../../http/routing/declaration.ts";
 import type { Route } from "../../http/routing/declaration.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Served } from "../../http/routing/routes.ts";
@@ -52,11 +52,11 @@ function addressOf(routes: readonly Route[]): string {
     .flatMap(({ parameters }) => parameters.filter((one) => !consistencyParameters.includes(one)))
     .map(({ name }) => `${name}=`);
   const query = [...new Set(names)].join("&");
-  return `${shownPath(routes[0]?.path ?? "")}${query === "" ? "" : `?${query}`}`;
+  return `${publicPath(routes[0]?.path ?? "")}${query === "" ? "" : `?${query}`}`;
 }
 
 function indexOf(all: readonly Route[]): Json<typeof indexSchema> {
-  const routes = all.map(({ id, method, path, about }) => ({ id, method, path: shownPath(path), about }));
+  const routes = all.map(({ id, method, path, about }) => ({ id, method, path: publicPath(path), about }));
   const listed = [...byPath(all.filter((one) => one !== indexRoute)).values()].map((same) => {
     const description = same.map(({ method, about }) => `${method}: ${about}`).join(". ");
     return [addressOf(same), description] as const;

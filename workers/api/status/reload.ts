@@ -9,7 +9,7 @@ import { decodeClientReply, encodeClientRequest } from "../../../src/wire/client
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { wholeSchema } from "../../http/bodies/fields.ts";
 import { fields, integer } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { needs } from "../../http/routing/permissions.ts";
 import { route, served } from "../../http/routing/routes.ts";

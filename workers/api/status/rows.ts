@@ -3,10 +3,10 @@ import { limits } from "../../../src/support/limits.ts";
 import type { ReplicaDetails } from "../../../src/replica/messages.ts";
 import type { ReloadReason } from "../../../src/store/snapshot/reload.ts";
 
-export type ShownDetails = { readonly [Field in keyof ReplicaDetails]?: NonNullable<ReplicaDetails[Field]> };
+export type DetailsJson = { readonly [Field in keyof ReplicaDetails]?: NonNullable<ReplicaDetails[Field]> };
 
 /** Only the fields that have a value. Replicas before version 0.3.0 report none. */
-export const shownDetails = (details: ReplicaDetails | undefined): ShownDetails =>
+export const detailsToJson = (details: ReplicaDetails | undefined): DetailsJson =>
   Object.fromEntries(Object.entries(details ?? {}).filter(([, value]) => value !== null));
 
 const causes: Readonly<Record<ReloadReason, string>> = {
@@ -16,10 +16,10 @@ const causes: Readonly<Record<ReloadReason, string>> = {
   requested: "synod doctor has requested it",
 };
 
-type Shown = ShownDetails & { readonly region: string; readonly applied?: number; readonly digest?: string };
+type ReplicaJson = DetailsJson & { readonly region: string; readonly applied?: number; readonly digest?: string };
 
 /** Compares the digests of all rows. Digests of other slots or versions need not be equal. */
-function digestWarnings(replicas: readonly Shown[]): readonly string[] {
+function digestWarnings(replicas: readonly ReplicaJson[]): readonly string[] {
   const hashed = replicas.filter((one) => one.digest !== undefined && one.version !== undefined && one.applied !== 0);
   return [...Map.groupBy(hashed, ({ version, applied }) => `${version} ${applied}`).values()].flatMap((comparable) => {
     const groups = [...Map.groupBy(comparable, ({ digest }) => digest)].map(
@@ -32,7 +32,7 @@ function digestWarnings(replicas: readonly Shown[]): readonly string[] {
 }
 
 /** @param now in ms since the Unix epoch. */
-export function rowWarnings(replicas: readonly Shown[], now: number): readonly string[] {
+export function rowWarnings(replicas: readonly ReplicaJson[], now: number): readonly string[] {
   const warnings = new Set<string>();
   for (const { region, reloading, lastReload, disputed } of replicas) {
     if (reloading !== undefined)

@@ -3,14 +3,14 @@
  * majority is missing. It never writes and never initializes a namespace.
  */
 import { exchange } from "../../../src/time/exchange.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { flagParameter } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import { acceptorStatus, readClock, replicaLocation, replicaStatus } from "../../replica-client/objects.ts";
 import { version } from "../../../src/support/version.ts";
-import { rowWarnings, shownDetails } from "./rows.ts";
+import { rowWarnings, detailsToJson } from "./rows.ts";
 import { checker, checkerWarnings } from "./checkers.ts";
 import { leadsOf } from "./clocks.ts";
 import { namespaceStatusSchema, statusExample } from "./schema.ts";
@@ -46,7 +46,7 @@ async function status({ query, context }: Call<typeof statusRoute>): Responds<ty
     Promise.all(regions.map(async (region) => checker(context, region))),
   ]);
   const leads = leadsOf(clocks);
-  const shown = replicas.map((one, at) => {
+  const json = replicas.map((one, at) => {
     if (!("applied" in one)) return one;
     const { region, reachable, ...rest } = one;
     const dataCentre = locations[at]?.dataCentre ?? "unknown";
@@ -68,7 +68,7 @@ async function status({ query, context }: Call<typeof statusRoute>): Responds<ty
       namespace: context.namespace,
       leader: leaderOf(acceptors, replicas),
       acceptors,
-      replicas: shown,
+      replicas: json,
       clocks: leads.clocks,
       gateway: leads.gateway,
       ...(wantsCheckers ? { checkers } : {}),
@@ -113,7 +113,7 @@ async function replica(context: RequestContext, region: string, wantsDigest: boo
     applied,
     revision,
     leading,
-    ...shownDetails(details),
+    ...detailsToJson(details),
     ...(halted === null ? {} : { halted }),
     ...(digest === null ? {} : { digest }),
   } as const;

@@ -1,6 +1,6 @@
 /** Summarizes the state of all objects for operators: the leader, the lag of each replica, and warnings. Pure. */
 
-export interface ShownAcceptor {
+export interface AcceptorSummary {
   readonly region: string;
   readonly reachable: boolean;
   readonly dataCentre?: string;
@@ -8,7 +8,7 @@ export interface ShownAcceptor {
   readonly promised?: { readonly proposer: string; readonly round: number } | null;
 }
 
-export interface ShownReplica {
+export interface ReplicaSummary {
   readonly region: string;
   readonly reachable: boolean;
   readonly leading?: boolean;
@@ -20,7 +20,7 @@ export interface ShownReplica {
  * The region that leads: its replica reports that it leads, and its ballot is the highest visible promise. A replica
  * without connection to the acceptors may report that it leads long after another replica took over.
  */
-export function leaderOf(acceptors: readonly ShownAcceptor[], replicas: readonly ShownReplica[]): string | null {
+export function leaderOf(acceptors: readonly AcceptorSummary[], replicas: readonly ReplicaSummary[]): string | null {
   const leading = replicas.filter((replica) => replica.leading === true).map(({ region }) => region);
   const promised = acceptors
     .map((acceptor) => acceptor.promised ?? null)
@@ -32,11 +32,14 @@ export function leaderOf(acceptors: readonly ShownAcceptor[], replicas: readonly
 }
 
 /** The number of slots behind the most advanced replica that answered. */
-export function lagOf(applied: number, replicas: readonly ShownReplica[]): number {
+export function lagOf(applied: number, replicas: readonly ReplicaSummary[]): number {
   return Math.max(...replicas.map((replica) => replica.applied ?? 0), applied) - applied;
 }
 
-export function warningsOf(acceptors: readonly ShownAcceptor[], replicas: readonly ShownReplica[]): readonly string[] {
+export function warningsOf(
+  acceptors: readonly AcceptorSummary[],
+  replicas: readonly ReplicaSummary[],
+): readonly string[] {
   const warnings: string[] = [];
   const locations = Map.groupBy(
     acceptors.filter(({ dataCentre }) => dataCentre !== undefined && !["local", "unknown"].includes(dataCentre)),

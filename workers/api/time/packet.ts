@@ -14,7 +14,7 @@ import type { NtpPacket } from "../../../src/time/ntp-packet.ts";
 import { fromUnixMs, shortFromSeconds, unknownTimestamp } from "../../../src/time/timestamps.ts";
 import { precision, rootDispersionMs, stratum, tickMs } from "./clock-error.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { referenceOf } from "./answer.ts";
+import { referenceOf } from "./response.ts";
 import type { Reading } from "./reading.ts";
 
 export const packetType = "application/ntp";

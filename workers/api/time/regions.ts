@@ -12,7 +12,7 @@ import { rootDispersionMs, tickMs } from "./clock-error.ts";
 import { readClock } from "../../replica-client/objects.ts";
 import type { ClockReading } from "../../replica-client/objects.ts";
 import type { RequestContext } from "../../context.ts";
-import { quality } from "./answer.ts";
+import { quality } from "./response.ts";
 import { doubt, trust } from "./reading.ts";
 
 interface Best {
@@ -56,7 +56,7 @@ export async function measureRegions(context: RequestContext) {
     ...quality,
     leap: agreed === null || ownTrue === false ? 3 : 0,
     // UTC minus this gateway's clock, if more than half of the regional clocks are within their stated error.
-    agreed: agreed === null ? null : shown(agreed),
+    agreed: agreed === null ? null : json(agreed),
     ...("refusal" in selected ? { refusal: selected.refusal } : {}),
     truechimer: ownTrue,
     regions: measured.map(({ region, best }) => {
@@ -70,7 +70,7 @@ export async function measureRegions(context: RequestContext) {
   };
 }
 
-const shown = (interval: Interval) => ({
+const json = (interval: Interval) => ({
   low_ms: interval.low,
   high_ms: interval.high,
   offset_ms: middle(interval),

@@ -5,7 +5,7 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
-import { jsonResponse } from "../../http/responses/answers.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
 import { bodyOf, jsonBody, mediaTypeOf } from "../../http/bodies/bodies.ts";
 import { invalidQuery } from "../../http/routing/parameters.ts";
 import type { Parameter } from "../../http/routing/parameters.ts";
@@ -14,12 +14,12 @@ import type { Query } from "../../http/routing/query.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import { wantsSocket } from "../../http/streams/sockets.ts";
-import { answer, reading } from "./answer.ts";
+import { answer, reading } from "./response.ts";
 import { addressOf, spend } from "../../http/access/time-rate-limit.ts";
 import { keySetOf, timeKeyOf } from "./keys.ts";
 import { packetAnswer, packetRefusal, packetType, questionIn } from "./packet.ts";
-import { questionInQuery, questionOf, questionParameters, questionSchema, regionParameter } from "./question.ts";
-import type { Question } from "./question.ts";
+import { questionInQuery, questionOf, questionParameters, questionSchema, regionParameter } from "./request.ts";
+import type { Question } from "./request.ts";
 import { measureRegions } from "./regions.ts";
 import { clocksSchema, keySetSchema, timeSchema } from "./schemas.ts";
 import { openTimeSocket } from "./socket.ts";
@@ -232,12 +232,12 @@ async function post(call: Call<typeof postRoute>): Responds<typeof postRoute> {
 
 /** Answers NTP packets. Problems become NTP packets, too, if NTP has an equivalent. */
 async function packet(call: Call<typeof postRoute>, bytes: Uint8Array): Promise<Response> {
-  const { checked: asked, context, arrived } = call;
+  const { checked: request, context, arrived } = call;
   const question = questionIn(bytes);
   const headers = { ...uncached, "content-type": packetType };
   try {
     await spendOne(call);
-    return new Response(packetAnswer(question, await reading(context, asked, arrived)), { headers });
+    return new Response(packetAnswer(question, await reading(context, request, arrived)), { headers });
   } catch (error) {
     const problem = problemOf(error);
     const kiss = packetRefusal(question, problem);

@@ -11,10 +11,10 @@ import type { Conversation, SocketSink } from "../../http/streams/socket-sink.ts
 import { strictJson } from "../../http/bodies/strict-json.ts";
 import { isSpent } from "../../context.ts";
 import type { RequestContext } from "../../context.ts";
-import { answer } from "./answer.ts";
+import { answer } from "./response.ts";
 import { addressOf, Budget, rateLimited, spend } from "../../http/access/time-rate-limit.ts";
 import { packetAnswer, packetRefusal, questionIn } from "./packet.ts";
-import { questionOf, readQuestion } from "./question.ts";
+import { questionOf, readQuestion } from "./request.ts";
 import { ownReading } from "./reading.ts";
 
 /** An answer, with the stamp that the next answer needs. */
@@ -95,10 +95,10 @@ class TimeSocket implements Conversation {
   async #json(text: string, arrived: number): Promise<Outgoing> {
     const parsed = strictJson(text);
     if (!parsed.ok) throw new Problem("invalid-body", parsed.reason);
-    const asked = readQuestion(parsed.value);
+    const request = readQuestion(parsed.value);
     try {
       await this.#spend(arrived);
-      const stamps = await answer(this.#context, this.#env, questionOf(asked, this.#context.config), arrived);
+      const stamps = await answer(this.#context, this.#env, questionOf(request, this.#context.config), arrived);
       // For a region's clock, the stamps of this socket are those of the hop.
       const t2 = "hop" in stamps ? stamps.hop.t1 : stamps.t2;
       const before = this.#last === null ? {} : { interleaved: this.#last };
@@ -106,7 +106,7 @@ class TimeSocket implements Conversation {
     } catch (error) {
       const problem = problemOf(error);
       this.#fault(problem);
-      const echo = asked.t1 === undefined ? {} : { t1: asked.t1 };
+      const echo = request.t1 === undefined ? {} : { t1: request.t1 };
       return { data: { ...echo, problem: problemDocument(problem, "GET") }, t2: null };
     }
   }

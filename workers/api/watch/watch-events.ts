@@ -41,18 +41,18 @@ export async function* watchEvents(
 const onwards = (answer: EventPage): EventPosition => wholeRevisions(answer).next;
 
 /** The events of an answer. Streams that share an answer (`shared-requests.ts`) also share its encoded events. */
-const shown = new WeakMap<EventPage, readonly ServerEvent[]>();
+const json = new WeakMap<EventPage, readonly ServerEvent[]>();
 
 /** One event for each revision, so that changes made together arrive together. */
 function changes(answer: EventPage, { previous }: WatchFilter): readonly ServerEvent[] {
-  const known = shown.get(answer);
+  const known = json.get(answer);
   if (known !== undefined) return known;
   const encoded = byRevision(wholeRevisions(answer)).map(({ revision, events, more, next }) => {
     const id = encodePosition(next);
     const data = { revision, events: events.map((one) => eventJson(one, previous)), more, next: id };
     return { event: "changes", id, data };
   });
-  shown.set(answer, encoded);
+  json.set(answer, encoded);
   return encoded;
 }
 

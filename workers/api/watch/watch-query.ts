@@ -58,7 +58,7 @@ export interface ParsedWatch {
 }
 
 /** @throws {Problem} if a parameter is invalid. */
-export function askedIn(query: Query, headers: Headers): ParsedWatch {
+export function parseWatch(query: Query, headers: Headers): ParsedWatch {
   const events = query.get(eventsParameter) ?? { puts: true, deletes: true };
   const followed = { range: rangeIn(query), ...events, previous: query.get(previousParameter) ?? false };
   return { followed, start: startIn(query, headers) };

@@ -7,7 +7,7 @@ import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import { readCodes } from "../../replica-client/route-parts.ts";
 import { watchEvents } from "./watch-events.ts";
-import { askedIn, watchParameters } from "./watch-query.ts";
+import { parseWatch, watchParameters } from "./watch-query.ts";
 import { wantsSocket } from "../../http/streams/sockets.ts";
 import { entryFields, entrySchema, keyFields } from "../../operations/keys/entries.ts";
 import { openWatch } from "./watch-upgrade.ts";
@@ -60,7 +60,7 @@ const watchRoute = route({
 export const watchRoutes: readonly Served[] = [served(watchRoute, watch)];
 
 async function watch({ request, query, context, env }: Call<typeof watchRoute>): Responds<typeof watchRoute> {
-  const { followed, start } = askedIn(query, request.headers);
+  const { followed, start } = parseWatch(query, request.headers);
   if (wantsSocket(request.headers)) return openWatch(context, env, request, followed, start);
   return eventStream(context, request.signal, watchEvents(context, followed, start));
 }

@@ -134,8 +134,8 @@ export function checkCall(call: Call): void {
     throw otherDatacenter(call.datacenter);
   }
   for (const [name, header, what] of divisions) {
-    const asked = call.parameter(name) ?? headers.get(header) ?? "";
-    if (asked !== "" && asked !== "default") {
+    const requested = call.parameter(name) ?? headers.get(header) ?? "";
+    if (requested !== "" && requested !== "default") {
       throw new ConsulError(
         400,
         `Invalid query parameter: "${name}" - ${what} are a Consul Enterprise feature; ` +

@@ -119,10 +119,10 @@ interface Modes {
 /** The default mode is linearizable, like `consistent`, because Synod's leader has no lease for its reads. */
 export function consistencyIn(call: Call): Modes {
   const stale = call.has("stale");
-  const asked = call.parameter("max_stale");
-  const bound = asked === null || asked === "" ? null : durationOf(asked);
-  if (asked !== null && asked !== "" && (bound === null || bound < 0n)) {
-    throw new ConsulError(400, `Invalid max_stale value ${JSON.stringify(asked.slice(0, 80))}`);
+  const requested = call.parameter("max_stale");
+  const bound = requested === null || requested === "" ? null : durationOf(requested);
+  if (requested !== null && requested !== "" && (bound === null || bound < 0n)) {
+    throw new ConsulError(400, `Invalid max_stale value ${JSON.stringify(requested.slice(0, 80))}`);
   }
   if ((stale || bound !== null) && call.has("consistent")) {
     throw new ConsulError(400, "Cannot specify ?stale with ?consistent, conflicting semantics.");
@@ -151,8 +151,8 @@ export function waitIn(call: Call): Wait {
   const text = call.parameter("index") ?? "";
   const index = text === "" ? 0 : Number(text);
   if (text !== "" && !/^[0-9]{1,20}$/.test(text)) throw new ConsulError(400, "Invalid index");
-  const asked = call.parameter("wait") ?? "";
-  const wait = asked === "" ? 0n : durationOf(asked);
+  const requested = call.parameter("wait") ?? "";
+  const wait = requested === "" ? 0n : durationOf(requested);
   if (wait === null) throw new ConsulError(400, "Invalid wait time");
   const ms = wait <= 0n ? defaultWaitMs : Math.min(millisecondsOf(wait), longestWaitMs);
   return { index, ms: ms + integerBetween(call.context.random, 0, Math.floor(ms / 16)) };

@@ -39,11 +39,11 @@ const [alive, failed] = [1, 4];
 
 async function members(call: Call): Promise<Response> {
   const { context } = call;
-  const shown = context.config.regions.map(async (region) => {
+  const json = context.config.regions.map(async (region) => {
     const standing = await replicaStatus(context, region, false);
     return member(call, region, standing === null ? failed : alive);
   });
-  return call.json(await Promise.all(shown));
+  return call.json(await Promise.all(json));
 }
 
 function member({ context, datacenter }: Call, region: string, status: number): object {

@@ -87,10 +87,10 @@ async function ask({ query, context }: Call<typeof askRoute>): Responds<typeof a
     if (other !== undefined) throw invalidQuery(`dns holds the whole question: ${other.name} cannot stand beside it`);
     return message(context, sent);
   }
-  const asked = questionInQuery(query);
-  const { reply, headers, comment } = await answerDns(context, asked.question);
+  const request = questionInQuery(query);
+  const { reply, headers, comment } = await answerDns(context, request.question);
   const all = { ...headers, ...cacheHeaders(reply), "content-type": jsonType };
-  return new Response(`${JSON.stringify(jsonReply(asked, reply, comment))}\n`, { headers: all });
+  return new Response(`${JSON.stringify(jsonReply(request, reply, comment))}\n`, { headers: all });
 }
 
 async function post({ body, context }: Call<typeof postRoute>): Responds<typeof postRoute> {
@@ -113,13 +113,13 @@ async function message(context: RequestContext, bytes: Uint8Array): Promise<Resp
   const judged = parseQuery(bytes);
   if (judged.type === "none")
     throw new Problem("invalid-body", "that is no DNS question: it has no header, or is an answer");
-  const asked = judged.type === "query" ? judged.query : judged.refusal;
+  const request = judged.type === "query" ? judged.query : judged.refusal;
   const { reply, headers } =
     judged.type === "query"
       ? await answerDns(context, judged.query.question)
       : { reply: emptyReply(judged.refusal.code), headers: {} };
   const all = { ...headers, ...cacheHeaders(reply), "content-type": messageType };
-  return new Response(encodeReply(asked, reply), { headers: all });
+  return new Response(encodeReply(request, reply), { headers: all });
 }
 
 /**

@@ -6,7 +6,7 @@
 import { allOf } from "../../../src/store/keys/ranges.ts";
 import { userKey } from "../../../src/store/key-space.ts";
 import { sameSecret } from "../../http/access/secrets.ts";
-import { header, message } from "./answers.ts";
+import { header, message } from "./responses.ts";
 import type { Call } from "./calls.ts";
 import { EtcdError, failing } from "./errors.ts";
 import { readRange } from "./kv.ts";

@@ -12,7 +12,7 @@ import { read } from "../../replica-client/reads.ts";
 import { readWhole } from "../../replica-client/whole-ranges.ts";
 import { pause } from "../../context.ts";
 import type { RequestContext } from "../../context.ts";
-import { header, message, regionIn } from "./answers.ts";
+import { header, message, regionIn } from "./responses.ts";
 import { consistencyOf, writeOnce } from "./calls.ts";
 import type { Call } from "./calls.ts";
 import { failing } from "./errors.ts";
@@ -39,7 +39,8 @@ export async function range({ context }: Call, from: Message): Promise<object | 
   checkRange(request);
   const found = await readRange(context, consistencyOf(request.serializable), rangeQuery(request));
   const responseHeader = header(context, found.region, found.revision);
-  if (found.result.entries.length <= limits.shownAtOnce) return rangeAnswer(request, found.result, responseHeader);
+  if (found.result.entries.length <= limits.entriesEncodedAtOnce)
+    return rangeAnswer(request, found.result, responseHeader);
   const text = await rangeAnswerText(request, found.result, responseHeader, async () => pause(context, 0));
   return new Response(text, { headers: { "content-type": "application/json", "cache-control": "no-store" } });
 }
@@ -73,7 +74,7 @@ const atMost = {
 export async function put(call: Call, from: Message): Promise<object> {
   const request = readPutRequest(from);
   checkPut(request);
-  const { response, shown } = await changeOnce(call, { type: "put", request }).catch(async (error: unknown) => {
+  const { response, shown: json } = await changeOnce(call, { type: "put", request }).catch(async (error: unknown) => {
     // For a single put, etcd checks the lease before the key.
     const absent = error instanceof Problem && error.code === "key-not-found";
     if (absent && request.lease !== 0n && !(await leaseExists(call.context, request.lease)))
@@ -81,20 +82,20 @@ export async function put(call: Call, from: Message): Promise<object> {
     throw error;
   });
   assert(response.type === "put", "a put is answered as one");
-  return putAnswer(response, shown);
+  return putAnswer(response, json);
 }
 
 async function leaseExists(context: RequestContext, lease: bigint): Promise<boolean> {
-  const asked = { type: "lease", lease: leaseId(String(lease)), keys: 0 } as const;
-  return (await read(context, { type: "linearizable" }, asked, "lease")).result.lease !== null;
+  const request = { type: "lease", lease: leaseId(String(lease)), keys: 0 } as const;
+  return (await read(context, { type: "linearizable" }, request, "lease")).result.lease !== null;
 }
 
 export async function deleteRange(call: Call, from: Message): Promise<object> {
   const request = readDeleteRequest(from);
   checkDelete(request);
-  const { response, shown } = await changeOnce(call, { type: "delete", request });
+  const { response, shown: json } = await changeOnce(call, { type: "delete", request });
   assert(response.type === "delete", "a deletion is answered as one");
-  return deleteAnswer(response, shown);
+  return deleteAnswer(response, json);
 }
 
 async function changeOnce(call: Call, operation: RequestOp) {
@@ -129,8 +130,8 @@ interface Transacted {
 
 async function lookUp({ context }: Call, request: TxnRequest, transaction: Transaction): Promise<Transacted> {
   const consistency = consistencyOf(allSerializable(request));
-  const asked = { type: "transaction", transaction } as const;
-  const { result, revision: after, headers } = await read(context, consistency, asked, "transaction");
+  const requested = { type: "transaction", transaction } as const;
+  const { result, revision: after, headers } = await read(context, consistency, requested, "transaction");
   return { succeeded: result.succeeded, responses: result.responses, after, region: regionIn(headers) };
 }
 

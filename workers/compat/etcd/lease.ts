@@ -9,7 +9,7 @@ import { userKeyBytes } from "../../../src/store/key-space.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { newLeaseId } from "../../operations/locks/lease-ids.ts";
 import { read } from "../../replica-client/reads.ts";
-import { base64OfKey, header, isLeaseNumber, message, regionIn } from "./answers.ts";
+import { base64OfKey, header, isLeaseNumber, message, regionIn } from "./responses.ts";
 import { writeFresh, writeOnce } from "./calls.ts";
 import type { Call } from "./calls.ts";
 import { failing } from "./errors.ts";
@@ -19,13 +19,13 @@ import type { Message } from "./message.ts";
 const leastSeconds = 2n;
 
 const idOf = (number: bigint): LeaseId => leaseId(String(number));
-const shownId = (number: bigint): string => String(number);
+const idToJson = (number: bigint): string => String(number);
 
 export async function grant(call: Call, from: Message): Promise<object> {
-  const [asked, ttl] = [from.int64("ID"), from.int64("TTL")];
+  const [request, ttl] = [from.int64("ID"), from.int64("TTL")];
   if (ttl > BigInt(limits.leaseSecondsMax)) throw failing.ttlTooLarge();
-  if (asked < 0n) throw failing.negativeLease();
-  const lease = asked === 0n ? await newLeaseId(call.context, call.headers) : idOf(asked);
+  if (request < 0n) throw failing.negativeLease();
+  const lease = request === 0n ? await newLeaseId(call.context, call.headers) : idOf(request);
   const seconds = ttl < leastSeconds ? leastSeconds : ttl;
   const operation = { type: "grant", lease, ttlMs: Number(seconds) * 1000 } as const;
   const { outcome, headers } = await writeOnce(call, operation, "granted");
@@ -42,13 +42,13 @@ export async function revoke(call: Call, from: Message): Promise<object> {
 /** A lease that does not exist gets a TTL of -1 instead of an error. */
 export async function timeToLive({ context }: Call, from: Message): Promise<object> {
   const [lease, withKeys] = [from.int64("ID"), from.flag("keys")];
-  const asked = { type: "lease", lease: idOf(lease), keys: withKeys ? limits.deletedKeys : 0 } as const;
-  const { result, revision, headers } = await read(context, { type: "linearizable" }, asked, "lease");
-  const shown = { header: header(context, regionIn(headers), revision), ID: shownId(lease) };
-  if (result.lease === null) return message({ ...shown, TTL: "-1" });
+  const request = { type: "lease", lease: idOf(lease), keys: withKeys ? limits.deletedKeys : 0 } as const;
+  const { result, revision, headers } = await read(context, { type: "linearizable" }, request, "lease");
+  const json = { header: header(context, regionIn(headers), revision), ID: idToJson(lease) };
+  if (result.lease === null) return message({ ...json, TTL: "-1" });
   const { ttlMs, remainingMs } = result.lease;
   return message({
-    ...shown,
+    ...json,
     TTL: String(Math.floor(remainingMs / 1000)),
     grantedTTL: String(ttlMs / 1000),
     keys: result.keys.filter((key) => userKeyBytes(key) !== null).map(base64OfKey),
@@ -58,8 +58,8 @@ export async function timeToLive({ context }: Call, from: Message): Promise<obje
 export async function leases({ context }: Call): Promise<object> {
   const ids: string[] = [];
   for (let after = ""; ;) {
-    const asked = { type: "leases", after, limit: limits.pageKeys } as const;
-    const { result, revision, headers } = await read(context, { type: "linearizable" }, asked, "leases");
+    const request = { type: "leases", after, limit: limits.pageKeys } as const;
+    const { result, revision, headers } = await read(context, { type: "linearizable" }, request, "leases");
     const page = result.leases.map(({ id }) => id as string);
     ids.push(...page.filter(isLeaseNumber));
     const last = page.at(-1);
@@ -78,11 +78,11 @@ export async function keepAlive({ context }: Call, from: Message): Promise<objec
   try {
     const { outcome, headers } = await writeFresh({ context }, { type: "renew", lease: idOf(lease) }, "renewed");
     const responseHeader = header(context, regionIn(headers), outcome.revision);
-    return message({ header: responseHeader, ID: shownId(lease), TTL: String(outcome.ttlMs / 1000) });
+    return message({ header: responseHeader, ID: idToJson(lease), TTL: String(outcome.ttlMs / 1000) });
   } catch (error) {
     if (!(error instanceof Problem) || error.code !== "lease-not-found") throw error;
     const responseHeader = header(context, regionIn(error.options.headers ?? {}), revisionIn(error));
-    return message({ header: responseHeader, ID: shownId(lease) });
+    return message({ header: responseHeader, ID: idToJson(lease) });
   }
 }
 

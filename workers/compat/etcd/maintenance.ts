@@ -9,7 +9,7 @@ import { userKey } from "../../../src/store/key-space.ts";
 import { replicaLocation, replicaStatus } from "../../replica-client/objects.ts";
 import { read } from "../../replica-client/reads.ts";
 import { pause } from "../../context.ts";
-import { clusterId, header, memberId, message, raftTerm, regionIn } from "./answers.ts";
+import { clusterId, header, memberId, message, raftTerm, regionIn } from "./responses.ts";
 import type { Call } from "./calls.ts";
 import { failing } from "./errors.ts";
 import { readRange } from "./kv.ts";

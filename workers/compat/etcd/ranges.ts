@@ -9,7 +9,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { Entry } from "../../../src/store/keys/entry.ts";
 import { userKey, userRange } from "../../../src/store/key-space.ts";
 import type { KeyRange, RangeQuery, RangeResult, SortTarget } from "../../../src/store/transactions/transaction.ts";
-import { keyValue, message } from "./answers.ts";
+import { keyValue, message } from "./responses.ts";
 import { failing } from "./errors.ts";
 import type { Enumeration, Message } from "./message.ts";
 
@@ -118,10 +118,10 @@ function finished(request: RangeRequest, result: RangeResult): RangeResult {
 
 export function rangeAnswer(request: RangeRequest, result: RangeResult, header: object): object {
   const { entries, more, count } = finished(request, result);
-  return message({ header, kvs: entries.map(shownBy(request)), more, count: String(count) });
+  return message({ header, kvs: entries.map(entryEncoderFor(request)), more, count: String(count) });
 }
 
-const shownBy = ({ keysOnly }: RangeRequest) => {
+const entryEncoderFor = ({ keysOnly }: RangeRequest) => {
   const noValue = new Uint8Array(0);
   return (entry: Entry): object => keyValue(keysOnly ? { ...entry, value: noValue } : entry);
 };
@@ -135,9 +135,9 @@ export async function rangeAnswerText(
 ): Promise<string> {
   const { entries, more, count } = finished(request, result);
   const parts: string[] = [];
-  for (let at = 0; at < entries.length; at += limits.shownAtOnce) {
+  for (let at = 0; at < entries.length; at += limits.entriesEncodedAtOnce) {
     if (at > 0) await rest();
-    const some = entries.slice(at, at + limits.shownAtOnce).map(shownBy(request));
+    const some = entries.slice(at, at + limits.entriesEncodedAtOnce).map(entryEncoderFor(request));
     parts.push(JSON.stringify(some).slice(1, -1));
   }
   const after = JSON.stringify(message({ more, count: String(count) })).slice(1);

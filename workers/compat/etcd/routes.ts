@@ -18,7 +18,7 @@ import { alarm, hash, hashKeys, isHealthy, members, status, versions } from "./m
 import { Message } from "./message.ts";
 import { observe } from "./locks/observe.ts";
 import type { StreamName, UnaryName } from "./permissions.ts";
-import { answerWhenReady } from "./streams/slow-answer.ts";
+import { answerWhenReady } from "./streams/slow-response.ts";
 import { overSocket } from "./streams/socket.ts";
 import type { Streaming } from "./streams/socket.ts";
 import { watch } from "./streams/watch-stream.ts";

@@ -13,7 +13,7 @@ import type {
   TxnOperation,
   TxnResponse,
 } from "../../../src/store/transactions/transaction.ts";
-import { keyValue, message } from "./answers.ts";
+import { keyValue, message } from "./responses.ts";
 import { failing } from "./errors.ts";
 import type { Enumeration, Message } from "./message.ts";
 import { checkRange, rangeAnswer, rangeIn, rangeQuery, readRangeRequest } from "./ranges.ts";

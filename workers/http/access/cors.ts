@@ -112,15 +112,15 @@ export async function answerPage(
   return readable;
 }
 
-function preflight(asked: Headers, shared: Readonly<Record<string, string>>): Response {
-  const isFromOutside = asked.get("access-control-request-private-network") === "true";
+function preflight(request: Headers, shared: Readonly<Record<string, string>>): Response {
+  const isFromOutside = request.get("access-control-request-private-network") === "true";
   return new Response(null, {
     status: 204,
     headers: {
       ...shared,
       "access-control-allow-methods": "GET, HEAD, PUT, POST, DELETE",
       // `*` does not include Authorization.
-      "access-control-allow-headers": asked.get("access-control-request-headers") ?? "",
+      "access-control-allow-headers": request.get("access-control-request-headers") ?? "",
       "access-control-max-age": "600",
       ...(isFromOutside ? { "access-control-allow-private-network": "true" } : {}),
     },

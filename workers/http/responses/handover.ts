@@ -7,7 +7,7 @@
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
 import { pause } from "../../context.ts";
-import type { JsonResponse } from "./answers.ts";
+import type { JsonResponse } from "./responses.ts";
 
 const encoder = new TextEncoder();
 

@@ -96,7 +96,7 @@ export function codesOf({ segments, headers = [], body, problems = [] }: Declara
 }
 
 /** The path as documented: `/kv/{key}`. */
-export const shownPath = (path: string): string => path.replaceAll("{+", "{");
+export const publicPath = (path: string): string => path.replaceAll("{+", "{");
 
 /** Routes by path, in the order of declaration. */
 export function byPath(routes: readonly Route[]): ReadonlyMap<string, readonly Route[]> {

@@ -3,8 +3,8 @@ import type { Bindings } from "../../bindings.ts";
 import type { RequestContext } from "../../context.ts";
 import type { RequestBody } from "../bodies/bodies.ts";
 import type { AnySchema, Json } from "../bodies/schemas.ts";
-import type { JsonResponse, OtherResponse } from "../responses/answers.ts";
-import { shownPath } from "./declaration.ts";
+import type { JsonResponse, OtherResponse } from "../responses/responses.ts";
+import { publicPath } from "./declaration.ts";
 import type { Declaration, Route } from "./declaration.ts";
 import type { Parameter } from "./parameters.ts";
 import type { Query } from "./query.ts";
@@ -26,7 +26,7 @@ export function route<const Declared extends Declaration>(
   declared: Declared & SegmentsOf<Declared["path"]>,
 ): Route<Declared> {
   const { method, path, headers = [], changesNothing = method === "GET", parameters = none } = declared;
-  const refused = refusedHeaders(`${method} ${shownPath(path)}`, headers, changesNothing);
+  const refused = refusedHeaders(`${method} ${publicPath(path)}`, headers, changesNothing);
   return { ...declared, parameters, refused };
 }
 

@@ -18,7 +18,7 @@ import { readEvents } from "../../replica-client/watching/watching.ts";
 import { writeAs } from "../../replica-client/writes.ts";
 import type { Written } from "../../replica-client/writes.ts";
 import { changed, jobsNamed } from "./jobs.ts";
-import type { Answer, FoundJob } from "./jobs.ts";
+import type { JobResultOf, FoundJob } from "./jobs.ts";
 
 export interface Claim {
   readonly queue: string;
@@ -131,7 +131,7 @@ async function signalled(
 async function found(
   context: RequestContext,
   queue: string,
-  { jobs, token }: Answer<"claimed">,
+  { jobs, token }: JobResultOf<"claimed">,
   release: () => Promise<unknown>,
 ): Promise<readonly FoundJob[]> {
   try {
@@ -144,7 +144,11 @@ async function found(
   }
 }
 
-async function giveBack(context: RequestContext, queue: string, { jobs, token }: Answer<"claimed">): Promise<void> {
+async function giveBack(
+  context: RequestContext,
+  queue: string,
+  { jobs, token }: JobResultOf<"claimed">,
+): Promise<void> {
   const reports = jobs.map((job): Report => ({ queue, job, token, update: { type: "released" } }));
   const operation = { type: "jobs", command: { type: "report", reports } } as const;
   await writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, "jobs");

@@ -34,8 +34,8 @@ export async function readRecords(
     const range = typeof one === "string" ? { key: one, end: null } : one;
     return { type: "range", query: { ...allOf(range), revision: revisionOf(when) } } as const;
   });
-  const asked = { type: "transaction", transaction: { compares: [], success, failure: [] } } as const;
-  const { result, revision, headers } = await read(context, consistencyOf(when), asked, "transaction");
+  const request = { type: "transaction", transaction: { compares: [], success, failure: [] } } as const;
+  const { result, revision, headers } = await read(context, consistencyOf(when), request, "transaction");
   const entries = result.responses.flatMap((one) => (one.type === "range" ? one.entries : []));
   return { entries: new Map(entries.map((entry) => [entry.key, entry])), revision, headers };
 }
@@ -49,8 +49,8 @@ export async function readPage(
 ): Promise<ReadAt & { readonly entries: readonly Entry[]; readonly next: string | null }> {
   if (after !== null && !isQueueName(after)) throw new Problem("invalid-cursor", "the cursor belongs to another list");
   const last = after === null ? null : (`${prefix}${after}` as ByteString);
-  const asked = { type: "list", prefix, after: last, limit, revision: revisionOf(when) } as const;
-  const { result, revision, headers } = await read(context, consistencyOf(when), asked, "page");
+  const request = { type: "list", prefix, after: last, limit, revision: revisionOf(when) } as const;
+  const { result, revision, headers } = await read(context, consistencyOf(when), request, "page");
   const next = result.more ? (result.entries.at(-1)?.key.slice(prefix.length) ?? null) : null;
   return { entries: result.entries, next, revision, headers };
 }

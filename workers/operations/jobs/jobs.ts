@@ -4,7 +4,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/keys/entry.ts";
 import { startOf } from "../../../src/store/history/events.ts";
-import type { JobAnswer, JobCommand } from "../../../src/store/jobs/commands.ts";
+import type { JobResult, JobCommand } from "../../../src/store/jobs/commands.ts";
 import * as keys from "../../../src/store/jobs/keys.ts";
 import type { JobName } from "../../../src/store/jobs/keys.ts";
 import { readJob } from "../../../src/store/jobs/record.ts";
@@ -18,7 +18,7 @@ import { readEvents } from "../../replica-client/watching/watching.ts";
 import { write } from "../../replica-client/writes.ts";
 import type { Written } from "../../replica-client/writes.ts";
 
-export type Answer<Type extends JobAnswer["type"]> = Extract<JobAnswer, { readonly type: Type }>;
+export type JobResultOf<Type extends JobResult["type"]> = Extract<JobResult, { readonly type: Type }>;
 
 /** A job with its data, which may be stored apart from its record. */
 export interface FoundJob {
@@ -29,23 +29,23 @@ export interface FoundJob {
   readonly data: string;
 }
 
-interface Changed<Type extends JobAnswer["type"]> {
-  readonly answer: Answer<Type>;
+interface Changed<Type extends JobResult["type"]> {
+  readonly answer: JobResultOf<Type>;
   readonly headers: Written<"jobs">["headers"];
 }
 
 /** One command under the client's own identity. @throws {Problem} if it was refused or its outcome is unknown. */
-export async function change<Type extends JobAnswer["type"]>(
+export async function change<Type extends JobResult["type"]>(
   context: RequestContext,
   headers: Headers,
-  asked: RequestParts,
+  request: RequestParts,
   command: JobCommand,
   type: Type,
 ): Promise<Changed<Type>> {
-  return changed(await write(context, headers, asked, { type: "jobs", command }, "jobs"), type);
+  return changed(await write(context, headers, request, { type: "jobs", command }, "jobs"), type);
 }
 
-export function changed<Type extends JobAnswer["type"]>(
+export function changed<Type extends JobResult["type"]>(
   { outcome, headers }: Written<"jobs">,
   type: Type,
 ): Changed<Type> {
@@ -53,7 +53,7 @@ export function changed<Type extends JobAnswer["type"]>(
   return { answer: outcome.answer, headers };
 }
 
-const isOfType = <Type extends JobAnswer["type"]>(answer: JobAnswer, type: Type): answer is Answer<Type> =>
+const isOfType = <Type extends JobResult["type"]>(answer: JobResult, type: Type): answer is JobResultOf<Type> =>
   answer.type === type;
 
 // --- reading ---

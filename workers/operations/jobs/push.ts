@@ -18,7 +18,7 @@ import { strictJson } from "../../http/bodies/strict-json.ts";
 import type { FoundJob } from "./jobs.ts";
 
 /** A claimed job as its worker gets it, in the answer to a claim or as the body of a push. */
-export const shownClaimed = ({ queue, job, record, data }: FoundJob) => ({
+export const claimedToJson = ({ queue, job, record, data }: FoundJob) => ({
   id: jobId(queue, job),
   attempt: record.attempts,
   token: record.token,
@@ -91,7 +91,7 @@ export async function deliver(
     const headers = new Headers({ ...userAgent, "content-type": "application/json" });
     for (const [name, value] of Object.entries(push.headers)) headers.set(name, value);
     headers.set("synod-attempt", `${jobId(job.queue, job.job)};${job.record.token}`);
-    const [body, signal] = [JSON.stringify(shownClaimed(job)), AbortSignal.any([stop, timeout.signal])];
+    const [body, signal] = [JSON.stringify(claimedToJson(job)), AbortSignal.any([stop, timeout.signal])];
     return await reportOf(await fetch(push.url, { method: "POST", headers, body, redirect: "manual", signal }));
   } catch (error) {
     return stop.aborted ? { type: "released" } : failure(whySilent(error, timeout.signal, push.timeoutMs), true);

@@ -2,10 +2,10 @@
 import * as v from "valibot";
 import { revision } from "../../../src/support/brand.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
-import type { Condition, Guard, Operation } from "../../../src/store/commands/command.ts";
+import type { Condition, Fence, Operation } from "../../../src/store/commands/command.ts";
 import type { Part } from "../../replica-client/batches.ts";
 import { describeCondition } from "../../http/conditions.ts";
-import { deletionFields, entryFields, entryJson, putFields, shownDeletion, shownPut } from "./entries.ts";
+import { deletionFields, entryFields, entryJson, putFields, deletionToJson, putToJson } from "./entries.ts";
 import { encodingSchema, keyFrom, leaseFrom, valueFrom, wholeSchema } from "../../http/bodies/fields.ts";
 import { fields, named, revisionField } from "../../http/bodies/schemas.ts";
 import type { Json } from "../../http/bodies/schemas.ts";
@@ -13,7 +13,7 @@ import type { NamedKey } from "../../http/routing/names.ts";
 import { failureFields } from "../../http/responses/problem-schema.ts";
 import { Problem, problemDocument, problemOf } from "../../http/responses/problems.ts";
 import { found } from "../../replica-client/reads.ts";
-import { carried } from "../../replica-client/writes.ts";
+import { expectOutcome } from "../../replica-client/writes.ts";
 
 const keyFields = { key: v.string(), keyEncoding: encodingSchema };
 const conditionSchema = v.optional(
@@ -49,7 +49,7 @@ export type ParsedOperation =
 type PutOrDelete = Extract<Operation, { readonly type: "put" | "delete" }>;
 
 /** @param at the operation's path in the body, for errors. @throws {Problem} if a field is invalid. */
-export function askedIn(body: v.InferOutput<typeof operationSchema>, at: string): ParsedOperation {
+export function parseOperation(body: v.InferOutput<typeof operationSchema>, at: string): ParsedOperation {
   if (body.put !== undefined) {
     const { put } = body;
     const key = keyFrom(put.key, put.keyEncoding, `${at}.put.key`);
@@ -79,7 +79,7 @@ function conditionFrom(given: v.InferOutput<typeof conditionSchema>): Condition 
 }
 
 /** The parts of an operation that distinguish it from others, for its fingerprint. */
-export function fingerprinted(operation: PutOrDelete, guard: Guard | null) {
+export function fingerprinted(operation: PutOrDelete, guard: Fence | null) {
   const tied = operation.type === "put" && operation.tie !== undefined ? ` lease=${operation.tie}` : "";
   return {
     method: operation.type.toUpperCase(),
@@ -102,21 +102,21 @@ export const batchResultSchema = named(
 type Result = Json<typeof batchResultSchema>;
 
 /** The answer that the operation would get as its own request: a status, and its fields or its problem. */
-export function shown(part: Part, asked: ParsedOperation | undefined, consistency: Consistency): Result {
-  const method = asked?.type === "get" ? "GET" : "POST";
+export function toJson(part: Part, request: ParsedOperation | undefined, consistency: Consistency): Result {
+  const method = request?.type === "get" ? "GET" : "POST";
   try {
-    if (part.type === "problem" || asked === undefined)
+    if (part.type === "problem" || request === undefined)
       throw part.type === "problem" ? part.problem : new Error("no part");
-    return shownAnswer(part, asked, consistency);
+    return partToJson(part, request, consistency);
   } catch (error) {
     const problem = problemDocument(problemOf(error), method);
     return { status: problem.status, problem };
   }
 }
 
-function shownAnswer(
+function partToJson(
   { reply, region, inDoubt }: Extract<Part, { type: "answer" }>,
-  asked: ParsedOperation,
+  request: ParsedOperation,
   level: Consistency,
 ): Result {
   if (reply.type === "result") {
@@ -125,10 +125,10 @@ function shownAnswer(
       throw new Problem("key-not-found", "the key does not exist", { extra: { revision: at } });
     return { status: 200, ...entryJson(result.entry), revision: at };
   }
-  if (asked.type === "put") {
-    const { outcome } = carried(reply.outcome, "put", inDoubt, {});
-    return { status: outcome.version === 1 ? 201 : 200, ...shownPut(asked.key, outcome) };
+  if (request.type === "put") {
+    const { outcome } = expectOutcome(reply.outcome, "put", inDoubt, {});
+    return { status: outcome.version === 1 ? 201 : 200, ...putToJson(request.key, outcome) };
   }
-  const { outcome } = carried(reply.outcome, "deleted", inDoubt, {});
-  return { status: 200, ...shownDeletion(asked.key, outcome) };
+  const { outcome } = expectOutcome(reply.outcome, "deleted", inDoubt, {});
+  return { status: 200, ...deletionToJson(request.key, outcome) };
 }

@@ -32,17 +32,17 @@ export const deletionFields = {
   revision: revisionField,
 };
 
-export const shownName = ({ bytes }: Pick<NamedKey, "bytes">) => bytesField("key", "keyEncoding", bytes);
+export const nameToJson = ({ bytes }: Pick<NamedKey, "bytes">) => bytesField("key", "keyEncoding", bytes);
 
-export const shownPut = (key: NamedKey, { revision, version, createRevision }: Extract<Outcome, { type: "put" }>) => ({
-  ...shownName(key),
+export const putToJson = (key: NamedKey, { revision, version, createRevision }: Extract<Outcome, { type: "put" }>) => ({
+  ...nameToJson(key),
   revision,
   version,
   createRevision,
 });
 
-export const shownDeletion = (key: NamedKey, { existed, revision }: Extract<Outcome, { type: "deleted" }>) => ({
-  ...shownName(key),
+export const deletionToJson = (key: NamedKey, { existed, revision }: Extract<Outcome, { type: "deleted" }>) => ({
+  ...nameToJson(key),
   deleted: existed,
   revision,
 });

@@ -195,8 +195,8 @@ function compareFrom(body: v.InferOutput<typeof compareSchema>, at: string): Com
   const relation = relations.find((name) => sides[name] !== undefined);
   const side = relation === undefined ? undefined : sides[relation];
   if (relation === undefined || side === undefined) throw invalid(at, only(relations));
-  const place = `${at}.${aspect}.${relation}`;
-  return { range, result: results[relation], operand: operandFrom(aspect, side, body.encoding, place) };
+  const path = `${at}.${aspect}.${relation}`;
+  return { range, result: results[relation], operand: operandFrom(aspect, side, body.encoding, path) };
 }
 
 const numberTypes = { version: "version", created: "create", modified: "mod" } as const;
@@ -296,16 +296,16 @@ const resultSchema: v.GenericSchema<unknown, TxnResult> = named(
 );
 
 /** The answers of the operations in the chosen branch, in order, each under its operation's name. */
-export const shownResponses = (
+export const responsesToJson = (
   transaction: Transaction,
   succeeded: boolean,
   responses: readonly TxnResponse[],
 ): readonly TxnResult[] => {
   const operations = succeeded ? transaction.success : transaction.failure;
-  return responses.map((response, index) => shownResponse(operations[index], response));
+  return responses.map((response, index) => responseToJson(operations[index], response));
 };
 
-function shownResponse(operation: TxnOperation | undefined, response: TxnResponse): TxnResult {
+function responseToJson(operation: TxnOperation | undefined, response: TxnResponse): TxnResult {
   const previous = operation !== undefined && "previous" in operation && operation.previous;
   switch (response.type) {
     case "put": {
@@ -325,7 +325,7 @@ function shownResponse(operation: TxnOperation | undefined, response: TxnRespons
     case "txn": {
       const { succeeded } = response;
       const results =
-        operation?.type === "txn" ? shownResponses(operation.transaction, succeeded, response.responses) : [];
+        operation?.type === "txn" ? responsesToJson(operation.transaction, succeeded, response.responses) : [];
       return { txn: { succeeded, results } };
     }
   }

@@ -20,13 +20,13 @@ import type { WaitList } from "./wait-list.ts";
 export async function renew(
   context: RequestContext,
   headers: Headers,
-  asked: RequestParts,
+  parts: RequestParts,
   waitList: WaitList,
   token: Revision,
 ): Promise<Written<"renewed">> {
-  const identity = await identityOf(headers, context.random, asked);
+  const identity = await identityOf(headers, context.random, parts);
   const { lease } = await entryBy(context, waitList, token, identity);
-  const guard = { queue: waitList.prefix, token };
+  const guard = { key: waitList.prefix, token };
   return writeAs(context, { identity, guard, operation: { type: "renew", lease } }, "renewed");
 }
 
@@ -34,22 +34,22 @@ export async function renew(
 export async function proclaim(
   context: RequestContext,
   headers: Headers,
-  asked: RequestParts,
+  parts: RequestParts,
   waitList: WaitList,
   token: Revision,
   value: Uint8Array,
 ): Promise<Written<"put"> & { readonly ttlMs: number }> {
-  const identity = await identityOf(headers, context.random, asked);
-  const { lease, place } = await entryBy(context, waitList, token, identity);
+  const identity = await identityOf(headers, context.random, parts);
+  const { lease, entryValue } = await entryBy(context, waitList, token, identity);
   const operation = {
     type: "put",
     key: entryKey(waitList.prefix, token),
-    value: encodeEntry({ ...place, value }),
+    value: encodeEntry({ ...entryValue, value }),
     condition: { type: "present" },
-    lease: { id: lease, ttlMs: place.ttlMs },
+    lease: { id: lease, ttlMs: entryValue.ttlMs },
   } as const;
-  const written = await writeAs(context, { identity, guard: { queue: waitList.prefix, token }, operation }, "put");
-  return { ...written, ttlMs: place.ttlMs };
+  const written = await writeAs(context, { identity, guard: { key: waitList.prefix, token }, operation }, "put");
+  return { ...written, ttlMs: entryValue.ttlMs };
 }
 
 /** The lease of an entry never changes, so a state of any age is sufficient. */
@@ -58,12 +58,12 @@ async function entryBy(
   waitList: WaitList,
   token: Revision,
   identity: WriteIdentity,
-): Promise<{ readonly lease: LeaseId; readonly place: EntryValue }> {
+): Promise<{ readonly lease: LeaseId; readonly entryValue: EntryValue }> {
   for (const consistency of [{ type: "local", maxAgeMs: null }, { type: "linearizable" }] as const) {
     const key = entryKey(waitList.prefix, token);
     const { result } = await read(context, consistency, { type: "get", key }, "entry");
     const { entry } = result;
-    if (entry !== null && entry.lease !== null) return { lease: entry.lease, place: decodeEntry(entry.value) };
+    if (entry !== null && entry.lease !== null) return { lease: entry.lease, entryValue: decodeEntry(entry.value) };
   }
   throw new Problem(
     "lock-not-found",

@@ -48,7 +48,7 @@ export interface WaitListEntry extends EntryValue {
 
 interface WaitListEntries {
   /** In the order of the wait list. The first entry holds the lock or leads. */
-  readonly places: readonly WaitListEntry[];
+  readonly entries: readonly WaitListEntry[];
   /** The store's revision at which the entries were read. */
   readonly revision: Revision;
   readonly headers: Readonly<Record<string, string>>;
@@ -71,8 +71,8 @@ async function entriesIn(
   range: RangeQuery,
 ): Promise<WaitListEntries> {
   const { ranges, revision, headers } = await readWhole(context, consistency, [range]);
-  const places = ranges.flatMap(({ entries }) => entries.map((entry) => entryIn(waitList, entry)));
-  return { places: places.filter((one) => one !== null), revision, headers };
+  const listed = ranges.flatMap(({ entries }) => entries.map((entry) => entryIn(waitList, entry)));
+  return { entries: listed.filter((one) => one !== null), revision, headers };
 }
 
 function entryIn({ prefix }: WaitList, entry: Entry): WaitListEntry | null {
@@ -84,11 +84,11 @@ function entryIn({ prefix }: WaitList, entry: Entry): WaitListEntry | null {
 // --- taking an entry, and waiting in it ---
 
 export interface Wanted {
-  readonly queue: WaitList;
+  readonly waitList: WaitList;
   readonly value: EntryValue;
   readonly waitMs: number;
   /** The client's request, for its `Idempotency-Key`. */
-  readonly asked: RequestParts;
+  readonly parts: RequestParts;
   readonly headers: Headers;
   /** Fires when the client has disconnected. */
   readonly signal: AbortSignal;
@@ -98,7 +98,7 @@ export type Acquired =
   | {
       readonly type: "first";
       readonly token: Revision;
-      readonly headers: Written<"enqueued">["headers"];
+      readonly headers: Written<"joined">["headers"];
       /**
        * Removes the entry if the client does not receive the answer. Null if the request did not wait, or if a retry
        * may continue.
@@ -121,17 +121,17 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
   const until = context.now() + wanted.waitMs;
   const key = idempotencyKey(wanted.headers);
   const lease = leaseOf(
-    wanted.queue,
+    wanted.waitList,
     key === null ? randomIdentity(context.random) : `key/${await hexDigest(utf8(key))}`,
   );
   if (wanted.waitMs === 0) {
     // A request that does not wait needs no entry if another client is first.
-    const [first = null] = (await entriesOf(context, { type: "linearizable" }, wanted.queue, 1)).places;
+    const [first = null] = (await entriesOf(context, { type: "linearizable" }, wanted.waitList, 1)).entries;
     if (first !== null && first.lease !== lease) return { type: "taken", first };
   }
   const guard = guardIn(wanted.headers);
-  const asked = guard === null ? wanted.asked : { ...wanted.asked, guard };
-  const identity = await identityOf(wanted.headers, context.random, asked);
+  const parts = guard === null ? wanted.parts : { ...wanted.parts, guard };
+  const identity = await identityOf(wanted.headers, context.random, parts);
   for (let own = identity; ;) {
     const token = await enqueue(context, wanted, lease, own);
     const left = key === null ? null : stepIdentity(identity, "left", token);
@@ -156,19 +156,19 @@ const waitingTtl = ({ ttlMs }: EntryValue): number => Math.min(ttlMs, limits.wai
 
 async function enqueue(
   context: RequestContext,
-  { queue: waitList, value, headers }: Wanted,
+  { waitList, value, headers }: Wanted,
   lease: LeaseId,
   identity: WriteIdentity,
 ): Promise<Revision> {
   const guard = guardIn(headers);
   const operation = {
-    type: "enqueue",
-    queue: waitList.prefix,
+    type: "join",
+    waitList: waitList.prefix,
     value: encodeEntry(value),
     lease: { id: lease, ttlMs: waitingTtl(value) },
   } as const;
   try {
-    return (await writeAs(context, { identity, guard, operation }, "enqueued")).outcome.token;
+    return (await writeAs(context, { identity, guard, operation }, "joined")).outcome.token;
   } catch (error) {
     const isUnknown = error instanceof Problem && error.options.outcome === "unknown";
     // With an idempotency key, the entry is kept for a retry.
@@ -185,7 +185,7 @@ async function enqueue(
 async function giveUpUnknown(context: RequestContext, identity: WriteIdentity, lease: LeaseId): Promise<void> {
   const operation = { type: "revoke", lease } as const;
   const nothing = { type: "revoke", lease: leaseId(`${lease}/none`) } as const;
-  await writeAs(context, { identity, guard: null, operation: nothing }, "enqueued").catch(ignoreRefusal);
+  await writeAs(context, { identity, guard: null, operation: nothing }, "joined").catch(ignoreRefusal);
   await writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, "revoked");
 }
 
@@ -251,15 +251,15 @@ class Waiter {
    * exists.
    */
   async #look(seen: Revision): Promise<{ readonly ahead: WaitListEntry | null; readonly revision: Revision }> {
-    const { queue: waitList } = this.#wanted;
+    const { waitList } = this.#wanted;
     const own = entryKey(waitList.prefix, this.#token);
     const range = {
       ...allOf({ key: waitList.prefix, end: justAfter(own) }),
       sort: { target: "key", descending: true },
       limit: 2,
     } as const;
-    const { places, revision } = await entriesIn(this.#context, { type: "session", atLeast: seen }, waitList, range);
-    const [last, ahead = null] = places;
+    const { entries, revision } = await entriesIn(this.#context, { type: "session", atLeast: seen }, waitList, range);
+    const [last, ahead = null] = entries;
     if (last?.token === this.#token) return { ahead, revision };
     throw lostEntry();
   }
@@ -270,7 +270,7 @@ class Waiter {
    */
   async #gone(ahead: WaitListEntry, since: Revision): Promise<object> {
     const waitMs = Math.min(this.#until, this.#renewAt) - this.#context.now();
-    const { prefix } = this.#wanted.queue;
+    const { prefix } = this.#wanted.waitList;
     const range = { key: entryKey(prefix, ahead.token), end: justAfter(entryKey(prefix, this.#token)) };
     const followed = { range, puts: false, deletes: true, previous: false };
     const most = Math.min(Math.max(0, Math.ceil(waitMs)), limits.watchWaitMs);
@@ -282,11 +282,11 @@ class Waiter {
    * the first, so it never creates a second one.
    */
   async #confirm(): Promise<Acquired> {
-    const { queue: waitList, value, signal } = this.#wanted;
-    const guard = { queue: waitList.prefix, token: this.#token };
+    const { waitList, value, signal } = this.#wanted;
+    const guard = { key: waitList.prefix, token: this.#token };
     const lease = { id: this.#lease, ttlMs: value.ttlMs };
-    const operation = { type: "enqueue", queue: waitList.prefix, value: encodeEntry(value), lease } as const;
-    const { outcome, headers } = await this.#write({ guard, operation }, "enqueued");
+    const operation = { type: "join", waitList: waitList.prefix, value: encodeEntry(value), lease } as const;
+    const { outcome, headers } = await this.#write({ guard, operation }, "joined");
     assert(outcome.token === this.#token, "K1 a confirmed place keeps its token");
     if (signal.aborted) throw hungUp();
     const leave = this.#hasWaited && idempotencyKey(this.#wanted.headers) === null ? async () => this.giveBack() : null;
@@ -305,7 +305,7 @@ class Waiter {
     const { outcome } = await this.#leave();
     if (this.#left !== null && !outcome.existed) throw lostEntry();
     const seen = { type: "session", atLeast: outcome.revision } as const;
-    const [first = null] = (await entriesOf(this.#context, seen, this.#wanted.queue, 1)).places;
+    const [first = null] = (await entriesOf(this.#context, seen, this.#wanted.waitList, 1)).entries;
     return { type: "taken", first };
   }
 
@@ -320,13 +320,13 @@ class Waiter {
   }
 
   async #leave(context: RequestContext = this.#context): Promise<Written<"deleted">> {
-    const key = entryKey(this.#wanted.queue.prefix, this.#token);
+    const key = entryKey(this.#wanted.waitList.prefix, this.#token);
     const identity = this.#left ?? freshIdentity(context.random);
     const operation = { type: "delete", key, condition: { type: "always" } } as const;
     return writeAs(context, { identity, guard: null, operation }, "deleted");
   }
 
-  async #write<Type extends "enqueued" | "renewed" | "deleted">(
+  async #write<Type extends "joined" | "renewed" | "deleted">(
     intent: Pick<Parameters<typeof writeAs>[1], "guard" | "operation">,
     type: Type,
   ): Promise<Written<Type>> {

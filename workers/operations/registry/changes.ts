@@ -6,7 +6,7 @@ import { assert } from "../../../src/support/assert.ts";
 import type { RequestId, Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { InstanceRecord } from "../../../src/registry/model.ts";
-import type { Guard, Operation, Outcome } from "../../../src/store/commands/command.ts";
+import type { Fence, Operation, Outcome } from "../../../src/store/commands/command.ts";
 import { freshIdentity, stepIdentity } from "../../http/identity.ts";
 import type { WriteIdentity } from "../../http/identity.ts";
 import { Problem } from "../../http/responses/problems.ts";
@@ -27,7 +27,7 @@ export interface Change {
 
 /** The identity and the guard of a client's changes. By default the gateway makes changes for itself. */
 export interface Author {
-  readonly guard: Guard | null;
+  readonly guard: Fence | null;
   identify(index: number): Promise<WriteIdentity> | WriteIdentity;
 }
 

@@ -11,8 +11,8 @@ import { writeAs } from "../../replica-client/writes.ts";
 /** @throws {Problem} `precondition-failed` if the instance has changed since it was read. */
 export async function moveInstance(context: RequestContext, from: InstanceView, service: ServiceName): Promise<void> {
   const success = movingKeys(from).map((key) => ({ type: "range", query: allOf({ key, end: null }) }) as const);
-  const asked = { type: "transaction", transaction: { compares: [], success, failure: [] } } as const;
-  const { result } = await read(context, { type: "linearizable" }, asked, "transaction");
+  const request = { type: "transaction", transaction: { compares: [], success, failure: [] } } as const;
+  const { result } = await read(context, { type: "linearizable" }, request, "transaction");
   const entries = result.responses.map((one) => (one.type === "range" ? (one.entries[0] ?? null) : null));
   const operation = moveTo(service, from, entries);
   const isCurrent = entries[0]?.modRevision === from.modRevision;

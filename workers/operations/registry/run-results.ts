@@ -23,7 +23,7 @@ import { Problem } from "../../http/responses/problems.ts";
 import { changeAll } from "./changes.ts";
 import { criticalSince } from "./critical-since.ts";
 import { readAll } from "./send-many.ts";
-import type { Answer } from "./send-many.ts";
+import type { ResultReply } from "./send-many.ts";
 
 export interface RunResult {
   readonly node: NodeName;
@@ -80,7 +80,7 @@ const hasChanged = (outcome: Outcome): Problem | null =>
 async function planOf(
   context: RequestContext,
   { node, instance, check, isFor, state, failure }: RunResult,
-  answer: Answer | Problem | undefined,
+  answer: ResultReply | Problem | undefined,
   onlyIf: readonly Compare[],
 ): Promise<Planned | Problem> {
   if (answer instanceof Problem) return answer;

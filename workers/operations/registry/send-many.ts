@@ -26,14 +26,14 @@ export async function inMessages(
   return parts;
 }
 
-export type Answer = Extract<ClientReply, { type: "result" }>;
+export type ResultReply = Extract<ClientReply, { type: "result" }>;
 
 /** The reads before a write. So the problem of one of them states that nothing was applied. */
 export async function readAll(
   context: RequestContext,
   consistency: Consistency,
   queries: readonly Query[],
-): Promise<readonly (Answer | Problem)[]> {
+): Promise<readonly (ResultReply | Problem)[]> {
   const reads = queries.map((query): ReadRequest => ({ type: "read", consistency, query }));
   return (await inMessages(context, reads)).map((part) => {
     if (part.type === "problem") return withOutcome(part.problem, "not-applied");

@@ -20,8 +20,8 @@ import type { WatchFilter, EventPage } from "./event-page.ts";
 /** The first revision after all acknowledged writes. A watch "from now on" begins there. */
 export async function fromNow(context: RequestContext, { range }: Pick<WatchFilter, "range">): Promise<EventPosition> {
   const query = { ...allOf({ key: range.key, end: null }), countOnly: true };
-  const asked = { type: "range", range: query, place: { after: null, skip: 0 } } as const;
-  const { revision: at } = await read(context, { type: "linearizable" }, asked, "range");
+  const request = { type: "range", range: query, place: { after: null, skip: 0 } } as const;
+  const { revision: at } = await read(context, { type: "linearizable" }, request, "range");
   return startOf(at + 1);
 }
 

@@ -68,10 +68,10 @@ describe("GET /decisions/{id}", () => {
   it("shows the decision, to be kept for ever", async () => {
     const ns = freshNamespace();
     const { yours: _, ...chosen } = await jsonIn(await put(`${ns}/decisions/a`, "x"));
-    const shown = await get(`${ns}/decisions/a`);
-    expect(shown.headers.get("cache-control")).toBe("no-cache");
-    expect(await jsonIn(shown)).toEqual(chosen);
-    const etag = shown.headers.get("etag") ?? "";
+    const toJson = await get(`${ns}/decisions/a`);
+    expect(toJson.headers.get("cache-control")).toBe("no-cache");
+    expect(await jsonIn(toJson)).toEqual(chosen);
+    const etag = toJson.headers.get("etag") ?? "";
     expect((await get(`${ns}/decisions/a`, { "if-none-match": etag })).status).toBe(304);
     expect((await send("HEAD", `${ns}/decisions/a`)).status).toBe(200);
   });

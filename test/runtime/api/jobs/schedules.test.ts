@@ -2,7 +2,7 @@
 import { runInDurableObject } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
-import { spread } from "../../../../workers/replica-client/majority-applied.ts";
+import { awaitMajorityApplied } from "../../../../workers/replica-client/majority-applied.ts";
 import { expectProblem, freshNamespace, get, jsonIn, problemIn, putJson, send, until } from "../../api.ts";
 import { contextWith } from "../../contexts.ts";
 
@@ -51,7 +51,7 @@ it("the answer to a new schedule waits for reads at a majority of replicas, also
       return answer;
     },
   }));
-  await spread(context);
+  await awaitMajorityApplied(context);
   expect(answers.filter((one) => one?.includes("last-changes"))).toHaveLength(2);
 });
 

@@ -68,9 +68,9 @@ describe("a lease", () => {
     for (const key of ["a", "b"]) expect((await put(`${ns}/kv/${key}?lease=7`, "x")).status).toBe(201);
     expect((await get(`${ns}/kv/a`)).headers.get("synod-lease")).toBe("7");
     expect((await jsonIn(await get(`${ns}/kv`)))["keys"]).toMatchObject([{ lease: "7" }, { lease: "7" }]);
-    const shown = await jsonIn(await get(`${ns}/leases/7?keys=true`));
-    expect(shown).toMatchObject({ id: "7", ttl: 60, keys: [{ key: "a" }, { key: "b" }] });
-    expect(shown["remaining"]).toBeGreaterThan(30);
+    const toJson = await jsonIn(await get(`${ns}/leases/7?keys=true`));
+    expect(toJson).toMatchObject({ id: "7", ttl: 60, keys: [{ key: "a" }, { key: "b" }] });
+    expect(toJson["remaining"]).toBeGreaterThan(30);
     const revoked = await send("DELETE", `${ns}/leases/7`);
     expect([revoked.status, await jsonIn(revoked)]).toEqual([
       200,

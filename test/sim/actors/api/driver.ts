@@ -36,7 +36,7 @@ export interface ApiCall {
   readonly sent: Sent;
   readonly calledAt: number;
   /** When the last attempt was sent. The response belongs to that attempt. */
-  askedAt: number;
+  requestedAt: number;
   /** When the last attempt was sent that waited for a `Retry-After`, or else the first attempt. */
   askedAsAdvisedAt: number;
   returnedAt: number | null;
@@ -205,7 +205,7 @@ export class ApiDriver {
       client,
       sent,
       calledAt: this.now,
-      askedAt: this.now,
+      requestedAt: this.now,
       askedAsAdvisedAt: this.now,
       returnedAt: null,
       status: null,
@@ -226,7 +226,7 @@ export class ApiDriver {
       const gateway = this.driver.cluster.gateway(this.rng.pick(this.driver.regions));
       const { life } = gateway;
       call.lostItsGateway = () => gateway.life !== life;
-      call.askedAt = this.now;
+      call.requestedAt = this.now;
       const answer = await this.#send(call, gateway);
       // The result of this attempt replaces that of the previous one.
       call.status = answer?.status ?? null;

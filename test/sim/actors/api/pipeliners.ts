@@ -64,7 +64,7 @@ export class ApiPipeliners {
     let left = asked.length;
     // Discard the results of the previous attempt.
     for (const { call } of asked)
-      Object.assign(call, { askedAt: this.#api.now, status: null, body: null, returnedAt: null });
+      Object.assign(call, { requestedAt: this.#api.now, status: null, body: null, returnedAt: null });
     const answered = (tell: (received: null) => void, message: string): void => {
       if (!isOpen) return;
       for (const result of listOf(json(JSON.parse(message))["results"])) {

@@ -27,7 +27,7 @@ export const apiReads: CheckerOf = ({ cluster, chosen, api }) => ({
       const isLaterPage = call.sent.path.includes("cursor=");
       if (!isLaterPage && JSON.stringify(call.body).includes("compacted"))
         violated("V3", `${what} asks for no revision, and received: ${JSON.stringify(call.body)}`);
-      const shown = shownBy(looked);
+      const shown = entryEncoderFor(looked);
       if (shown === null) continue;
       const present = presentOf(chosen, call);
       const { revision, keys: told, isPart } = shown;
@@ -50,7 +50,7 @@ const pairs = (entries: unknown, name: string, value: string, decode: (text: unk
 const plain = (text: unknown): string => textOf(bytesOfBase64(String(text)) ?? new Uint8Array(0)) ?? "";
 
 /** Null: nothing was shown. */
-function shownBy({ call, language, prefix }: ApiRead): Shown | null {
+function entryEncoderFor({ call, language, prefix }: ApiRead): Shown | null {
   const { status, body, headers, sent } = call;
   const isAbsent = status === 404;
   if (status !== 200 && !isAbsent) return null;

@@ -40,9 +40,9 @@ export const entryCache: readonly Twin[] = [
     also: [
       {
         file,
-        find: "this.#positions.set(replica, { revision, since: now, askedAt, ageMs });\n    } else if (position.revision === revision) {",
+        find: "this.#positions.set(replica, { revision, since: now, requestedAt, ageMs });\n    } else if (position.revision === revision) {",
         replace:
-          "if (position !== null) this.#positions.set(`${replica} before`, position);\n      this.#positions.set(replica, { revision, since: now, askedAt, ageMs });\n    } else if (position.revision === revision) {",
+          "if (position !== null) this.#positions.set(`${replica} before`, position);\n      this.#positions.set(replica, { revision, since: now, requestedAt, ageMs });\n    } else if (position.revision === revision) {",
       },
     ],
     check,
@@ -65,7 +65,7 @@ export const entryCache: readonly Twin[] = [
     rule: "R4",
     wrong: "An entry of unknown age is reported as newer than it is.",
     file,
-    find: "return position === null || position.askedAt < this.#time.setBackAt ? null : position;",
+    find: "return position === null || position.requestedAt < this.#time.setBackAt ? null : position;",
     replace: "return position;",
     check: "test/unit/workers/replica-client/entry-cache.test.ts",
     expected: /\[R4\]/,
@@ -87,7 +87,7 @@ export const entryCache: readonly Twin[] = [
     rule: "R5",
     wrong: "A client reads the old value after a write through this gateway, although the replica has the new one.",
     file,
-    find: "} else if (position.since < askedAt) {",
+    find: "} else if (position.since < requestedAt) {",
     replace: "} else {",
     check: "test/unit/workers/replica-client/entry-cache.test.ts",
     expected: /comes late/,

@@ -38,7 +38,7 @@ export const locks: readonly Twin[] = [
     also: [
       {
         file: "src/replica/replica.ts",
-        find: "command === asked && request.encoded !== undefined ? request.encoded : encodeCommand(command)",
+        find: "command === requested && request.encoded !== undefined ? request.encoded : encodeCommand(command)",
         replace: "encodeCommand(command)",
       },
     ],
@@ -84,8 +84,8 @@ export const locks: readonly Twin[] = [
     rule: "K2",
     wrong: "A removed entry is created again at the end of the queue, and blocks the lock for one TTL.",
     file: "workers/operations/locks/wait-list.ts",
-    find: `await this.#write({ guard, operation }, "enqueued");`,
-    replace: `await this.#write({ guard: null, operation }, "enqueued");`,
+    find: `await this.#write({ guard, operation }, "joined");`,
+    replace: `await this.#write({ guard: null, operation }, "joined");`,
     check: "test/unit/workers/operations/wait-list.test.ts",
     expected: /\[K2\] takes no second place/,
   },

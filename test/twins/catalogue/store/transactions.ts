@@ -97,7 +97,7 @@ export const transactions: readonly Twin[] = [
     file: operations,
     find: `refused.type !== "condition-failed" || index < required.length`,
     replace: `refused.type !== "condition-failed" || index === 0`,
-    check: "test/unit/store/commands/together.test.ts",
+    check: "test/unit/store/commands/atomic.test.ts",
     expected: /\[V5\] change nothing/,
   },
   {
@@ -109,7 +109,7 @@ export const transactions: readonly Twin[] = [
     find: "return this.#applyPut(checked.part, checked.current, write, context, false);",
     replace:
       "return this.#applyPut(checked.part, checked.current, { ...write, at: revision(context.revision + 1) }, context, false);",
-    check: "test/unit/store/commands/together.test.ts",
+    check: "test/unit/store/commands/atomic.test.ts",
     expected: /\[V5\] make one revision/,
   },
   {
@@ -120,7 +120,7 @@ export const transactions: readonly Twin[] = [
     file: operations,
     find: "if (current === null || current.modRevision === at) continue;",
     replace: "if (current === null) continue;",
-    check: "test/unit/store/commands/together.test.ts",
+    check: "test/unit/store/commands/atomic.test.ts",
     expected: /\[V1\]/,
   },
   {
@@ -138,7 +138,7 @@ export const transactions: readonly Twin[] = [
         replace: "this.#applyDelete(checked.key, checked.current, write.at, context)",
       },
     ],
-    check: "test/unit/store/commands/together.test.ts",
+    check: "test/unit/store/commands/atomic.test.ts",
     expected: /\[V1\] delete a key once/,
   },
   {

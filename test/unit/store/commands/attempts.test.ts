@@ -35,7 +35,7 @@ describe("[X6] a temporary rejection", () => {
   test("[X6] does not apply to a later attempt, which takes effect once", () => {
     const { driver, first } = refused();
     const [taken, twice] = driver.apply(again(first), again(first));
-    expect(taken).toMatchObject({ type: "enqueued", created: true });
+    expect(taken).toMatchObject({ type: "joined", created: true });
     expect(twice).toEqual(taken);
     driver.reopen();
     expect(driver.apply(again(again(first)), first)).toEqual([taken, taken]);
@@ -71,6 +71,6 @@ test("[X3] a later attempt reuses the rejected one's sequence number, unless ano
   expect(driver.apply(again(mine))).toMatchObject([busy]);
   driver.one({ type: "revoke", lease: "lease-0" as never });
   const overtaken = loadFrom(driver);
-  expect(driver.apply(again(again(mine)), next)).toMatchObject([{ type: "enqueued" }, { type: "put" }]);
+  expect(driver.apply(again(again(mine)), next)).toMatchObject([{ type: "joined" }, { type: "put" }]);
   expect(overtaken.apply(next, again(again(mine)))).toMatchObject([{ type: "put" }, { type: "out-of-order" }]);
 });

@@ -1,7 +1,7 @@
 /** Builds the commands of job queues, and reads the records of jobs. */
 import { jobSemantics, oldestSemantics } from "../../../../src/store/commands/command.ts";
 import type { Command, Operation } from "../../../../src/store/commands/command.ts";
-import type { JobAnswer, JobCommand, NewJob, Report, AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
+import type { JobResult, JobCommand, NewJob, Report, AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
 import { recordKey, stateKey } from "../../../../src/store/jobs/keys.ts";
 import { defaultSettings, readJob, readQueue } from "../../../../src/store/jobs/record.ts";
 import type { JobRecord, QueueSettings, QueueState } from "../../../../src/store/jobs/record.ts";
@@ -16,7 +16,7 @@ export const newJob = ({ data = null, ...parts }: NewParts = {}): NewJob => ({
   ...parts,
 });
 
-type Answer<Type extends JobAnswer["type"]> = Extract<JobAnswer, { readonly type: Type }>;
+type Answer<Type extends JobResult["type"]> = Extract<JobResult, { readonly type: Type }>;
 
 /** Commands of all drivers: after a snapshot another one goes on with the same store. */
 let commands = 0;
@@ -42,7 +42,7 @@ export class Jobs extends Driver {
     return super.command(operation, { id: `jobs-${(commands += 1)}`, ...parts });
   }
 
-  answer<Type extends JobAnswer["type"]>(command: JobCommand, type: Type, parts: CommandParts = {}): Answer<Type> {
+  answer<Type extends JobResult["type"]>(command: JobCommand, type: Type, parts: CommandParts = {}): Answer<Type> {
     const outcome = this.one({ type: "jobs", command }, parts);
     if (outcome.type !== "jobs" || outcome.answer.type !== type) throw new Error(JSON.stringify(outcome));
     return outcome.answer as Answer<Type>;

@@ -46,7 +46,7 @@ describe("jobs", () => {
     const jobs = new Jobs();
     const [job = ""] = jobs.add({});
     const guard = (token: number) => ({
-      guard: { queue: recordKey(jobs.queue, job), token: revision(token), attempt: true as const },
+      guard: { key: recordKey(jobs.queue, job), token: revision(token), attempt: true as const },
     });
     const { token } = jobs.claim();
     expect(jobs.one(put("a", "1"), guard(token))).toMatchObject({ type: "put" });

@@ -270,6 +270,6 @@ test("rows written: what each operation costs beside its share of the batch row"
   expect(rows(revoke("G"))).toBe(3);
   expect(rows(enqueue("q", "P"))).toBe(3);
   expect(rows(enqueue("q", "P"))).toBe(1);
-  expect(rows(put("a", "1"), { guard: { queue: queue("q"), token: driver.store.revision } })).toBe(1);
-  expect(rows(put("a", "1"), { guard: { queue: queue("q"), token: driver.store.revision } })).toBe(0);
+  expect(rows(put("a", "1"), { guard: { key: queue("q"), token: driver.store.revision } })).toBe(1);
+  expect(rows(put("a", "1"), { guard: { key: queue("q"), token: driver.store.revision } })).toBe(0);
 });

@@ -14,16 +14,16 @@ const leased = {
   lease: { id, ttlMs: 1_000 },
 } as const;
 const enqueue = (name: string) =>
-  ({ type: "enqueue", queue: lockPrefix(utf8(name)), value: utf8(""), lease: { id, ttlMs: 1_000 } }) as const;
+  ({ type: "join", waitList: lockPrefix(utf8(name)), value: utf8(""), lease: { id, ttlMs: 1_000 } }) as const;
 
 test("[K1] a queue entry is kept regardless of other keys of its lease", () => {
   const driver = new Driver();
   driver.one(leased);
   const first = driver.one(enqueue("a"));
-  expect(first).toMatchObject({ type: "enqueued", token: 3, created: true });
-  expect(driver.one(enqueue("b"))).toMatchObject({ type: "enqueued", token: 4, created: true });
-  expect(driver.one(enqueue("a"))).toMatchObject({ type: "enqueued", token: 3, created: false, revision: 4 });
-  expect(driver.one(enqueue("b"))).toMatchObject({ type: "enqueued", token: 4, created: false, revision: 4 });
+  expect(first).toMatchObject({ type: "joined", token: 3, created: true });
+  expect(driver.one(enqueue("b"))).toMatchObject({ type: "joined", token: 4, created: true });
+  expect(driver.one(enqueue("a"))).toMatchObject({ type: "joined", token: 3, created: false, revision: 4 });
+  expect(driver.one(enqueue("b"))).toMatchObject({ type: "joined", token: 4, created: false, revision: 4 });
 });
 
 test("[E1] a transaction that moves a lease's last key to another key keeps the lease (seed 130)", () => {

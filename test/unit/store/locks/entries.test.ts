@@ -9,7 +9,7 @@ const queue = "lbusy\0" as ByteString;
 it("[K1] guarded writes and new entries do not read the history of their queue again", () => {
   const driver = new Driver();
   const join = (name: string) => {
-    driver.one({ type: "enqueue", queue, value: new Uint8Array(), lease: { id: leaseId(name), ttlMs: 10_000 } });
+    driver.one({ type: "join", waitList: queue, value: new Uint8Array(), lease: { id: leaseId(name), ttlMs: 10_000 } });
     return driver.store.revision;
   };
   const first = join("a");
@@ -17,7 +17,7 @@ it("[K1] guarded writes and new entries do not read the history of their queue a
   const tokens = [first, join("b"), join("c")];
   const write = () =>
     driver
-      .apply(...tokens.map((token) => driver.command(put("k", "v"), { guard: { queue, token } })))
+      .apply(...tokens.map((token) => driver.command(put("k", "v"), { guard: { key: queue, token } })))
       .map(({ type }) => type);
   expect(write()).toEqual(["put", "refused", "refused"]);
   driver.one({ type: "revoke", lease: leaseId("a") });

@@ -23,10 +23,10 @@ import { putStep, transaction } from "../transactions/transactions.ts";
 
 /** The token of a new queue entry. */
 function fencingTokenIn(outcome: Outcome): number {
-  if (outcome.type !== "enqueued") throw new Error(outcome.type);
+  if (outcome.type !== "joined") throw new Error(outcome.type);
   return outcome.token;
 }
-const guard = (name: string, token: number) => ({ guard: { queue: queue(name), token: revision(token) } });
+const guard = (name: string, token: number) => ({ guard: { key: queue(name), token: revision(token) } });
 
 describe("[K1] queue entries", () => {
   test("[K1] come in the order of their tokens, which are the revisions that created them", () => {

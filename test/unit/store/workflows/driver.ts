@@ -3,7 +3,7 @@ import * as v from "valibot";
 import type { AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
 import { dataKey } from "../../../../src/store/jobs/keys.ts";
 import { storedText } from "../../../../src/store/jobs/record.ts";
-import type { RunAnswer, RunCommand } from "../../../../src/store/workflows/commands.ts";
+import type { RunResult, RunCommand } from "../../../../src/store/workflows/commands.ts";
 import { runKey, stepKey, workflowKey } from "../../../../src/store/workflows/keys.ts";
 import type { RunName } from "../../../../src/store/workflows/keys.ts";
 import { runForm, stepForm } from "../../../../src/store/workflows/record.ts";
@@ -35,7 +35,7 @@ export class Flows extends Jobs {
     return this;
   }
 
-  send(command: RunCommand): RunAnswer["found"] {
+  send(command: RunCommand): RunResult["found"] {
     return this.answer({ type: "run", command }, "run").found;
   }
 

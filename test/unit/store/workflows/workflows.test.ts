@@ -187,7 +187,7 @@ describe("a run", () => {
     flows.send({ type: "cancel", ...run });
     const writes = transaction([], [putStep("total", "1")]);
     const outcomes = [
-      flows.one(put("total", "1"), { guard: { queue: recordKey(queue, job), token: revision(token), attempt: true } }),
+      flows.one(put("total", "1"), { guard: { key: recordKey(queue, job), token: revision(token), attempt: true } }),
       flows.one({
         type: "jobs",
         command: { type: "report", reports: [{ queue, job, token, update: done() }], writes },

@@ -142,9 +142,9 @@ describe("what is under way", () => {
 
   it("leaves in parts, where it is much: one is read while another is carried out", async () => {
     const fixture = new Fixture();
-    const many = 2 * limits.pipelineTogether;
+    const many = 2 * limits.pipelineCoalesced;
     await fixture.take(...Array.from({ length: many }, (_, id) => put(id)));
-    expect(fixture.sizes).toEqual([limits.pipelineTogether, limits.pipelineTogether]);
+    expect(fixture.sizes).toEqual([limits.pipelineCoalesced, limits.pipelineCoalesced]);
     await fixture.answerAll();
     expect(fixture.told).toHaveLength(many);
   });

@@ -37,7 +37,7 @@ describe("the id of a write", () => {
 describe("the fingerprint of a write", () => {
   it("[X1] distinguishes locks and tokens", async () => {
     const guards = ["qa", "qb"].flatMap((queue) =>
-      [7, 8].map((token) => ({ queue: byteString(utf8(queue)), token: revision(token) })),
+      [7, 8].map((token) => ({ key: byteString(utf8(queue)), token: revision(token) })),
     );
     const identities = await Promise.all([
       identityOf(under("k"), random, asked),

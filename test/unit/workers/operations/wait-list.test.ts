@@ -17,17 +17,17 @@ import type { Handling } from "../one-store.ts";
 const anHour = 3_600_000;
 
 const wanted = ({ waitMs = 10_000, signal = new AbortController().signal, headers = {} } = {}): Wanted => ({
-  queue: { kind: "lock", name: utf8("l"), prefix: queue("l") },
+  waitList: { kind: "lock", name: utf8("l"), prefix: queue("l") },
   value: { ttlMs: anHour, owner: null, value: null },
   waitMs,
-  asked: { method: "POST", path: "/locks/l", condition: "always", body: new Uint8Array(0) },
+  parts: { method: "POST", path: "/locks/l", condition: "always", body: new Uint8Array(0) },
   headers: new Headers(headers),
   signal,
 });
 
-async function outcomeOf(store: OneStore, asked: Wanted): Promise<string> {
+async function outcomeOf(store: OneStore, parts: Wanted): Promise<string> {
   try {
-    return (await acquire(store.context, asked)).type;
+    return (await acquire(store.context, parts)).type;
   } catch (error) {
     return error instanceof Problem ? error.code : String(error);
   }
@@ -37,15 +37,15 @@ const placesIn = ({ driver }: OneStore): number => driver.store.count(queue("l")
 const isOf = (request: ClientRequest, type: string): boolean =>
   request.type === "write" && request.operation.type === type;
 
-/** `enqueue` both creates and confirms an entry. A confirmation has a guard. */
+/** `join` both creates and confirms an entry. A confirmation has a guard. */
 const confirms = (request: ClientRequest): boolean =>
-  isOf(request, "enqueue") && request.type === "write" && request.guard !== undefined;
+  isOf(request, "join") && request.type === "write" && request.guard !== undefined;
 
 describe("taking a lock", () => {
   it("[K2] takes no second place when its own is gone before it is confirmed", async () => {
     const store = new OneStore();
     store.before = (request) => {
-      if (isOf(request, "enqueue") && store.asked.filter((one) => isOf(one, "enqueue")).length === 2) {
+      if (isOf(request, "join") && store.asked.filter((one) => isOf(one, "join")).length === 2) {
         const [first] = store.driver.store.leases("", 1);
         store.do({ type: "revoke", lease: first?.id ?? leaseId("none") });
       }
@@ -57,7 +57,7 @@ describe("taking a lock", () => {
   });
 
   it.each([
-    ["it is taken", (request: ClientRequest) => isOf(request, "enqueue") && !confirms(request)],
+    ["it is taken", (request: ClientRequest) => isOf(request, "join") && !confirms(request)],
     ["it is confirmed", confirms],
   ])(
     "[K2] leaves no entry behind when it is unknown whether %s, and no replica is reachable for a while",
@@ -80,7 +80,7 @@ describe("taking a lock", () => {
     const store = new OneStore();
     let lost = 0;
     store.before = (request): Handling => {
-      if (!isOf(request, "enqueue")) return "answered";
+      if (!isOf(request, "join")) return "answered";
       lost += 1;
       if (lost === 3) store.skip(60_000);
       return "answer lost";
@@ -143,7 +143,7 @@ describe("taking a lock", () => {
     const store = new OneStore();
     let lost = 0;
     store.before = (request): Handling => {
-      if (!isOf(request, "enqueue") || lost >= 3) return "answered";
+      if (!isOf(request, "join") || lost >= 3) return "answered";
       lost += 1;
       return "answer lost";
     };
@@ -161,7 +161,14 @@ it("[U1] tells a retry that its value was published, although the entry has ende
   const taken = await acquire(store.context, wanted());
   const token = taken.type === "first" ? taken.token : revision(0);
   const publish = async (key: string): Promise<unknown> =>
-    proclaim(store.context, new Headers({ "idempotency-key": key }), wanted().asked, wanted().queue, token, utf8("v"));
+    proclaim(
+      store.context,
+      new Headers({ "idempotency-key": key }),
+      wanted().parts,
+      wanted().waitList,
+      token,
+      utf8("v"),
+    );
   await publish("first");
   for (const { id } of store.driver.store.leases("", 1)) store.do({ type: "revoke", lease: id });
   await expect(publish("first")).rejects.toMatchObject({ code: "lock-not-found", options: { outcome: "applied" } });

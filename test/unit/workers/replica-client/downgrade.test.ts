@@ -188,10 +188,10 @@ describe("three versions", () => {
 
   it.each([
     [3, 3, ["compact"]],
-    [3, 2, ["compact", "together"]],
-    [3, 1, ["compact", "together", "put", "put", "put"]],
-    [2, 2, ["together"]],
-    [2, 1, ["together", "put", "put", "put"]],
+    [3, 2, ["compact", "atomic"]],
+    [3, 1, ["compact", "atomic", "put", "put", "put"]],
+    [2, 2, ["atomic"]],
+    [2, 1, ["atomic", "put", "put", "put"]],
     [1, 1, ["put", "put", "put"]],
   ])("[L10] a replica with %i among replicas with %i gets the newest form that all know", async (own, common, sent) => {
     const { state, ask } = deployment(own, common);
@@ -233,6 +233,6 @@ describe("three versions", () => {
     expect(await ask(withOlder)).toBeNull();
     state.isDown = false;
     await ask(withOlder);
-    expect(state.received).toEqual(["compact", "together"]);
+    expect(state.received).toEqual(["compact", "atomic"]);
   });
 });

@@ -45,9 +45,9 @@ describe("a key in the gateway's cache", () => {
 
   /** Records a request and its reply after 10 ms. */
   function hear(request: ClientRequest, reply: ClientReply): void {
-    const askedAt = cache.now(clock);
+    const requestedAt = cache.now(clock);
     clock += 10;
-    cache.record(replica, request, reply, askedAt, cache.now(clock));
+    cache.record(replica, request, reply, requestedAt, cache.now(clock));
   }
   const recall = (request: ClientRequest): ClientReply | null => cache.recall(replica, request, cache.now(clock));
 
@@ -117,11 +117,11 @@ describe("a key in the gateway's cache", () => {
 
   it("is forgotten once something was written, also when an answer from before comes late", () => {
     hear(get("a"), answer(3, entryOf("a", 3)));
-    const askedAt = cache.now(clock);
+    const requestedAt = cache.now(clock);
     clock += 1;
-    cache.record(replica, get("x"), written(4), askedAt, cache.now(clock));
+    cache.record(replica, get("x"), written(4), requestedAt, cache.now(clock));
     expect(recall(get("a"))).toBeNull();
-    cache.record(replica, get("a"), answer(3, entryOf("a", 3)), askedAt, cache.now(clock));
+    cache.record(replica, get("a"), answer(3, entryOf("a", 3)), requestedAt, cache.now(clock));
     expect(recall(get("a"))).toBeNull();
   });
 

@@ -86,19 +86,19 @@ async function tree(call: Call, prefix: ByteString): Promise<Response> {
   const { context } = call;
   const ranges = [pairRange(prefix), companionRange("h", prefix)];
   return answerBlocking(call, ranges, async (consistency) => {
-    const asked = [pairRange(prefix), companionRange("m", prefix), companionRange("h", prefix)].map(allOf);
-    const { ranges: found, revision, headers } = await snapshotOf(context, consistency, asked);
+    const requested = [pairRange(prefix), companionRange("m", prefix), companionRange("h", prefix)].map(allOf);
+    const { ranges: found, revision, headers } = await snapshotOf(context, consistency, requested);
     const [pairs = [], metas = [], holders = []] = found;
     const rows = rowsByKey(pairs, metas, holders);
     const changes = await lastChanges(context, ranges, revision);
-    const shown: Pair[] = [];
+    const json: Pair[] = [];
     for (const [key, each] of rows) {
       const pair = pairOf(key, each);
-      if (pair !== null) shown.push(pair);
+      if (pair !== null) json.push(pair);
     }
-    const index = Math.max(...changes, ...shown.map(({ modifyIndex }) => modifyIndex));
-    if (shown.length === 0) return { index, revision, headers, status: 404 };
-    return { index, revision, headers, body: shown.map((pair) => pairJson(pair)) };
+    const index = Math.max(...changes, ...json.map(({ modifyIndex }) => modifyIndex));
+    if (json.length === 0) return { index, revision, headers, status: 404 };
+    return { index, revision, headers, body: json.map((pair) => pairJson(pair)) };
   });
 }
 
@@ -107,8 +107,8 @@ async function names(call: Call, prefix: ByteString): Promise<Response> {
   const separator = byteString(utf8(call.parameter("separator") ?? ""));
   const ranges = [pairRange(prefix), companionRange("h", prefix)];
   return answerBlocking(call, ranges, async (consistency) => {
-    const asked = [{ ...allOf(pairRange(prefix)), keysOnly: true }];
-    const { ranges: found, revision, headers } = await snapshotOf(context, consistency, asked);
+    const requested = [{ ...allOf(pairRange(prefix)), keysOnly: true }];
+    const { ranges: found, revision, headers } = await snapshotOf(context, consistency, requested);
     const entries = found[0] ?? [];
     const changes = await lastChanges(context, ranges, revision);
     const index = Math.max(...changes, ...entries.map(({ modRevision }) => modRevision));
@@ -148,8 +148,8 @@ async function put(call: Call): Promise<Response> {
   if (release !== null) return answerStep(call, { verb: "unlock", session: release, ...writes });
   // If many clients write the same key, the guarded transaction keeps failing. Then the value is written without
   // conditions.
-  const carried = await applySteps(call.context, [{ verb: "set", ...writes }], guardedAttempts);
-  if (carried === null) await writeUnconditionally(call.context, writes);
+  const expectOutcome = await applySteps(call.context, [{ verb: "set", ...writes }], guardedAttempts);
+  if (expectOutcome === null) await writeUnconditionally(call.context, writes);
   return call.json(true);
 }
 
@@ -166,9 +166,9 @@ function uint64In(call: Call, name: string): string | null {
  * look at its beginning.
  */
 async function answerStep(call: Call, step: Step): Promise<Response> {
-  const carried = await applySteps(call.context, [step]);
-  if (carried === null) throw tooManyConflicts();
-  const [failure] = carried.decision.failures;
+  const expectOutcome = await applySteps(call.context, [step]);
+  if (expectOutcome === null) throw tooManyConflicts();
+  const [failure] = expectOutcome.decision.failures;
   if (failure !== undefined && !failure.no) throw new ConsulError(500, failure.what);
   return call.json(failure === undefined);
 }

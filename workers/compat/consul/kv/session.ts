@@ -6,7 +6,7 @@
 import { limits } from "../../../../src/support/limits.ts";
 import type { Part } from "../../../../src/store/commands/command.ts";
 import { allOf } from "../../../../src/store/keys/ranges.ts";
-import { together } from "../../../../src/store/commands/together.ts";
+import { atomic } from "../../../../src/store/commands/atomic.ts";
 import type { KeyRange } from "../../../../src/store/transactions/transaction.ts";
 import { agentNode, checkName, nodeKey, nodeName, sameNode } from "../../../../src/registry/keys.ts";
 import type { CheckName, NodeName } from "../../../../src/registry/model.ts";
@@ -61,7 +61,7 @@ async function create(call: Call): Promise<Response> {
   const markers = delay > 0 ? [putDelayLease(id, delayLeaseTtlMs(record))] : [];
   const follower = delay > 0 ? { key: delayKey(id), lease: delayLease(id), ttlMs: delay } : null;
   const ties = checks.length > 0 ? [putTie(lease.id, { node, checks, follower })] : [];
-  const operation = together([session, ...markers, ...ties]);
+  const operation = atomic([session, ...markers, ...ties]);
   await writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, "put");
   return call.json({ ID: id });
 }
@@ -116,24 +116,25 @@ function recordIn(from: Fields): Omit<SessionRecord, "node"> {
 }
 
 function lockDelayIn(from: Fields): bigint {
-  const asked = from.value("LockDelay");
+  const requested = from.value("LockDelay");
   const delay = from.duration("LockDelay");
   if (delay === undefined) return defaultDelay;
   if (delay < 0n) throw from.fail("LockDelay", "must not be negative");
-  return typeof asked !== "string" && delay < leastNanoseconds ? delay * 1_000_000_000n : delay;
+  return typeof requested !== "string" && delay < leastNanoseconds ? delay * 1_000_000_000n : delay;
 }
 
 function checkTtl(ttl: string): void {
   if (ttl === "") return;
-  const asked = durationOf(ttl);
-  if (asked === null) {
+  const requested = durationOf(ttl);
+  if (requested === null) {
     throw new ConsulError(500, `Session TTL '${ttl.slice(0, 80)}' invalid: ${durationFault(ttl)}`);
   }
   const [least, most] = [limits.consulSessionSecondsMin, limits.consulSessionSecondsMax].map(
     (seconds) => BigInt(seconds) * 1_000_000_000n,
   );
-  if (asked === 0n || (least !== undefined && most !== undefined && asked >= least && asked <= most)) return;
-  throw new ConsulError(500, `Invalid Session TTL '${asked}', must be between [10s=24h0m0s]`);
+  if (requested === 0n || (least !== undefined && most !== undefined && requested >= least && requested <= most))
+    return;
+  throw new ConsulError(500, `Invalid Session TTL '${requested}', must be between [10s=24h0m0s]`);
 }
 
 // --- renew, destroy ---

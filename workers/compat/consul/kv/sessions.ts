@@ -43,8 +43,8 @@ export const isUuid = (text: string): boolean => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-
 
 /** The lifetime of the session's lease: twice the TTL, which Consul treats as a lower bound. */
 export function leaseTtlMs({ ttl }: Pick<SessionRecord, "ttl">): number {
-  const asked = ttl === "" ? 0n : (durationOf(ttl) ?? 0n);
-  return asked === 0n ? limits.leaseSecondsMax * 1000 : 2 * millisecondsOf(asked);
+  const requested = ttl === "" ? 0n : (durationOf(ttl) ?? 0n);
+  return requested === 0n ? limits.leaseSecondsMax * 1000 : 2 * millisecondsOf(requested);
 }
 
 /** How long other sessions cannot lock its keys after it has ended; 0 for not at all. */

@@ -41,8 +41,8 @@ async function atOnce(
   queries: readonly RangeQuery[],
 ): Promise<Snapshot> {
   const success = queries.map((query) => ({ type: "range", query }) as const);
-  const asked = { type: "transaction", transaction: { compares: [], success, failure: [] } } as const;
-  const { result, revision, headers } = await read(context, consistency, asked, "transaction");
+  const requested = { type: "transaction", transaction: { compares: [], success, failure: [] } } as const;
+  const { result, revision, headers } = await read(context, consistency, requested, "transaction");
   const ranges = result.responses.map((response) => (response.type === "range" ? response.entries : []));
   return { ranges, revision, headers };
 }
@@ -71,8 +71,8 @@ export async function lastChanges(
 ): Promise<readonly number[]> {
   const revisions: number[] = [];
   for (let at = 0; at < ranges.length; at += limits.pageKeys) {
-    const asked = { type: "last-changes", ranges: ranges.slice(at, at + limits.pageKeys) } as const;
-    const { result } = await read(context, { type: "session", atLeast: asOf }, asked, "last-changes");
+    const requested = { type: "last-changes", ranges: ranges.slice(at, at + limits.pageKeys) } as const;
+    const { result } = await read(context, { type: "session", atLeast: asOf }, requested, "last-changes");
     revisions.push(...result.revisions.map((one) => Math.min(one, asOf)));
   }
   return revisions;

@@ -25,7 +25,7 @@ async function transact(call: Call): Promise<Response> {
     const seen = await readFor(call.context, modes.first, steps);
     const decision = decide(steps, seen);
     const { revision, headers } = seen;
-    const answerBody = shown(decision, revision);
+    const answerBody = json(decision, revision);
     if (decision.failures.length > 0) return call.json(answerBody, { status: 409 });
     const meta = {
       Index: revision,
@@ -38,10 +38,10 @@ async function transact(call: Call): Promise<Response> {
     return answerRead(call, { index: revision, revision, headers, body: { ...answerBody, ...meta } }, modes.first);
   }
   checkWrite(call);
-  const carried = await applySteps(call.context, steps);
-  if (carried === null) throw tooManyConflicts();
-  const { decision, revision } = carried;
-  return call.json(shown(decision, revision), { status: decision.failures.length > 0 ? 409 : 200 });
+  const expectOutcome = await applySteps(call.context, steps);
+  if (expectOutcome === null) throw tooManyConflicts();
+  const { decision, revision } = expectOutcome;
+  return call.json(json(decision, revision), { status: decision.failures.length > 0 ? 409 : 200 });
 }
 
 const readingVerbs: readonly string[] = [
@@ -54,7 +54,7 @@ const readingVerbs: readonly string[] = [
 ];
 const onlyReads = ({ verb }: Step): boolean => readingVerbs.includes(verb);
 
-function shown({ results, failures }: Decision, revision: Parameters<typeof withRevision>[1]): object {
+function json({ results, failures }: Decision, revision: Parameters<typeof withRevision>[1]): object {
   if (failures.length > 0) {
     return { Results: null, Errors: failures.map(({ step, what }) => ({ OpIndex: step, What: what })) };
   }

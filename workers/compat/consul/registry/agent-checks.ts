@@ -36,8 +36,8 @@ async function checks(call: Call): Promise<Response> {
   const filter = filterIn(call, filterFields.check);
   const { instances, checks: own } = await onNode(new LookupReads(call.context, { type: "linearizable" }), call.agent);
   const ofNode = own.map((view) => checkJson({ node: call.agent, service: null, instance: null, tags: [], view }));
-  const shown = [...ofNode, ...instances.flatMap(instanceChecksJson)].filter(filter);
-  return call.json(byField(shown, "CheckID"));
+  const json = [...ofNode, ...instances.flatMap(instanceChecksJson)].filter(filter);
+  return call.json(byField(json, "CheckID"));
 }
 
 async function register(call: Call): Promise<Response> {

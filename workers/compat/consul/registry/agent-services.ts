@@ -37,8 +37,8 @@ const now: Consistency = { type: "linearizable" };
 async function services(call: Call): Promise<Response> {
   const filter = filterIn(call, filterFields.agentService);
   const { instances } = await onNode(new LookupReads(call.context, now), call.agent);
-  const shown = instances.map((one) => agentServiceJson(one, call.datacenter)).filter(filter);
-  return call.json(byField(shown, "ID"));
+  const json = instances.map((one) => agentServiceJson(one, call.datacenter)).filter(filter);
+  return call.json(byField(json, "ID"));
 }
 
 /** With `?hash=`, waits until the service differs from what the client knows. */
@@ -58,25 +58,25 @@ async function service(call: Call): Promise<Response> {
       "instance",
     );
     if (result.instance === null) throw unknown;
-    const shown = agentServiceJson(result.instance, call.datacenter);
-    const hash = await hashOf(shown);
+    const json = agentServiceJson(result.instance, call.datacenter);
+    const hash = await hashOf(json);
     const changed = hash === known ? await waitForChange(call, result.ranges, revision, until - context.now()) : null;
     if (changed === null)
-      return call.json({ ...shown, ContentHash: hash }, { headers: { "x-consul-contenthash": hash } });
+      return call.json({ ...json, ContentHash: hash }, { headers: { "x-consul-contenthash": hash } });
     how = { type: "session", atLeast: changed };
   }
 }
 
-async function hashOf(shown: object): Promise<string> {
-  const digest = await crypto.subtle.digest("SHA-256", utf8(JSON.stringify(shown)));
+async function hashOf(json: object): Promise<string> {
+  const digest = await crypto.subtle.digest("SHA-256", utf8(JSON.stringify(json)));
   return [...new Uint8Array(digest, 0, 8)].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 async function register(call: Call): Promise<Response> {
   const from = await call.members();
   const sent = serviceOf(from, "Name", defaultsOf(call));
-  const asked = call.parameter("replace-existing-checks");
-  const before = await registerService(call, sent, asked !== "" && asked !== "true");
+  const requested = call.parameter("replace-existing-checks");
+  const before = await registerService(call, sent, requested !== "" && requested !== "true");
   // The shared agent cannot tell a service that has moved from another machine that uses the same ID.
   if (before !== null && before.address !== sent.record.address && sameNode(call.agent, agentNode)) {
     from.warnings.unshift(
@@ -108,11 +108,11 @@ async function registered({ context, agent }: Call, text: string, unknown: Consu
 // --- maintenance ---
 
 function enableIn(call: Call): boolean {
-  const asked = call.parameter("enable") ?? "";
-  if (asked === "") throw new ConsulError(400, "Missing value for enable");
-  if (["1", "t", "T", "true", "TRUE", "True"].includes(asked)) return true;
-  if (["0", "f", "F", "false", "FALSE", "False"].includes(asked)) return false;
-  throw new ConsulError(400, `Invalid value for enable: ${JSON.stringify(asked.slice(0, 80))}`);
+  const requested = call.parameter("enable") ?? "";
+  if (requested === "") throw new ConsulError(400, "Missing value for enable");
+  if (["1", "t", "T", "true", "TRUE", "True"].includes(requested)) return true;
+  if (["0", "f", "F", "false", "FALSE", "False"].includes(requested)) return false;
+  throw new ConsulError(400, `Invalid value for enable: ${JSON.stringify(requested.slice(0, 80))}`);
 }
 
 const reasonIn = (call: Call, of: string): string => {

@@ -55,10 +55,10 @@ interface CatalogRequest {
 
 export async function register(call: Call): Promise<Response> {
   const { context } = call;
-  const asked = askedIn(await call.members(), call);
-  const { node, service, checks } = asked;
+  const requested = parseCatalogRequest(await call.members(), call);
+  const { node, service, checks } = requested;
   // An agent's own node exists before its record is written.
-  const record = asked.record ?? (sameNode(node, call.agent) ? ((await machineOf(call)).record ?? null) : null);
+  const record = requested.record ?? (sameNode(node, call.agent) ? ((await machineOf(call)).record ?? null) : null);
   if (record === null) await requireNode(context, node);
   const own = service?.ref.instance ?? null;
   const others = Map.groupBy(
@@ -101,7 +101,7 @@ async function removeFormerName(context: RequestContext, { name, id }: NodeRecor
   if (former !== undefined) await removeNode(context, former.name);
 }
 
-function askedIn(from: Fields, call: Call): CatalogRequest {
+function parseCatalogRequest(from: Fields, call: Call): CatalogRequest {
   const node = nodeNamed(from);
   refuseDatacenter(from, call);
   const address = from.text("Address") ?? "";

@@ -74,9 +74,9 @@ const second = 1_000_000_000n;
 /** Consul's default timeout for checks. */
 const defaultTimeout = 10n * second;
 
-function activeOf(from: Fields, asked: bigint) {
+function activeOf(from: Fields, requested: bigint) {
   // Consul raises shorter intervals too, and logs a warning.
-  const interval = asked < second ? second : asked;
+  const interval = requested < second ? second : requested;
   const timeout = from.duration("Timeout") ?? 0n;
   if (timeout < 0n) throw bad("Invalid check: Timeout must not be negative");
   const within = timeout === 0n ? defaultTimeout : timeout;

@@ -75,20 +75,20 @@ async function service(call: Call): Promise<Response> {
 }
 
 async function state(call: Call): Promise<Response> {
-  const asked = call.name("Missing check state");
-  const status = checkStatuses.find((one) => one === asked) ?? null;
+  const requested = call.name("Missing check state");
+  const status = checkStatuses.find((one) => one === requested) ?? null;
   const filter = filterIn(call, filterFields.check);
   const fits = nodeMetaIn(call);
   const near = nearIn(call);
   return answerLookup(call, async (reads) => {
     const found = await checksOf(reads, status);
-    if (status === null && asked !== "any") return [];
+    if (status === null && requested !== "any") return [];
     const known =
       fits === null ? null : new Set((await nodesOf(reads)).filter(fits).map(({ name }) => name.toLowerCase()));
-    const shown = inOrder(found, await near(reads), ({ region }) => region)
+    const json = inOrder(found, await near(reads), ({ region }) => region)
       .filter((ref) => known === null || known.has(ref.node.toLowerCase()))
       .map(checkJson);
-    const isAliveAsked = (status === null || status === "passing") && (known === null || known.has(agentNode));
-    return [...(isAliveAsked ? [aliveCheckJson(agentNode)] : []), ...shown].filter(filter);
+    const includesAliveCheck = (status === null || status === "passing") && (known === null || known.has(agentNode));
+    return [...(includesAliveCheck ? [aliveCheckJson(agentNode)] : []), ...json].filter(filter);
   });
 }

@@ -43,7 +43,7 @@ function taggedAddresses({ address, port, taggedAddresses: own }: InstanceView):
   };
 }
 
-const weightsShown = ({ weights }: InstanceView) => ({ Passing: weights.passing, Warning: weights.warning });
+const weightsToJson = ({ weights }: InstanceView) => ({ Passing: weights.passing, Warning: weights.warning });
 
 /** The service's name as it was registered. */
 const titleOf = ({ service, spelling }: Pick<InstanceView, "service" | "spelling">): string => spelling ?? service;
@@ -58,7 +58,7 @@ export function serviceJson(instance: InstanceView): Json {
     TaggedAddresses: taggedAddresses(instance),
     Meta: instance.meta,
     Port: instance.port,
-    Weights: weightsShown(instance),
+    Weights: weightsToJson(instance),
     EnableTagOverride: instance.enableTagOverride,
     Proxy: noProxy,
     Connect: {},
@@ -76,7 +76,7 @@ export function agentServiceJson(instance: InstanceView, datacenter: string): Js
     Port: instance.port,
     Address: instance.address,
     TaggedAddresses: taggedAddresses(instance),
-    Weights: weightsShown(instance),
+    Weights: weightsToJson(instance),
     EnableTagOverride: instance.enableTagOverride,
     Datacenter: datacenter,
   };
@@ -97,7 +97,7 @@ export function catalogJson(instance: InstanceView, node: NodeView | null, datac
     ServiceTags: instance.tags,
     ServiceAddress: instance.address,
     ServiceTaggedAddresses: taggedAddresses(instance),
-    ServiceWeights: weightsShown(instance),
+    ServiceWeights: weightsToJson(instance),
     ServiceMeta: instance.meta,
     ServicePort: instance.port,
     ServiceSocketPath: "",
@@ -121,9 +121,9 @@ const types: Readonly<Record<ReturnType<typeof asRegistered>["kind"], string>> =
 const durationText = (ms: number): string => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);
 
 /** `spelling`: that of the instance, if known. */
-type ShownCheck = Omit<LocatedCheck, "region"> & Pick<InstanceView, "spelling">;
+type ListedCheck = Omit<LocatedCheck, "region"> & Pick<InstanceView, "spelling">;
 
-export function checkJson({ node, service, spelling, instance, tags, view }: ShownCheck): Json {
+export function checkJson({ node, service, spelling, instance, tags, view }: ListedCheck): Json {
   const [definition, output] = [asRegistered(view.definition), outputOf(view)];
   const active = "intervalMs" in definition ? definition : null;
   const maintained = isMaintenance(definition.check, instance);

@@ -6,7 +6,7 @@ import { assert } from "../../../../src/support/assert.ts";
 import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { allNodeChecks, allNodes, allNodeStates, allServices } from "../../../../src/registry/keys.ts";
-import type { AnswerBasis } from "../../../../src/registry/lookup.ts";
+import type { LookupBasis } from "../../../../src/registry/lookup.ts";
 import type { Consistency, ReadRequest, RegistryResult } from "../../../../src/replica/messages.ts";
 import type { KeyRange } from "../../../../src/store/transactions/transaction.ts";
 import { read } from "../../../replica-client/reads.ts";
@@ -17,7 +17,7 @@ import type { ReadResult } from "../read-result.ts";
 
 type Type = RegistryResult["type"];
 type QueryOf<Of extends Type> = ReadRequest["query"] & { readonly type: Of };
-type LookupRead = Pick<Read<Type>, "revision" | "headers"> & { readonly result: AnswerBasis };
+type LookupRead = Pick<Read<Type>, "revision" | "headers"> & { readonly result: LookupBasis };
 
 export class LookupReads {
   readonly context: RequestContext;

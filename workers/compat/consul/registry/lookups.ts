@@ -163,10 +163,10 @@ const noTag: readonly string[] = [""];
 
 /** `?passing`, with or without a value, as in Consul. */
 export function passingIn(call: Call): boolean {
-  const asked = call.parameter("passing");
-  if (asked === null) return false;
-  if (["", "1", "t", "T", "true", "TRUE", "True"].includes(asked)) return true;
-  if (["0", "f", "F", "false", "FALSE", "False"].includes(asked)) return false;
+  const requested = call.parameter("passing");
+  if (requested === null) return false;
+  if (["", "1", "t", "T", "true", "TRUE", "True"].includes(requested)) return true;
+  if (["0", "f", "F", "false", "FALSE", "False"].includes(requested)) return false;
   throw new ConsulError(400, "Invalid value for ?passing");
 }
 

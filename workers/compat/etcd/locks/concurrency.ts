@@ -16,7 +16,7 @@ import { pause } from "../../../context.ts";
 import type { RequestContext } from "../../../context.ts";
 import { drawLeaseId } from "../../../operations/locks/lease-ids.ts";
 import { readEvents } from "../../../replica-client/watching/watching.ts";
-import { regionIn } from "../answers.ts";
+import { regionIn } from "../responses.ts";
 import { writeFresh } from "../calls.ts";
 import type { Call } from "../calls.ts";
 import { EtcdError, etcdErrorOf } from "../errors.ts";
@@ -37,11 +37,11 @@ export function withoutCode(error: unknown): never {
 
 /** The session of the given lease, or of a new lease if there is none. */
 export async function sessionFor({ context }: Pick<Call, "context">, lease: bigint): Promise<Session> {
-  if (lease !== 0n) return { lease, minted: false };
-  const minted = drawLeaseId(context.random);
-  const operation = { type: "grant", lease: minted, ttlMs: sessionSeconds * 1000 } as const;
+  if (lease !== 0n) return { lease, isImplicit: false };
+  const isImplicit = drawLeaseId(context.random);
+  const operation = { type: "grant", lease: isImplicit, ttlMs: sessionSeconds * 1000 } as const;
   await writeFresh({ context }, operation, "granted");
-  return { lease: BigInt(minted), minted: true };
+  return { lease: BigInt(isImplicit), isImplicit: true };
 }
 
 export function waitListOf(name: Uint8Array): WaitList {
@@ -79,17 +79,17 @@ export interface Held {
 export async function hold(
   call: Call,
   waitList: WaitList,
-  asked: bigint,
+  requested: bigint,
   value: Uint8Array,
   prepare: (entry: WaitListEntry) => Promise<void> = async () => undefined,
 ): Promise<Held> {
   const { context } = call;
   const holding = (async (): Promise<Held> => {
-    const session = await sessionFor(call, asked);
+    const session = await sessionFor(call, requested);
     const hangUp = hungUp(call.signal);
     for (;;) {
       const entry = await addEntry(context, waitList, session, value).catch(async (error: unknown) => {
-        if (session.minted) void endSession(context, session);
+        if (session.isImplicit) void endSession(context, session);
         throw error;
       });
       try {
@@ -147,8 +147,8 @@ async function waitForDeletion(
 ): Promise<void> {
   const followed = { range: { key, end: null }, puts: false, deletes: true, previous: false };
   for (let from = startOf(since + 1); ;) {
-    const asked = readEvents(context, followed, from).catch(ifCompacted);
-    const answer = await Promise.race([asked, hangUp]);
+    const requested = readEvents(context, followed, from).catch(ifCompacted);
+    const answer = await Promise.race([requested, hangUp]);
     if (answer === null) throw cancelled();
     if (answer === "compacted" || answer.events.length > 0) return;
     from = answer.next;

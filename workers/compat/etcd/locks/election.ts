@@ -4,12 +4,12 @@ import type { ByteString } from "../../../../src/support/brand.ts";
 import { base64Of } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { userKey } from "../../../../src/store/key-space.ts";
-import { header, keyValue, message } from "../answers.ts";
+import { header, keyValue, message } from "../responses.ts";
 import type { Call } from "../calls.ts";
 import { firstEntry, hold, ifStill, waitListOf, sessionFor, withoutCode } from "./concurrency.ts";
 import { EtcdError, failing } from "../errors.ts";
 import type { Message } from "../message.ts";
-import type { Handover } from "../streams/slow-answer.ts";
+import type { Handover } from "../streams/slow-response.ts";
 import { giveUp } from "./entries.ts";
 import type { WaitListEntry } from "./entries.ts";
 
@@ -19,14 +19,14 @@ const notLeader = () => new EtcdError(2, "election: not leader");
 
 /** Keeps the request open until the client is elected. */
 export async function campaign(call: Call, from: Message): Promise<Handover> {
-  const [name, asked, value] = [from.bytes("name"), from.int64("lease"), from.bytes("value")];
+  const [name, requested, value] = [from.bytes("name"), from.int64("lease"), from.bytes("value")];
   const { context } = call;
   const prepare = async (taken: WaitListEntry): Promise<void> => {
     const { stored, created, session, found } = taken;
     if (found === null || base64Of(found.value) === base64Of(value)) return;
     await writeValue(call, { stored, created, lease: session.lease }, value);
   };
-  const { place: entry } = await hold(call, waitListOf(name), asked, value, prepare).catch(withoutCode);
+  const { place: entry } = await hold(call, waitListOf(name), requested, value, prepare).catch(withoutCode);
   const leader = message({
     name: base64Of(name),
     key: base64Of(entry.key),

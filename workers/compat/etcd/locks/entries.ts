@@ -17,7 +17,7 @@ import type { RequestContext } from "../../../context.ts";
 import { cleanUp } from "../../../replica-client/clean-ups.ts";
 import { writeAs } from "../../../replica-client/writes.ts";
 import type { Written } from "../../../replica-client/writes.ts";
-import { regionIn } from "../answers.ts";
+import { regionIn } from "../responses.ts";
 import { failing } from "../errors.ts";
 
 export interface WaitList {
@@ -30,7 +30,7 @@ export interface WaitList {
 export interface Session {
   readonly lease: bigint;
   /** True if the lease was granted for this request, so no other client knows it. */
-  readonly minted: boolean;
+  readonly isImplicit: boolean;
 }
 
 export interface WaitListEntry {
@@ -122,14 +122,14 @@ async function takeOnce(
 // --- giving an entry up ---
 
 /** Removes an entry that was never returned to a client. Settles when that is done or no longer possible. */
-export const giveUp = async (context: RequestContext, entry: Place): Promise<void> =>
+export const giveUp = async (context: RequestContext, entry: EntryRef): Promise<void> =>
   cleanUp(context, async (later) => removeEntry(later, entry));
 
-type Place = Pick<WaitListEntry, "stored" | "created" | "session" | "ours">;
+type EntryRef = Pick<WaitListEntry, "stored" | "created" | "session" | "ours">;
 
-async function removeEntry(context: RequestContext, entry: Place): Promise<void> {
+async function removeEntry(context: RequestContext, entry: EntryRef): Promise<void> {
   const { stored, session, ours } = entry;
-  if (session.minted) return revoke(context, session);
+  if (session.isImplicit) return revoke(context, session);
   // An earlier request under the same lease created the entry and is responsible for it.
   if (!ours) return;
   const remove = { type: "delete", range: { key: stored, end: null }, previous: false } as const;
@@ -172,7 +172,7 @@ async function removeUnknown(
   session: Session,
   identity: WriteIdentity,
 ): Promise<void> {
-  if (session.minted) return revoke(context, session);
+  if (session.isImplicit) return revoke(context, session);
   const never = { ...ifCreatedAt(stored, 0), result: "less" } as const;
   const { outcome } = await transact(context, identity, { compares: [never], success: [], failure: [] });
   if (outcome.succeeded) await removeEntry(context, { stored, created: outcome.revision, session, ours: true });

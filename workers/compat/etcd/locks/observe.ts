@@ -8,7 +8,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { isSpent, pause } from "../../../context.ts";
 import type { RequestContext } from "../../../context.ts";
 import { readEvents } from "../../../replica-client/watching/watching.ts";
-import { header, keyValue } from "../answers.ts";
+import { header, keyValue } from "../responses.ts";
 import type { Call } from "../calls.ts";
 import { firstEntry, waitListOf } from "./concurrency.ts";
 import { JsonStream } from "../streams/json-stream.ts";

@@ -6,7 +6,7 @@
 import { limits } from "../../../../src/support/limits.ts";
 import { startOf } from "../../../../src/store/history/events.ts";
 import { fromNow } from "../../../replica-client/watching/watching.ts";
-import { header, message } from "../answers.ts";
+import { header, message } from "../responses.ts";
 import type { Call } from "../calls.ts";
 import { firstOf, gathered, incoming } from "./incoming.ts";
 import { JsonStream } from "./json-stream.ts";
@@ -198,5 +198,5 @@ async function* understood(messages: AsyncGenerator<Message, void>): AsyncGenera
   }
 }
 
-const sizeOf = (asked: WatchRequest): number =>
-  limits.etcdRequestBytes + (asked.type === "create" ? asked.request.key.length + asked.request.end.length : 0);
+const sizeOf = (request: WatchRequest): number =>
+  limits.etcdRequestBytes + (request.type === "create" ? request.request.key.length + request.request.end.length : 0);

@@ -12,7 +12,7 @@ import { isSpent, pause } from "../../../context.ts";
 import type { RequestContext } from "../../../context.ts";
 import { readEvents } from "../../../replica-client/watching/watching.ts";
 import type { WatchFilter, EventPage } from "../../../replica-client/watching/event-page.ts";
-import { base64OfKey, header, keyValue, message } from "../answers.ts";
+import { base64OfKey, header, keyValue, message } from "../responses.ts";
 import { etcdErrorOf } from "../errors.ts";
 import type { JsonStream } from "./json-stream.ts";
 import type { BufferLimit } from "./buffer-limit.ts";
@@ -156,7 +156,7 @@ export class Watch {
       header: responseHeader,
       watch_id: String(this.#wanted.id),
       fragment: !whole,
-      events: events.map(shownEvent),
+      events: events.map(eventToJson),
     });
     await this.#lines.write({ result: response });
     this.#from = next;
@@ -177,7 +177,7 @@ const sizeOf = (events: readonly StoreEvent[]): number =>
     return sum + entry.key.length + entry.value.length + before + 64;
   }, 0);
 
-function shownEvent({ type, entry, previous }: StoreEvent): object {
+function eventToJson({ type, entry, previous }: StoreEvent): object {
   const before = previous === null ? null : keyValue(previous);
   if (type === "put") return message({ kv: keyValue(entry), prev_kv: before });
   const kv = message({ key: base64OfKey(entry.key), mod_revision: String(entry.modRevision) });

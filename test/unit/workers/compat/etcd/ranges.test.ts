@@ -16,7 +16,7 @@ const entry = (at: number) => ({
   lease: null,
 });
 
-it.each([1, limits.shownAtOnce, 2 * limits.shownAtOnce + 1])("%i entries", async (size) => {
+it.each([1, limits.entriesEncodedAtOnce, 2 * limits.entriesEncodedAtOnce + 1])("%i entries", async (size) => {
   const entries = Array.from({ length: size }, (_, at) => entry(at));
   const result = { entries, more: size > 1, count: size };
   const request = readRangeRequest(new Message({ key: "YQ==" }));
@@ -27,5 +27,5 @@ it.each([1, limits.shownAtOnce, 2 * limits.shownAtOnce + 1])("%i entries", async
     return Promise.resolve();
   });
   expect(JSON.parse(text)).toEqual(rangeAnswer(request, result, header));
-  expect(rests).toBe(Math.ceil(size / limits.shownAtOnce) - 1);
+  expect(rests).toBe(Math.ceil(size / limits.entriesEncodedAtOnce) - 1);
 });

@@ -8,16 +8,16 @@ import type { Fallback, Part } from "./command.ts";
 import { deletion, put, txn } from "./key-operations.ts";
 import type { OperationKind, OperationOf } from "./operation-kind.ts";
 import { packMatch, readMatch, withFallbacks } from "./record-match.ts";
-import { asTransaction } from "./together.ts";
+import { asTransaction } from "./atomic.ts";
 import { codecOf, semanticsIn } from "./variants.ts";
 
 const partTable = { put, delete: deletion, txn };
-const partCodec = codecOf<Part, Malformed>(partTable, malformed("not to be together"));
+const partCodec = codecOf<Part, Malformed>(partTable, malformed("not a part of an atomic operation"));
 
 const semanticsOfParts = (parts: readonly Part[]): number =>
   Math.max(2, ...parts.map((part) => semanticsIn<Part>(partTable, part)));
 
-export const together: OperationKind<"together"> = {
+export const atomic: OperationKind<"atomic"> = {
   tag: "a",
   since: 2,
   fields: {
@@ -26,12 +26,12 @@ export const together: OperationKind<"together"> = {
     fallbacks: (fallbacks) => semanticsOfParts(fallbacks.map(({ part }) => part)),
     older: 2,
   },
-  pack: packTogether,
-  read: readTogether,
+  pack: packAtomic,
+  read: readAtomic,
   cost: (ranges, at, { required, optional }) => {
     let sum = 0;
     for (const part of [...required, ...optional]) {
-      // Only the registry deletes ranges in a `together`, and these have a few keys.
+      // Only the registry deletes ranges in a `atomic`, and these have a few keys.
       const cost = part.type === "txn" ? costOfTransaction(ranges, at, part.transaction, false) : 0;
       if (cost === "too-large") return cost;
       sum += cost;
@@ -41,28 +41,28 @@ export const together: OperationKind<"together"> = {
   coalesces: true,
 };
 
-function packTogether({ required, optional, fallbacks = [] }: OperationOf<"together">): readonly unknown[] {
+function packAtomic({ required, optional, fallbacks = [] }: OperationOf<"atomic">): readonly unknown[] {
   const parts = [required.map(partCodec.pack), optional.map(partCodec.pack)];
   const packed = fallbacks.map(({ unless, part }) => [packMatch(unless), partCodec.pack(part)]);
   return packed.length === 0 ? parts : [...parts, packed];
 }
 
-function readTogether(parts: readonly unknown[]): OperationOf<"together"> | Malformed {
-  if (parts.length < 3 || parts.length > 4) return malformed("together has three or four parts");
+function readAtomic(parts: readonly unknown[]): OperationOf<"atomic"> | Malformed {
+  if (parts.length < 3 || parts.length > 4) return malformed("an atomic operation has three or four parts");
   const [, first, second, third] = parts;
-  if (!isList(first) || !isList(second)) return malformed("together");
+  if (!isList(first) || !isList(second)) return malformed("atomic");
   const count = first.length + second.length;
-  if (first.length === 0 || count > limits.operationsTogether) return malformed("too few or too many together");
+  if (first.length === 0 || count > limits.atomicOperations) return malformed("too few or too many together");
   const [required, optional] = [readParts(first), readParts(second)];
   if ("type" in required) return required;
   if ("type" in optional) return optional;
   if (changesKeyTwice(asTransaction([...required, ...optional]))) return malformed("a key is changed twice");
-  if (parts.length === 3) return { type: "together", required, optional };
-  const fallbacks = isList(third) && third.length <= limits.operationsTogether ? third.map(readFallback) : [];
+  if (parts.length === 3) return { type: "atomic", required, optional };
+  const fallbacks = isList(third) && third.length <= limits.atomicOperations ? third.map(readFallback) : [];
   if (fallbacks.length === 0 || !fallbacks.every((one) => one !== null)) return malformed("fallbacks");
   const all = withFallbacks({ required, optional }, fallbacks);
   if (changesKeyTwice(asTransaction([...all.required, ...all.optional]))) return malformed("a key is changed twice");
-  return { type: "together", required, optional, fallbacks };
+  return { type: "atomic", required, optional, fallbacks };
 }
 
 function readFallback(value: unknown): Fallback | null {

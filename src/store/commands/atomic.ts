@@ -5,9 +5,9 @@ import type { Transaction, TxnOperation } from "../transactions/transaction.ts";
 
 /**
  * Several operations as one command. Its outcome is that of the first.
- * @param older the operations for replicas that may not know `together`, if they differ.
+ * @param older the operations for replicas that may not know `atomic`, if they differ.
  */
-export function together(
+export function atomic(
   required: readonly Part[],
   optional: readonly Part[] = [],
   older?: Parts,
@@ -17,7 +17,7 @@ export function together(
   assert(first !== undefined, "a command does something");
   if (older === undefined && others.length + optional.length + fallbacks.length === 0) return first;
   return {
-    type: "together",
+    type: "atomic",
     required: [first, ...others],
     optional,
     ...(older === undefined ? {} : { older: { required: lastOfEachKey(older.required), optional: older.optional } }),

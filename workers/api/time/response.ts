@@ -6,7 +6,7 @@ import type { Bindings } from "../../bindings.ts";
 import { platformErrorMs, precision, rootDispersionMs, stratum, tickMs } from "./clock-error.ts";
 import type { RequestContext } from "../../context.ts";
 import { isEphemeral, timeKeyOf } from "./keys.ts";
-import type { Question } from "./question.ts";
+import type { Question } from "./request.ts";
 import { ownReading, regionReading } from "./reading.ts";
 import type { Reading } from "./reading.ts";
 

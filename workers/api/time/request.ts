@@ -77,8 +77,8 @@ export function questionOf({ t1, region, nonce, previous }: RequestFields, confi
   };
 }
 
-function regionIn(config: Config, asked: string): LocationHint {
-  const region = config.regions.find((one) => one === asked);
+function regionIn(config: Config, request: string): LocationHint {
+  const region = config.regions.find((one) => one === request);
   if (region !== undefined) return region;
   throw new Problem("unknown-region", `region must be one of ${config.regions.join(", ")}`);
 }

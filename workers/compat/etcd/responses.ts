@@ -45,20 +45,20 @@ export const base64OfKey = (key: Entry["key"]): string => base64Of(userKeyBytes(
 
 /** Encodes an entry like `message` does, but faster, because one answer may have a hundred thousand entries. */
 export function keyValue({ key, value, createRevision, modRevision, version, lease }: Entry): object {
-  const shown: Record<string, string> = {};
+  const json: Record<string, string> = {};
   const bytes = base64OfKey(key);
-  if (bytes !== "") shown["key"] = bytes;
-  if (createRevision > 0) shown["create_revision"] = String(createRevision);
-  if (modRevision > 0) shown["mod_revision"] = String(modRevision);
-  if (version > 0) shown["version"] = String(version);
-  if (value.length > 0) shown["value"] = base64Of(value);
-  const number = lease === null ? null : shownLease(lease);
-  if (number !== null && number !== "0" && number !== "") shown["lease"] = number;
-  return shown;
+  if (bytes !== "") json["key"] = bytes;
+  if (createRevision > 0) json["create_revision"] = String(createRevision);
+  if (modRevision > 0) json["mod_revision"] = String(modRevision);
+  if (version > 0) json["version"] = String(version);
+  if (value.length > 0) json["value"] = base64Of(value);
+  const number = lease === null ? null : leaseToJson(lease);
+  if (number !== null && number !== "0" && number !== "") json["lease"] = number;
+  return json;
 }
 
 /** Leases of services and of Synod's own locks have ids that are words. etcd clients see their keys without a lease. */
-const shownLease = (lease: string): string | null => (isLeaseNumber(lease) ? lease : null);
+const leaseToJson = (lease: string): string | null => (isLeaseNumber(lease) ? lease : null);
 
 /** Granted leases have positive int64 ids in decimal. */
 export const isLeaseNumber = (lease: string): boolean => /^[0-9]{1,19}$/.test(lease);

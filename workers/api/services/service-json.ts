@@ -14,7 +14,7 @@ import { asRegistered, outputOf } from "../../../src/registry/checks/probes.ts";
 
 const seconds = (ms: number): number => ms / 1000;
 
-function shownCheck(definition: CheckDefinition) {
+function checkToJson(definition: CheckDefinition) {
   const check = asRegistered(definition);
   const { check: id, kind, name, notes, deregisterAfterMs } = check;
   const common = {
@@ -31,17 +31,17 @@ function shownCheck(definition: CheckDefinition) {
   switch (check.kind) {
     case "http": {
       const { url, method, headers, body } = check;
-      const asked = { ...(Object.keys(headers).length === 0 ? {} : { headers }), ...(body === "" ? {} : { body }) };
-      return { ...common, url, method, ...asked, ...shownTiming(check) };
+      const request = { ...(Object.keys(headers).length === 0 ? {} : { headers }), ...(body === "" ? {} : { body }) };
+      return { ...common, url, method, ...request, ...timingToJson(check) };
     }
     case "tcp":
-      return { ...common, host: check.host, port: check.port, ...shownTiming(check) };
+      return { ...common, host: check.host, port: check.port, ...timingToJson(check) };
     case "grpc": {
       const { host, port, service, tls } = check;
-      return { ...common, host, port, service, tls, ...shownTiming(check) };
+      return { ...common, host, port, service, tls, ...timingToJson(check) };
     }
     case "command":
-      return { ...common, args: check.args, ...shownTiming(check) };
+      return { ...common, args: check.args, ...timingToJson(check) };
     case "alias": {
       const { node, instance } = check;
       return { ...common, ...(sameNode(node, agentNode) ? {} : { node }), ...(instance === null ? {} : { instance }) };
@@ -52,7 +52,7 @@ function shownCheck(definition: CheckDefinition) {
   }
 }
 
-const shownTiming = ({
+const timingToJson = ({
   intervalMs,
   timeoutMs,
   successBeforePassing,
@@ -64,13 +64,13 @@ const shownTiming = ({
   ...(failuresBeforeCritical === 0 ? {} : { failuresBeforeCritical }),
 });
 
-export const shownView = (view: CheckView) => ({
-  ...shownCheck(view.definition),
+export const viewToJson = (view: CheckView) => ({
+  ...checkToJson(view.definition),
   status: view.status,
   output: outputOf(view),
 });
 
-function shownParts({ address, port, protocol, tags, meta, weights, ttlMs, region }: InstanceRecord) {
+function partsToJson({ address, port, protocol, tags, meta, weights, ttlMs, region }: InstanceRecord) {
   return {
     address,
     port,
@@ -84,29 +84,29 @@ function shownParts({ address, port, protocol, tags, meta, weights, ttlMs, regio
 }
 
 /** An instance as registered, without the status of its checks. */
-export const shownRecord = (record: InstanceRecord) => ({
-  ...shownParts(record),
-  checks: record.checks.map(shownCheck),
+export const recordToJson = (record: InstanceRecord) => ({
+  ...partsToJson(record),
+  checks: record.checks.map(checkToJson),
 });
 
 /** The registered fields of an instance, its name and its address. */
 export const locatedJson = (view: InstanceView) => ({
   instance: view.instance,
   ...(sameNode(view.node, agentNode) ? {} : { node: view.node }),
-  ...shownParts(view),
+  ...partsToJson(view),
   address: view.address === "" ? view.nodeAddress : view.address,
 });
 
-export const shownHealth = (view: InstanceView) => ({
+export const healthToJson = (view: InstanceView) => ({
   status: view.status,
   suspect: view.suspect,
-  checks: view.states.map(shownView),
-  ...(view.nodeStates.length === 0 ? {} : { nodeChecks: view.nodeStates.map(shownView) }),
+  checks: view.states.map(viewToJson),
+  ...(view.nodeStates.length === 0 ? {} : { nodeChecks: view.nodeStates.map(viewToJson) }),
 });
 
-export const shownInstance = (view: InstanceView) => ({
+export const instanceToJson = (view: InstanceView) => ({
   ...locatedJson(view),
-  ...shownHealth(view),
+  ...healthToJson(view),
   createRevision: view.createRevision,
   modRevision: view.modRevision,
 });
