@@ -1,6 +1,6 @@
 /** `npm run bench:jobs`: Synod's job queues next to BullMQ on Redis, in turns within one run. Prints the goals that are missed. */
-import { explain, UsageError } from "../src/launcher/errors.ts";
-import { readFlags } from "../src/launcher/flags.ts";
+import { explain, UsageError } from "../src/cli/errors.ts";
+import { readFlags } from "../src/cli/flags.ts";
 import { limits } from "../src/support/limits.ts";
 import { syncs } from "./compare/disk.ts";
 import { Resources } from "./compare/resources.ts";

@@ -4,7 +4,7 @@
  * Usage: node bench/wan.ts [ROUNDS] [COUNT] [only=latency|drift|takeover]
  */
 import { startCluster, type Cluster } from "../src/launcher/cluster.ts";
-import { untilStopSignal } from "../src/launcher/signals.ts";
+import { untilStopSignal } from "../src/cli/signals.ts";
 import { takeOver } from "./gap.ts";
 import { median, print, printHead, printTable } from "./report.ts";
 import { electionMs, heartbeatMs, installedEtcd, startEtcdCluster, type EtcdCluster } from "./wan/etcd.ts";

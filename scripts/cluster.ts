@@ -6,10 +6,11 @@ import { readFileSync } from "node:fs";
 import { endSoon, log, print } from "../src/cli/output.ts";
 import { parseRoundTrips } from "../src/launcher/links/round-trips.ts";
 import { startCluster } from "../src/launcher/cluster.ts";
-import { explain, UsageError } from "../src/launcher/errors.ts";
-import { readChecks, readFirstPort, readFlags, readPath, readPort, readRegions } from "../src/launcher/flags.ts";
+import { explain, UsageError } from "../src/cli/errors.ts";
+import { readFlags } from "../src/cli/flags.ts";
+import { readChecks, readFirstPort, readPath, readPort, readRegions } from "../src/launcher/flags.ts";
 import { defaultRegions } from "../src/launcher/regions.ts";
-import { untilStopSignal } from "../src/launcher/signals.ts";
+import { untilStopSignal } from "../src/cli/signals.ts";
 
 const help = `Synod on this machine, one process for each region.
 

@@ -52,7 +52,7 @@ const layers: readonly Layer[] = [
   { folder: "src/dns/", mayImport: ["src/support/"], packages: [] },
   {
     folder: "src/launcher/",
-    mayImport: ["src/cli/errors.ts", "src/cli/output.ts", "src/support/", "workers/config.ts"],
+    mayImport: ["src/cli/errors.ts", "src/cli/output.ts", "src/cli/signals.ts", "src/support/", "workers/config.ts"],
   },
   { folder: "src/client/", mayImport: ["src/wire/", "src/time/", "src/support/"], packages: ["valibot"] },
   { folder: "src/cli/start.ts", mayImport: ["src/cli/", "src/launcher/launch.ts"], packages: [] },

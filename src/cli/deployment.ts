@@ -13,7 +13,7 @@ export function deploymentAt(url: string, token: string | undefined): Transport 
 }
 
 /** @throws {CommandError} when the deployment cannot be reached, or when the answer is a problem or not JSON. */
-export async function askJson(from: string, path: string, token: string | undefined): Promise<unknown> {
+export async function getJson(from: string, path: string, token: string | undefined): Promise<unknown> {
   try {
     return (await deploymentAt(from, token).send({ method: "GET", path, repeatable: "reads" })).json;
   } catch (error) {

@@ -3,7 +3,7 @@
 import { version } from "../support/version.ts";
 import { columns, invoke } from "./command.ts";
 import { commands } from "./commands.ts";
-import { CommandError, UsageError } from "./errors.ts";
+import { explain, UsageError } from "./errors.ts";
 import { log, outputFailure, print } from "./output.ts";
 
 const help = `synod: coordination and time from Durable Objects.
@@ -40,9 +40,5 @@ process.once("beforeExit", () => {
 try {
   process.exitCode = await main(process.argv.slice(2));
 } catch (error) {
-  if (!(error instanceof CommandError)) throw error;
-  // `hasColors` follows NO_COLOR and TERM.
-  const hasColours = process.stderr.isTTY && process.stderr.hasColors();
-  log(`${hasColours ? "\u001b[31msynod:\u001b[39m" : "synod:"} ${error.message}`);
-  process.exitCode = error.exitCode;
+  explain(error);
 }

@@ -6,7 +6,7 @@ import { command } from "./command.ts";
 import type { Invocation } from "./command.ts";
 import { CommandError, UsageError } from "./errors.ts";
 import { readUrl, apiTokenOf } from "./flags.ts";
-import { askJson } from "./deployment.ts";
+import { getJson } from "./deployment.ts";
 import { readText } from "./input.ts";
 import { print } from "./output.ts";
 import { regionsOf } from "./regions.ts";
@@ -59,15 +59,16 @@ function readRounds(text: string | undefined): number {
 async function collect(from: string, named: string | undefined, rounds: number): Promise<void> {
   const token = apiTokenOf(process.env);
   const regions = named === undefined ? await regionsOf(from, token) : named.split(",");
-  const keys = await askJson(from, "/time/keys", token);
+  const keys = await getJson(from, "/time/keys", token);
   const chain: unknown[] = [];
   let previous = "";
   for (let at = 0; at < rounds * regions.length; at += 1) {
     const region = encodeURIComponent(regions[at % regions.length] ?? "");
     // A new nonce proves that the receipt was made after this request.
     const nonce = Buffer.from(crypto.getRandomValues(new Uint8Array(16))).toString("hex");
-    const answer = await askJson(from, `/time?region=${region}&nonce=${nonce}${previous}`, token);
-    const value = typeof answer === "object" && answer !== null && "receipt" in answer ? answer.receipt : undefined;
+    const response = await getJson(from, `/time?region=${region}&nonce=${nonce}${previous}`, token);
+    const value =
+      typeof response === "object" && response !== null && "receipt" in response ? response.receipt : undefined;
     const receipt = decodeReceipt(value);
     if (receipt?.nonce !== nonce) throw new CommandError(`${from} sent no receipt for this question`);
     chain.push(value);
@@ -109,7 +110,7 @@ async function trustedKeys(
     return { list: [one], source: "the key given" };
   }
   if (from !== undefined) {
-    const list = await receiptKeys(await askJson(from, "/time/keys", apiTokenOf(process.env)));
+    const list = await receiptKeys(await getJson(from, "/time/keys", apiTokenOf(process.env)));
     if (list === null) throw new CommandError(`${from}/time/keys is no set of keys`);
     return { list, source: `the keys of ${from}` };
   }

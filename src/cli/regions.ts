@@ -1,11 +1,11 @@
 /** Asks a deployment for the regions that have clocks. */
 import { CommandError } from "./errors.ts";
-import { askJson } from "./deployment.ts";
+import { getJson } from "./deployment.ts";
 
 /** @throws {CommandError} when there are none. */
 export async function regionsOf(from: string, token: string | undefined): Promise<readonly string[]> {
-  const answer = await askJson(from, "/time/regions", token);
-  const list = typeof answer === "object" && answer !== null && "regions" in answer ? answer.regions : [];
+  const response = await getJson(from, "/time/regions", token);
+  const list = typeof response === "object" && response !== null && "regions" in response ? response.regions : [];
   const entries: readonly unknown[] = Array.isArray(list) ? list : [];
   const names = entries.flatMap((entry) => {
     const name = typeof entry === "object" && entry !== null && "region" in entry ? entry.region : undefined;

@@ -119,7 +119,7 @@ function parse(path: string, text: string): Description {
       return { format, shape, cluster, regions: checkRegions(regions) };
     }
   } catch (error) {
-    if (error instanceof LauncherError && error.exitCode === 1) throw error;
+    if (error instanceof LauncherError) throw error;
   }
   throw new LauncherError(`${file} is damaged; the data was left as it is`);
 }

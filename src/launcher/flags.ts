@@ -1,28 +1,7 @@
-/**
- * Parses and validates a launcher's command line. Each error is one sentence. Called before anything is created.
- */
+/** Validates the values of a launcher's flags. Each error is one sentence. Called before anything is created. */
 import { isIP } from "node:net";
-import { parseArgs } from "node:util";
-import { UsageError } from "./errors.ts";
+import { UsageError } from "../cli/errors.ts";
 import { checkRegions } from "./regions.ts";
-
-/** Reads the flags in `names`, each with a value, and `--help`. */
-export function readFlags<Name extends string>(
-  names: readonly Name[],
-  args: readonly string[],
-): { readonly help: boolean; readonly values: Readonly<Partial<Record<Name, string>>> } {
-  const options = Object.fromEntries(names.map((name) => [name, { type: "string" as const }]));
-  try {
-    const { values } = parseArgs({ args: [...args], options: { ...options, help: { type: "boolean" } } });
-    const { help, ...rest } = values;
-    return { help: help === true, values: rest as Partial<Record<Name, string>> };
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
-    // The first sentence of Node's message names the flag. The rest is advice for rare cases.
-    const [sentence = error.message] = error.message.split(/\.\s/);
-    throw new UsageError(`${sentence} (see --help)`);
-  }
-}
 
 export function readPort(flag: string, text: string | undefined, absent: number): number {
   if (text === undefined) return absent;

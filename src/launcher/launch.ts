@@ -3,9 +3,9 @@
  * address and some examples, and ends the runtime on request.
  */
 import { endSoon, log, print } from "../cli/output.ts";
+import { untilStopSignal } from "../cli/signals.ts";
 import { LauncherError } from "./errors.ts";
 import { readChecks, readFirstPort, readHost, readPath, readRegions } from "./flags.ts";
-import { untilStopSignal } from "./signals.ts";
 import { startSingle } from "./single.ts";
 
 type Values = Readonly<Partial<Record<"port" | "base-port" | "host" | "regions" | "data" | "checks", string>>>;

@@ -2,7 +2,7 @@
  * Checks which regions a cluster may have. `workers/config.ts` lists all possible ones. Used by the launchers. Pure.
  */
 import { isLocationHint, locationHints } from "../../workers/config.ts";
-import { UsageError } from "./errors.ts";
+import { UsageError } from "../cli/errors.ts";
 
 export const defaultRegions: readonly string[] = ["wnam", "enam", "weur"];
 

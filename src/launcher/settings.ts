@@ -4,7 +4,7 @@
  * launchers before they start anything.
  */
 import { configOf } from "../../workers/config.ts";
-import { UsageError } from "./errors.ts";
+import { UsageError } from "../cli/errors.ts";
 
 export interface Settings {
   /** Health checks may connect to loopback and private networks. */

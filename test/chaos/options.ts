@@ -1,6 +1,7 @@
 /** Reads the command line of a chaos run: strict, with one clear sentence for what is wrong. */
-import { UsageError } from "../../src/launcher/errors.ts";
-import { readFlags, readPath } from "../../src/launcher/flags.ts";
+import { UsageError } from "../../src/cli/errors.ts";
+import { readFlags } from "../../src/cli/flags.ts";
+import { readPath } from "../../src/launcher/flags.ts";
 import type { Options } from "./run.ts";
 import { twins } from "./twins.ts";
 

@@ -7,9 +7,9 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { Job } from "../../client/index.ts";
 import { textOf } from "../../support/bytes.ts";
-import { roundedNumberIn } from "../../support/json-numbers.ts";
 import { limits } from "../../support/limits.ts";
 import { CommandError } from "../errors.ts";
+import { resultIn } from "./json-input.ts";
 
 /** More than a result may have, because JSON may be indented. */
 const mostPrintedBytes = 16 * limits.jobDataBytes;
@@ -23,22 +23,6 @@ const finalExitCode = 65;
 /** The command does not exist or is not executable. No job is to blame. */
 export class CannotStart extends CommandError {
   override readonly exitCode = 127;
-}
-
-/** JSON if the text is JSON, otherwise the text itself. @throws {CommandError} for a number that would be rounded. */
-export function valueIn(text: string): unknown {
-  const trimmed = text.replace(/^\uFEFF/, "").trimEnd();
-  let value: unknown;
-  try {
-    value = trimmed === "" ? null : JSON.parse(trimmed);
-  } catch {
-    return trimmed;
-  }
-  const rounded = roundedNumberIn(trimmed);
-  if (rounded === null) return value;
-  const error = new CommandError(`the number ${rounded.number} would be rounded: put it in quotes`);
-  // Another attempt at a job would print it again.
-  throw Object.assign(error, { retry: false });
 }
 
 /** @returns the result. @throws {Error} with the end of the command's standard error, if it fails. */
@@ -82,7 +66,7 @@ export async function runCommand(
     throw new Error(`${command} printed ${printedBytes} bytes, and a result may have ${limits.jobDataBytes}`);
   const text = textOf(Buffer.concat(printed));
   if (text === null) throw new Error(`${command} printed bytes that are not UTF-8: encode them, for example in base64`);
-  return valueIn(text);
+  return resultIn(text);
 }
 
 /** Waits for the command, and ends it if `signal` aborts. @returns its exit code, or the signal that ended it. */

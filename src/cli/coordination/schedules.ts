@@ -5,8 +5,8 @@ import type { Invocation } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { readNumber } from "../flags.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, transportOf } from "./client.ts";
-import { valueIn } from "./job-command.ts";
-import { checkForm, printResponse, printList } from "./resources.ts";
+import { valueIn } from "./json-input.ts";
+import { checkForm, printResponse, printList } from "./verbs.ts";
 
 const forms = [
   "put NAME CRON --zone ZONE --queue NAME|--workflow NAME [--data DATA] [--missed HOW] [--overlap HOW] [--jitter SECONDS]",

@@ -52,7 +52,7 @@ async function run({ values, switches, words, program }: Invocation<keyof typeof
     const watched = key === undefined ? { prefix: prefix ?? "" } : { key };
     const options = { initial: switches.has("initial"), relist: switches.has("relist"), place: position };
     for await (const change of clientOf(values).watch(watched, options)) {
-      const text = line(json(change));
+      const text = line(changeToJson(change));
       if (program.length > 0) await handle(program, text, environmentOf(values));
       else if (!(await deliver(text))) break;
       if (state !== undefined && change.place !== null) keep(state, change.place);
@@ -61,7 +61,7 @@ async function run({ values, switches, words, program }: Invocation<keyof typeof
   });
 }
 
-function json(change: Change): object {
+function changeToJson(change: Change): object {
   if (change.type === "reset") return { type: change.type };
   const { type, keyBytes, revision } = change;
   return type === "put" ? { type, ...entryToJson(change.entry) } : { type, ...keyToJson(keyBytes), revision };

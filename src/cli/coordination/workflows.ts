@@ -3,8 +3,8 @@ import { segment } from "../../client/transport.ts";
 import { command } from "../command.ts";
 import { print } from "../output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line, transportOf } from "./client.ts";
-import { valueIn } from "./job-command.ts";
-import { checkForm, printResponse, printList, readText } from "./resources.ts";
+import { readText, valueIn } from "./json-input.ts";
+import { checkForm, printResponse, printList } from "./verbs.ts";
 
 const pathOf = (name: string): string => `/workflows/${segment(name, "the workflow")}`;
 const workflowForms = ["put NAME [FILE]", "get NAME", "delete NAME", "list"];
@@ -74,7 +74,7 @@ ${connectionNotes}`,
       checkForm("run", runForms, invocation);
       const { values, switches, words } = invocation;
       const [verb, name = "", second = "", third = ""] = words;
-      const synod = clientOf(values);
+      const synod = clientOf(values, verb === "start");
       switch (verb) {
         case "start": {
           const { id } = await synod.workflow(name).start(valueIn(second), { key: values.key });

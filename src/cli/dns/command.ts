@@ -7,6 +7,7 @@ import { CommandError, UsageError } from "../errors.ts";
 import { readEndpoint, readNamespace, readUrl, apiTokenOf } from "../flags.ts";
 import { readText } from "../input.ts";
 import * as output from "../output.ts";
+import { untilStopSignal } from "../signals.ts";
 import { Bridge } from "./bridge.ts";
 import { bridgeLimits } from "./limits.ts";
 import { serveDns } from "./server.ts";
@@ -72,9 +73,3 @@ function apiTokenIn(file: string | undefined): string | undefined {
 
 /** Datagrams on loopback are never fragmented. */
 const isLoopback = (address: string): boolean => (isIPv4(address) ? address.startsWith("127.") : address === "::1");
-
-async function untilStopSignal(): Promise<"stopped"> {
-  return new Promise((resolve) => {
-    for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => resolve("stopped"));
-  });
-}

@@ -6,6 +6,7 @@ import { CommandError, UsageError } from "../errors.ts";
 import { readEndpoint, readRegions, readUrl, apiTokenOf } from "../flags.ts";
 import * as output from "../output.ts";
 import { regionsOf } from "../regions.ts";
+import { untilStopSignal } from "../signals.ts";
 import { serveNtp } from "./server.ts";
 import { Upstream } from "./upstream.ts";
 
@@ -94,10 +95,4 @@ function changeLogger(log: (line: string) => void, status: () => ReturnType<Upst
     },
     failed: (what: string): void => logChange(what, what),
   };
-}
-
-async function untilStopSignal(): Promise<"stopped"> {
-  return new Promise((resolve) => {
-    for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => resolve("stopped"));
-  });
 }

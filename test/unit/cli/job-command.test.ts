@@ -1,6 +1,7 @@
 /** The command of `synod work`: what becomes of its output, its exit code, and the programs that it starts. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { CannotStart, runCommand, valueIn } from "../../../src/cli/coordination/job-command.ts";
+import { CannotStart, runCommand } from "../../../src/cli/coordination/job-command.ts";
+import { valueIn } from "../../../src/cli/coordination/json-input.ts";
 import type { Job } from "../../../src/client/index.ts";
 
 const jobOf = (parts: Partial<Job> = {}): Job =>

@@ -1,23 +1,9 @@
-/** What the commands of jobs, schedules and workflows share: reading their input, and printing answers and lists. */
+/** What commands with several verbs share: checking the arguments of a verb, and printing responses and lists. */
 import type { Transport } from "../../client/transport.ts";
-import { limits } from "../../support/limits.ts";
 import type { Invocation } from "../command.ts";
 import { UsageError } from "../errors.ts";
-import { readInput } from "../input.ts";
 import { print } from "../output.ts";
 import { connectionFlags, line } from "./client.ts";
-
-/** Reads UTF-8, or the UTF-16 that PowerShell writes. @param file `-` is standard input. */
-export async function readText(file: string): Promise<string> {
-  const bytes = await readInput(file, limits.operationsBodyBytes);
-  try {
-    return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8", { fatal: true }).decode(
-      bytes,
-    );
-  } catch {
-    throw new UsageError(`${file === "-" ? "standard input" : file} is not UTF-8`);
-  }
-}
 
 /**
  * Checks a command line against the form of its verb, such as `retry ID [--from STEP]`.
@@ -33,12 +19,12 @@ export function checkForm(name: string, forms: readonly string[], { words, value
 }
 
 /** @returns the exit code. */
-export function printResponse(answer: unknown, isYes = true): number {
-  print(line(answer));
+export function printResponse(response: unknown, isYes = true): number {
+  print(line(response));
   return isYes ? 0 : 1;
 }
 
-/** Prints all pages of a list, one line for each element. The last segment of the path names the list in the answer. */
+/** Prints all pages of a list, one line for each element. The last segment of the path names the list in the response. */
 export async function printList(transport: Transport, path: string, query = new URLSearchParams()): Promise<number> {
   for (;;) {
     const { json } = await transport.send({ method: "GET", path: `${path}?${query.toString()}`, repeatable: "reads" });

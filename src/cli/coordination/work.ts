@@ -1,0 +1,63 @@
+/** `synod work`: claims the jobs of a queue, and runs a command for each (`job-command.ts`). */
+import { hostname } from "node:os";
+import { command } from "../command.ts";
+import type { Invocation } from "../command.ts";
+import { CommandError } from "../errors.ts";
+import { readNumber } from "../flags.ts";
+import { log } from "../output.ts";
+import { clientOf, connectionFlags, connectionNotes, environmentOf, explained } from "./client.ts";
+import { CannotStart, runCommand } from "./job-command.ts";
+
+const workFlags = { concurrency: { value: "N", about: "jobs at the same time (1)" }, ...connectionFlags };
+
+export const work = command({
+  name: "work",
+  about: "run a command for each job of a queue",
+  usage: ["QUEUE -- COMMAND"],
+  words: [1, 1],
+  programAfter: "--",
+  flags: workFlags,
+  notes: `The command gets the job's data as JSON on its standard input, and SYNOD_JOB_ID, SYNOD_JOB_KEY and SYNOD_JOB_ATTEMPT.
+What it prints is the result: JSON, or text. After exit code 65 the job is dead. After any other code than 0 it is tried again.
+The command gets SIGTERM when its job is cancelled or lost. Its own synod kv put and delete are refused once the job is lost.
+SIGTERM, SIGINT and SIGHUP let running commands finish. A second signal ends them, and gives their jobs back.
+Exit code 127: the command cannot be started.
+${connectionNotes}`,
+  run: runWorker,
+});
+
+async function runWorker({
+  values,
+  program,
+  words: [queue = ""],
+}: Invocation<keyof typeof workFlags>): Promise<number> {
+  const ending = new AbortController();
+  const options = {
+    concurrency: readNumber("--concurrency", values.concurrency),
+    worker: `${hostname()}:${process.pid}`,
+    signal: ending.signal,
+    sigterm: false,
+    onError: (error: unknown): void => log(`synod: ${(error as Error).message}`),
+  };
+  return explained(async () => {
+    const working = clientOf(values).work(queue, options, async (job) =>
+      runCommand(program, job, environmentOf(values)).catch((error: unknown) => {
+        // Every job would fail here. Other workers get them, with all their attempts.
+        if (error instanceof CannotStart) ending.abort(error);
+        else log(`synod: ${job.id}: ${((job.signal.reason ?? error) as Error).message.split("\n", 1).join()}`);
+        throw error;
+      }),
+    );
+    let signals = 0;
+    const stop = (): void => {
+      signals += 1;
+      if (signals > 1) return ending.abort(new CommandError("the worker was ended"));
+      log("synod: waiting for running jobs; a second signal ends them");
+      working.stop().catch(() => undefined);
+    };
+    for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(signal, stop);
+    await working.finished;
+    if (ending.signal.reason instanceof CannotStart) throw ending.signal.reason;
+    return 0;
+  });
+}
