@@ -11,7 +11,7 @@ export type ClientErrorCode =
   | "invalid-argument"
   /** The server cannot be reached, or the connection broke. */
   | "network"
-  /** No answer came in time. */
+  /** No response came in time. */
   | "deadline"
   /** The address answers, but not as Synod does. */
   | "not-synod"
@@ -30,7 +30,7 @@ export type ErrorCode = ProblemCodeJson | ClientErrorCode;
 export type Outcome = "applied" | "not-applied" | "unknown";
 
 export interface ErrorParts {
-  /** The HTTP status. 0: there was no answer. */
+  /** The HTTP status. 0: there was no response. */
   readonly status?: number;
   readonly retryable?: boolean;
   readonly outcome?: Outcome | undefined;
@@ -48,7 +48,7 @@ export class SynodError extends Error {
   readonly retryable: boolean;
   /** Only for writes. */
   readonly outcome: Outcome | undefined;
-  /** The other fields of the answer, such as `modRevision`, `token`, `owner` or `compactedRevision`. */
+  /** The other fields of the response, such as `modRevision`, `token`, `owner` or `compactedRevision`. */
   readonly details: Readonly<Record<string, unknown>>;
 
   constructor(code: ErrorCode, message: string, parts: ErrorParts = {}) {
@@ -68,6 +68,14 @@ export class SynodError extends Error {
     return this.code === "precondition-failed" ? 0 : undefined;
   }
 
+  /** @internal The same error with another outcome. */
+  withOutcome(outcome: Outcome | undefined): SynodError {
+    const { code, message, status, retryable, details, cause } = this;
+    return outcome === this.outcome
+      ? this
+      : new SynodError(code, message, { status, retryable, outcome, details, cause });
+  }
+
   /** True for the errors of every copy of this package. @param code only errors with this code. */
   static is(value: unknown, code?: ErrorCode): value is SynodError {
     if (typeof value !== "object" || value === null || !Object.hasOwn(value, mark)) return false;
@@ -78,3 +86,15 @@ export class SynodError extends Error {
 /** The error of a wrong argument. */
 export const invalid = (message: string): SynodError =>
   new SynodError("invalid-argument", message, { outcome: "not-applied" });
+
+/** The error for a problem document (RFC 9457). */
+export function problem(document: Readonly<Record<string, unknown>>): SynodError {
+  const { code, detail, status, retryable, outcome, type: _type, title: _title, ...details } = document;
+  const hint = code === "unauthorized" ? " (option `token`)" : "";
+  return new SynodError(code as ErrorCode, `${String(detail)}${hint}`, {
+    status: Number(status),
+    retryable: retryable === true,
+    outcome: outcome as Outcome | undefined,
+    details,
+  });
+}

@@ -14,7 +14,9 @@ export type { Instance, PickOptions, Service, ServiceOptions } from "./services/
 export type { CallOptions, OrNull, Results, Store, WriteOptions } from "./keys/store.ts";
 export type { Stream } from "./stream.ts";
 export { Synod } from "./synod.ts";
-export type { Added, Binding, Decision, JobShown, Leader, SynodOptions } from "./synod.ts";
+export type { Added, JobShown } from "./jobs-client.ts";
+export type { Binding, Decision, Leader, SynodOptions } from "./synod.ts";
+export type { TxnResult } from "./keys/txn.ts";
 export type { Transaction } from "./keys/transaction.ts";
 export type { Fetch } from "./transport.ts";
 export { json } from "./keys/value.ts";

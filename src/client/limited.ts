@@ -37,6 +37,17 @@ export interface Limits {
 /** The longest delay of a timer. Longer ones would fire at once. */
 const longestTimerMs = 2 ** 31 - 1;
 
+/** Calls `run` after `ms`, however long that is. @returns a function that cancels the call. */
+export function after(ms: number, run: () => void): () => void {
+  let timer: Timer | undefined;
+  const start = (leftMs: number): void => {
+    const next = leftMs > longestTimerMs ? () => start(leftMs - longestTimerMs) : run;
+    timer = setTimeout(next, Math.max(0, Math.min(leftMs, longestTimerMs)));
+  };
+  if (ms !== Infinity) start(ms);
+  return () => stopTimer(timer);
+}
+
 /** @param work gets a signal that aborts at the first limit. Its later result is ignored. */
 export async function limited<Result>(
   { lifetime, signal, ms, late }: Limits,
@@ -51,13 +62,13 @@ export async function limited<Result>(
   };
   const abort = (): void => stop(signal?.reason);
   const remove = lifetime.add(stop);
-  const timer = ms === Infinity ? undefined : setTimeout(() => stop(late()), Math.min(ms, longestTimerMs));
+  const cancel = after(ms, () => stop(late()));
   signal?.addEventListener("abort", abort);
   try {
     work(controller.signal).then(resolve, reject);
     return await promise;
   } finally {
-    stopTimer(timer);
+    cancel();
     signal?.removeEventListener("abort", abort);
     remove();
   }
@@ -94,14 +105,14 @@ export async function pause(ms: number, lifetime: Lifetime, signal: AbortSignal 
   }
 }
 
-interface Resolvers<Result> {
+export interface Resolvers<Result> {
   readonly promise: Promise<Result>;
   readonly resolve: (result: Result) => void;
   readonly reject: (reason: unknown) => void;
 }
 
 /** `Promise.withResolvers`, which Node 20 does not have. */
-function withResolvers<Result>(): Resolvers<Result> {
+export function withResolvers<Result>(): Resolvers<Result> {
   let resolve: Resolvers<Result>["resolve"] = () => undefined;
   let reject: Resolvers<Result>["reject"] = () => undefined;
   const promise = new Promise<Result>((fulfil, refuse) => {

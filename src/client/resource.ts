@@ -2,7 +2,7 @@
 import { jsonOf } from "./json.ts";
 import type { CallOptions } from "./keys/store.ts";
 import { segment } from "./transport.ts";
-import type { Request, Transport } from "./transport.ts";
+import type { Fence, Request, Transport } from "./transport.ts";
 
 export interface WaitOptions extends CallOptions {
   /** Seconds to wait for the end, at most 60. */
@@ -10,17 +10,17 @@ export interface WaitOptions extends CallOptions {
 }
 
 /** @param rest what follows the resource's path. Writes take effect once, however often they are repeated. */
-export type Resource = <ReceivedResponse>(
+export type Resource = <Result>(
   method: Request["method"],
   rest: string,
   options?: WaitOptions,
   body?: unknown,
-) => Promise<ReceivedResponse>;
+) => Promise<Result>;
 
 /** @param kind in the singular, such as `queue`. */
-export function resource(transport: Transport, kind: string, name: string): Resource {
+export function resource(transport: Transport, kind: string, name: string, fence?: Fence): Resource {
   const path = `/${kind}s/${segment(name, `the ${kind}`)}`;
-  return async <ReceivedResponse>(
+  return async <Result>(
     method: Request["method"],
     rest: string,
     { signal, wait = 0 }: WaitOptions = {},
@@ -32,10 +32,11 @@ export function resource(transport: Transport, kind: string, name: string): Reso
       headers: body === undefined ? {} : { "content-type": "application/json" },
       body: jsonOf(body),
       repeatable: method === "GET" ? "reads" : "once",
+      fence,
       signal,
       waitMs: wait * 1000,
       timeoutMs: wait * 1000 + transport.timeoutMs,
     });
-    return json as ReceivedResponse;
+    return json as Result;
   };
 }

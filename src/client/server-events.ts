@@ -2,9 +2,10 @@
  * Server-Sent Events over `fetch`, resumed after every interruption: a broken connection, a stream that ends, and one
  * that stays silent longer than Synod ever is. Closes the connection when its reader leaves.
  */
-import { SynodError } from "./error.ts";
+import { problem, SynodError } from "./error.ts";
 import { limited, pause } from "./limited.ts";
-import { backOff, problem } from "./transport.ts";
+import { isProblem } from "./recognition.ts";
+import { backOff, parsed } from "./transport.ts";
 import type { Transport } from "./transport.ts";
 
 export interface ServerEvent {
@@ -64,7 +65,10 @@ async function* eventsOf(transport: Transport, signal: AbortSignal, path: string
       text = blocks.pop() ?? "";
       for (const block of blocks) {
         const event = eventIn(block);
-        if (event !== null) yield event;
+        if (event === null) continue;
+        if (!isKnown(event)) throw transport.foreign({ status: 200, headers: new Headers() });
+        transport.recognise();
+        yield event;
       }
     }
   } finally {
@@ -83,12 +87,20 @@ async function open(
   if (response.ok && isStream && response.body !== null)
     return (response.body as ReadableStream<Uint8Array>).getReader();
   await transport.jsonIn(response);
-  throw new SynodError("not-synod", "the answer is no event stream: check the address");
+  throw transport.foreign(response);
 }
 
 /** Synod sends one line of data for each event. @returns null for comments. */
 function eventIn(block: string): ServerEvent | null {
-  const event = /^event: ?(.*)$/m.exec(block)?.[1];
-  const data = /^data: ?(.*)$/m.exec(block)?.[1];
-  return event === undefined || data === undefined ? null : { event, data: JSON.parse(data) as unknown };
+  const event = /^event: ?(.*)$/m.exec(block)?.[1] ?? "";
+  // Unlike a dot, this also matches U+2028, which JSON does not escape.
+  const data = /(?:^|\n)data: ?([^\n]*)/.exec(block)?.[1];
+  return data === undefined ? null : { event, data: parsed(data) };
+}
+
+/** The events of watches and elections. */
+function isKnown({ event, data }: ServerEvent): boolean {
+  const { next, token, compactedRevision } = Object(data) as Readonly<Record<string, unknown>>;
+  if (event === "error") return isProblem(data);
+  return event === "no-leader" || typeof next === "string" || Number.isSafeInteger(token ?? compactedRevision);
 }

@@ -8,28 +8,18 @@ import { asyncDispose } from "./dispose.ts";
 import { invalid, SynodError } from "./error.ts";
 import { timeOf } from "./interval.ts";
 import type { Interval } from "./interval.ts";
-import { jobQueue } from "./jobs/job-queue.ts";
-import type { EnqueueOptions, JobQueue } from "./jobs/job-queue.ts";
 import { stand, takeLock } from "./locks/wait-list.ts";
 import type { Lock, LockOptions, Seat, StandOptions } from "./locks/wait-list.ts";
 import { Registration } from "./services/registration.ts";
 import type { RegisterOptions } from "./services/registration.ts";
-import { jsonOf } from "./json.ts";
-import { resource } from "./resource.ts";
-import type { WaitOptions } from "./resource.ts";
-import { schedule } from "./jobs/schedule.ts";
-import type { Schedule } from "./jobs/schedule.ts";
-import { run, workflow } from "./jobs/workflow.ts";
-import type { Run, Workflow } from "./jobs/workflow.ts";
 import { Work } from "./jobs/work.ts";
 import type { Handler, WorkOptions } from "./jobs/work.ts";
-import type { DecisionJson, JobAddedJson, JobChangedJson, JobJson, LeaderEventJson } from "./json-types.ts";
+import type { DecisionJson, LeaderEventJson } from "./json-types.ts";
 import { resumedEvents } from "./server-events.ts";
 import { Service } from "./services/service.ts";
 import type { ServiceOptions } from "./services/service.ts";
-import { Store } from "./keys/store.ts";
+import { JobsClient } from "./jobs-client.ts";
 import type { CallOptions } from "./keys/store.ts";
-import type { Released } from "./released.ts";
 import { Stream } from "./stream.ts";
 import { segment, Transport } from "./transport.ts";
 import type { Fetch } from "./transport.ts";
@@ -61,24 +51,16 @@ export interface Decision extends Value {
   readonly yours: boolean;
 }
 
-export interface Added {
-  readonly id: string;
-  /** False: the queue already had this job. */
-  readonly created: boolean;
-}
-
-export interface JobShown extends Released<JobJson, "id" | "state" | "attempts"> {}
-
 /** The host name for requests to a binding, which has no address. */
 const bindingUrl = "http://synod";
 
-export class Synod extends Store {
+export class Synod extends JobsClient {
   readonly #transport: Transport;
 
   /** @param target the address of a deployment, or a binding. @throws {SynodError} that names the wrong option. */
   constructor(target: string | URL | Binding, options: SynodOptions = {}) {
     const transport = transportTo(target, options);
-    super(transport, {});
+    super(transport);
     this.#transport = transport;
   }
 
@@ -129,55 +111,9 @@ export class Synod extends Store {
     }
   }
 
-  /** Adds a job to a queue. @returns its id, also if the queue already has this job under the same `key`. */
-  async enqueue(
-    queue: string,
-    data: unknown,
-    { signal, ...options }: EnqueueOptions & CallOptions = {},
-  ): Promise<Added> {
-    const path = `/queues/${segment(queue, "the queue's name")}/jobs`;
-    const body = jsonOf({ ...options, data });
-    const headers = { "content-type": "application/json" };
-    const request = { method: "POST", path, headers, body, repeatable: "once", signal } as const;
-    const { status, json } = await this.#transport.send(request);
-    return { id: (json as JobAddedJson).id, created: status === 201 };
-  }
-
   /** Works on the jobs of a queue until it is stopped. */
   work<Data = unknown>(queue: string, options: WorkOptions, handler: Handler<Data>): Work {
     return new Work(this.#transport, queue, handler as Handler, options);
-  }
-
-  /** A job with its `state` and `result`. */
-  async job(id: string, options?: WaitOptions): Promise<JobShown> {
-    return resource(this.#transport, "job", id)("GET", "", options);
-  }
-
-  /** Cancels a job. Its worker's signal aborts with the next renewal. */
-  async cancelJob(id: string, options?: CallOptions): Promise<JobChangedJson> {
-    return resource(this.#transport, "job", id)("DELETE", "", options);
-  }
-
-  /** Runs a dead or cancelled job again. */
-  async retryJob(id: string, options?: CallOptions): Promise<JobChangedJson> {
-    return resource(this.#transport, "job", id)("POST", "/retry", options);
-  }
-
-  queue(name: string): JobQueue {
-    return jobQueue(resource(this.#transport, "queue", name));
-  }
-
-  schedule(name: string): Schedule {
-    return schedule(resource(this.#transport, "schedule", name));
-  }
-
-  workflow(name: string): Workflow {
-    return workflow(resource(this.#transport, "workflow", name), (id) => this.run(id));
-  }
-
-  /** A run of a workflow that has been started. */
-  run(id: string): Run {
-    return run(resource(this.#transport, "run", id), id);
   }
 
   /** The bounds of the true time. */

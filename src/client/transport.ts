@@ -4,10 +4,15 @@
  * as a plain function, because platforms refuse it as a method of another object.
  */
 import { randomIdentity } from "../support/random.ts";
-import { invalid, SynodError } from "./error.ts";
-import type { ErrorCode, Outcome } from "./error.ts";
-import { Lifetime, limited, moment, pause } from "./limited.ts";
-import type { Moment } from "./limited.ts";
+import { AbandonedWrites } from "./abandoned-writes.ts";
+import { Attempts } from "./attempts.ts";
+import { invalid, problem, SynodError } from "./error.ts";
+import { Lifetime, limited } from "./limited.ts";
+import { isProblem, isResponseTo } from "./recognition.ts";
+import type { ReceivedResponse, Request } from "./request.ts";
+
+export { backOff } from "./attempts.ts";
+export type { Fence, ReceivedResponse, Request } from "./request.ts";
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
@@ -19,45 +24,11 @@ export interface TransportOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** What a second execution of the request does. `once`: the request gets an idempotency key. */
-export type Repeatable = "reads" | "same-effect" | "once" | "never";
-
-export interface Request {
-  readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  /** The path below the namespace, encoded. */
-  readonly path: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string | Uint8Array | undefined;
-  readonly repeatable: Repeatable;
-  readonly signal?: AbortSignal | undefined;
-  /** Until all attempts end. Default: the client's. */
-  readonly timeoutMs?: number;
-  /** How long the server may wait before it answers, in ms. */
-  readonly waitMs?: number;
-  /** Problems that only the caller can solve, although a repetition might succeed. */
-  readonly final?: readonly ErrorCode[];
-  /** Called with each answer. Throws an error to have the request treated as failed with it. */
-  readonly accept?: (answer: ReceivedResponse) => void;
-}
-
-export interface ReceivedResponse {
-  readonly status: number;
-  readonly json: unknown;
-  /** When the attempt that succeeded was sent. */
-  readonly sent: Moment;
-}
-
-/** Synod answers within 5 s. */
+/** Synod responds within 5 s. */
 const attemptMs = 6_000;
-const backOffMinMs = 50;
-const backOffMaxMs = 2_000;
 
 /** For idempotency keys. `Math.random` repeats itself in processes that start from one snapshot. */
 export const random = { next: (): number => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) / 2 ** 32 };
-
-/** The pause after a number of failures, with full jitter, in ms. */
-export const backOff = (failures: number): number =>
-  Math.random() * Math.min(backOffMaxMs, backOffMinMs * 2 ** failures);
 
 export class Transport {
   readonly lifetime = new Lifetime();
@@ -69,13 +40,17 @@ export class Transport {
   readonly #fetch: Fetch;
   /** Whether a request may have reached a server at this address. Afterwards a failure to connect is an outage. */
   #wasReached = false;
+  /** Whether Synod has responded at this address. Afterwards the response of another server is an outage. */
+  #wasRecognised = false;
+  readonly #abandoned = new AbandonedWrites(async (request) => this.send(request));
 
   /** @throws {SynodError} that names the wrong option. */
   constructor(url: string, { token, namespace, timeout = 15, fetch: given, headers = {} }: TransportOptions) {
     this.#base = baseOf(url);
     this.#prefix = namespace === undefined ? "" : `/ns/${segment(namespace, "a namespace")}`;
     this.#headers = token === undefined ? headers : { ...headers, authorization: `Bearer ${apiTokenIn(token)}` };
-    if (!(timeout > 0)) throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
+    if (typeof timeout !== "number" || !(timeout > 0))
+      throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
     this.timeoutMs = timeout * 1000;
     this.#fetch = given === undefined ? async (to, init) => fetch(to, init) : async (to, init) => given(to, init);
   }
@@ -115,58 +90,77 @@ export class Transport {
     return SynodError.is(error) && error.retryable && (this.#wasReached || error.code !== "network");
   }
 
-  /** @throws {SynodError} */
+  /** Records that Synod has responded. */
+  recognise(): void {
+    this.#wasRecognised = true;
+  }
+
+  /** @throws {SynodError} with the outcome of all attempts together, or the reason of the signal. */
   async send(request: Request): Promise<ReceivedResponse> {
-    const { repeatable, signal, timeoutMs = this.timeoutMs } = request;
-    const until = performance.now() + timeoutMs;
+    const { repeatable, signal, fence, operations, timeoutMs = this.timeoutMs, lifetime = this.lifetime } = request;
     const isWrite = repeatable !== "reads";
-    const headers: Record<string, string> = { ...request.headers };
-    if (repeatable === "once") headers["idempotency-key"] = randomIdentity(random);
-    let wasUnknown = false;
-    for (let failures = 0; ; failures += 1) {
-      try {
-        const answer = await this.#attempt({ ...request, headers }, until - performance.now());
-        request.accept?.(answer);
-        return answer;
-      } catch (error) {
-        if (!(error instanceof SynodError) || error === signal?.reason) throw error;
-        const { code, retryable, outcome = "unknown" } = error;
-        const settled = !isWrite || outcome === "not-applied";
-        const afterMs = Math.max(backOff(failures), 1000 * Number(error.details["retryAfter"] ?? 0));
-        const mayRepeat =
-          this.mayRetry(error) && request.final?.includes(code) !== true && (repeatable !== "never" || settled);
-        // An earlier attempt may still take effect, unless this answer is final for the idempotency key.
-        wasUnknown ||= !settled;
-        if (!mayRepeat || performance.now() + afterMs >= until) {
-          if (!isWrite && error.outcome === "unknown") throw withOutcome(error, undefined);
-          throw wasUnknown && (retryable || code === "unauthorized") ? withOutcome(error, "unknown") : error;
-        }
-        await pause(afterMs, this.lifetime, signal);
-      }
+    const key = repeatable === "once" ? (request.idempotencyKey ?? randomIdentity(random)) : null;
+    const headers = {
+      ...request.headers,
+      ...(isWrite && fence?.headers),
+      ...(key !== null && { "idempotency-key": key }),
+    };
+    const attempts = new Attempts(request, timeoutMs, {
+      send: async (own) => this.#attempt({ ...request, headers }, own),
+      mayRetry: (error) => this.mayRetry(error),
+    });
+    let hasSucceeded = false;
+    try {
+      const response = await limited(
+        { lifetime, signal, ms: timeoutMs, late: () => this.#late(timeoutMs) },
+        async (own) => {
+          if ((key !== null || repeatable === "never") && !this.#abandoned.isEmpty) await this.#abandoned.settle();
+          own.throwIfAborted();
+          return attempts.run();
+        },
+      );
+      hasSucceeded = true;
+      return response;
+    } catch (error) {
+      if (!(error instanceof SynodError) || error === signal?.reason) throw error;
+      if (!isWrite) throw error.outcome === "unknown" ? error.withOutcome(undefined) : error;
+      // The log has decided these, so the other attempts under the idempotency key get the same response.
+      const isDecided = key !== null && (error.status === 412 || error.status === 422);
+      fence?.onError?.(error);
+      if (isDecided || error.outcome === "applied") throw error;
+      throw error.withOutcome(attempts.isInDoubt ? "unknown" : "not-applied");
+    } finally {
+      attempts.end();
+      // Other requests than batches can succeed without a write, and leave their idempotency key unused.
+      const isSettled = !attempts.isInDoubt || (hasSucceeded && operations !== undefined);
+      if (key !== null && !isSettled) this.#abandoned.add(key, operations);
     }
   }
 
-  async #attempt(request: Request, remainingMs: number): Promise<ReceivedResponse> {
-    const { method, path, headers = {}, body, signal, waitMs = 0 } = request;
-    const ms = Math.max(0, Math.min(remainingMs, attemptMs + waitMs));
-    const late = (): SynodError => {
-      const text = `${this.#base} did not answer within ${Math.round(ms / 100) / 10} s`;
-      return new SynodError("deadline", text, { retryable: true, outcome: "unknown" });
-    };
-    return limited({ lifetime: this.lifetime, signal, ms, late }, async (own) => {
-      const sent = moment();
+  async #attempt(request: Request, lifetime: Lifetime): Promise<Omit<ReceivedResponse, "sent">> {
+    const { method, path, headers = {}, body, waitMs = 0 } = request;
+    const ms = attemptMs + waitMs;
+    return limited({ lifetime, ms, late: () => this.#late(ms) }, async (signal) => {
       const init = {
         method,
         headers,
-        signal: own,
+        signal,
         ...(body === undefined ? {} : { body: body as NonNullable<RequestInit["body"]> }),
       };
       const response = await this.open(path, init);
-      return { status: response.status, json: await this.jsonIn(response), sent };
+      const json = await this.jsonIn(response);
+      if (!isResponseTo(method, path, json)) throw this.foreign(response);
+      this.recognise();
+      return { status: response.status, json };
     });
   }
 
-  /** @throws {SynodError} if the answer is a problem, or not an answer of Synod. */
+  #late(ms: number): SynodError {
+    const text = `${this.#base} did not answer within ${Math.round(ms / 100) / 10} s`;
+    return new SynodError("deadline", text, { retryable: true, outcome: "unknown" });
+  }
+
+  /** @throws {SynodError} if the response is a problem, or not JSON. */
   async jsonIn(response: Response): Promise<unknown> {
     let text: string;
     try {
@@ -176,22 +170,27 @@ export class Transport {
     }
     const value = parsed(text);
     if (response.ok && value !== undefined) return value;
-    throw this.#problemIn(response, value);
+    if (!isProblem(value)) throw this.foreign(response);
+    this.recognise();
+    throw problem({ ...value, status: response.status, retryAfter: retryAfterOf(response) });
   }
 
-  #problemIn({ status, headers }: Response, value: unknown): SynodError {
-    const { code, detail, retryable, outcome, ...details } = Object(value) as Readonly<Record<string, unknown>>;
-    const retryAfter = Number(headers.get("retry-after")) || 0;
-    if (typeof code === "string" && typeof detail === "string") {
-      return problem({ ...details, code, detail, retryable, outcome, status, retryAfter });
-    }
-    // Proxies answer like this while Synod is away.
-    const isAway = [429, 502, 503, 504].includes(status) || (status >= 520 && status < 530);
+  /** The error for a response that is not Synod's. */
+  foreign(response: Pick<Response, "status" | "headers">): SynodError {
+    const { status } = response;
+    // Proxies respond like this while Synod is away. A request that is too large for them stays so.
+    const isAway =
+      [429, 502, 503, 504].includes(status) ||
+      (status >= 520 && status < 530) ||
+      (this.#wasRecognised && ![413, 414, 431].includes(status));
     const text = `${this.#base} answered ${status}, but not as Synod does`;
-    const parts = { status, retryable: isAway, outcome: "unknown", details: { retryAfter } } as const;
+    const details = { retryAfter: retryAfterOf(response) };
+    const parts = { status, retryable: isAway, outcome: "unknown", details } as const;
     return new SynodError(isAway ? "network" : "not-synod", isAway ? text : `${text}: check the address`, parts);
   }
 }
+
+const retryAfterOf = ({ headers }: Pick<Response, "headers">): number => Number(headers.get("retry-after")) || 0;
 
 /** Failures to connect as Node, Deno and Bun name them, with advice. Browsers and Workers hide the cause. */
 const wrongAddress: readonly (readonly [RegExp, string])[] = [
@@ -200,24 +199,8 @@ const wrongAddress: readonly (readonly [RegExp, string])[] = [
   [/CERT_|_CERT|_LEAF_|peer certificate/, "check that this machine trusts the server's certificate"],
 ];
 
-function withOutcome(error: SynodError, outcome: Outcome | undefined): SynodError {
-  const { code, message, status, retryable, details, cause } = error;
-  return new SynodError(code, message, { status, retryable, outcome, details, cause });
-}
-
-/** The error for a problem document (RFC 9457). */
-export function problem(document: Readonly<Record<string, unknown>>): SynodError {
-  const { code, detail, status, retryable, outcome, type: _type, title: _title, ...details } = document;
-  const hint = code === "unauthorized" ? " (option `token`)" : "";
-  return new SynodError(code as ErrorCode, `${String(detail)}${hint}`, {
-    status: Number(status),
-    retryable: retryable === true,
-    outcome: outcome as Outcome | undefined,
-    details,
-  });
-}
-
-function parsed(text: string): unknown {
+/** @returns undefined if the text is not JSON. */
+export function parsed(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch {
@@ -227,7 +210,7 @@ function parsed(text: string): unknown {
 
 /** A segment of a path. @throws {SynodError} for names that every URL parser would remove. */
 export function segment(name: string, what: string): string {
-  if (typeof name !== "string" || name === "") throw invalid(`${what} must be a text that is not empty`);
+  if (typeof name !== "string" || name === "") throw invalid(`${what} must be a string that is not empty`);
   if (!name.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair`);
   if (name.split("/").some((part) => part === "." || part === "..")) {
     throw invalid(`${what} cannot be "${name}", because URLs cannot contain the segments . and ..`);

@@ -190,7 +190,7 @@ export class Work {
   }
 
   async #outcomeOf(job: ClaimedJobJson, { controller: { signal }, progress }: Attempt): Promise<object> {
-    const store = new Store(this.#transport, { "if-attempt": `${job.id};${job.token}` });
+    const store = new Store(this.#transport, { headers: { "if-attempt": `${job.id};${job.token}` } });
     try {
       const done = (await this.#handler({ ...job, signal, store, progress })) ?? null;
       // JSON would leave the field out, and the report would be a renewal.

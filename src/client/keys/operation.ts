@@ -1,7 +1,6 @@
 /** Operations on single keys, alone or in a batch, and their results. Sends nothing. */
-import { SynodError } from "../error.ts";
+import { problem, SynodError } from "../error.ts";
 import type { BatchResultJson } from "../json-types.ts";
-import { problem } from "../transport.ts";
 import { Entry, keyFields, valueFields } from "./value.ts";
 import type { Bytes } from "./value.ts";
 

@@ -3,7 +3,9 @@
  * lock: its writes carry the token, so the server refuses them when the lock is lost.
  */
 import { SynodError } from "../error.ts";
-import type { BatchResultJson, BatchResultsJson } from "../json-types.ts";
+import { sendBatch } from "./batch.ts";
+import type { WriteOptions } from "./batch.ts";
+import type { CallOptions } from "../options.ts";
 import { op } from "./operation.ts";
 import type { DeleteOptions, Deleted, Operation, PutOptions, Written } from "./operation.ts";
 import { readRange } from "./listing.ts";
@@ -11,22 +13,14 @@ import type { Listing } from "./listing.ts";
 import { Stream } from "../stream.ts";
 import { transact } from "./transaction.ts";
 import type { Transaction } from "./transaction.ts";
-import type { Transport } from "../transport.ts";
+import type { Fence, Transport } from "../transport.ts";
+import { sendTxn } from "./txn.ts";
+import type { TxnResult } from "./txn.ts";
 import type { Bytes, Entry } from "./value.ts";
 import { followed } from "./watch.ts";
 import type { Change, WatchOptions, Watched } from "./watch.ts";
 
-export interface CallOptions {
-  readonly signal?: AbortSignal | undefined;
-}
-
-export interface WriteOptions extends CallOptions {
-  /**
-   * False: the write has no idempotency key, which saves a row at each replica. If its answer is lost, the call fails
-   * with the outcome `unknown` instead of trying again.
-   */
-  readonly once?: boolean | undefined;
-}
+export type { CallOptions, WriteOptions };
 
 /** Instead of an error, a condition that does not hold gives null. */
 export interface OrNull {
@@ -38,15 +32,12 @@ export type Results<Operations extends readonly Operation<unknown>[]> = {
   [At in keyof Operations]: Operations[At] extends Operation<infer Result> ? Result | SynodError : never;
 };
 
-/** `If-Lock` or `If-Election`, for every write. */
-export type Fence = Readonly<Record<string, string>>;
-
 export class Store {
   readonly #transport: Transport;
-  readonly #fence: Fence;
+  readonly #fence: Fence | undefined;
 
   /** @internal */
-  constructor(transport: Transport, fence: Fence) {
+  constructor(transport: Transport, fence?: Fence) {
     this.#transport = transport;
     this.#fence = fence;
   }
@@ -80,32 +71,7 @@ export class Store {
     operations: Operations,
     options: WriteOptions = {},
   ): Promise<Results<Operations>> {
-    const isWrite = operations.some((one) => one.isWrite);
-    const body = JSON.stringify({ operations: operations.map((one) => one.body) });
-    const repeatable = isWrite ? (options.once === false ? "never" : "once") : "reads";
-    const headers = { "content-type": "application/json", ...(isWrite ? this.#fence : {}) };
-    let results: readonly unknown[] | null = null;
-    try {
-      await this.#transport.send({
-        method: "POST",
-        path: "/batch",
-        headers,
-        body,
-        repeatable,
-        signal: options.signal,
-        // The request as a whole succeeds, so operations that failed are tried again by sending all of them again.
-        accept: ({ json }) => {
-          const fields = (json as BatchResultsJson).results;
-          const found = operations.map((one, at) => one.resultOf(fields[at] as BatchResultJson));
-          results = found;
-          const failed = found.find((one): one is SynodError => SynodError.is(one) && one.retryable);
-          if (failed !== undefined && (repeatable !== "never" || operations.length === 1)) throw failed;
-        },
-      });
-    } catch (error) {
-      if (results === null || !SynodError.is(error) || !(results as readonly unknown[]).includes(error)) throw error;
-    }
-    return results as unknown as Results<Operations>;
+    return (await sendBatch(this.#transport, this.#fence, operations, options)) as Results<Operations>;
   }
 
   /**
@@ -117,6 +83,11 @@ export class Store {
     options: CallOptions = {},
   ): Promise<Result> {
     return transact(this.#transport, this.#fence, work, options.signal);
+  }
+
+  /** One transaction in the JSON of `POST /txn`. */
+  async txn(transaction: object, options: CallOptions = {}): Promise<TxnResult> {
+    return sendTxn(this.#transport, transaction, { fence: this.#fence, signal: options.signal });
   }
 
   /**

@@ -5,12 +5,12 @@
 import { invalid, SynodError } from "../error.ts";
 import { limited, pause } from "../limited.ts";
 import { backOff } from "../transport.ts";
-import type { Transport } from "../transport.ts";
+import type { Fence, Transport } from "../transport.ts";
 import { entriesIn } from "./listing.ts";
 import { Entry, bytesFrom, keyFields, valueFields } from "./value.ts";
 import type { Bytes, StoredEntryJson } from "./value.ts";
 import { byteString } from "../../support/bytes.ts";
-import type { TxnResponseJson } from "../json-types.ts";
+import { sendTxn } from "./txn.ts";
 
 /** The API's limit for comparisons and for operations. */
 const mostParts = 128;
@@ -80,13 +80,13 @@ export class Transaction {
   }
 
   /** @internal @returns false after a conflict. */
-  async commit(headers: Readonly<Record<string, string>>): Promise<boolean> {
+  async commit(fence: Fence | undefined): Promise<boolean> {
     if (this.#writes.size === 0) return true;
     const parts = { if: [...this.#comparisons.values()], then: [...this.#writes.values()] };
     if (parts.if.length > mostParts || parts.then.length > mostParts) {
       throw invalid(`a transaction reads and writes at most ${mostParts} keys`);
     }
-    const { succeeded } = await this.#send(parts, headers);
+    const { succeeded } = await sendTxn(this.#transport, parts, { fence, signal: this.#signal });
     return succeeded;
   }
 
@@ -102,21 +102,8 @@ export class Transaction {
 
   async #readAt(selected: object, revision: number | undefined): Promise<Read> {
     const get = { ...selected, ...(revision === undefined ? {} : { revision }) };
-    const answer = await this.#send({ then: [{ get }] }, null);
-    return { keys: entriesIn(answer.results[0]), revision: revision ?? answer.revision };
-  }
-
-  /** @param fence the headers of a write. Null: reads only. */
-  async #send(body: object, fence: Readonly<Record<string, string>> | null): Promise<TxnResponseJson> {
-    const answer = await this.#transport.send({
-      method: "POST",
-      path: "/txn",
-      headers: { "content-type": "application/json", ...fence },
-      body: JSON.stringify(body),
-      repeatable: fence === null ? "reads" : "once",
-      signal: this.#signal,
-    });
-    return answer.json as TxnResponseJson;
+    const read = await sendTxn(this.#transport, { then: [{ get }] }, { signal: this.#signal });
+    return { keys: entriesIn(read.results?.[0]), revision: revision ?? read.revision };
   }
 }
 
@@ -124,7 +111,7 @@ const nameOf = (key: Bytes): string => byteString(bytesFrom(key, "the key"));
 
 export async function transact<Result>(
   transport: Transport,
-  fence: Readonly<Record<string, string>>,
+  fence: Fence | undefined,
   work: (transaction: Transaction) => Promise<Result> | Result,
   signal: AbortSignal | undefined,
 ): Promise<Result> {

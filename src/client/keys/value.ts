@@ -66,12 +66,12 @@ export class Entry extends Value {
   /** The number of writes since the key was created. */
   readonly version: number;
 
-  constructor(visible: StoredEntryJson) {
-    super(bytesIn(visible.value ?? "", visible.encoding));
-    this.keyBytes = bytesIn(visible.key, visible.keyEncoding);
+  constructor(json: StoredEntryJson) {
+    super(bytesIn(json.value ?? "", json.encoding));
+    this.keyBytes = bytesIn(json.key, json.keyEncoding);
     this.key = decoder.decode(this.keyBytes);
-    this.revision = visible.modRevision;
-    this.version = visible.version;
+    this.revision = json.modRevision;
+    this.version = json.version;
   }
 }
 

@@ -7,7 +7,7 @@ import { asyncDispose } from "../dispose.ts";
 import { SynodError } from "../error.ts";
 import { checkOnRead, msSince, stopTimer } from "../limited.ts";
 import type { Moment, Timer } from "../limited.ts";
-import { Store } from "../keys/store.ts";
+import { JobsClient } from "../jobs-client.ts";
 import { backOff } from "../transport.ts";
 import type { ReceivedResponse, Request, Transport } from "../transport.ts";
 
@@ -26,7 +26,7 @@ export interface Held {
 /** How long leaving may take if the server does not answer. The entry ends by itself anyway. */
 export const releaseMs = 2_000;
 
-export class HeldLock extends Store {
+export class HeldLock extends JobsClient {
   readonly name: string;
   /** Grows from one holder to the next. Other systems can refuse lower ones. */
   readonly token: number;
@@ -42,7 +42,7 @@ export class HeldLock extends Store {
   /** @internal */
   constructor(transport: Transport, held: Held) {
     const header = held.kind === "lock" ? "if-lock" : "if-election";
-    super(transport, { [header]: `${encodeURIComponent(held.name)};${held.token}` });
+    super(transport, { headers: { [header]: `${encodeURIComponent(held.name)};${held.token}` } });
     this.name = held.name;
     this.token = held.token;
     this.#transport = transport;

@@ -1,0 +1,89 @@
+/**
+ * The methods for jobs, queues, schedules, workflows and runs. `Synod` has them, and so has a lock or a leadership, whose
+ * writes are refused when it is lost.
+ */
+import { jsonOf } from "./json.ts";
+import { jobQueue } from "./jobs/job-queue.ts";
+import type { EnqueueOptions, JobQueue } from "./jobs/job-queue.ts";
+import { schedule } from "./jobs/schedule.ts";
+import type { Schedule } from "./jobs/schedule.ts";
+import { run, workflow } from "./jobs/workflow.ts";
+import type { Run, Workflow } from "./jobs/workflow.ts";
+import type { JobAddedJson, JobChangedJson, JobJson } from "./json-types.ts";
+import { Store } from "./keys/store.ts";
+import type { CallOptions } from "./keys/store.ts";
+import type { Released } from "./released.ts";
+import { resource } from "./resource.ts";
+import type { Resource, WaitOptions } from "./resource.ts";
+import { segment } from "./transport.ts";
+import type { Fence, Transport } from "./transport.ts";
+
+export interface Added {
+  readonly id: string;
+  /** False: the queue already had this job. */
+  readonly created: boolean;
+}
+
+export interface JobShown extends Released<JobJson, "id" | "state" | "attempts"> {}
+
+export class JobsClient extends Store {
+  readonly #transport: Transport;
+  readonly #fence: Fence | undefined;
+
+  /** @internal */
+  constructor(transport: Transport, fence?: Fence) {
+    super(transport, fence);
+    this.#transport = transport;
+    this.#fence = fence;
+  }
+
+  /** Adds a job to a queue. @returns its id, also if the queue already has this job under the same `key`. */
+  async enqueue(
+    queue: string,
+    data: unknown,
+    { signal, ...options }: EnqueueOptions & CallOptions = {},
+  ): Promise<Added> {
+    const path = `/queues/${segment(queue, "the queue's name")}/jobs`;
+    const body = jsonOf({ ...options, data });
+    const headers = { "content-type": "application/json" };
+    const request = { method: "POST", path, headers, body, repeatable: "once", fence: this.#fence, signal } as const;
+    const { status, json } = await this.#transport.send(request);
+    return { id: (json as JobAddedJson).id, created: status === 201 };
+  }
+
+  /** A job with its `state` and `result`. */
+  async job(id: string, options?: WaitOptions): Promise<JobShown> {
+    return this.#resource("job", id)("GET", "", options);
+  }
+
+  /** Cancels a job. Its worker's signal aborts with the next renewal. */
+  async cancelJob(id: string, options?: CallOptions): Promise<JobChangedJson> {
+    return this.#resource("job", id)("DELETE", "", options);
+  }
+
+  /** Runs a dead or cancelled job again. */
+  async retryJob(id: string, options?: CallOptions): Promise<JobChangedJson> {
+    return this.#resource("job", id)("POST", "/retry", options);
+  }
+
+  queue(name: string): JobQueue {
+    return jobQueue(this.#resource("queue", name));
+  }
+
+  schedule(name: string): Schedule {
+    return schedule(this.#resource("schedule", name));
+  }
+
+  workflow(name: string): Workflow {
+    return workflow(this.#resource("workflow", name), (id) => this.run(id));
+  }
+
+  /** A run of a workflow that has been started. */
+  run(id: string): Run {
+    return run(this.#resource("run", id), id);
+  }
+
+  #resource(kind: string, name: string): Resource {
+    return resource(this.#transport, kind, name, this.#fence);
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * Sends independent operations in one request. The request as a whole succeeds, so operations that failed are tried again
+ * by sending all of them again. Each operation keeps its first final result, whatever a later attempt says.
+ */
+import { SynodError } from "../error.ts";
+import type { BatchResultJson, BatchResultsJson } from "../json-types.ts";
+import type { Fence, ReceivedResponse, Transport } from "../transport.ts";
+import type { Operation } from "./operation.ts";
+import type { CallOptions } from "../options.ts";
+
+export interface WriteOptions extends CallOptions {
+  /**
+   * False: the write has no idempotency key, which saves a row at each replica. If its response is lost, the call fails
+   * with the outcome `unknown` instead of trying again.
+   */
+  readonly once?: boolean | undefined;
+}
+
+const isOpen = (result: unknown): result is SynodError => SynodError.is(result) && result.retryable;
+const isUnknown = (result: unknown): result is SynodError => SynodError.is(result) && result.outcome === "unknown";
+
+/** @returns a result or an error for each operation. @throws {SynodError} if no attempt got a result. */
+export async function sendBatch(
+  transport: Transport,
+  fence: Fence | undefined,
+  operations: readonly Operation<unknown>[],
+  { once = true, signal }: WriteOptions,
+): Promise<readonly unknown[]> {
+  const isWrite = operations.some((one) => one.isWrite);
+  const repeatable = isWrite ? (once ? "once" : "never") : "reads";
+  let results: readonly unknown[] = [];
+  const accept = ({ json, status }: ReceivedResponse): void => {
+    const received = (json as BatchResultsJson).results;
+    if (received.length !== operations.length) throw transport.foreign({ status, headers: new Headers() });
+    results = operations.map((one, at) =>
+      at < results.length && !isOpen(results[at]) ? results[at] : one.resultOf(received[at] as BatchResultJson),
+    );
+    for (const result of results) if (SynodError.is(result)) fence?.onError?.(result);
+    // Without an idempotency key, a repetition would apply the other operations twice.
+    if (repeatable === "never" && operations.length > 1) return;
+    const open = results.find(isOpen);
+    const unknown = results.find(isUnknown);
+    if (open !== undefined) throw unknown === undefined ? open : open.withOutcome("unknown");
+    if (unknown !== undefined) throw unknown;
+  };
+  try {
+    await transport.send({
+      method: "POST",
+      path: "/batch",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ operations: operations.map((one) => one.body) }),
+      repeatable,
+      operations: operations.length,
+      fence,
+      signal,
+      accept,
+    });
+    return results;
+  } catch (error) {
+    if (results.length === 0 || !SynodError.is(error) || error === signal?.reason) throw error;
+    const failure = error.code === "closed" ? error : undefined;
+    // An attempt before or after the last response may have applied the open writes.
+    return results.map((result, at) =>
+      isOpen(result) && operations[at]?.isWrite === true ? (failure ?? result).withOutcome(error.outcome) : result,
+    );
+  }
+}

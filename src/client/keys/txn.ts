@@ -1,0 +1,41 @@
+/** Sends one `POST /txn`: comparisons, and the operations for both of their results. */
+import { SynodError } from "../error.ts";
+import type { TxnResponseJson } from "../json-types.ts";
+import type { Request, Transport } from "../transport.ts";
+
+export interface TxnResult extends Omit<TxnResponseJson, "results"> {
+  /** Null: the transaction was applied, its first response was lost, and Synod does not store results of this size. */
+  readonly results: TxnResponseJson["results"] | null;
+}
+
+type Branches = { readonly then?: unknown; readonly else?: unknown };
+
+/** Anything else than a `get` counts as a write. The server refuses what is malformed. */
+const writes = (branches: Branches): boolean =>
+  [branches.then ?? [], branches.else ?? []].flat().some((operation) => {
+    const { get, txn } = Object(operation) as { readonly get?: unknown; readonly txn?: unknown };
+    return txn === undefined ? get === undefined : writes(Object(txn) as Branches);
+  });
+
+export async function sendTxn(
+  transport: Transport,
+  body: object,
+  more: Pick<Request, "fence" | "signal">,
+  query = "",
+): Promise<TxnResult> {
+  try {
+    const { json } = await transport.send({
+      method: "POST",
+      path: `/txn${query}`,
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify(body),
+      repeatable: writes(body) ? "once" : "reads",
+      ...more,
+    });
+    return json as TxnResponseJson;
+  } catch (error) {
+    if (!SynodError.is(error, "result-forgotten")) throw error;
+    const { succeeded, revision } = error.details as Omit<TxnResponseJson, "results">;
+    return { succeeded, revision, results: null };
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * Tells Synod's responses from those of other servers, before anything uses them. A wrong address may answer 200 with any
+ * JSON, and a redirect turns a POST into a GET. Names only fields that every released version sends.
+ */
+type Json = Readonly<Record<string, unknown>>;
+type Test = (json: Json) => boolean;
+
+const isInteger = Number.isSafeInteger;
+const isString = (value: unknown): value is string => typeof value === "string";
+
+const hasRevision: Test = ({ revision }) => isInteger(revision);
+const hasToken: Test = ({ name, token }) => isString(name) && isInteger(token);
+/** The id of a job or a run begins with the name of its queue or workflow. */
+const hasId: Test = ({ id }) => isString(id) && id.includes(":");
+const hasResults: Test = ({ results }) =>
+  Array.isArray(results) && results.length > 0 && results.every((one) => isInteger((Object(one) as Json)["status"]));
+const hasList =
+  (name: string): Test =>
+  (json) =>
+    hasRevision(json) && Array.isArray(json[name]);
+
+/** The first pattern that matches method and path decides. */
+const tests: readonly (readonly [RegExp, Test])[] = [
+  [/^POST \/(batch|attempts|nodes)/, hasResults],
+  [/^POST \/txn/, hasList("results")],
+  [/^GET \/kv\?/, hasList("keys")],
+  [/^GET \/locks/, hasList("waiting")],
+  [/^(POST|PUT) \/(locks|elections)/, hasToken],
+  [/^POST .*\/claims$/, ({ jobs, lease }) => Array.isArray(jobs) && typeof lease === "number"],
+  [/^POST .*\/(jobs|runs)$/, (json) => hasId(json) || hasResults(json)],
+  [/^POST \/services/, ({ renew }) => Array.isArray(renew)],
+  [/^GET \/services\/[^/]+$/, hasList("instances")],
+  [/ \/decisions/, ({ value, acceptors }) => isString(value) && Array.isArray(acceptors)],
+  [/ \/time/, ({ radius_ms: radius }) => typeof radius === "number"],
+  [/ \/status/, ({ acceptors }) => Array.isArray(acceptors)],
+  [/ \/doctor/, (json) => "slot" in json],
+];
+
+const anyResource: Test = (json) =>
+  hasRevision(json) ||
+  hasId(json) ||
+  hasToken(json) ||
+  ["queue", "workflow", "schedule"].some((name) => isString(json[name]));
+
+/** @param value the body of a response with a status of 2xx. */
+export function isResponseTo(method: string, path: string, value: unknown): boolean {
+  const test = tests.find(([pattern]) => pattern.test(`${method} ${path}`))?.[1] ?? anyResource;
+  return test(Object(value) as Json);
+}
+
+/** True for a problem document of Synod. Other servers also send `code` and `detail`. */
+export function isProblem(value: unknown): value is Json {
+  const { code, detail, retryable } = Object(value) as Json;
+  return isString(code) && isString(detail) && typeof retryable === "boolean";
+}
