@@ -34,6 +34,29 @@ export interface PushPlatform {
 
 type Attempt = Omit<Report, "update">;
 
+interface Share {
+  readonly queue: string;
+  readonly max: number;
+}
+
+/**
+ * How many jobs each due queue may start. The queues share `pushesAtOnce` equally, and may use what others leave. A
+ * queue gets its share also while the requests of others hang, so the total can reach `pushesMost`.
+ * @param open the queue of each open request.
+ */
+export function sharesOf(due: readonly string[], open: readonly string[]): readonly Share[] {
+  const openBy = Map.groupBy(open, (queue) => queue);
+  const share = Math.max(1, Math.floor(limits.pushesAtOnce / new Set([...due, ...open]).size));
+  const unused = Math.floor((limits.pushesAtOnce - open.length) / due.length);
+  let left = limits.pushesMost - open.length;
+  return due.flatMap((queue) => {
+    const max = Math.min(left, Math.max(unused, share - (openBy.get(queue)?.length ?? 0)));
+    if (max <= 0) return [];
+    left -= max;
+    return [{ queue, max }];
+  });
+}
+
 export class Pusher {
   readonly #platform: PushPlatform;
   readonly #attempts = new Map<Attempt, AbortController>();
@@ -52,18 +75,17 @@ export class Pusher {
     if (inMs === Infinity) return;
     // While a timer is due, the alarm guards against a restart.
     platform.alarmIn(inMs > 0 ? inMs : limits.jobTimerPauseMs);
-    const room = limits.pushesAtOnce - this.#attempts.size;
-    if (inMs > 0 || room <= 0 || this.#isClaiming) return;
+    if (inMs > 0 || this.#isClaiming) return;
+    const open = [...this.#attempts.keys()].map(({ queue }) => queue);
+    const shares = sharesOf(platform.store.dueTimers("pushTimers", now, limits.pushesMost), open);
+    if (shares.length === 0) return;
     this.#isClaiming = true;
-    platform.afterwards(this.#claimAll(platform.store.dueTimers("pushTimers", now, room), room));
+    platform.afterwards(this.#claimAll(shares));
   }
 
-  /** The queues share the room equally. */
-  async #claimAll(queues: readonly string[], room: number): Promise<void> {
+  async #claimAll(shares: readonly Share[]): Promise<void> {
     try {
-      const found = await Promise.all(
-        queues.map(async (queue) => this.#claim(queue, Math.floor(room / queues.length))),
-      );
+      const found = await Promise.all(shares.map(async ({ queue, max }) => this.#claim(queue, max)));
       if (!found.includes(true)) await this.#pause(limits.silenceMinMs);
     } finally {
       this.#isClaiming = false;

@@ -90,8 +90,10 @@ export const jobLimits = {
   pushProbeMs: 4000,
   /** The default `concurrency` of a queue with a URL: the platform opens this many connections for one event. */
   pushConcurrency: 6,
-  /** The pushes of one replica at once, which keeps their bodies in memory. At most `claimedJobs`. */
+  /** The open pushes that the queues of one replica share. At most `claimedJobs`. */
   pushesAtOnce: 32,
+  /** The open pushes while some queues hold more than their share. Each keeps a job and a result in memory. */
+  pushesMost: 128,
   /** The longest time until a push of a cancelled job ends, in ms. */
   pushBeatMs: 10_000,
   /** How often a replica tries to claim, or to report a result: for more than a minute. */

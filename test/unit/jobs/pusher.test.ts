@@ -4,7 +4,7 @@ import type { AttemptUpdate } from "../../../src/store/jobs/commands.ts";
 import type { QueueSettings } from "../../../src/store/jobs/record.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { seededRandom } from "../../../src/support/random.ts";
-import { Pusher } from "../../../workers/objects/pusher.ts";
+import { Pusher, sharesOf } from "../../../workers/objects/pusher.ts";
 import { loadFrom, startTime } from "../store/driver.ts";
 import { done, Jobs, released } from "../store/jobs/driver.ts";
 
@@ -114,4 +114,30 @@ test("[J9] the timer follows delays, limits and settings, also through a snapsho
     jobs.set(settings);
     expect(timer()).toBe(expected);
   }
+});
+
+test("[J9] a queue is pushed while the requests of another one hang", async () => {
+  const jobs = pushed({ concurrency: 100 });
+  jobs.add(...Array.from({ length: 40 }, () => ({})));
+  const { open, pass } = replicaOf(jobs);
+  await pass(1000);
+  expect(open).toHaveLength(limits.pushesAtOnce);
+  jobs.queue = "other";
+  jobs.set({ push, concurrency: 100 });
+  jobs.add(...Array.from({ length: 40 }, () => ({})));
+  await pass(1000);
+  expect(open).toHaveLength(1.5 * limits.pushesAtOnce);
+});
+
+const times = (count: number, queue: string): readonly string[] => Array<string>(count).fill(queue);
+const many = (count: number): readonly string[] => Array.from({ length: count }, (_, at) => `q${at}`);
+
+test.each([
+  ["share the room equally", ["a", "b"], [], { a: 16, b: 16 }],
+  ["use what others leave", ["a"], ["b", "c", "a"], { a: 29 }],
+  ["get the rest of their share beyond the room", ["a", "b"], [...times(32, "a"), "b"], { b: 15 }],
+  ["get one request if they are more than the room", ["q0", "a"], many(40), { a: 1 }],
+  ["stop at the highest total", ["a", "b", "c"], many(limits.pushesMost - 2), { a: 1, b: 1 }],
+])("[J9] queues %s", (_, due, open, expected) => {
+  expect(Object.fromEntries(sharesOf(due, open).map(({ queue, max }) => [queue, max]))).toEqual(expected);
 });

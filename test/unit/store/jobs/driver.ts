@@ -22,7 +22,7 @@ type Answer<Type extends JobResult["type"]> = Extract<JobResult, { readonly type
 let commands = 0;
 
 export class Jobs extends Driver {
-  readonly queue: string = "encode";
+  queue: string = "encode";
   override semantics: number = jobSemantics;
 
   /** Applies commands as version 0.2.0 does, until `upgrade` is called. Must be called before the first command. */
