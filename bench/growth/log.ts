@@ -12,7 +12,7 @@ import { utf8 } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
 import { batchText } from "../../test/support/batch-text.ts";
 import { NodeSql } from "../../test/support/node-sql.ts";
-import type { Enrolment } from "../../src/paxos/enrolment.ts";
+import type { StoredIdentity } from "../../src/paxos/identity.ts";
 import { ballot } from "../../src/paxos/ballot.ts";
 import { AcceptorStorage } from "../../workers/adapters/acceptor-storage.ts";
 import { printTable } from "../report.ts";
@@ -45,7 +45,7 @@ export async function log({ directory, quick }: Fixture): Promise<void> {
   const store = new Store(sql);
   const acceptor = new AcceptorStorage(votes);
   // This benchmark never reads the acceptor's identity.
-  acceptor.enrol({} as Enrolment, "bench");
+  acceptor.enrol({} as StoredIdentity, "bench");
   const under = ballot(1, "bench", "bench");
   const rows: string[][] = [
     [

@@ -1,7 +1,7 @@
 /**
  * Acceptor: the durable voter of Paxos (Lamport 2001, phases 1b and 2b), for the log and for decisions. Called only by
  * the acceptor's storage shell and by tests. It never reads a clock, draws a random number or sends a message.
- * `enrolment.ts` checks the acceptor's identity first. Upholds A1-A4, D1, D2, L5, L6, T2.
+ * `identity.ts` checks the acceptor's identity first. Upholds A1-A4, D1, D2, L5, L6, T2.
  */
 import { slot } from "../support/brand.ts";
 import type { Slot } from "../support/brand.ts";

@@ -21,13 +21,13 @@ export interface Initialization {
 }
 
 export type InitializationResult =
-  | { readonly type: "founded"; readonly members: Members }
+  | { readonly type: "initialized"; readonly members: Members }
   /** A majority holds no complete set: nothing was ever written in this namespace. */
-  | { readonly type: "unfounded" }
+  | { readonly type: "uninitialized" }
   /** A lookup got no majority, or an initialization did not get all acceptors. No value was proposed. */
   | { readonly type: "unreachable"; readonly regions: readonly string[] }
   /** The namespace was initialized with other regions than are configured. */
-  | { readonly type: "wrong-regions"; readonly founded: readonly string[] }
+  | { readonly type: "wrong-regions"; readonly storedRegions: readonly string[] }
   /** An acceptor was emptied or retired before the initialization was complete (F2). */
   | { readonly type: "conflict"; readonly region: string };
 
@@ -54,10 +54,10 @@ export function startInitialization(
 const end = (state: Initialization, result: InitializationResult): InitializationStep => ({ state, send: [], result });
 
 function done(state: Initialization, members: Members): InitializationStep {
-  const founded = members.map((m) => m.region);
-  return founded.join() === state.regions.toSorted().join()
-    ? end(state, { type: "founded", members })
-    : end(state, { type: "wrong-regions", founded });
+  const storedRegions = members.map((m) => m.region);
+  return storedRegions.join() === state.regions.toSorted().join()
+    ? end(state, { type: "initialized", members })
+    : end(state, { type: "wrong-regions", storedRegions });
 }
 
 /** Handles an acceptor's identity; null means that it did not answer. A second answer in one round changes nothing. */
@@ -78,7 +78,7 @@ function lookUp(state: Initialization): InitializationStep {
   if (state.answers.size < state.regions.length) return { state, send: [], result: null };
   // A majority has seen a protocol message if the set was ever used, and such a message marks it as open.
   const unknowing = state.regions.filter((region) => knowsOfNoSet(state, region));
-  if (unknowing.length >= majorityOf(state.regions.length)) return end(state, { type: "unfounded" });
+  if (unknowing.length >= majorityOf(state.regions.length)) return end(state, { type: "uninitialized" });
   const contradicted = state.regions.find(
     (region) => (state.answers.get(region) ?? null) !== null && !knowsOfNoSet(state, region),
   );
@@ -117,19 +117,19 @@ function initialize(state: Initialization): InitializationStep {
     case "identify": {
       const stored = identities.find((identity) => identity?.type === "enrolled");
       // An earlier initialization stopped half-way. Its set is the only one that can be stored, so resume it.
-      if (stored?.type === "enrolled") return enrol(state, stored.members);
+      if (stored?.type === "enrolled") return storeMembers(state, stored.members);
       return ask({ ...state, round: "mint" }, { type: "mint", cluster: state.cluster, regions: state.regions });
     }
     case "mint": {
       const stored = identities.find((identity) => identity?.type === "enrolled");
-      if (stored?.type === "enrolled") return enrol(state, stored.members);
-      const minted = state.regions.map((region) => {
+      if (stored?.type === "enrolled") return storeMembers(state, stored.members);
+      const incarnations = state.regions.map((region) => {
         const identity = state.answers.get(region);
         return identity?.type === "minted" ? { region, incarnation: identity.incarnation } : null;
       });
-      const refused = minted.indexOf(null);
+      const refused = incarnations.indexOf(null);
       if (refused >= 0) return end(state, { type: "conflict", region: state.regions[refused] ?? "" });
-      return enrol(state, membersOf(minted.filter((m) => m !== null)));
+      return storeMembers(state, membersOf(incarnations.filter((m) => m !== null)));
     }
     case "enrol": {
       const { members } = state;
@@ -148,9 +148,10 @@ function initialize(state: Initialization): InitializationStep {
   }
 }
 
-function enrol(state: Initialization, members: Members): InitializationStep {
-  const founded = members.map((m) => m.region);
-  if (founded.join() !== state.regions.toSorted().join()) return end(state, { type: "wrong-regions", founded });
+function storeMembers(state: Initialization, members: Members): InitializationStep {
+  const storedRegions = members.map((m) => m.region);
+  if (storedRegions.join() !== state.regions.toSorted().join())
+    return end(state, { type: "wrong-regions", storedRegions });
   // F2: the set must name the incarnation of every acceptor. One that it does not name was emptied since.
   const mismatched = state.regions.find((region) => {
     const identity = state.answers.get(region);

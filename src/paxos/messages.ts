@@ -118,7 +118,7 @@ export interface Identify {
   readonly type: "identify";
 }
 /** Initialization, step 1: an empty acceptor draws its incarnation. Repeating it changes nothing. */
-export interface Mint {
+export interface CreateIncarnation {
   readonly type: "mint";
   readonly cluster: string;
   readonly regions: readonly string[];
@@ -127,7 +127,7 @@ export interface Mint {
  * Initialization, step 2: stores the complete set, if it names this acceptor's incarnation. Repeating it changes
  * nothing.
  */
-export interface Enrol {
+export interface StoreMembers {
   readonly type: "enrol";
   readonly members: Members;
 }
@@ -136,7 +136,7 @@ export interface Open {
   readonly type: "open";
   readonly members: Members;
 }
-export type InitializationRequest = Identify | Mint | Enrol | Open;
+export type InitializationRequest = Identify | CreateIncarnation | StoreMembers | Open;
 
 /** An acceptor's identity, as it answers. */
 export type Identity =

@@ -364,8 +364,8 @@ export class Replica {
 
   #onMembersFound(step: Step, result: InitializationResult | null): void {
     if (result === null) return;
-    if (result.type === "founded") return this.#readers.rejoin();
-    if (result.type === "unfounded") return this.#readers.serveUninitialized(step);
+    if (result.type === "initialized") return this.#readers.rejoin();
+    if (result.type === "uninitialized") return this.#readers.serveUninitialized(step);
     const [failure, detail] = refusal(result);
     if (this.#queue.size > 0) this.#queue.failAll(step, failure, detail);
     this.#readers.failAside(step, result.type === "wrong-regions" ? failure : "no-quorum", detail);

@@ -19,13 +19,13 @@ export function outcomeReply(outcome: Outcome, current: Revision): ClientReply {
 
 /** The failure if the acceptors of a namespace cannot be determined. */
 export function refusal(
-  result: Exclude<InitializationResult, { readonly type: "founded" | "unfounded" }>,
+  result: Exclude<InitializationResult, { readonly type: "initialized" | "uninitialized" }>,
 ): readonly [Failure, string] {
   switch (result.type) {
     case "unreachable":
       return ["founding-incomplete", `these acceptors did not answer: ${result.regions.join(", ")}`];
     case "wrong-regions":
-      return ["wrong-regions", `the namespace was initialized with acceptors in ${result.founded.join(", ")}`];
+      return ["wrong-regions", `the namespace was initialized with acceptors in ${result.storedRegions.join(", ")}`];
     case "conflict":
       return [
         "founding-conflict",

@@ -81,7 +81,7 @@ export function decodePacket(bytes: Uint8Array): NtpPacket | null {
   };
 }
 
-export type ParsedQuestion =
+export type ParsedRequest =
   | { readonly type: "question"; readonly packet: NtpPacket }
   | { readonly type: "refused"; readonly why: "length" | "version" | "mode" };
 
@@ -91,12 +91,12 @@ export type ParsedQuestion =
  * answers (modes 2 and 4) can be set against another server. Leap 3 is accepted, because clients that are not
  * synchronised yet send it.
  */
-export function parseQuestion(bytes: Uint8Array): ParsedQuestion {
+export function parseRequest(bytes: Uint8Array): ParsedRequest {
   const packet = decodePacket(bytes);
   if (packet === null) return { type: "refused", why: "length" };
   const { mode, version } = packet;
-  const isQuestion = mode === clientMode || mode === activeMode || (mode === noMode && version < 4);
-  if (!isQuestion) return { type: "refused", why: "mode" };
+  const isRequest = mode === clientMode || mode === activeMode || (mode === noMode && version < 4);
+  if (!isRequest) return { type: "refused", why: "mode" };
   if (version < 1 || version > 4) return { type: "refused", why: "version" };
   return { type: "question", packet };
 }

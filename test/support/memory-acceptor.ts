@@ -5,8 +5,8 @@
  */
 import { emptySubjectState, stepAcceptor } from "../../src/paxos/acceptor.ts";
 import type { AcceptorChange, AcceptorView } from "../../src/paxos/acceptor.ts";
-import { admit, stepEnrolment } from "../../src/paxos/enrolment.ts";
-import type { Enrolment } from "../../src/paxos/enrolment.ts";
+import { admit, stepIdentity } from "../../src/paxos/identity.ts";
+import type { StoredIdentity } from "../../src/paxos/identity.ts";
 import { membersOf, setDigest } from "../../src/paxos/membership.ts";
 import type { Members } from "../../src/paxos/membership.ts";
 import { LOG } from "../../src/paxos/messages.ts";
@@ -23,7 +23,7 @@ import { slot } from "../../src/support/brand.ts";
 
 /** The durable state of an acceptor. */
 export interface AcceptorStorage {
-  readonly enrolment: Enrolment | null;
+  readonly storedIdentity: StoredIdentity | null;
   readonly counter: number;
   readonly subjectStates: Readonly<Partial<Record<Subject, typeof emptySubjectState>>>;
   /** Lowest slot first. */
@@ -31,7 +31,7 @@ export interface AcceptorStorage {
 }
 
 export const emptyStorage: AcceptorStorage = Object.freeze({
-  enrolment: null,
+  storedIdentity: null,
   counter: 0,
   subjectStates: {},
   votes: {},
@@ -41,8 +41,8 @@ export const namespace = "orders";
 
 export function enrolledStorage(members: Members, region: string, open = true): AcceptorStorage {
   const incarnation = members.find((m) => m.region === region)?.incarnation ?? "";
-  const enrolment = { cluster: "test", namespace, region, incarnation, members, open, retired: null };
-  return { ...emptyStorage, enrolment };
+  const storedIdentity = { cluster: "test", namespace, region, incarnation, members, open, retired: null };
+  return { ...emptyStorage, storedIdentity };
 }
 
 /** @param rows the maximum number of votes per page. The model and most tests need only one page. */
@@ -60,10 +60,10 @@ export function viewOf(storage: AcceptorStorage, rows = Number.POSITIVE_INFINITY
 /** Applies the writes of one event atomically and increments the counter. */
 export function persist(
   storage: AcceptorStorage,
-  enrolment: Enrolment | null,
+  storedIdentity: StoredIdentity | null,
   changes: readonly AcceptorChange[],
 ): AcceptorStorage {
-  const before = { ...storage, counter: storage.counter + 1, enrolment: enrolment ?? storage.enrolment };
+  const before = { ...storage, counter: storage.counter + 1, storedIdentity: storedIdentity ?? storage.storedIdentity };
   return changes.reduce(carryOut, before);
 }
 
@@ -116,14 +116,14 @@ export class MemoryAcceptor {
   }
 
   #step(request: AcceptorRequest): AcceptorReply {
-    const { enrolment, counter } = this.storage;
+    const { storedIdentity, counter } = this.storage;
     if (request.type === "founding") {
       const where = { namespace: request.namespace, region: request.region };
-      const outcome = stepEnrolment(enrolment, where, request.body, this.fresh);
+      const outcome = stepIdentity(storedIdentity, where, request.body, this.fresh);
       if (outcome.persist !== null) this.storage = persist(this.storage, outcome.persist, []);
       return { type: "identity", identity: outcome.identity };
     }
-    const admission = admit(enrolment, counter, request.address);
+    const admission = admit(storedIdentity, counter, request.address);
     if (!admission.admitted) {
       if (admission.persist !== null) this.storage = persist(this.storage, admission.persist, []);
       return admission.reply;

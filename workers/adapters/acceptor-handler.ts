@@ -4,7 +4,7 @@
  * protocol logic.
  */
 import { stepAcceptor } from "../../src/paxos/acceptor.ts";
-import { admit, identityOf, stepEnrolment } from "../../src/paxos/enrolment.ts";
+import { admit, identityOf, stepIdentity } from "../../src/paxos/identity.ts";
 import type { AcceptorReply, AcceptorRequest } from "../../src/paxos/messages.ts";
 import type { AcceptorStorage } from "./acceptor-storage.ts";
 
@@ -25,11 +25,11 @@ export function handleAcceptorMessage(
   refuseCopies(storage, object);
   if (request.type === "founding") {
     const { namespace, region, body } = request;
-    const outcome = stepEnrolment(storage.enrolment, { namespace, region }, body, fresh);
+    const outcome = stepIdentity(storage.storedIdentity, { namespace, region }, body, fresh);
     if (outcome.persist !== null) storage.enrol(outcome.persist, object);
     return { type: "identity", identity: outcome.identity };
   }
-  const admission = admit(storage.enrolment, storage.counter, request.address);
+  const admission = admit(storage.storedIdentity, storage.counter, request.address);
   if (admission.persist !== null) storage.enrol(admission.persist, object);
   if (!admission.admitted) return admission.reply;
   const outcome = stepAcceptor(storage, request.body, now);
@@ -38,15 +38,15 @@ export function handleAcceptorMessage(
 
 /** F5: rows written by another object are a copy. The copy must never vote, because the original may still do so. */
 function refuseCopies(storage: AcceptorStorage, object: string): void {
-  const { enrolment } = storage;
-  if (enrolment === null || enrolment.retired !== null || storage.object === object) return;
-  storage.enrol({ ...enrolment, retired: "these rows were copied from another object" }, object);
+  const { storedIdentity } = storage;
+  if (storedIdentity === null || storedIdentity.retired !== null || storage.object === object) return;
+  storage.enrol({ ...storedIdentity, retired: "these rows were copied from another object" }, object);
 }
 
 /** The acceptor's status for operators. Carries no authority, so it needs no write. */
 export function statusOf(storage: AcceptorStorage, region: string, dataCentre: string) {
   const { promised, floor, highest } = storage.subjectState("log");
-  const identity = identityOf(storage.enrolment);
+  const identity = identityOf(storage.storedIdentity);
   return {
     type: "acceptor-status",
     region,

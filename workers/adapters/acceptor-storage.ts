@@ -15,7 +15,7 @@ import { emptySubjectState } from "../../src/paxos/acceptor.ts";
 import type { AcceptorChange, AcceptorView, SubjectState } from "../../src/paxos/acceptor.ts";
 import { ballot, higherBallot } from "../../src/paxos/ballot.ts";
 import type { Ballot } from "../../src/paxos/ballot.ts";
-import type { Enrolment } from "../../src/paxos/enrolment.ts";
+import type { StoredIdentity } from "../../src/paxos/identity.ts";
 import type { Subject, Vote } from "../../src/paxos/messages.ts";
 
 const acceptorKind: StoredKind = { name: "acceptor", format: 1, migrations: [] };
@@ -45,7 +45,7 @@ const voteIn = (row: SqlRow): Vote => ({
 
 /** The content of the row that all rare changes share. */
 interface StoredState {
-  readonly enrolment: Enrolment;
+  readonly storedIdentity: StoredIdentity;
   readonly object: string;
   readonly dataCentre: string | null;
   readonly counter: number;
@@ -72,7 +72,7 @@ export class AcceptorStorage implements AcceptorView {
     );
     assert(votes !== undefined, "an aggregate has one row");
     return {
-      enrolment: JSON.parse(textIn(row, "enrolment")) as Enrolment,
+      storedIdentity: JSON.parse(textIn(row, "enrolment")) as StoredIdentity,
       object: textIn(row, "object"),
       dataCentre: row["data_centre"] === null ? null : textIn(row, "data_centre"),
       counter: Math.max(numberIn(row, "counter"), numberIn(votes, "counter")),
@@ -84,8 +84,8 @@ export class AcceptorStorage implements AcceptorView {
     };
   }
 
-  get enrolment(): Enrolment | null {
-    return this.#state?.enrolment ?? null;
+  get storedIdentity(): StoredIdentity | null {
+    return this.#state?.storedIdentity ?? null;
   }
   /** The object that wrote these rows. Copied rows contain the id of another object. */
   get object(): string | null {
@@ -133,13 +133,13 @@ export class AcceptorStorage implements AcceptorView {
   }
 
   /** Stores the acceptor's identity. The first call creates the tables. */
-  enrol(enrolment: Enrolment, object: string): void {
+  enrol(storedIdentity: StoredIdentity, object: string): void {
     if (this.#state === null) {
       for (const statement of schema) this.#sql.all(statement);
       recordFormat(this.#sql, acceptorKind);
     }
     this.#state = {
-      enrolment,
+      storedIdentity,
       object: this.#state?.object ?? object,
       dataCentre: this.dataCentre,
       counter: this.counter,
@@ -226,13 +226,13 @@ export class AcceptorStorage implements AcceptorView {
 
   #writeState(): void {
     if (this.#state === null) return;
-    const { enrolment, object, dataCentre, counter, subjectState } = this.#state;
+    const { storedIdentity, object, dataCentre, counter, subjectState } = this.#state;
     this.#sql.all(
       `INSERT OR REPLACE INTO acceptor (id, object, data_centre, enrolment, counter, promised, floor, highest)
        VALUES (1, ?, ?, ?, ?, ?, ?, ?)`,
       object,
       dataCentre,
-      JSON.stringify(enrolment),
+      JSON.stringify(storedIdentity),
       counter,
       subjectState.promised === null ? null : packBallot(subjectState.promised),
       subjectState.floor,

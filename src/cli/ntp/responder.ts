@@ -2,7 +2,7 @@
  * Computes the answer of an NTP server to a datagram. Opens no socket and reads no clock: the clock, the time of
  * arrival and the sender's address are parameters.
  */
-import { answerTo, encodePacket, parseQuestion, kissOfDeath, notSynchronisedAnswer } from "../../time/ntp-packet.ts";
+import { answerTo, encodePacket, parseRequest, kissOfDeath, notSynchronisedAnswer } from "../../time/ntp-packet.ts";
 import type { NtpPacket } from "../../time/ntp-packet.ts";
 import { fromUnixMs, shortFromSeconds } from "../../time/timestamps.ts";
 
@@ -65,7 +65,7 @@ export class Responder {
     arrived: ClockReading | null,
     base: number,
   ): Uint8Array<ArrayBuffer> | null {
-    const judged = parseQuestion(bytes);
+    const judged = parseRequest(bytes);
     if (judged.type === "refused") {
       this.counts.refused += 1;
       return null;

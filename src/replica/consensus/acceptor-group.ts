@@ -75,7 +75,7 @@ export class AcceptorGroup {
         limits.callMs,
       );
     }
-    if (next.result?.type === "founded") {
+    if (next.result?.type === "initialized") {
       this.#members = next.result.members;
       step.members = next.result.members;
     }

@@ -94,7 +94,7 @@ export class Log {
   /** Phase 1a for all slots from the first unapplied one on. The round is stored before it is sent (B2). */
   prepare(step: Step, applied: Slot): void {
     const { members } = this.#group;
-    assert(members !== null, "F3 phase 1 needs the founded set");
+    assert(members !== null, "F3 phase 1 needs the stored set");
     this.#round = Math.max(this.#round, this.#highest?.round ?? 0) + 1;
     step.round = this.#round;
     const mine = ballot(this.#round, this.#self.region, this.#incarnation);

@@ -33,7 +33,7 @@ export const compatLimits = {
   /** How often a registration starts again because others have moved its instance to another service. */
   consulMoveAttempts: 4,
   /**
-   * The size of an entry in an answer besides its key and value, in bytes: numbers, names of members, and objects in
+   * The size of an entry in an answer besides its key and value, in bytes: numbers, names of fields, and objects in
    * memory.
    */
   answeredEntryBytes: 128,

@@ -4,7 +4,7 @@ import { KiB, MiB } from "./sizes.ts";
 export const storeSizes = {
   // --- the store ---
   /**
-   * A stored key, in bytes: a client's key with its prefix, or a place in a queue, which is longer than the name of its
+   * A stored key, in bytes: a client's key with its prefix, or an entry of a wait list, which is longer than the name of its
    * lock.
    */
   storedKeyBytes: 1024 + 64,
@@ -54,16 +54,16 @@ export const storeSizes = {
   /** The time to live of a lease, in seconds: etcd's maximum. */
   leaseSecondsMin: 1,
   leaseSecondsMax: 9_000_000_000,
-  /** The name of a lock or an election, in bytes. With its prefix and the digits of a place it forms a stored key. */
+  /** The name of a lock or an election, in bytes. With its prefix and the digits of an entry it forms a stored key. */
   lockNameBytes: 512,
-  /** The places in one queue, for a lock or an election. */
+  /** The entries of one wait list, for a lock or an election. */
   waitListEntries: 1000,
   /**
    * How long one request may wait for a lock or an election, in seconds. Proxies close silent connections soon after.
    */
   lockWaitSeconds: 60,
   /**
-   * The time to live of a waiting place, in ms. The gateway renews it. If the gateway fails, the place does not block
+   * The time to live of a waiting entry, in ms. The gateway renews it. If the gateway fails, the entry does not block
    * others for the whole time to live that the client asked for. Long enough for some failed renewals.
    */
   waitingEntryMs: 15_000,

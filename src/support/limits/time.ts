@@ -9,7 +9,7 @@ export const timeLimits = {
   /** The recommended interval between time questions, in ms. A shorter one gives no better result. */
   timeIntervalMs: 1000,
   /** A time question, in bytes: an NTP packet of 48 bytes, or JSON with a stamp, a region, a nonce and a hash. */
-  timeQuestionBytes: 1024,
+  timeRequestBytes: 1024,
   /** The time sockets in one isolate. Each uses some of its 128 MB. */
   timeSockets: 1000,
   /** The bytes of unread answers after which a socket is closed. */

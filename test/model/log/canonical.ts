@@ -78,7 +78,8 @@ export class Canonical {
 
 /** Whether the request can still change what the acceptor stores. */
 function canChange({ storage }: AcceptorState, { body }: Request): boolean {
-  if (storage.enrolment === null || storage.enrolment.retired !== null || body.type === "inquire") return false;
+  if (storage.storedIdentity === null || storage.storedIdentity.retired !== null || body.type === "inquire")
+    return false;
   const subjectState = storage.subjectStates[body.subject];
   const promised = subjectState?.promised ?? null;
   if (promised === null || outranks(body.ballot, promised)) return true;

@@ -1,7 +1,7 @@
 /** The model of the log for the explorer, with its invariants and landmarks. `state.ts` describes its scope. */
 import { stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import { outranks } from "../../../src/paxos/ballot.ts";
-import { admit } from "../../../src/paxos/enrolment.ts";
+import { admit } from "../../../src/paxos/identity.ts";
 import { Barriers } from "../../../src/replica/reads/barriers.ts";
 import { Log } from "../../../src/replica/consensus/log.ts";
 import type { Model } from "../explorer.ts";
@@ -53,8 +53,8 @@ const acceptorTexts = new WeakMap<AcceptorState, string>();
 export function outsideOf({ acceptors, sent, used, chosen }: State): string {
   const parts = acceptors.map((acceptor) =>
     remember(acceptorTexts, acceptor, () => {
-      const { enrolment, subjectStates, votes } = acceptor.storage;
-      return JSON.stringify([enrolment?.retired, subjectStates, votes, acceptor.cast]);
+      const { storedIdentity, subjectStates, votes } = acceptor.storage;
+      return JSON.stringify([storedIdentity?.retired, subjectStates, votes, acceptor.cast]);
     }),
   );
   const values = [...sent.values].map(([pair, value]) => `${pair}=${value}`);
@@ -74,7 +74,7 @@ function invariantsOf(shell: Shell): Readonly<Record<Exclude<InvariantName, "ass
       s.acceptors.every(
         ({ told, storage, restored }) =>
           told === null ||
-          storage.enrolment === null ||
+          storage.storedIdentity === null ||
           restored ||
           !outranks(told, storage.subjectStates.log?.promised ?? null),
       ),
@@ -110,9 +110,9 @@ function landmarksOf(shell: Shell): Model<State>["landmarks"] {
     "a slot is learned while a hole is open": (s) =>
       s.machines.some(({ applied, learned }) => applied.length === 0 && learned.length > 0),
     "all is chosen without an emptied acceptor": (s) =>
-      allChosen(s) && s.acceptors.some(({ storage }) => storage.enrolment === null),
+      allChosen(s) && s.acceptors.some(({ storage }) => storage.storedIdentity === null),
     "a restored acceptor retires": (s) =>
-      s.acceptors.some(({ storage }) => typeof storage.enrolment?.retired === "string"),
+      s.acceptors.some(({ storage }) => typeof storage.storedIdentity?.retired === "string"),
     "votes are trimmed": (s) => subjectStates(s).some((subjectState) => (subjectState?.floor ?? 0) > 0),
     "a proposer finds itself behind the floor": (s) =>
       s.machines.some((_, p) => shell.readings(s, p).quiet.some(({ state }) => state.behind > state.applied.length)),

@@ -139,7 +139,7 @@ export class Observer {
 }
 
 function mayVote({ storage }: AcceptorState, ballot: Ballot): boolean {
-  if (storage.enrolment === null || storage.enrolment.retired !== null) return false;
+  if (storage.storedIdentity === null || storage.storedIdentity.retired !== null) return false;
   const promised = storage.subjectStates.log?.promised ?? null;
   return promised === null || !outranks(promised, ballot);
 }

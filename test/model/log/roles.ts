@@ -1,6 +1,6 @@
 /** The code that the model of the log runs. */
 import type { stepAcceptor } from "../../../src/paxos/acceptor.ts";
-import type { admit } from "../../../src/paxos/enrolment.ts";
+import type { admit } from "../../../src/paxos/identity.ts";
 import type { MakeBarriers, MakeLog } from "./machine.ts";
 
 /** The code under test. A broken twin replaces one part. */

@@ -186,9 +186,9 @@ export class Shell {
     return acceptor;
   }
 
-  #storageParts({ enrolment, counter, subjectStates, votes }: AcceptorState["storage"]): unknown {
-    if (enrolment === null) return null;
-    return [enrolment.retired !== null, subjectStates, votes, this.#budgets.restoredAcceptors > 0 ? counter : 0];
+  #storageParts({ storedIdentity, counter, subjectStates, votes }: AcceptorState["storage"]): unknown {
+    if (storedIdentity === null) return null;
+    return [storedIdentity.retired !== null, subjectStates, votes, this.#budgets.restoredAcceptors > 0 ? counter : 0];
   }
 
   /** An acceptor's event: admit, step, persist, answer. */
@@ -209,7 +209,7 @@ export class Shell {
     const { storage, told } = acceptor;
     const { body } = request;
     const admission = this.#roles.admit(
-      storage.enrolment,
+      storage.storedIdentity,
       storage.counter,
       addressOf(members, at(regions, i), request.seen),
     );

@@ -2,7 +2,7 @@
 import { emptySubjectState, stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import { sameBallot } from "../../../src/paxos/ballot.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
-import { admit } from "../../../src/paxos/enrolment.ts";
+import { admit } from "../../../src/paxos/identity.ts";
 import { LOG } from "../../../src/paxos/messages.ts";
 import type { ProtocolReply, Vote } from "../../../src/paxos/messages.ts";
 import type { AcceptorGroup, ReplicaIdentity } from "../../../src/replica/consensus/acceptor-group.ts";
@@ -215,9 +215,9 @@ export const logTwins: readonly LogTwin[] = [
     "A1-A2 no ballot below the promise is served",
     { emptiedAcceptors: 1 },
     {
-      admit(enrolment, counter, address) {
-        if (enrolment !== null) return admit(enrolment, counter, address);
-        return { admitted: true, persist: enrolledStorage(members, address.region).enrolment };
+      admit(storedIdentity, counter, address) {
+        if (storedIdentity !== null) return admit(storedIdentity, counter, address);
+        return { admitted: true, persist: enrolledStorage(members, address.region).storedIdentity };
       },
     },
   ),
@@ -226,6 +226,6 @@ export const logTwins: readonly LogTwin[] = [
     "F5",
     "P3 new values come last",
     { slots: 1, ballots: [2, 0], restoredAcceptors: 1, requestsOnce: true },
-    { admit: (enrolment, counter, address) => admit(enrolment, counter, { ...address, seen: 0 }) },
+    { admit: (storedIdentity, counter, address) => admit(storedIdentity, counter, { ...address, seen: 0 }) },
   ),
 ];

@@ -115,8 +115,8 @@ export class Canonical {
   }
 }
 
-const storageParts = ({ enrolment, subjectStates, votes }: AcceptorStorage): unknown =>
-  enrolment === null ? null : [enrolment.open, enrolment.retired, subjectStates, votes];
+const storageParts = ({ storedIdentity, subjectStates, votes }: AcceptorStorage): unknown =>
+  storedIdentity === null ? null : [storedIdentity.open, storedIdentity.retired, subjectStates, votes];
 
 function first<Key, Value>(known: Map<Key, Value>, key: Key, value: Value): Value {
   const before = known.get(key);

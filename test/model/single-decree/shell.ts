@@ -205,7 +205,7 @@ export class Shell {
 
   #askUncached(acceptor: AcceptorState, region: string, request: ProtocolRequest): AcceptorResult {
     const { memory, durable } = acceptor;
-    const admission = this.#roles.admit(memory.enrolment, memory.counter, addressOf(members, region));
+    const admission = this.#roles.admit(memory.storedIdentity, memory.counter, addressOf(members, region));
     if (!admission.admitted) return { after: acceptor, answer: null };
     const outcome = this.#roles.stepAcceptor(viewOf(memory), request, 0);
     const next = persist(memory, admission.persist, outcome.persist);

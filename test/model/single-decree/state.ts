@@ -10,7 +10,7 @@ import { ballot as ballotOf, outranks } from "../../../src/paxos/ballot.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import { startAttempt, stepAttempt } from "../../../src/paxos/decision.ts";
 import type { Attempt } from "../../../src/paxos/decision.ts";
-import { admit } from "../../../src/paxos/enrolment.ts";
+import { admit } from "../../../src/paxos/identity.ts";
 import { decisionSubject } from "../../../src/paxos/messages.ts";
 import type { ProtocolRequest } from "../../../src/paxos/messages.ts";
 import { testMembers } from "../../support/memory-acceptor.ts";
@@ -141,7 +141,7 @@ export const invariants = {
     s.acceptors.every(
       (a) =>
         a.told === null ||
-        a.memory.enrolment === null ||
+        a.memory.storedIdentity === null ||
         !outranks(a.told, a.memory.subjectStates[subject]?.promised ?? null),
     ),
   "C1 a learned value is chosen": (s: State) =>

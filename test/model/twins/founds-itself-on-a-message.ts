@@ -2,7 +2,7 @@
  * Broken: an empty acceptor initializes itself on any protocol message, and votes. Violates F1: it may have lost its
  * data, including earlier promises and votes.
  */
-import { admit } from "../../../src/paxos/enrolment.ts";
+import { admit } from "../../../src/paxos/identity.ts";
 import { enrolledStorage } from "../../support/memory-acceptor.ts";
 import { members } from "../single-decree/state.ts";
 import { twin } from "./twin.ts";
@@ -12,9 +12,9 @@ export const foundsItselfOnAMessage = twin(
   "F1",
   "A1-A3 no promise goes down",
   {
-    admit(enrolment, counter, address) {
-      if (enrolment !== null) return admit(enrolment, counter, address);
-      return { admitted: true, persist: enrolledStorage(members, address.region).enrolment };
+    admit(storedIdentity, counter, address) {
+      if (storedIdentity !== null) return admit(storedIdentity, counter, address);
+      return { admitted: true, persist: enrolledStorage(members, address.region).storedIdentity };
     },
   },
   { emptiedAcceptors: 1 },

@@ -44,7 +44,7 @@ function mayForget(cluster: Cluster): boolean {
 }
 
 const isWhole = (acceptor: AcceptorNode): boolean =>
-  acceptor.up && acceptor.amnesia === null && acceptor.storage.enrolment?.open === true;
+  acceptor.up && acceptor.amnesia === null && acceptor.storage.storedIdentity?.open === true;
 
 /**
  * Restores the backup once the acceptor is up and has voted again. Before that, the backup equals the current state.

@@ -100,7 +100,7 @@ export class AcceptorNode {
   /** Starts a new instance. The old one keeps answering some callers from its memory and a copy of the rows. */
   replace(lifeMs: number): void {
     // F6 assumes that the only reply without a write never comes from a replaced instance.
-    if (this.storage.enrolment?.open !== true) return;
+    if (this.storage.storedIdentity?.open !== true) return;
     // With unconfirmed writes, the old instance could never reply again. That equals a restart.
     if (this.#instance.gate.holds) return this.restart();
     this.#world.count("acceptor-zombie", this.region);
@@ -182,7 +182,7 @@ export class AcceptorNode {
 
   /** Copies the rows for a later `restore`. */
   backUp(): void {
-    if (this.storage.enrolment?.open !== true) return;
+    if (this.storage.storedIdentity?.open !== true) return;
     this.#instance.gate.confirm();
     this.#backup = { sql: this.#instance.sql.copy(), counter: this.storage.counter };
   }

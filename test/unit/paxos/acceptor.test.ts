@@ -12,7 +12,7 @@ const acceptorIn = (region = "a"): MemoryAcceptor => new MemoryAcceptor(region, 
 
 /** Everything but the counter, which every answer raises. */
 const remembered = ({ storage }: MemoryAcceptor): Omit<AcceptorStorage, "counter"> => ({
-  enrolment: storage.enrolment,
+  storedIdentity: storage.storedIdentity,
   subjectStates: storage.subjectStates,
   votes: storage.votes,
 });

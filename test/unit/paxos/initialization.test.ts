@@ -63,10 +63,10 @@ function look(answers: Readonly<Record<string, Identity | null>>): Initializatio
 test("[F3] initialization identifies, mints and enrols before it opens the set", () => {
   const acceptors = acceptorsIn();
   expect(run("initialize", acceptors)).toEqual({
-    result: { type: "founded", members },
+    result: { type: "initialized", members },
     rounds: ["identify", "mint", "enrol", "open"],
   });
-  for (const { storage } of acceptors) expect(storage.enrolment).toMatchObject({ members, open: true });
+  for (const { storage } of acceptors) expect(storage.storedIdentity).toMatchObject({ members, open: true });
 });
 
 test("[F3] no acceptor is opened until all have stored the set", () => {
@@ -74,7 +74,7 @@ test("[F3] no acceptor is opened until all have stored the set", () => {
   run("initialize", acceptors, { rounds: 2 });
   const { result } = run("initialize", acceptors, { unreachable: ["c"] });
   expect(result).toEqual({ type: "unreachable", regions: ["c"] });
-  expect(acceptors.map((a) => a.storage.enrolment?.open)).toEqual([false, false, false]);
+  expect(acceptors.map((a) => a.storage.storedIdentity?.open)).toEqual([false, false, false]);
 });
 
 test("[F3] a round goes on only when every acceptor has answered it", () => {
@@ -89,10 +89,10 @@ test("[F3] one acceptor that knows the set to be complete is enough", () => {
   const [a, ...others] = enrolledAcceptors(members);
   expect(a).toBeDefined();
   expect(run("lookup", a === undefined ? [] : [a], { unreachable: ["b", "c"] }).result).toEqual({
-    type: "founded",
+    type: "initialized",
     members,
   });
-  expect(run("initialize", others).result).toEqual({ type: "founded", members });
+  expect(run("initialize", others).result).toEqual({ type: "initialized", members });
 });
 
 test("[F2] an interrupted initialization resumes with the same set", () => {
@@ -101,8 +101,8 @@ test("[F2] an interrupted initialization resumes with the same set", () => {
     run("initialize", acceptors, { rounds });
     for (const acceptor of acceptors) acceptor.fresh = "another-one";
     const { result } = run("initialize", acceptors);
-    expect(result?.type).toBe("founded");
-    const stored = acceptors.map((a) => JSON.stringify(a.storage.enrolment?.members));
+    expect(result?.type).toBe("initialized");
+    const stored = acceptors.map((a) => JSON.stringify(a.storage.storedIdentity?.members));
     expect(new Set(stored).size).toBe(1);
     expect(stored[0]?.includes("another-one")).toBe(rounds === 1);
   }
@@ -112,7 +112,7 @@ test("[F2] two concurrent initializations agree on one set", () => {
   const acceptors = acceptorsIn();
   run("initialize", acceptors, { rounds: 2 });
   run("initialize", acceptors, { rounds: 3 });
-  expect(run("initialize", acceptors).result).toEqual({ type: "founded", members });
+  expect(run("initialize", acceptors).result).toEqual({ type: "initialized", members });
 });
 
 test("[F2] an acceptor that was emptied during initialization stops it", () => {
@@ -133,7 +133,7 @@ test("[F2] a retired acceptor stops an initialization", () => {
 test("[F2] data that was initialized with other regions is not initialized again", () => {
   const acceptors = [...enrolledAcceptors(members), new MemoryAcceptor("d")];
   const { result } = run("initialize", acceptors, { configured: ["a", "b", "d"] });
-  expect(result).toEqual({ type: "wrong-regions", founded: ["a", "b", "c"] });
+  expect(result).toEqual({ type: "wrong-regions", storedRegions: ["a", "b", "c"] });
   expect(acceptors.at(-1)?.storage).toEqual(emptyStorage);
 });
 
@@ -146,19 +146,19 @@ test("[Q2] a duplicate answer or a non-member's answer changes nothing", () => {
 
 test("[F6] a lookup writes nothing", () => {
   const acceptors = acceptorsIn();
-  expect(run("lookup", acceptors)).toEqual({ result: { type: "unfounded" }, rounds: ["identify"] });
+  expect(run("lookup", acceptors)).toEqual({ result: { type: "uninitialized" }, rounds: ["identify"] });
   for (const { storage } of acceptors) expect(storage).toBe(emptyStorage);
 });
 
 test("[F6] a lookup returns unfounded when all calls have ended and a majority knows no complete set", () => {
   expect(look({ a: { type: "empty" }, b: { type: "empty" } })).toBeNull();
-  expect(look({ a: { type: "empty" }, b: { type: "empty" }, c: null })).toEqual({ type: "unfounded" });
+  expect(look({ a: { type: "empty" }, b: { type: "empty" }, c: null })).toEqual({ type: "uninitialized" });
   const minted = { type: "minted", incarnation: "a-0000000001" } as const;
-  expect(look({ a: minted, b: null, c: { type: "empty" } })).toEqual({ type: "unfounded" });
+  expect(look({ a: minted, b: null, c: { type: "empty" } })).toEqual({ type: "uninitialized" });
 });
 
 test("[F6] two emptied acceptors that answer first do not hide the third, which knows the set", () => {
-  expect(look({ a: { type: "empty" }, b: { type: "empty" }, c: enrolled })?.type).not.toBe("unfounded");
+  expect(look({ a: { type: "empty" }, b: { type: "empty" }, c: enrolled })?.type).not.toBe("uninitialized");
 });
 
 test("[F6] a lookup without a majority returns unreachable, not unfounded", () => {
@@ -168,12 +168,12 @@ test("[F6] a lookup without a majority returns unreachable, not unfounded", () =
 test("[F6] a set that a majority has used is not reported as unfounded after one acceptor retires", () => {
   // A choice was made by a and b alone, and then b noticed that it was restored from a copy.
   const retired = { type: "retired", reason: "restored" } as const;
-  expect(look({ b: retired, c: enrolled, a: null })).not.toEqual({ type: "unfounded" });
+  expect(look({ b: retired, c: enrolled, a: null })).not.toEqual({ type: "uninitialized" });
 });
 
 test("[F6] a set that a majority has used is not reported as unfounded after one acceptor is emptied", () => {
   // The set that c stores names an incarnation of b, so b held one before it was emptied: the set may be complete.
-  expect(look({ b: { type: "empty" }, c: enrolled, a: null })).not.toEqual({ type: "unfounded" });
+  expect(look({ b: { type: "empty" }, c: enrolled, a: null })).not.toEqual({ type: "uninitialized" });
   const again = { type: "minted", incarnation: "b-0000000002" } as const;
-  expect(look({ b: again, c: enrolled, a: null })).not.toEqual({ type: "unfounded" });
+  expect(look({ b: again, c: enrolled, a: null })).not.toEqual({ type: "uninitialized" });
 });

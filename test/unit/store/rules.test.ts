@@ -12,15 +12,15 @@ type Check = (random: Random) => string | null;
 /** A client pipelines writes, and a leader change drops or delays some. The applied writes must form a prefix. */
 const orderIsKept: Check = (random) => {
   const driver = new Driver({ limits: smallLimits });
-  let carriedOut = 0;
+  let executed = 0;
   for (let n = 0; n < 40; n += 1) {
     const sequence = integerBetween(random, 1, 4);
     const outcome = driver.one(put("a", String(sequence)), { order: { session: "s", sequence } });
     if (outcome.type !== "put") continue;
-    if (sequence !== carriedOut + 1) return `sequence ${sequence} was carried out after ${carriedOut}`;
-    carriedOut = sequence;
+    if (sequence !== executed + 1) return `sequence ${sequence} was carried out after ${executed}`;
+    executed = sequence;
   }
-  return carriedOut === 0 ? "nothing was carried out" : null;
+  return executed === 0 ? "nothing was carried out" : null;
 };
 
 /** A holder renews in time, again and again; commands that saw an earlier renewal arrive late. */

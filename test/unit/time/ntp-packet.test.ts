@@ -5,7 +5,7 @@ import {
   answerTo,
   decodePacket,
   encodePacket,
-  parseQuestion,
+  parseRequest,
   kissCode,
   kissOfDeath,
   lettersId,
@@ -72,7 +72,7 @@ describe("decodePacket", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(decodePacket(bytes) === null).toBe(bytes.length < packetBytes || bytes.length % 4 !== 0);
-        expect(parseQuestion(bytes).type).toMatch(/^(question|refused)$/);
+        expect(parseRequest(bytes).type).toMatch(/^(question|refused)$/);
       }),
     );
   });
@@ -107,24 +107,24 @@ describe("judgeQuestion", () => {
     ["the same in version 1", "09"],
     ["one of version 1, which has no mode", "08"],
   ])("takes %s", (_, start) => {
-    expect(parseQuestion(padded(start)).type).toBe("question");
+    expect(parseRequest(padded(start)).type).toBe("question");
   });
 
   it("refuses every other mode and version", () => {
     for (let first = 0; first < 256; first += 1) {
-      const judged = parseQuestion(padded(first.toString(16).padStart(2, "0")));
+      const judged = parseRequest(padded(first.toString(16).padStart(2, "0")));
       const [version, mode] = [(first >> 3) & 7, first & 7];
-      const isQuestion = mode === 1 || mode === 3 || (mode === 0 && version < 4);
-      const why = isQuestion ? ([1, 2, 3, 4].includes(version) ? null : "version") : "mode";
+      const isRequest = mode === 1 || mode === 3 || (mode === 0 && version < 4);
+      const why = isRequest ? ([1, 2, 3, 4].includes(version) ? null : "version") : "mode";
       expect(judged).toMatchObject(why === null ? { type: "question" } : { type: "refused", why });
     }
   });
 
   it.each([0, 1, 47, 49, 50, 51])("refuses %d bytes", (length) => {
-    expect(parseQuestion(padded("23").slice(0, length))).toMatchObject(
+    expect(parseRequest(padded("23").slice(0, length))).toMatchObject(
       length < 48 ? { type: "refused", why: "length" } : { type: "question" },
     );
-    expect(parseQuestion(new Uint8Array(length).fill(0x23))).toEqual({ type: "refused", why: "length" });
+    expect(parseRequest(new Uint8Array(length).fill(0x23))).toEqual({ type: "refused", why: "length" });
   });
 });
 

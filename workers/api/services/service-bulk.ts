@@ -104,9 +104,9 @@ async function applyBulk({ checked, body, context }: Call<typeof bulkRoute>): Re
   const { value } = body;
   const request = tasksIn(context, value);
   const identify = async (index: number) => {
-    const { task = null, at = "", members = null } = request[index] ?? {};
+    const { task = null, at = "", given = null } = request[index] ?? {};
     const path = task === null ? at : pathOf(refIn(task));
-    const bytes = utf8(JSON.stringify(members));
+    const bytes = utf8(JSON.stringify(given));
     const held = guard === null ? {} : { guard };
     return partIdentity(key, context.random, index, {
       method: "POST",
@@ -132,7 +132,7 @@ interface BulkItem {
   /** Its path in the body. */
   readonly at: string;
   /** Its fields in the body, for the fingerprint of the request. */
-  readonly members: object;
+  readonly given: object;
 }
 
 const kindOf = (task: Task | null): string => task?.type ?? "";
@@ -143,15 +143,15 @@ const pathOf = ({ service, instance }: InstanceRef): string => `/services/${serv
 
 /** @throws {Problem} if an instance is invalid or appears twice. */
 function tasksIn(context: RequestContext, body: Body): readonly BulkItem[] {
-  const registered = body.register.map(({ service, instance, ...members }, index): BulkItem => {
+  const registered = body.register.map(({ service, instance, ...given }, index): BulkItem => {
     const at = `register.${index}`;
-    const registration = registrationOf(context, positionNamed(service, instance, at), members, at);
-    return { task: { type: "register", registration }, at, members };
+    const registration = registrationOf(context, positionNamed(service, instance, at), given, at);
+    return { task: { type: "register", registration }, at, given };
   });
   const others = (["renew", "deregister"] as const).flatMap((type) =>
-    body[type].map((members, index): BulkItem => {
+    body[type].map((given, index): BulkItem => {
       const at = `${type}.${index}`;
-      return { task: { type, ref: positionNamed(members.service, members.instance, at) }, at, members };
+      return { task: { type, ref: positionNamed(given.service, given.instance, at) }, at, given };
     }),
   );
   const request = [...registered, ...others];

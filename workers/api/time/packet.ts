@@ -5,7 +5,7 @@
 import {
   answerTo,
   encodePacket,
-  parseQuestion,
+  parseRequest,
   kissOfDeath,
   notSynchronisedAnswer,
   packetBytes,
@@ -26,14 +26,14 @@ const refusals = {
 };
 
 /** @throws {Problem} if the packet is not a client request. */
-export function questionIn(bytes: Uint8Array): NtpPacket {
-  const judged = parseQuestion(bytes);
+export function requestIn(bytes: Uint8Array): NtpPacket {
+  const judged = parseRequest(bytes);
   const why = judged.type === "refused" ? judged.why : bytes.length === packetBytes ? null : "length";
   if (judged.type === "refused" || why !== null) throw new Problem("invalid-body", refusals[why ?? "length"]);
   return judged.packet;
 }
 
-export function packetAnswer(question: NtpPacket, read: Reading): Uint8Array<ArrayBuffer> {
+export function packetAnswer(request: NtpPacket, read: Reading): Uint8Array<ArrayBuffer> {
   const clock = {
     leap: 0,
     stratum,
@@ -46,13 +46,13 @@ export function packetAnswer(question: NtpPacket, read: Reading): Uint8Array<Arr
     receive: fromUnixMs(read.t2 + tickMs / 2),
     transmit: fromUnixMs(Math.max(read.t2, read.t3) + tickMs / 2),
   };
-  return encodePacket(answerTo(question, clock));
+  return encodePacket(answerTo(request, clock));
 }
 
 /** The NTP packet for a problem, or null if NTP has none. */
-export function packetRefusal(question: NtpPacket, { code }: Problem): Uint8Array<ArrayBuffer> | null {
-  if (code === "rate-limited") return encodePacket(kissOfDeath(question, "RATE"));
+export function packetRefusal(request: NtpPacket, { code }: Problem): Uint8Array<ArrayBuffer> | null {
+  if (code === "rate-limited") return encodePacket(kissOfDeath(request, "RATE"));
   if (code === "clock-unsynchronised" || code === "clock-unreachable")
-    return encodePacket(notSynchronisedAnswer(question));
+    return encodePacket(notSynchronisedAnswer(request));
   return null;
 }

@@ -10,7 +10,7 @@ import type { Parameter } from "../../http/routing/parameters.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { Query } from "../../http/routing/query.ts";
 
-export interface Question {
+export interface TimeRequest {
   /** The client's own stamp. It is returned unchanged. */
   readonly t1: string | null;
   /** The region whose clock is read. Null: this gateway's own clock. */
@@ -27,7 +27,7 @@ const nonceParameter = textParameter("nonce", "Requests a signed receipt", limit
 const previousParameter = textParameter("previous", "The hash of the previous receipt", limits.queryCharacters);
 
 /** Query parameters of GET. */
-export const questionParameters: readonly Parameter<unknown>[] = [
+export const requestParameters: readonly Parameter<unknown>[] = [
   stampParameter,
   regionParameter,
   nonceParameter,
@@ -47,19 +47,19 @@ const fieldsSchema = named(
   }),
 );
 
-export const questionSchema = v.pipe(v.unknown(), noList, fieldsSchema);
+export const requestSchema = v.pipe(v.unknown(), noList, fieldsSchema);
 
 type RequestFields = Readonly<Partial<v.InferOutput<typeof fieldsSchema>>>;
 
 /** Reads a parsed JSON text. @throws {Problem} for unknown fields and for fields that are not strings. */
-export function readQuestion(value: unknown): RequestFields {
-  const read = readBy(questionSchema, value);
+export function readRequest(value: unknown): RequestFields {
+  const read = readBy(requestSchema, value);
   if (read.ok) return read.value;
   throw new Problem("invalid-body", faultText(read.fault, "the question"));
 }
 
 /** @throws {Problem} for an unknown region, an invalid nonce and an invalid hash. */
-export function questionOf({ t1, region, nonce, previous }: RequestFields, config: Config): Question {
+export function requestOf({ t1, region, nonce, previous }: RequestFields, config: Config): TimeRequest {
   if (nonce !== undefined && !isNonce(nonce)) {
     throw new Problem("invalid-query", "nonce must have 1 to 128 letters, digits, hyphens or underscores");
   }
@@ -83,8 +83,8 @@ function regionIn(config: Config, request: string): LocationHint {
   throw new Problem("unknown-region", `region must be one of ${config.regions.join(", ")}`);
 }
 
-export function questionInQuery(query: Query, config: Config): Question {
+export function requestInQuery(query: Query, config: Config): TimeRequest {
   const text = (parameter: Parameter<string>): string | undefined => query.get(parameter) ?? undefined;
   const [t1, region] = [text(stampParameter), text(regionParameter)];
-  return questionOf({ t1, region, nonce: text(nonceParameter), previous: text(previousParameter) }, config);
+  return requestOf({ t1, region, nonce: text(nonceParameter), previous: text(previousParameter) }, config);
 }

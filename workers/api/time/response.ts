@@ -6,7 +6,7 @@ import type { Bindings } from "../../bindings.ts";
 import { platformErrorMs, precision, rootDispersionMs, stratum, tickMs } from "./clock-error.ts";
 import type { RequestContext } from "../../context.ts";
 import { isEphemeral, timeKeyOf } from "./keys.ts";
-import type { Question } from "./request.ts";
+import type { TimeRequest } from "./request.ts";
 import { ownReading, regionReading } from "./reading.ts";
 import type { Reading } from "./reading.ts";
 
@@ -39,18 +39,18 @@ export const referenceOf = ({ region, dataCentre }: Pick<Reading, "region" | "da
 
 export const reading = async (
   context: RequestContext,
-  { region }: Pick<Question, "region">,
+  { region }: Pick<TimeRequest, "region">,
   t2: number,
 ): Promise<Reading> => (region === null ? ownReading(context, t2) : regionReading(context, region));
 
 /** @param arrived this gateway's clock when the request arrived. */
-export async function answer(context: RequestContext, env: Bindings, question: Question, arrived: number) {
+export async function answer(context: RequestContext, env: Bindings, request: TimeRequest, arrived: number) {
   // Fails first if the key is missing.
-  const signer = question.nonce === null ? null : { nonce: question.nonce, key: await timeKeyOf(env) };
-  const read = await reading(context, question, arrived);
+  const signer = request.nonce === null ? null : { nonce: request.nonce, key: await timeKeyOf(env) };
+  const read = await reading(context, request, arrived);
   const { t2, t3, hop, region, dataCentre } = read;
   const unsigned = {
-    ...(question.t1 === null ? {} : { t1: question.t1 }),
+    ...(request.t1 === null ? {} : { t1: request.t1 }),
     t2,
     t3,
     ...(hop === undefined ? {} : { hop }),
@@ -61,7 +61,7 @@ export async function answer(context: RequestContext, env: Bindings, question: Q
   };
   if (signer === null) return unsigned;
   const { key, nonce } = signer;
-  const statement = { kid: key.kid, nonce, previous: question.previous, region, dataCentre, t2, t3, radiusMs };
+  const statement = { kid: key.kid, nonce, previous: request.previous, region, dataCentre, t2, t3, radiusMs };
   const receipt = { ...statement, signature: await key.sign(statementBytes(statement)) };
   return { ...unsigned, receipt: receiptJson(receipt), ephemeral: isEphemeral(env) };
 }

@@ -17,15 +17,15 @@ import { wantsSocket } from "../../http/streams/sockets.ts";
 import { answer, reading } from "./response.ts";
 import { addressOf, spend } from "../../http/access/time-rate-limit.ts";
 import { keySetOf, timeKeyOf } from "./keys.ts";
-import { packetAnswer, packetRefusal, packetType, questionIn } from "./packet.ts";
-import { questionInQuery, questionOf, questionParameters, questionSchema, regionParameter } from "./request.ts";
-import type { Question } from "./request.ts";
+import { packetAnswer, packetRefusal, packetType, requestIn } from "./packet.ts";
+import { requestInQuery, requestOf, requestParameters, requestSchema, regionParameter } from "./request.ts";
+import type { TimeRequest } from "./request.ts";
 import { measureRegions } from "./regions.ts";
 import { clocksSchema, keySetSchema, timeSchema } from "./schemas.ts";
 import { openTimeSocket } from "./socket.ts";
 
 const clockCodes = ["clock-unreachable", "clock-unsynchronised", "rate-limited"] as const;
-const questionCodes = [...clockCodes, "unknown-region", "time-key-not-set", "overloaded"] as const;
+const requestCodes = [...clockCodes, "unknown-region", "time-key-not-set", "overloaded"] as const;
 
 const askRoute = route({
   id: "getTime",
@@ -33,9 +33,9 @@ const askRoute = route({
   path: "/time",
   about: "exchange time stamps with a stated error; signed if there is a nonce; many over a WebSocket",
   permission: "any-token",
-  parameters: questionParameters,
+  parameters: requestParameters,
   responses: { 101: { about: "The WebSocket" }, 200: { about: "The stamps and their error", json: timeSchema } },
-  problems: questionCodes,
+  problems: requestCodes,
   example: {
     url: "/time?t1=1798265000000",
     status: 200,
@@ -60,20 +60,18 @@ const askRoute = route({
   },
 });
 
-const jsonQuestion = jsonBody(questionSchema, limits.timeQuestionBytes);
+const jsonRequest = jsonBody(requestSchema, limits.timeRequestBytes);
 const jsonOrPacket = {
-  ...jsonQuestion,
+  ...jsonRequest,
   type: packetType,
   read: async (request: Request) =>
-    mediaTypeOf(request.headers) === packetType
-      ? bodyOf(request, limits.timeQuestionBytes)
-      : jsonQuestion.read(request),
+    mediaTypeOf(request.headers) === packetType ? bodyOf(request, limits.timeRequestBytes) : jsonRequest.read(request),
 };
 
 /** An NTP packet cannot name a region, so only its request may have that parameter. */
-function packetRegion(headers: Headers, query: Query, { config }: RequestContext): Pick<Question, "region"> {
+function packetRegion(headers: Headers, query: Query, { config }: RequestContext): Pick<TimeRequest, "region"> {
   if (mediaTypeOf(headers) !== packetType) refuseNamed(query, [regionParameter], "the body");
-  return questionOf({ region: query.get(regionParameter) ?? undefined }, config);
+  return requestOf({ region: query.get(regionParameter) ?? undefined }, config);
 }
 
 const postRoute = route({
@@ -91,7 +89,7 @@ const postRoute = route({
     429: { about: "As application/ntp: the kiss code RATE", type: packetType },
     503: { about: "As application/ntp: the clock is not synchronised", type: packetType },
   },
-  problems: questionCodes,
+  problems: requestCodes,
   example: {
     url: "/time",
     body: { t1: "1798265000000" },
@@ -213,34 +211,34 @@ function refuseNamed(query: Query, parameters: readonly Parameter<unknown>[], wh
 async function ask(call: Call<typeof askRoute>): Responds<typeof askRoute> {
   const { request, query, context, env, arrived } = call;
   if (wantsSocket(request.headers)) {
-    refuseNamed(query, questionParameters, "the messages of the WebSocket");
+    refuseNamed(query, requestParameters, "the messages of the WebSocket");
     await spendOne(call);
     return openTimeSocket(context, env, request.headers);
   }
-  const question = questionInQuery(query, context.config);
+  const wanted = requestInQuery(query, context.config);
   await spendOne(call);
-  return jsonResponse(await answer(context, env, question, arrived), 200, uncached);
+  return jsonResponse(await answer(context, env, wanted, arrived), 200, uncached);
 }
 
 async function post(call: Call<typeof postRoute>): Responds<typeof postRoute> {
   const { body, context, env, arrived } = call;
   if (body instanceof Uint8Array) return packet(call, body);
-  const question = questionOf(body.value, context.config);
+  const request = requestOf(body.value, context.config);
   await spendOne(call);
-  return jsonResponse(await answer(context, env, question, arrived), 200, uncached);
+  return jsonResponse(await answer(context, env, request, arrived), 200, uncached);
 }
 
 /** Answers NTP packets. Problems become NTP packets, too, if NTP has an equivalent. */
 async function packet(call: Call<typeof postRoute>, bytes: Uint8Array): Promise<Response> {
   const { checked: request, context, arrived } = call;
-  const question = questionIn(bytes);
+  const wanted = requestIn(bytes);
   const headers = { ...uncached, "content-type": packetType };
   try {
     await spendOne(call);
-    return new Response(packetAnswer(question, await reading(context, request, arrived)), { headers });
+    return new Response(packetAnswer(wanted, await reading(context, request, arrived)), { headers });
   } catch (error) {
     const problem = problemOf(error);
-    const kiss = packetRefusal(question, problem);
+    const kiss = packetRefusal(wanted, problem);
     if (kiss === null) throw problem;
     const retry = { "retry-after": problem.options.headers?.["retry-after"] ?? "1" };
     return new Response(kiss, {

@@ -13,8 +13,8 @@ import { isSpent } from "../../context.ts";
 import type { RequestContext } from "../../context.ts";
 import { answer } from "./response.ts";
 import { addressOf, Budget, rateLimited, spend } from "../../http/access/time-rate-limit.ts";
-import { packetAnswer, packetRefusal, questionIn } from "./packet.ts";
-import { questionOf, readQuestion } from "./request.ts";
+import { packetAnswer, packetRefusal, requestIn } from "./packet.ts";
+import { requestOf, readRequest } from "./request.ts";
 import { ownReading } from "./reading.ts";
 
 /** An answer, with the stamp that the next answer needs. */
@@ -73,8 +73,8 @@ class TimeSocket implements Conversation {
 
   async #take(data: unknown, arrived: number): Promise<void> {
     const size = typeof data === "string" ? data.length : data instanceof ArrayBuffer ? data.byteLength : 0;
-    if (size > limits.timeQuestionBytes) {
-      this.#close(messageTooBig, `a message may have at most ${limits.timeQuestionBytes} bytes`);
+    if (size > limits.timeRequestBytes) {
+      this.#close(messageTooBig, `a message may have at most ${limits.timeRequestBytes} bytes`);
       return;
     }
     if (this.#waiting >= limits.timeInFlight) {
@@ -95,10 +95,10 @@ class TimeSocket implements Conversation {
   async #json(text: string, arrived: number): Promise<Outgoing> {
     const parsed = strictJson(text);
     if (!parsed.ok) throw new Problem("invalid-body", parsed.reason);
-    const request = readQuestion(parsed.value);
+    const request = readRequest(parsed.value);
     try {
       await this.#spend(arrived);
-      const stamps = await answer(this.#context, this.#env, questionOf(request, this.#context.config), arrived);
+      const stamps = await answer(this.#context, this.#env, requestOf(request, this.#context.config), arrived);
       // For a region's clock, the stamps of this socket are those of the hop.
       const t2 = "hop" in stamps ? stamps.hop.t1 : stamps.t2;
       const before = this.#last === null ? {} : { interleaved: this.#last };
@@ -112,13 +112,13 @@ class TimeSocket implements Conversation {
   }
 
   async #packet(data: unknown, arrived: number): Promise<Outgoing> {
-    const question = questionIn(data instanceof ArrayBuffer ? new Uint8Array(data) : new Uint8Array(0));
+    const request = requestIn(data instanceof ArrayBuffer ? new Uint8Array(data) : new Uint8Array(0));
     try {
       await this.#spend(arrived);
-      return { data: packetAnswer(question, ownReading(this.#context, arrived)), t2: arrived };
+      return { data: packetAnswer(request, ownReading(this.#context, arrived)), t2: arrived };
     } catch (error) {
       const problem = problemOf(error);
-      const kiss = packetRefusal(question, problem);
+      const kiss = packetRefusal(request, problem);
       if (kiss === null) throw problem;
       this.#fault(problem);
       return { data: kiss, t2: null };

@@ -67,10 +67,10 @@ export class Fields {
       throw failing(`${at === "" ? "the body" : at.slice(0, -1)} must be an object, not ${kindOf(value)}`);
     }
     this.#source = sources.get(value);
-    for (const [name, member] of Object.entries(value)) {
+    for (const [name, field] of Object.entries(value)) {
       if (this.#values.has(folded(name)))
         throw failing(`the member ${JSON.stringify(name.slice(0, 80))} appears twice`);
-      this.#values.set(folded(name), { name, value: member });
+      this.#values.set(folded(name), { name, value: field });
     }
   }
 

@@ -148,16 +148,16 @@ interface Target {
 }
 
 function targetOf(question: DnsQuestion, instance: InstanceView): Target | null {
-  const place = addressOf(instance);
-  const address = addressBytes(place);
+  const text = addressOf(instance);
+  const address = addressBytes(text);
   if (address !== null) return { instance, target: [addressLabel(address), "addr", ...zoneOf(question)], address };
-  const target = hostOf(place);
+  const target = hostOf(text);
   return target === null ? null : { instance, target, address };
 }
 
 function priorityOf({ region }: InstanceRecord, regions: readonly string[]): number {
-  const place = regions.indexOf(region);
-  return 1 + (place < 0 ? regions.length : place);
+  const text = regions.indexOf(region);
+  return 1 + (text < 0 ? regions.length : text);
 }
 
 function stringsOf({ instance, region, tags, meta }: InstanceView): readonly ByteString[] {

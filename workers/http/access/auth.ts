@@ -16,10 +16,10 @@ export const subprotocolsIn = (headers: Headers): readonly string[] =>
 const challenge = { "www-authenticate": 'Bearer realm="synod"' };
 
 /**
- * @param carried reads the API token from another place that the route allows.
+ * @param elsewhere reads the API token from another place that the route allows.
  * @throws {Problem} if the request is not authorized.
  */
-export function authenticate(headers: Headers, env: Bindings, carried: () => string | null): void {
+export function authenticate(headers: Headers, env: Bindings, elsewhere: () => string | null): void {
   if (env.SYNOD_OPEN === "true") return;
   const token = env.SYNOD_TOKEN;
   if (token === undefined || token === "") {
@@ -29,7 +29,7 @@ export function authenticate(headers: Headers, env: Bindings, carried: () => str
     );
   }
   const given =
-    /^Bearer +(\S+) *$/i.exec(headers.get("authorization") ?? "")?.[1] ?? carried() ?? subprotocolApiToken(headers);
+    /^Bearer +(\S+) *$/i.exec(headers.get("authorization") ?? "")?.[1] ?? elsewhere() ?? subprotocolApiToken(headers);
   if (given === undefined) {
     throw new Problem("unauthorized", "send the header Authorization: Bearer <token>", { headers: challenge });
   }

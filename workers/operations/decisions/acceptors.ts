@@ -34,8 +34,8 @@ export async function knownSet(
   const usable = context.memory.sets.get(nameOf(context));
   if (usable !== null && !usable.stale) return usable;
   const result = await search(context, mode, until);
-  if (result.type === "unfounded") return null;
-  if (result.type !== "founded") throw refusal(result, mode);
+  if (result.type === "uninitialized") return null;
+  if (result.type !== "initialized") throw refusal(result, mode);
   const { members } = result;
   // Another request may have looked up the set in the meantime, and received answers from its acceptors.
   const known = context.memory.sets.get(nameOf(context));
@@ -121,7 +121,7 @@ export async function askAcceptor(
 }
 
 function refusal(
-  result: Exclude<InitializationResult, { type: "founded" | "unfounded" }>,
+  result: Exclude<InitializationResult, { type: "initialized" | "uninitialized" }>,
   mode: Initialization["mode"],
 ): Problem {
   switch (result.type) {
@@ -134,7 +134,7 @@ function refusal(
     case "wrong-regions":
       return new Problem(
         "wrong-regions",
-        `the namespace was initialized with acceptors in ${result.founded.join(", ")}`,
+        `the namespace was initialized with acceptors in ${result.storedRegions.join(", ")}`,
       );
     case "conflict":
       return new Problem(

@@ -67,7 +67,7 @@ async function entryBy(
   }
   throw new Problem(
     "lock-not-found",
-    "the queue has no entry with this token: it was removed, or its time to live is over",
+    "the wait list has no entry with this token: it was removed, or its time to live is over",
     (await wasApplied(context, identity)) ? { outcome: "applied" } : {},
   );
 }

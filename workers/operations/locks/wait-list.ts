@@ -190,7 +190,7 @@ async function giveUpUnknown(context: RequestContext, identity: WriteIdentity, l
 }
 
 const lostEntry = (): Problem =>
-  new Problem("lock-lost", "the queue entry no longer exists: it was removed, or its time to live is over");
+  new Problem("lock-lost", "the entry of the wait list no longer exists: it was removed, or its time to live is over");
 
 /** The pause after no replica answered. */
 const pauseMs = 250;

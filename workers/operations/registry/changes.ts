@@ -79,12 +79,12 @@ function resultOf({ problem, record }: Change, part: Part | undefined, id: Reque
   const { outcome, revision } = reply;
   const why = problem(outcome);
   if (why !== null) return refused(why);
-  if (!carriedOut.includes(outcome.type)) return refused(refusal(outcome, inDoubt));
+  if (!executed.includes(outcome.type)) return refused(refusal(outcome, inDoubt));
   // A read at this revision includes the whole change.
   return { type: "done", outcome, revision, region, id, ...(record === undefined ? {} : { record }) };
 }
 
-const carriedOut: readonly Outcome["type"][] = ["put", "deleted", "txn", "renewed"];
+const executed: readonly Outcome["type"][] = ["put", "deleted", "txn", "renewed"];
 
 /** @throws {Problem} if the change was not applied. */
 export const changeOne = async (context: RequestContext, change: Change, author?: Author): Promise<Done> =>

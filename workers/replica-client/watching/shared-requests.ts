@@ -37,19 +37,19 @@ export async function readEventsShared(
     const before = lane.answeredBefore(position);
     if (before !== null) return goneOn(caught, before);
     const leftMs = until - context.now();
-    const question = lane.question();
-    const isCovered = question !== null && !isBefore(position, question.from);
-    if (isCovered && question.dueAt >= context.now()) {
-      const requestLeftMs = question.until - context.now();
-      const result = await resultOf(context, question, Math.min(leftMs, requestLeftMs));
+    const request = lane.question();
+    const isCovered = request !== null && !isBefore(position, request.from);
+    if (isCovered && request.dueAt >= context.now()) {
+      const requestLeftMs = request.until - context.now();
+      const result = await resultOf(context, request, Math.min(leftMs, requestLeftMs));
       // Even the position to continue from is unknown, because the answer may have been lost.
       if (result === null && leftMs <= requestLeftMs) return goneOn(caught, await ask(position, 0));
-      if (result === null) lane.end(question);
+      if (result === null) lane.end(request);
       else if (result.type === "answer") {
-        const part = partFrom(position, question.from, result.answer);
+        const part = partFrom(position, request.from, result.answer);
         if (part !== null) return goneOn(caught, part);
-      } else if (question === own || isGone(position, result.error)) throw result.error;
-    } else if (question !== null && !caughtUp) {
+      } else if (request === own || isGone(position, result.error)) throw result.error;
+    } else if (request !== null && !caughtUp) {
       const answer = await ask(position, 0);
       if (answer.events.length > 0) return answer;
       caughtUp = !isBefore(position, answer.next);
@@ -100,15 +100,15 @@ class Lane {
 
   /** The request in progress, or null. */
   question(): SharedRequest | null {
-    const question = this.#context.memory.sharedRequests.get(this.#name);
-    return question === null || question.until <= this.#context.now() ? null : question;
+    const request = this.#context.memory.sharedRequests.get(this.#name);
+    return request === null || request.until <= this.#context.now() ? null : request;
   }
 
   /** Sends a request from a new position. Other watchers then wait for it. */
   begin(from: EventPosition): SharedRequest {
     const context = this.#context;
-    const question = new SharedRequest(from, context.now());
-    context.memory.sharedRequests.set(this.#name, question, this.#name.length);
+    const request = new SharedRequest(from, context.now());
+    context.memory.sharedRequests.set(this.#name, request, this.#name.length);
     const work = this.#askRested(from).then(
       (answer): SharedAnswer => {
         if (answer.events.length > 0) {
@@ -119,13 +119,13 @@ class Lane {
       (error: unknown): SharedAnswer => ({ type: "failed", error }),
     );
     const settled = work.then((result) => {
-      this.end(question);
-      this.#restAfter(question.size);
-      question.settle(result);
+      this.end(request);
+      this.#restAfter(request.size);
+      request.settle(result);
     });
     // If the sender's client disconnects, the other watchers still need the answer.
     context.afterwards(settled);
-    return question;
+    return request;
   }
 
   /**
@@ -144,9 +144,9 @@ class Lane {
     return this.#ask(from, limits.sharedWatchMs, limits.watchBytes);
   }
 
-  end(question: SharedRequest): void {
+  end(request: SharedRequest): void {
     const { sharedRequests } = this.#context.memory;
-    if (sharedRequests.get(this.#name) === question) sharedRequests.delete(this.#name);
+    if (sharedRequests.get(this.#name) === request) sharedRequests.delete(this.#name);
   }
 
   #answerName(position: EventPosition): string {

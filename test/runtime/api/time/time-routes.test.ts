@@ -93,7 +93,7 @@ describe("POST /time as application/ntp", () => {
     ["a server's answer", encodePacket({ ...question, mode: 4 }), 400, "invalid-body"],
     ["a control message", encodePacket({ ...question, mode: 6 }), 400, "invalid-body"],
     ["version 5", encodePacket({ ...question, version: 5 }), 400, "invalid-body"],
-    ["a flood", new Uint8Array(limits.timeQuestionBytes + 1), 413, "body-too-large"],
+    ["a flood", new Uint8Array(limits.timeRequestBytes + 1), 413, "body-too-large"],
   ])("refuses %s", async (_, bytes, status, code) => {
     await expectProblem(await sendPacket(bytes), status, code, "not-applied");
   });
@@ -142,7 +142,7 @@ describe("POST /time as JSON", () => {
     ['{"t1":"1","t1":"2"}', "invalid-body", 400],
     ['{"region":"mars"}', "unknown-region", 400],
     ['{"previous":"00"}', "invalid-query", 400],
-    ["x".repeat(limits.timeQuestionBytes + 1), "body-too-large", 413],
+    ["x".repeat(limits.timeRequestBytes + 1), "body-too-large", 413],
   ])("refuses %j", async (body, code, status) => {
     const headers = { "content-type": "application/json" };
     await expectProblem(await send("POST", "/time", { headers, body }), status, code, "not-applied");
@@ -346,7 +346,7 @@ describe("a WebSocket for the time", () => {
 
   it("closes on a message that is too large", async () => {
     const { socket, closed } = await opened();
-    socket.send("x".repeat(limits.timeQuestionBytes + 1));
+    socket.send("x".repeat(limits.timeRequestBytes + 1));
     expect(await closed).toBe(1009);
   });
 

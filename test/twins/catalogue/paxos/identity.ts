@@ -2,7 +2,7 @@
 import type { Twin } from "../../twin.ts";
 
 const area = "identity";
-const file = "src/paxos/enrolment.ts";
+const file = "src/paxos/identity.ts";
 const initialization = "src/paxos/initialization.ts";
 
 export const identity: readonly Twin[] = [
@@ -12,8 +12,8 @@ export const identity: readonly Twin[] = [
     rule: "F1",
     wrong: "An acceptor that lost its rows takes part again, without the votes that it has given.",
     file,
-    find: `if (enrolment === null) return refuse("unfounded");`,
-    replace: `if (enrolment === null) return { admitted: true, persist: { cluster: "", namespace: address.namespace, region: address.region,
+    find: `if (storedIdentity === null) return refuse("unfounded");`,
+    replace: `if (storedIdentity === null) return { admitted: true, persist: { cluster: "", namespace: address.namespace, region: address.region,
       incarnation: address.incarnation, open: true, retired: null,
       members: address.set.split(".").map((m) => ({ region: m.split(":")[0], incarnation: m.split(":")[1] })) } };`,
     check: "simulation",
@@ -25,9 +25,9 @@ export const identity: readonly Twin[] = [
     rule: "F2",
     wrong: "An emptied acceptor stores a member set that names its lost incarnation.",
     file,
-    find: "if (incarnationOf(request.members, enrolment.region) !== enrolment.incarnation) return unchanged(enrolment);",
+    find: "if (incarnationOf(request.members, storedIdentity.region) !== storedIdentity.incarnation) return unchanged(storedIdentity);",
     replace: "",
-    check: "test/unit/paxos/enrolment.test.ts",
+    check: "test/unit/paxos/identity.test.ts",
     expected: /\[F2\]/,
   },
   {
@@ -37,10 +37,10 @@ export const identity: readonly Twin[] = [
     wrong:
       "A concurrent initialization gets another incarnation, so the first set names an incarnation that no acceptor has.",
     file,
-    find: "if (enrolment !== null || !request.regions.includes(where.region)) return unchanged(enrolment);",
+    find: "if (storedIdentity !== null || !request.regions.includes(where.region)) return unchanged(storedIdentity);",
     replace:
-      "if (enrolment?.members || enrolment?.retired || !request.regions.includes(where.region)) return unchanged(enrolment);",
-    check: "test/unit/paxos/enrolment.test.ts",
+      "if (storedIdentity?.members || storedIdentity?.retired || !request.regions.includes(where.region)) return unchanged(storedIdentity);",
+    check: "test/unit/paxos/identity.test.ts",
     expected: /\[F2\]/,
   },
   {
@@ -73,9 +73,9 @@ export const identity: readonly Twin[] = [
     rule: "F4",
     wrong: "Two sets that share acceptors would share votes, and a majority of one need not meet that of the other.",
     file,
-    find: `if (setDigest(enrolment.members) !== address.set) return refuse("wrong-set");`,
+    find: `if (setDigest(storedIdentity.members) !== address.set) return refuse("wrong-set");`,
     replace: "",
-    check: "test/unit/paxos/enrolment.test.ts",
+    check: "test/unit/paxos/identity.test.ts",
     expected: /\[F4\]/,
   },
   {
@@ -84,9 +84,9 @@ export const identity: readonly Twin[] = [
     rule: "F4",
     wrong: "An emptied acceptor answers a message for its previous incarnation.",
     file,
-    find: `if (enrolment.incarnation !== address.incarnation) return refuse("wrong-incarnation");`,
+    find: `if (storedIdentity.incarnation !== address.incarnation) return refuse("wrong-incarnation");`,
     replace: "",
-    check: "test/unit/paxos/enrolment.test.ts",
+    check: "test/unit/paxos/identity.test.ts",
     expected: /\[F[24]\]/,
   },
   {
@@ -100,12 +100,12 @@ export const identity: readonly Twin[] = [
     also: [
       {
         file,
-        find: `if (enrolment.namespace !== address.namespace || enrolment.region !== address.region) return refuse("wrong-address");`,
+        find: `if (storedIdentity.namespace !== address.namespace || storedIdentity.region !== address.region) return refuse("wrong-address");`,
         replace: "",
       },
       {
         file,
-        find: `if (enrolment.incarnation !== address.incarnation) return refuse("wrong-incarnation");`,
+        find: `if (storedIdentity.incarnation !== address.incarnation) return refuse("wrong-incarnation");`,
         replace: "",
       },
     ],

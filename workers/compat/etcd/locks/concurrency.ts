@@ -65,7 +65,7 @@ const byCreation = (descending: boolean): RangeQuery["sort"] => ({ target: "crea
 
 /** A wait list entry that is the first, and the revision at which it was. */
 export interface Held {
-  readonly place: WaitListEntry;
+  readonly entry: WaitListEntry;
   readonly revision: number;
   readonly region: string;
 }
@@ -94,7 +94,7 @@ export async function hold(
       });
       try {
         await prepare(entry);
-        const held = entry.first ? { ...entry, place: entry } : await waitForTurn(context, waitList, entry, hangUp);
+        const held = entry.first ? { ...entry, entry } : await waitForTurn(context, waitList, entry, hangUp);
         if (call.signal.aborted) throw cancelled();
         if (held !== null) return held;
       } catch (error) {
@@ -134,7 +134,7 @@ async function waitForTurn(
   const own = { ...allOf({ key: entry.stored, end: null }), keysOnly: true };
   const { result, revision, region } = await readRange(context, { type: "linearizable" }, own);
   const isThere = result.entries[0]?.createRevision === entry.created;
-  if (isThere && (entry.ours || (await keep(context, entry)))) return { place: entry, revision, region };
+  if (isThere && (entry.ours || (await keep(context, entry)))) return { entry, revision, region };
   if (!entry.ours) return null;
   throw new EtcdError(2, "mutex: session is expired");
 }

@@ -26,7 +26,7 @@ export async function campaign(call: Call, from: Message): Promise<Handover> {
     if (found === null || base64Of(found.value) === base64Of(value)) return;
     await writeValue(call, { stored, created, lease: session.lease }, value);
   };
-  const { place: entry } = await hold(call, waitListOf(name), requested, value, prepare).catch(withoutCode);
+  const { entry } = await hold(call, waitListOf(name), requested, value, prepare).catch(withoutCode);
   const leader = message({
     name: base64Of(name),
     key: base64Of(entry.key),

@@ -13,7 +13,7 @@ const noBytes = new Uint8Array(0);
 /** Keeps the request open until the client holds the lock. */
 export async function lock(call: Call, from: Message): Promise<Handover> {
   const [name, requested] = [from.bytes("name"), from.int64("lease")];
-  const { place: entry, revision, region } = await hold(call, waitListOf(name), requested, noBytes).catch(withoutCode);
+  const { entry, revision, region } = await hold(call, waitListOf(name), requested, noBytes).catch(withoutCode);
   const answer = message({ header: header(call.context, region, revision), key: base64Of(entry.key) });
   return { answer, refused: async () => giveUp(call.context, entry) };
 }

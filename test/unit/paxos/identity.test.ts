@@ -1,4 +1,4 @@
-/** Enrolment: an acceptor's identity, and which messages it admits. */
+/** An acceptor's identity, and which messages it admits. */
 import { expect, test } from "vitest";
 import { membersOf, setDigest } from "../../../src/paxos/membership.ts";
 import type { AcceptorReply, Address, InitializationRequest, Identity } from "../../../src/paxos/messages.ts";
@@ -85,7 +85,7 @@ test("[F3] a set opens when a caller confirms that it is complete", () => {
 test("[F3] a protocol message also opens the set, durably before the reply", () => {
   const acceptor = enrolled(false);
   say(acceptor);
-  expect(acceptor.storage.enrolment?.open).toBe(true);
+  expect(acceptor.storage.storedIdentity?.open).toBe(true);
   expect(found(acceptor, { type: "identify" })).toMatchObject({ open: true });
 });
 
@@ -134,5 +134,5 @@ test("[F5] an acceptor takes part if its counter is at least the one that the ca
 test("[F5] a message that was meant for another acceptor does not make this one retire", () => {
   const acceptor = enrolled();
   say(acceptor, { seen: 1_000, incarnation: "another-one" });
-  expect(acceptor.storage.enrolment?.retired).toBeNull();
+  expect(acceptor.storage.storedIdentity?.retired).toBeNull();
 });

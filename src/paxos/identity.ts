@@ -1,0 +1,121 @@
+/**
+ * An acceptor's stored identity, and the check that every protocol message passes before `acceptor.ts`
+ * handles it. Called only by the acceptor's storage shell and by tests. A protocol message never initializes an
+ * acceptor. Upholds F1-F5.
+ */
+import { assertNever } from "../support/assert.ts";
+import { incarnationOf, setDigest } from "./membership.ts";
+import type { Members } from "./membership.ts";
+import type { Address, InitializationRequest, Identity, NotMember } from "./messages.ts";
+
+/** An acceptor's identity as stored: one row, written only at initialization and at retirement. */
+export interface StoredIdentity {
+  readonly cluster: string;
+  readonly namespace: string;
+  readonly region: string;
+  readonly incarnation: string;
+  /** The complete set of members. Immutable once stored (F2). */
+  readonly members: Members | null;
+  /** True once an `open` or a protocol message has shown that every member stored the set. */
+  readonly open: boolean;
+  /** Why this acceptor never votes again. Never cleared (F5). */
+  readonly retired: string | null;
+}
+
+export function identityOf(storedIdentity: StoredIdentity | null): Identity {
+  if (storedIdentity === null) return { type: "empty" };
+  if (storedIdentity.retired !== null) return { type: "retired", reason: storedIdentity.retired };
+  const { incarnation, members, open } = storedIdentity;
+  return members === null ? { type: "minted", incarnation } : { type: "enrolled", incarnation, members, open };
+}
+
+/** What to store (null: nothing), and the identity to answer with once that is durable. */
+export interface IdentityStep {
+  readonly persist: StoredIdentity | null;
+  readonly identity: Identity;
+}
+
+const unchanged = (storedIdentity: StoredIdentity | null): IdentityStep => ({
+  persist: null,
+  identity: identityOf(storedIdentity),
+});
+const changed = (storedIdentity: StoredIdentity): IdentityStep => ({
+  persist: storedIdentity,
+  identity: identityOf(storedIdentity),
+});
+const sameSet = (a: Members, b: Members): boolean => JSON.stringify(a) === JSON.stringify(b);
+
+/** @param fresh 128 random bits, used only if an incarnation is minted now. */
+export function stepIdentity(
+  storedIdentity: StoredIdentity | null,
+  where: { readonly namespace: string; readonly region: string },
+  request: InitializationRequest,
+  fresh: string,
+): IdentityStep {
+  switch (request.type) {
+    case "identify":
+      return unchanged(storedIdentity);
+    case "mint":
+      // F2: minted once. A concurrent initialization gets the same incarnation, so both arrive at the same set.
+      if (storedIdentity !== null || !request.regions.includes(where.region)) return unchanged(storedIdentity);
+      return changed({
+        cluster: request.cluster,
+        ...where,
+        incarnation: fresh,
+        members: null,
+        open: false,
+        retired: null,
+      });
+    case "enrol":
+      if (storedIdentity === null || storedIdentity.retired !== null || storedIdentity.members !== null)
+        return unchanged(storedIdentity);
+      // F2: a set that names another incarnation was made before this acceptor was emptied. The acceptor refuses it.
+      if (incarnationOf(request.members, storedIdentity.region) !== storedIdentity.incarnation)
+        return unchanged(storedIdentity);
+      return changed({ ...storedIdentity, members: request.members });
+    case "open":
+      if (
+        storedIdentity === null ||
+        storedIdentity.members === null ||
+        storedIdentity.open ||
+        storedIdentity.retired !== null
+      ) {
+        return unchanged(storedIdentity);
+      }
+      return sameSet(storedIdentity.members, request.members)
+        ? changed({ ...storedIdentity, open: true })
+        : unchanged(storedIdentity);
+    default:
+      return assertNever(request, "founding request");
+  }
+}
+
+/** Whether the acceptor may handle the message. `persist`, if not null, must be stored first in both cases. */
+export type Admission =
+  | { readonly admitted: true; readonly persist: StoredIdentity | null }
+  | { readonly admitted: false; readonly persist: StoredIdentity | null; readonly reply: NotMember };
+
+/** @param counter the acceptor's stored counter. */
+export function admit(storedIdentity: StoredIdentity | null, counter: number, address: Address): Admission {
+  const refuse = (why: NotMember["why"], persist: StoredIdentity | null = null): Admission => ({
+    admitted: false,
+    persist,
+    reply: { type: "not-member", why },
+  });
+  // F1: an empty acceptor may have lost its rows. If it voted again, a second majority could choose another value.
+  if (storedIdentity === null) return refuse("unfounded");
+  if (storedIdentity.retired !== null) return refuse("retired");
+  if (storedIdentity.namespace !== address.namespace || storedIdentity.region !== address.region)
+    return refuse("wrong-address");
+  if (storedIdentity.incarnation !== address.incarnation) return refuse("wrong-incarnation");
+  if (storedIdentity.members === null) return refuse("unfounded");
+  if (setDigest(storedIdentity.members) !== address.set) return refuse("wrong-set");
+  // F5: the sender has seen a higher counter than is stored here. The acceptor was restored and has lost promises.
+  if (address.seen > counter) {
+    return refuse("retired", {
+      ...storedIdentity,
+      retired: `restored: counter ${counter}, but ${address.seen} was seen`,
+    });
+  }
+  return { admitted: true, persist: storedIdentity.open ? null : { ...storedIdentity, open: true } };
+}
