@@ -19,24 +19,26 @@ function valuesOf({ enum: choices, minimum, maximum = Number.MAX_SAFE_INTEGER, i
   return `${minimum.toLocaleString("en")} to ${maximum.toLocaleString("en")}`;
 }
 
-/** The successes, explained if there are several, and the problems that are particular to the route. */
-function responsesOf({ responses }: Operation): string {
-  const explains = "200" in responses && "201" in responses;
-  return Object.entries(responses)
-    .flatMap(([status, { description }]) => {
-      if (Number(status) < 400)
-        return [explains ? `${status}: ${description.charAt(0).toLowerCase()}${description.slice(1)}` : status];
-      const own = description.split(", ").filter((one) => !/out-of-order|idempotency-key-reused/.test(one));
-      return ["404", "409", "422"].includes(status) && own.length > 0 ? [`${status} ${own.join(", ")}`] : [];
-    })
-    .join("; ");
+/** The summary, and the conflicts that are particular to the route. The page states the usual responses once. */
+function purposeOf({ summary, responses }: Operation): string {
+  const conflicts = [responses["409"], responses["422"]]
+    .flatMap((response) => response?.description.split(", ") ?? [])
+    .filter((one) => !/out-of-order|idempotency-key-reused/.test(one));
+  return conflicts.length === 0 ? summary : `${summary} (${conflicts.join(", ")})`;
 }
 
+/** Rows of a name and its meaning. Names with the same meaning share a row. */
+const merged = (rows: Table): Table =>
+  [...Map.groupBy(rows, ([, meaning = ""]) => meaning)].map(([meaning, same]) => [
+    same.map(([name]) => name).join(", "),
+    meaning,
+  ]);
+
 const routesTable = (document: ApiDocument, tags: readonly string[]): Table => [
-  ["Request", "Purpose", "Responses"],
+  ["Request", "Purpose"],
   ...operationsOf(document)
     .filter((one) => one.tags.some((tag) => tags.includes(tag)))
-    .map((one) => [code(one.request), one.summary, responsesOf(one)]),
+    .map((one) => [code(one.request), purposeOf(one)]),
 ];
 
 const consistencyNames: readonly string[] = ["consistency", "at-least", "max-age"];
@@ -73,7 +75,7 @@ function fieldsTable({ components }: ApiDocument, [name = ""]: readonly string[]
       sentences(isRequest && required.includes(field) ? "Required" : "", limited, values, found.description),
     ];
   });
-  return [["Field", "Meaning"], ...rows];
+  return [["Field", "Meaning"], ...merged(rows)];
 }
 
 function requestHeadersTable(document: ApiDocument): Table {
@@ -88,17 +90,19 @@ const responseHeadersTable = ({ components }: ApiDocument): Table => [
   ...Object.entries(components.headers).map(([name, { description }]) => [code(name), description]),
 ];
 
-/** Codes with the same status and cause share a row. */
-function problemsTable(): Table {
-  const kinds = problemCodes.map((name) => ({ name, ...problemKind(name) })).toSorted((a, b) => a.status - b.status);
-  const rows = Map.groupBy(
-    kinds,
-    ({ status, retryable, title, cause = title }) => `${status}\n${retryable ? "yes" : ""}\n${cause}`,
+/** The codes by status. The argument selects the `retryable` ones or the `final` ones. */
+function problemsTable(_: ApiDocument, [which]: readonly string[]): Table {
+  const kinds = problemCodes
+    .map((name) => ({ name, ...problemKind(name) }))
+    .filter(({ retryable }) => which === (retryable ? "retryable" : "final"))
+    .toSorted((a, b) => a.status - b.status);
+  const rows = [...Map.groupBy(kinds, ({ status }) => status)].flatMap(([status, same]) =>
+    merged(same.map(({ name, title, cause = title }) => [code(name), cause])).map(([names, cause = ""]) => [
+      `${status} ${names}`,
+      cause,
+    ]),
   );
-  return [
-    ["`code`", "Status", "Retryable", "Cause"],
-    ...[...rows].map(([cells, same]) => [same.map(({ name }) => code(name)).join(", "), ...cells.split("\n")]),
-  ];
+  return [["Status and code", "Cause"], ...rows];
 }
 
 const tables: Readonly<Record<string, (document: ApiDocument, names: readonly string[]) => Table>> = {
