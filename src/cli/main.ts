@@ -1,10 +1,12 @@
 #!/usr/bin/env node
 /** `synod`: the command line. Finds the command in the table, runs it, and prints errors in one line. */
+import { fileURLToPath } from "node:url";
 import { version } from "../support/version.ts";
 import { columns, invoke } from "./command.ts";
 import { commands } from "./commands.ts";
 import { explain, UsageError } from "./errors.ts";
 import { log, outputFailure, print } from "./output.ts";
+import { enableWatchdog, runWatchdog, watchdogArgument } from "./processes/watchdog.ts";
 
 const help = `synod: coordination and time from Durable Objects.
 
@@ -23,6 +25,8 @@ async function main([name, ...args]: readonly string[]): Promise<number> {
     print(`${version}\n`);
     return 0;
   }
+  if (name === watchdogArgument) return runWatchdog().then(() => 0);
+  enableWatchdog(fileURLToPath(import.meta.url));
   const found = commands.find((one) => one.name === name);
   if (found !== undefined) return invoke(found, args);
   throw new UsageError(

@@ -62,6 +62,7 @@ let outputs: { readonly standard: Output; readonly errors: Output } | null = nul
 const opened = () => (outputs ??= { standard: new Output(process.stdout), errors: new Output(process.stderr) });
 
 export const print = (text: string | Uint8Array): void => opened().standard.print(text);
+export const printErrors = (text: string | Uint8Array): void => opened().errors.print(text);
 export const log = (line: string): void => opened().errors.log(line);
 
 /** Prints, and waits until the system has taken the text. @returns false if it has not, as after `| head -1`. */

@@ -3,6 +3,7 @@ import { command } from "../command.ts";
 import { connectionFlags, explained, transportOf } from "../coordination/client.ts";
 import { UsageError } from "../errors.ts";
 import { endSoon, log } from "../output.ts";
+import { onEndingSignals } from "../signals.ts";
 import { Agent } from "./agent.ts";
 import { runCheck } from "./run.ts";
 
@@ -29,7 +30,7 @@ Runs until SIGINT or SIGTERM, also while Synod cannot be reached. Exit code 2: w
         throw new UsageError("name this host with --node NAME or --address ADDRESS (see --help)");
       }
       const transport = transportOf(values);
-      for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => transport.lifetime.close(name));
+      onEndingSignals((name) => transport.lifetime.close(name));
       await new Agent(transport, {
         node: values.node ?? sharedNode,
         addresses,

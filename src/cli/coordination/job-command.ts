@@ -1,33 +1,25 @@
 /**
  * Runs the command of `synod work` for one job: the data on its standard input, the result on its standard output. The
- * command gets a process group of its own. So Ctrl-C lets it finish, and an abort also ends the programs that it started.
+ * command runs in the background, so Ctrl-C lets it finish.
  */
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
+import { StringDecoder } from "node:string_decoder";
 import type { Job } from "../../client/index.ts";
 import { textOf } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
-import { CommandError } from "../errors.ts";
+import { printErrors } from "../output.ts";
+import { runChild } from "../processes/child.ts";
 import { resultIn } from "./json-input.ts";
 
 /** More than a result may have, because JSON may be indented. */
 const mostPrintedBytes = 16 * limits.jobDataBytes;
 /** The end of the standard error that is stored with a failure, in characters. */
 const keptErrorCharacters = 800;
-/** How long a command may take to end after SIGTERM. */
-const graceMs = 5000;
 /** EX_DATAERR of sysexits.h: the input is wrong, so another attempt would fail, too. */
 const finalExitCode = 65;
 
-/** The command does not exist or is not executable. No job is to blame. */
-export class CannotStart extends CommandError {
-  override readonly exitCode = 127;
-}
-
-/** @returns the result. @throws {Error} with the end of the command's standard error, if it fails. */
+/** @returns the result. @throws {Error} with `retry`, and the end of the command's standard error, if it fails. */
 export async function runCommand(
-  [command = "", ...args]: readonly string[],
+  program: readonly string[],
   { id, key = "", token, attempt, data, signal }: Job,
   environment: NodeJS.ProcessEnv,
 ): Promise<unknown> {
@@ -38,60 +30,41 @@ export async function runCommand(
     SYNOD_JOB_KEY: key,
     SYNOD_JOB_ATTEMPT: String(attempt),
   };
-  const child = spawn(command, args, { stdio: "pipe", env, detached: process.platform !== "win32" });
-  await once(child, "spawn").catch((error: NodeJS.ErrnoException) => {
-    if (error.code === "ENOENT") throw new CannotStart(`the command ${command} does not exist`);
-    throw error.code === "EACCES" ? new CannotStart(`the command ${command} is not executable`) : error;
-  });
-  // A command may end without reading its input.
-  child.stdin.on("error", () => undefined);
-  child.stdin.end(`${JSON.stringify(data)}\n`);
   const printed: Buffer[] = [];
   let printedBytes = 0;
+  const decoder = new StringDecoder();
   let errors = "";
-  child.stdout.on("data", (bytes: Buffer) => {
+  const onOutput = (stream: "stdout" | "stderr", bytes: Buffer): void => {
+    if (stream === "stderr") {
+      errors = `${errors}${decoder.write(bytes)}`.slice(-keptErrorCharacters);
+      return printErrors(bytes);
+    }
     printedBytes += bytes.length;
     if (printedBytes <= mostPrintedBytes) printed.push(bytes);
-  });
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    errors = `${errors}${text}`.slice(-keptErrorCharacters);
-    process.stderr.write(text);
-  });
-  const code = await endOf(child, signal);
-  if (code !== 0) {
-    const message = `${command} ended with ${code}${errors.trim() === "" ? "" : `: ${errors.trim()}`}`;
-    throw Object.assign(new Error(message), { retry: code !== finalExitCode });
-  }
-  if (printedBytes > mostPrintedBytes)
-    throw new Error(`${command} printed ${printedBytes} bytes, and a result may have ${limits.jobDataBytes}`);
-  const text = textOf(Buffer.concat(printed));
-  if (text === null) throw new Error(`${command} printed bytes that are not UTF-8: encode them, for example in base64`);
-  return resultIn(text);
-}
-
-/** Waits for the command, and ends it if `signal` aborts. @returns its exit code, or the signal that ended it. */
-async function endOf(child: ChildProcess, signal: AbortSignal): Promise<number | string> {
-  let killing: ReturnType<typeof setTimeout> | undefined;
-  const end = (): void => {
-    signalGroup(child, "SIGTERM");
-    killing = setTimeout(() => signalGroup(child, "SIGKILL"), graceMs);
   };
-  if (signal.aborted) end();
-  else signal.addEventListener("abort", end, { once: true });
+  const { code, endedBy } = await runChild(program, { env, input: `${JSON.stringify(data)}\n`, onOutput, signal });
+  if (code !== 0) {
+    const detail = errors.trim() === "" ? "" : `: ${errors.trim().toWellFormed()}`;
+    throw failure(`${program[0]} ended with ${endedBy ?? code}${detail}`, code !== finalExitCode);
+  }
   try {
-    const [code, endedBy] = (await once(child, "close")) as [number | null, string];
-    return code ?? endedBy;
-  } finally {
-    clearTimeout(killing);
-    signal.removeEventListener("abort", end);
+    return resultOf(printed, printedBytes);
+  } catch (error) {
+    // The work is done. Another attempt would repeat it, and print the same.
+    throw failure(`${program[0]} succeeded, but its output cannot be the result: ${(error as Error).message}`, false);
   }
 }
 
-function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
-  try {
-    if (child.pid !== undefined) process.kill(-child.pid, signal);
-  } catch {
-    // The group has ended, or the platform has none.
-    child.kill(signal);
-  }
+const failure = (message: string, retry: boolean): Error => Object.assign(new Error(message), { retry });
+
+function resultOf(printed: readonly Buffer[], printedBytes: number): unknown {
+  const tooLarge = (bytes: number): Error =>
+    new Error(`it has ${bytes} bytes, and may have ${limits.jobDataBytes}: print logs to standard error`);
+  if (printedBytes > mostPrintedBytes) throw tooLarge(printedBytes);
+  const text = textOf(Buffer.concat(printed));
+  if (text === null) throw new Error("it is not UTF-8: encode it, for example in base64");
+  const result = resultIn(text);
+  const bytes = Buffer.byteLength(JSON.stringify(result));
+  if (bytes > limits.jobDataBytes) throw tooLarge(bytes);
+  return result;
 }

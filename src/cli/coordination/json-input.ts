@@ -1,7 +1,7 @@
 /** Reads the data of jobs, runs and schedules from arguments, files and the output of programs: JSON, or text. */
 import { roundedNumberIn } from "../../support/json-numbers.ts";
 import { limits } from "../../support/limits.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { UsageError } from "../errors.ts";
 import { readInput } from "../input.ts";
 
 /** Reads UTF-8, or the UTF-16 that PowerShell writes. @param file `-` is standard input. */
@@ -27,7 +27,7 @@ export const valueIn = (text: string): unknown =>
 /** What a program has printed. Everything that is not JSON is text, such as `[info] done`. */
 export const resultIn = (text: string): unknown => parsed(text, (trimmed) => trimmed);
 
-/** @throws {CommandError} for a number that would be rounded. */
+/** @throws {UsageError} for a number that would be rounded. */
 function parsed(text: string, unlessJson: (trimmed: string, error: SyntaxError) => string): unknown {
   const trimmed = text.replace(/^\uFEFF/, "").trimEnd();
   let value: unknown;
@@ -38,7 +38,5 @@ function parsed(text: string, unlessJson: (trimmed: string, error: SyntaxError) 
   }
   const rounded = roundedNumberIn(trimmed);
   if (rounded === null) return value;
-  const error = new CommandError(`the number ${rounded.number} would be rounded: put it in quotes`);
-  // Another attempt at a job would print it again.
-  throw Object.assign(error, { retry: false });
+  throw new UsageError(`the number ${rounded.number} would be rounded: put it in quotes`);
 }

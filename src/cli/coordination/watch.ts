@@ -2,14 +2,14 @@
  * `synod watch`: prints changes, or runs a command for each. With a state file it continues where the last handled change
  * ended, also after a restart.
  */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Change } from "../../client/index.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
 import { deliver } from "../output.ts";
+import { runChild } from "../processes/child.ts";
+import { onEndingSignals } from "../signals.ts";
 import {
   alwaysJson,
   clientOf,
@@ -48,17 +48,26 @@ async function run({ values, switches, words, program }: Invocation<keyof typeof
   const [key] = words;
   if ((key === undefined) === (prefix === undefined)) throw new UsageError("watch either a KEY or a --prefix");
   const position = state === undefined ? undefined : positionIn(state);
-  return explained(async () => {
-    const watched = key === undefined ? { prefix: prefix ?? "" } : { key };
-    const options = { initial: switches.has("initial"), relist: switches.has("relist"), place: position };
-    for await (const change of clientOf(values).watch(watched, options)) {
-      const text = line(changeToJson(change));
-      if (program.length > 0) await handle(program, text, environmentOf(values));
-      else if (!(await deliver(text))) break;
-      if (state !== undefined && change.place !== null) keep(state, change.place);
-    }
-    return 0;
-  });
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const stopListening = program.length === 0 ? undefined : onEndingSignals((name) => stopping.abort(name));
+  try {
+    return await explained(async () => {
+      const watched = key === undefined ? { prefix: prefix ?? "" } : { key };
+      const options = { initial: switches.has("initial"), relist: switches.has("relist"), place: position, signal };
+      for await (const change of clientOf(values).watch(watched, options)) {
+        const text = line(changeToJson(change));
+        if (program.length > 0) await handle(program, text, environmentOf(values));
+        else if (!(await deliver(text))) break;
+        if (state !== undefined && change.place !== null) keep(state, change.place);
+      }
+      return 0;
+    });
+  } finally {
+    stopListening?.();
+    // The command has ended, so the signal may now end this process.
+    if (signal.aborted) process.kill(process.pid, signal.reason as NodeJS.Signals);
+  }
 }
 
 function changeToJson(change: Change): object {
@@ -67,17 +76,12 @@ function changeToJson(change: Change): object {
   return type === "put" ? { type, ...entryToJson(change.entry) } : { type, ...keyToJson(keyBytes), revision };
 }
 
-async function handle([command = "", ...args]: readonly string[], text: string, env: NodeJS.ProcessEnv): Promise<void> {
-  const child = spawn(command, args, { stdio: ["pipe", "inherit", "inherit"], env });
-  // A command may end without reading its input.
-  child.stdin.on("error", () => undefined);
-  child.stdin.end(text);
-  try {
-    const [code, signal] = (await once(child, "close")) as [number | null, string | null];
-    if (code !== 0) throw new CommandError(`${command} ended with ${code ?? signal}: the change counts as not handled`);
-  } catch (error) {
-    throw error instanceof CommandError ? error : new CommandError((error as Error).message);
-  }
+async function handle(program: readonly string[], input: string, env: NodeJS.ProcessEnv): Promise<void> {
+  const { code, endedBy } = await runChild(program, { env, input, isForeground: true }).catch((error: unknown) => {
+    throw new CommandError((error as Error).message);
+  });
+  if (code !== 0)
+    throw new CommandError(`${program[0]} ended with ${endedBy ?? code}: the change counts as not handled`);
 }
 
 function positionIn(file: string): string | undefined {

@@ -5,8 +5,10 @@ import type { Invocation } from "../command.ts";
 import { CommandError } from "../errors.ts";
 import { readNumber } from "../flags.ts";
 import { log } from "../output.ts";
+import { CannotStart } from "../processes/child.ts";
+import { onEndingSignals } from "../signals.ts";
 import { clientOf, connectionFlags, connectionNotes, environmentOf, explained } from "./client.ts";
-import { CannotStart, runCommand } from "./job-command.ts";
+import { runCommand } from "./job-command.ts";
 
 const workFlags = { concurrency: { value: "N", about: "jobs at the same time (1)" }, ...connectionFlags };
 
@@ -18,9 +20,10 @@ export const work = command({
   programAfter: "--",
   flags: workFlags,
   notes: `The command gets the job's data as JSON on its standard input, and SYNOD_JOB_ID, SYNOD_JOB_KEY and SYNOD_JOB_ATTEMPT.
-What it prints is the result: JSON, or text. After exit code 65 the job is dead. After any other code than 0 it is tried again.
-The command gets SIGTERM when its job is cancelled or lost. Its own synod kv put and delete are refused once the job is lost.
-SIGTERM, SIGINT and SIGHUP let running commands finish. A second signal ends them, and gives their jobs back.
+What it prints is the result: JSON, or text. After exit code 65, or output that cannot be a result, the job is dead.
+After any other code than 0 it is tried again.
+The command gets SIGTERM when its job is cancelled or lost. Its own writes with synod are refused once the job is lost.
+SIGTERM, SIGINT, SIGHUP and SIGQUIT let running commands finish. A second signal ends them, and gives their jobs back.
 Exit code 127: the command cannot be started.
 ${connectionNotes}`,
   run: runWorker,
@@ -43,7 +46,7 @@ async function runWorker({
     const working = clientOf(values).work(queue, options, async (job) =>
       runCommand(program, job, environmentOf(values)).catch((error: unknown) => {
         // Every job would fail here. Other workers get them, with all their attempts.
-        if (error instanceof CannotStart) ending.abort(error);
+        if (error instanceof CannotStart && error.isPermanent) ending.abort(error);
         else log(`synod: ${job.id}: ${((job.signal.reason ?? error) as Error).message.split("\n", 1).join()}`);
         throw error;
       }),
@@ -55,9 +58,10 @@ async function runWorker({
       log("synod: waiting for running jobs; a second signal ends them");
       working.stop().catch(() => undefined);
     };
-    for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(signal, stop);
+    onEndingSignals(stop);
     await working.finished;
-    if (ending.signal.reason instanceof CannotStart) throw ending.signal.reason;
-    return 0;
+    if (!(ending.signal.reason instanceof CannotStart)) return 0;
+    log(`synod: ${ending.signal.reason.message}`);
+    return 127;
   });
 }

@@ -1,7 +1,8 @@
 /** The command of `synod work`: what becomes of its output, its exit code, and the programs that it starts. */
-import { expect, it, onTestFinished, vi } from "vitest";
-import { CannotStart, runCommand } from "../../../src/cli/coordination/job-command.ts";
+import { expect, it } from "vitest";
+import { runCommand } from "../../../src/cli/coordination/job-command.ts";
 import { valueIn } from "../../../src/cli/coordination/json-input.ts";
+import { CannotStart } from "../../../src/cli/processes/child.ts";
 import type { Job } from "../../../src/client/index.ts";
 
 const jobOf = (parts: Partial<Job> = {}): Job =>
@@ -10,17 +11,44 @@ const shell = async (script: string, parts?: Partial<Job>): Promise<unknown> =>
   runCommand(["sh", "-c", script], jobOf(parts), process.env);
 
 it("keeps characters whole that arrive in several pieces", async () => {
-  const data = "€".repeat(50_000);
+  expect(await shell("printf '\\342\\202'; sleep 0.05; printf '\\254'")).toBe("€");
+  const data = "€".repeat(20_000);
   expect(await shell("cat", { data })).toBe(data);
 });
 
-it("names output that cannot be a result", async () => {
-  await expect(shell("printf '\\377'")).rejects.toThrow("not UTF-8");
-  await expect(shell("head -c 2000000 /dev/zero")).rejects.toThrow("printed 2000000 bytes");
-  await expect(shell("echo [9007199254740993]")).rejects.toThrow("would be rounded");
-  await expect(shell("echo 1e400")).rejects.toMatchObject({ retry: false });
-  expect(() => valueIn('{"price":12345678901234567.89}')).toThrow("12345678901234567.89 would be rounded");
+const letters = (count: number): string => `head -c ${count} /dev/zero | tr '\\0' x`;
+
+it.each([
+  ["printf '\\377'", "not UTF-8"],
+  ["head -c 2000000 /dev/zero", "it has 2000000 bytes"],
+  [letters(80_000), "it has 80002 bytes"],
+  [letters(65_535), "it has 65537 bytes, and may have 65536"],
+  ["echo [9007199254740993]", "would be rounded"],
+  ["echo 1e400", "would be rounded"],
+])(
+  "does not repeat a command that has succeeded, although the output of `%s` cannot be a result",
+  async (script, text) => {
+    await expect(shell(script)).rejects.toMatchObject({
+      retry: false,
+      message: expect.stringContaining(text) as string,
+    });
+  },
+);
+
+it("takes the largest result, indented JSON, and text that begins like JSON", async () => {
+  expect(await shell(letters(65_534))).toHaveLength(65_534);
+  expect(await shell(`printf '[%100000s1]' ''`)).toEqual([1]);
+  expect(await shell("echo '[info] done'")).toBe("[info] done");
+});
+
+it("reads typed data as JSON or text", () => {
   expect(valueIn('\uFEFF[0.30000000000000004,"9007199254740993"]\r\n')).toEqual([0.1 + 0.2, "9007199254740993"]);
+  expect(["a {b}", '"{a"', ""].map(valueIn)).toEqual(["a {b}", "{a", null]);
+  expect(() => valueIn('{"price":12345678901234567.89}')).toThrow("12345678901234567.89 would be rounded");
+});
+
+it.each(['{"a":1,}', " [1,\n2", "{a:1}", '{"a":1}\n{"a":2}'])("refuses the data %j in one line", (text) => {
+  expect(() => valueIn(text)).toThrow(/^the data is not JSON: .+$/);
 });
 
 it("distinguishes a final failure and a missing command from other failures", async () => {
@@ -29,10 +57,13 @@ it("distinguishes a final failure and a missing command from other failures", as
   await expect(runCommand(["/no/such/command"], jobOf(), {})).rejects.toBeInstanceOf(CannotStart);
 });
 
-it("ends the programs that the command has started", async () => {
+it("ends a job whose command leaves a process that holds its output", async () => {
+  expect(await shell("sleep 1000 & echo 7")).toBe(7);
+});
+
+it("ends the command when the job is lost", async () => {
   const lost = new AbortController();
-  const stderr = vi.spyOn(process.stderr, "write").mockImplementation(() => (lost.abort(), true));
-  onTestFinished(() => stderr.mockRestore());
-  // The output stays open for as long as `sleep` runs.
-  await expect(shell("sleep 1000 & echo started >&2; wait", { signal: lost.signal })).rejects.toThrow("SIGTERM");
+  const running = shell("sleep 1000 & wait", { signal: lost.signal });
+  lost.abort();
+  await expect(running).rejects.toThrow("ended with SIGTERM");
 });

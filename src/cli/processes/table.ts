@@ -1,0 +1,81 @@
+/** Lists the running processes of this machine for `tree.ts`: from `/proc` on Linux, and from `ps` elsewhere. */
+import { execFileSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+
+export interface ProcessEntry {
+  readonly pid: number;
+  readonly parent: number;
+  /** The id of its session, or without `/proc` of its process group. Orphans keep both. */
+  readonly session: number;
+  /** Tells processes with the same id apart. In clock ticks since the boot, or 0 without `/proc`. */
+  readonly startedAt: number;
+}
+
+const hasProc = existsSync("/proc/self/stat");
+/** Bounds a listing on a machine that starts processes all the time. */
+const maxPasses = 10;
+
+/** @returns undefined if the system cannot list them, like Windows. */
+export const runningProcesses = (): readonly ProcessEntry[] | undefined => (hasProc ? fromProc() : fromPs());
+
+function fromProc(): readonly ProcessEntry[] {
+  const entries: ProcessEntry[] = [];
+  const seen = new Set<string>();
+  // A listed process can start another one and end before its entry is read. The next pass finds the new one.
+  for (let pass = 0; pass < maxPasses; pass += 1) {
+    const names = (unlessFailed(() => readdirSync("/proc")) ?? []).filter((one) => /^\d+$/.test(one) && !seen.has(one));
+    if (names.length === 0) break;
+    for (const name of names) {
+      seen.add(name);
+      const stat = statOf(name);
+      if (stat?.isRunning === true) entries.push({ pid: Number(name), ...stat });
+    }
+  }
+  return entries;
+}
+
+export function fromPs(): readonly ProcessEntry[] | undefined {
+  const args = ["-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "stat="];
+  const text = unlessFailed(() => execFileSync("ps", args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }));
+  if (text === undefined) return undefined;
+  return [...text.matchAll(/^ *(\d+) +(\d+) +(\d+) +[^Z ]/gm)].map(([, pid, parent, group]) => ({
+    pid: Number(pid),
+    parent: Number(parent),
+    session: Number(group),
+    startedAt: 0,
+  }));
+}
+
+function statOf(pid: number | string) {
+  const text = hasProc ? unlessFailed(() => readFileSync(`/proc/${pid}/stat`, "latin1")) : undefined;
+  if (text === undefined) return undefined;
+  // `pid (name) state ...`, where the name may contain anything. The numbers are those of the manual page proc(5).
+  const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
+  const field = (number: number): number => Number(fields[number - 3]);
+  return {
+    parent: field(4),
+    session: field(6),
+    startedAt: field(22),
+    isInForeground: field(5) === field(8),
+    // Zombies and threads of the kernel have no memory. A process whose first thread has ended looks like a zombie.
+    isRunning: field(20) > 1 || (fields[0] !== "Z" && field(23) > 0),
+  };
+}
+
+export const startOf = (pid: number): number => statOf(pid)?.startedAt ?? 0;
+
+/** Whether the terminal sends Ctrl-C to the group of this process. True if the system does not tell. */
+export const isInForeground = (): boolean => statOf("self")?.isInForeground ?? true;
+
+/** The variables with which a process started. Undefined if they cannot be read, like those of another user. */
+export const variablesOf = (pid: number): string | undefined =>
+  hasProc ? unlessFailed(() => readFileSync(`/proc/${pid}/environ`, "latin1")) : undefined;
+
+/** A process can end at any moment, and may belong to another user. */
+export function unlessFailed<Result>(work: () => Result): Result | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * A program with all processes that it has started. Parent ids alone would miss orphans. So a process also belongs to
+ * the tree if it is in the program's session, or has inherited the tree's mark in its environment. Used by `child.ts` and
+ * `watchdog.ts`. Never signals a process outside of the tree.
+ */
+import { setTimeout as pause } from "node:timers/promises";
+import { log } from "../output.ts";
+import { runningProcesses, unlessFailed, variablesOf } from "./table.ts";
+import type { ProcessEntry } from "./table.ts";
+
+export interface TreeRoot {
+  /** A random string in the environment of the program. */
+  readonly mark: string;
+  /** Absent while the program is being started. */
+  readonly pid?: number;
+  readonly startedAt: number;
+}
+
+/** The longest pause between two listings of the processes, in ms. */
+const pollMs = 200;
+/** How many pauses of 10 ms a process with an empty environment gets to finish its `exec`. */
+const maxDoubts = 10;
+/** After so many rounds of SIGKILL the user learns which processes remain. */
+const silentKills = 25;
+
+export class ProcessTree {
+  readonly #root: TreeRoot;
+  /** The start of each process of the last listing. It stays in the tree when its parent ends. */
+  #known: ReadonlyMap<number | undefined, number>;
+  #isTerminated = false;
+
+  constructor(root: TreeRoot) {
+    this.#root = root;
+    this.#known = new Map([[root.pid, root.startedAt]]);
+  }
+
+  /** Signals parents first, so that a script does not go on to its next line. @returns the ids of the processes. */
+  signal(name: NodeJS.Signals): readonly number[] {
+    this.#isTerminated ||= name === "SIGTERM";
+    const { pids } = this.#list();
+    for (const pid of pids) unlessFailed(() => process.kill(pid, name));
+    return pids;
+  }
+
+  /** Sends SIGTERM unless the tree has had it, and SIGKILL after `graceMs`. Resolves when no process is left. */
+  async end(graceMs: number): Promise<void> {
+    if (!this.#isTerminated) this.signal("SIGTERM");
+    for (let kills = 0; !(await this.endsWithin(kills === 0 ? graceMs : pollMs)); kills += 1) {
+      const pids = this.signal("SIGKILL");
+      if (kills === silentKills) log(`synod: waiting for processes that cannot be killed: ${pids.join(", ")}`);
+    }
+  }
+
+  async endsWithin(ms: number): Promise<boolean> {
+    const until = performance.now() + ms;
+    for (let polls = 0, doubts = 0; ; polls += 1) {
+      const { pids, isCertain } = this.#list();
+      const leftMs = until - performance.now();
+      if (pids.length === 0) {
+        if (isCertain || doubts === maxDoubts) return true;
+        doubts += 1;
+        await pause(10);
+      } else if (leftMs <= 0) return false;
+      else await pause(Math.min(leftMs, 5 * 2 ** polls, pollMs));
+    }
+  }
+
+  #list(): { readonly pids: readonly number[]; readonly isCertain: boolean } {
+    const { mark, pid: root, startedAt } = this.#root;
+    const younger = (runningProcesses() ?? this.#rootAlone()).filter((one) => one.startedAt >= startedAt);
+    const found = new Set<ProcessEntry>();
+    const children = new Map<number, ProcessEntry[]>();
+    let isCertain = true;
+    for (const one of younger) {
+      if (!children.has(one.parent)) children.set(one.parent, []);
+      children.get(one.parent)?.push(one);
+      const isKnown = one.session === root || this.#known.get(one.pid) === one.startedAt;
+      const variables = isKnown ? mark : variablesOf(one.pid);
+      if (variables?.includes(mark) === true) found.add(one);
+      // The environment reads as empty during `exec`.
+      else if (variables === "") isCertain = false;
+    }
+    for (const { pid } of found) for (const child of children.get(pid) ?? []) found.add(child);
+    const members = [...found].sort((a, b) => a.startedAt - b.startedAt);
+    this.#known = new Map(members.map((one) => [one.pid, one.startedAt]));
+    return { pids: members.map((one) => one.pid), isCertain };
+  }
+
+  #rootAlone(): readonly ProcessEntry[] {
+    const { pid, startedAt } = this.#root;
+    const exists = pid !== undefined && unlessFailed(() => process.kill(pid, 0)) === true;
+    return exists ? [{ pid, parent: 0, session: pid, startedAt }] : [];
+  }
+}

@@ -1,0 +1,150 @@
+/** Running a program: which processes belong to it, when they are ended, and why it cannot start. */
+import { spawn } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { runHolding } from "../../../src/cli/coordination/holding.ts";
+import { runChild } from "../../../src/cli/processes/child.ts";
+import type { ChildOptions } from "../../../src/cli/processes/child.ts";
+import { fromPs } from "../../../src/cli/processes/table.ts";
+import { isRunning } from "../../support/running.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "synod-child-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+function start(script: string, options: Partial<ChildOptions> = {}) {
+  const printed = { stdout: "", stderr: "" };
+  const onOutput: ChildOptions["onOutput"] = (stream, bytes) => (printed[stream] += String(bytes));
+  const defaults = { env: process.env, input: "", onOutput, abortGraceMs: 20, leftoverGraceMs: 20 };
+  return { printed, ended: runChild(["sh", "-c", script], { ...defaults, ...options }) };
+}
+
+/** Prints its id when it ignores SIGTERM. */
+const stubborn = `sh -c 'trap "" TERM; echo $$; exec sleep 1000'`;
+
+describe.runIf(process.platform === "linux")("the processes of a program", () => {
+  it.each([
+    ["an orphan", "(sleep 1000 & echo $!)"],
+    ["an orphan that ignores SIGTERM", "trap '' TERM; (sleep 1000 & echo $!)"],
+    ["an orphan in a session of its own", "setsid sleep 1000 & echo $!"],
+    ["an orphan without an environment", "(env -i sleep 1000 & echo $!)"],
+    ["a stopped orphan", "sleep 1000 & kill -STOP $!; echo $!"],
+  ])("include %s", async (_, script) => {
+    const { printed, ended } = start(`${script}; exit 3`);
+    expect(await ended).toEqual({ code: 3, endedBy: null });
+    expect(isRunning(Number.parseInt(printed.stdout, 10))).toBe(false);
+    expect(printed.stdout).toMatch(/^\d+\n$/);
+  });
+
+  it("include a child with neither session nor environment, also after its parent has ended", async () => {
+    const abort = new AbortController();
+    const { printed, ended } = start(`env -i setsid ${stubborn} & wait`, { signal: abort.signal });
+    await expect.poll(() => printed.stdout).toMatch(/\n/);
+    abort.abort();
+    expect(await ended).toEqual({ code: 143, endedBy: "SIGTERM" });
+    expect(isRunning(Number(printed.stdout))).toBe(false);
+  });
+
+  it("do not include those of another program, or one that has left on purpose", async () => {
+    const abort = new AbortController();
+    // The process that leaves keeps the output open.
+    const leaving = start(`echo $(env -u SYNOD_PROCESS_TREE setsid sh -c 'echo $$; exec sleep 1000 >&2' &)`);
+    const other = start("setsid sleep 1000 & echo $!; wait", { signal: abort.signal });
+    await leaving.ended;
+    await expect.poll(() => other.printed.stdout).toMatch(/\n/);
+    const [left = 0, unrelated = 0] = [leaving, other].map(({ printed }) => Number(printed.stdout));
+    expect([left, unrelated].map(isRunning)).toEqual([true, true]);
+    process.kill(left, "SIGKILL");
+    abort.abort();
+    await other.ended;
+  });
+
+  it("keep the marks of surrounding programs", async () => {
+    const { printed, ended } = start("echo $SYNOD_PROCESS_TREE", { env: { SYNOD_PROCESS_TREE: "outer" } });
+    await ended;
+    expect(printed.stdout).toMatch(/^outer \S+\n$/);
+  });
+});
+
+it("sends SIGTERM once, and lets a process clean up after its parent has ended", async () => {
+  const abort = new AbortController();
+  const child = `trap 'echo term; n=1' TERM; echo up; until [ "$n" ]; do sleep 0.01; done; sleep 1.2; echo clean`;
+  const options = { signal: abort.signal, abortGraceMs: 1e9, leftoverGraceMs: 1e9 };
+  const { printed, ended } = start(`(${child}) & wait`, options);
+  await expect.poll(() => printed.stdout).toBe("up\n");
+  abort.abort();
+  await ended;
+  expect(printed.stdout).toBe("up\nterm\nclean\n");
+});
+
+it("lets a remaining process finish its output", async () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const { printed, ended } = start("(sleep 0.2; echo late; echo later >&2) &");
+  await ended;
+  expect(printed).toEqual({ stdout: "late\n", stderr: "later\n" });
+});
+
+it("starts nothing after an abort", async () => {
+  await expect(start("true", { signal: AbortSignal.abort("late") }).ended).rejects.toBe("late");
+});
+
+it("accepts a program that does not read its input", async () => {
+  expect(await start("exit 0", { input: "x".repeat(2_000_000) }).ended).toMatchObject({ code: 0 });
+});
+
+describe("a command that cannot be started", () => {
+  writeFileSync(join(directory, "text"), "");
+  writeFileSync(join(directory, "windows"), "#!/bin/sh\r\n", { mode: 0o755 });
+  symlinkSync("loop", join(directory, "loop"));
+
+  it.each([
+    ["absent", 127, "it does not exist"],
+    ["windows", 127, "the interpreter"],
+    ["text", 126, "not executable"],
+    [".", 126, "not executable"],
+    ["text/a", 126, "not a directory"],
+    ["loop", 126, "loop of links"],
+    ["x".repeat(300), 126, "too long"],
+  ])("is explained: %s", async (name, exitCode, text) => {
+    const expected = { exitCode, isPermanent: true, message: expect.stringContaining(text) as string };
+    await expect(runChild([join(directory, name)], { env: {} })).rejects.toMatchObject(expected);
+  });
+
+  it("may start with another environment", async () => {
+    await expect(runChild(["true"], { env: { KEY: "\0" } })).rejects.toMatchObject({ isPermanent: false });
+  });
+});
+
+it("reads the same processes from ps", () => {
+  const child = spawn("sleep", ["1000"], { detached: true });
+  onTestFinished(() => void child.kill());
+  expect(fromPs()).toContainEqual({ pid: child.pid, parent: process.pid, session: child.pid, startedAt: 0 });
+});
+
+it("kills a command a tenth of the ttl after the loss, and releases afterwards", async () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const file = join(directory, "pid");
+  const pid = (): number => (existsSync(file) ? Number(readFileSync(file, "utf8")) : 0);
+  const lost = new AbortController();
+  const runningAtRelease: boolean[] = [];
+  const held = { signal: lost.signal, deadline: 0, release: async () => runningAtRelease.push(isRunning(pid())) > 0 };
+  const values = { url: "http://127.0.0.1:1", ttl: "31536000" };
+  const invocation = {
+    values,
+    switches: new Set<string>(),
+    words: [],
+    program: ["sh", "-c", `exec ${stubborn} >${file}`],
+  };
+  const ended = runHolding(invocation, { acquire: async () => held, variables: () => ({}) });
+  await expect.poll(pid).toBeGreaterThan(0);
+  lost.abort(new Error("the lock is lost"));
+  now.mockReturnValue(3_153_600_000 - 1);
+  await pause(300);
+  expect(isRunning(pid())).toBe(true);
+  now.mockReturnValue(3_153_600_000);
+  expect([await ended, runningAtRelease]).toEqual([125, [false]]);
+});
