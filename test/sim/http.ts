@@ -50,7 +50,8 @@ export async function followHttp(
     each(decoder.decode(step.value, { stream: true }));
 }
 
-async function responseTo(context: RequestContext, request: Request): Promise<Response> {
+/** @returns the response as soon as its head is known. */
+export async function responseTo(context: RequestContext, request: Request): Promise<Response> {
   surroundings.set(request, context);
   const execution = {
     waitUntil: (work: Promise<unknown>) => context.afterwards(work),

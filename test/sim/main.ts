@@ -2,9 +2,9 @@
  * `npm run sim -- --seeds N --from S` runs one simulation per seed and prints the results. `--minutes M` limits the
  * time instead of the seeds. `--stop` ends at the first failure. `--seed S --trace` prints every event of one run.
  * `--registry`, `--api` and `--crowds` add registry clients, clients of the public API and bursts of readers. `--clocks
- * MODE` overrides the seed's clock mode (`swarm.ts`). `--services` and `--jobs` select the simulations of service
- * discovery (`services/run.ts`) and of jobs (`jobs/run.ts`). `--platform` adds the faults of Cloudflare
- * (`platform/run.ts`), with clients of its own. `--fault NAME` injects only that fault.
+ * MODE` overrides the seed's clock mode (`swarm.ts`). `--services`, `--jobs` and `--library` select the simulations of
+ * service discovery, of jobs and of the client library (`run.ts` in their folders). `--platform` adds the faults of
+ * Cloudflare (`platform/run.ts`), with clients of its own. `--fault NAME` injects only that fault.
  */
 import { parseArgs } from "node:util";
 import { faultNames } from "./faults/all.ts";
@@ -25,6 +25,7 @@ interface Plan {
   readonly crowds: boolean;
   readonly api: boolean;
   readonly jobs: boolean;
+  readonly library: boolean;
   readonly platform: boolean;
   readonly clocks: ClockMode | undefined;
   readonly fault: string | undefined;
@@ -45,12 +46,13 @@ function planOf(args: readonly string[]): Plan {
       crowds: { type: "boolean", default: false },
       api: { type: "boolean", default: false },
       jobs: { type: "boolean", default: false },
+      library: { type: "boolean", default: false },
       platform: { type: "boolean", default: false },
       clocks: { type: "string" },
       fault: { type: "string" },
     },
   });
-  const { seed, from, seeds, minutes, trace, stop, registry, crowds, api, jobs, platform } = values;
+  const { seed, from, seeds, minutes, trace, stop, registry, crowds, api, jobs, library, platform } = values;
   if (seed !== undefined && (from !== undefined || seeds !== undefined || minutes !== undefined))
     throw new Error("--seed stands alone");
   if (seeds !== undefined && minutes !== undefined) throw new Error("either --seeds or --minutes");
@@ -60,6 +62,8 @@ function planOf(args: readonly string[]): Plan {
   if (values.services && (registry || crowds || api || clocks !== undefined))
     throw new Error("--services has its own clients and clocks");
   if (platform && (values.services || jobs || api)) throw new Error("--platform has its own clients");
+  if (library && (values.services || registry || crowds || api || jobs || platform))
+    throw new Error("--library has its own clients");
   if (trace && seed === undefined) throw new Error("--trace needs --seed");
   return {
     from: whole(seed ?? from ?? "1", seed === undefined ? "from" : "seed"),
@@ -72,6 +76,7 @@ function planOf(args: readonly string[]): Plan {
     crowds,
     api,
     jobs,
+    library,
     platform,
     clocks,
     fault: faultIn(values.fault, values.services || clocks !== undefined),
@@ -115,6 +120,7 @@ async function main(plan: Plan): Promise<number> {
         crowds: plan.crowds,
         api: plan.api,
         jobs: plan.jobs,
+        library: plan.library,
         platform: plan.platform,
         ...(plan.clocks === undefined ? {} : { clocks: plan.clocks }),
         ...(plan.fault === undefined ? {} : { swarm: { ...faultFree, faults: new Set([plan.fault]) } }),
@@ -128,7 +134,7 @@ async function main(plan: Plan): Promise<number> {
       failed.push(seed);
       say(`seed ${seed} FAILED: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
       say(
-        `to see it: npm run sim -- ${plan.services ? "--services " : ""}${plan.registry ? "--registry " : ""}${plan.crowds ? "--crowds " : ""}${plan.api ? "--api " : ""}${plan.jobs ? "--jobs " : ""}${plan.platform ? "--platform " : ""}${plan.clocks === undefined ? "" : `--clocks ${plan.clocks} `}--seed ${seed} --trace`,
+        `to see it: npm run sim -- ${plan.services ? "--services " : ""}${plan.registry ? "--registry " : ""}${plan.crowds ? "--crowds " : ""}${plan.api ? "--api " : ""}${plan.jobs ? "--jobs " : ""}${plan.library ? "--library " : ""}${plan.platform ? "--platform " : ""}${plan.clocks === undefined ? "" : `--clocks ${plan.clocks} `}--seed ${seed} --trace`,
       );
       if (plan.stop) break;
     }

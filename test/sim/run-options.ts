@@ -17,6 +17,8 @@ export interface RunOptions {
   readonly api?: boolean;
   /** Replaces all other clients with producers and workers of jobs. */
   readonly jobs?: boolean;
+  /** Replaces all other clients with programs that use the client library (`library/run.ts`). */
+  readonly library?: boolean;
   /** Adds the behaviour of Cloudflare, with few clients (`platform/run.ts`). */
   readonly platform?: boolean;
   /** By default the seed selects the clock mode. */

@@ -40,6 +40,7 @@ import { setClocks } from "./faults/clocks.ts";
 import { platformFaults } from "./faults/platform.ts";
 import { digestAtOnce, drawUuids } from "./http.ts";
 import { simulateJobs } from "./jobs/run.ts";
+import { simulateLibrary } from "./library/run.ts";
 import type { Tuning } from "./nodes/replica-instance.ts";
 import { simulatePlatform } from "./platform/run.ts";
 import { useSmallPages, useSmallerPages } from "./small-pages.ts";
@@ -88,6 +89,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
   if (options.api === true) putBack.unshift(useSmallerPages());
   try {
     if (options.platform === true) return await simulatePlatform(options, async () => simulate(options));
+    if (options.library === true) return await simulateLibrary(options, soon);
     return await (options.jobs === true ? simulateJobs(options, soon) : simulate(options));
   } finally {
     for (const one of putBack) one();

@@ -1,0 +1,155 @@
+/**
+ * One simulated run with the real client library: `npm run sim -- --library`. The seed selects the workloads and the
+ * faults of processes, links and the cluster. After the faults every workload must recover. Checks G1 to G8.
+ */
+import { limits } from "../../../src/support/limits.ts";
+import { ChosenLog } from "../checkers/chosen-log.ts";
+import { assertNoAlarm } from "../checkers/log/digests.ts";
+import { Cluster } from "../cluster.ts";
+import { enableFaults, faultNames, heal, injectFault } from "../faults/all.ts";
+import { setClocks } from "../faults/clocks.ts";
+import type { Tuning } from "../nodes/replica-instance.ts";
+import type { RunOptions, RunResult } from "../run-options.ts";
+import { lower } from "../small-pages.ts";
+import { drawSwarm, faultFree } from "../swarm.ts";
+import type { Swarm } from "../swarm.ts";
+import { violated } from "../violated.ts";
+import { World } from "../world.ts";
+import { useVirtualGlobals } from "./globals.ts";
+import { linkFaults, longestDelayMs } from "./link.ts";
+import type { LinkConditions } from "./link.ts";
+import { Stage } from "./stage.ts";
+import type { Workload } from "./stage.ts";
+import { jobs } from "./workloads/jobs.ts";
+import { keys } from "./workloads/keys.ts";
+import { elections, locks } from "./workloads/locks.ts";
+import { registrations } from "./workloads/registrations.ts";
+import { watches } from "./workloads/watches.ts";
+
+/** A seed runs one of them, which keeps it cheap. */
+const workloads: readonly ((stage: Stage) => Workload)[] = [elections, keys, locks, jobs, watches, registrations];
+
+const quietMs = 1_000;
+const faultPhaseMs = 45_000;
+/** A dead holder's ttl with its grace (E4), the pauses of processes, and the remaining jobs all fit into this time. */
+const recoveryMs = 150_000;
+
+const processFaults = ["stopped", "asleep", "died", "clock-set", "outage"] as const;
+
+export async function simulateLibrary(options: RunOptions, tuning: Tuning): Promise<RunResult> {
+  const world = new World(options.seed, options.trace ?? null);
+  const swarm = options.swarm ?? drawCluster(world, options);
+  const chosen = new ChosenLog(world, swarm.regions.length);
+  const cluster = new Cluster(world, swarm, tuning, {
+    onAcceptorStep: (turn) => {
+      chosen.watch(turn);
+      if (stage.truth.advance()) stage.signals.check();
+    },
+    onReplicaStep: assertNoAlarm,
+  });
+  const stage: Stage = new Stage(cluster, chosen, tuning.limits ?? {}, drawLinks(world));
+  // A workload lowers this limit, and the run may end meanwhile.
+  const restorers = [
+    useVirtualGlobals((error) => world.fail(error)),
+    lower({ waitingCommands: limits.waitingCommands }),
+  ];
+  try {
+    const events = await play(stage, options.seed);
+    const { counts } = world;
+    return {
+      traceHash: world.traceHash,
+      events,
+      simulatedMs: world.now - world.began,
+      counts: { ...counts },
+      slots: chosen.slots,
+      operations: ["request", ...linkFaults].reduce((sum, kind) => sum + (counts[kind] ?? 0), 0),
+      answered: counts["response"] ?? 0,
+    };
+  } finally {
+    for (const restore of restorers) restore();
+    stage.truth.close();
+  }
+}
+
+/** Most clusters are healthy between their outages, because only then can G3 and G4 be checked in full. */
+function drawCluster(world: World, { clocks }: RunOptions): Swarm {
+  // Leases rely on the clocks of most acceptors (E2).
+  const drawn = drawSwarm(world, faultNames, clocks ?? world.pick(["true", "skewed"] as const));
+  return clocks === undefined && world.chance(0.65) ? faultFree : { ...drawn, regions: faultFree.regions };
+}
+
+function drawLinks(world: World): LinkConditions {
+  const share = world.pick([0.15, 0.5, 1]);
+  const faults = [world.pick(linkFaults), ...linkFaults.filter(() => world.chance(share))];
+  return { faults, chance: 0, lasting: world.pick([0, 0.1, 0.3]), doubled: [] };
+}
+
+/** @returns the number of events. */
+async function play(stage: Stage, seed: number): Promise<number> {
+  const { world, cluster, rng } = stage;
+  let events = 0;
+  const pass = async (ms: number): Promise<void> => {
+    world.after(0, () => stage.signals.check());
+    events += await world.run(ms);
+  };
+  setClocks(cluster);
+  const start = workloads[seed % workloads.length] ?? keys;
+  world.count(`workload-${start.name}`);
+  const workload = start(stage);
+  const isClusterFaulty = cluster.swarm.faults.size > 0;
+  if (isClusterFaulty) stage.troubleAll(Infinity);
+  await pass(quietMs);
+
+  enableFaults(cluster);
+  stage.conditions.chance = rng.pick([0.04, 0.15, 0.3]);
+  const enabled = rng.some(processFaults, 0.5);
+  for (const end = world.now + faultPhaseMs; world.now < end;) {
+    await pass(rng.between(200, 4_000));
+    if (isClusterFaulty) injectFault(cluster);
+    if (enabled.length > 0 && rng.chance(0.3)) inject(stage, rng.pick(enabled));
+  }
+  heal(cluster);
+  stage.conditions.chance = 0;
+  stage.healedAt = world.now;
+
+  for (let awaited; (awaited = workload.awaited()) !== null; await pass(1_000)) {
+    const [rule, what] = awaited;
+    if (world.now > stage.healedAt + recoveryMs) violated(rule, `${recoveryMs / 1000} s after the faults, ${what}`);
+  }
+  stage.endAll();
+  // The last delayed requests arrive.
+  await pass(longestDelayMs + 5_000);
+  workload.end?.();
+  stage.writes.check();
+  return events;
+}
+
+function inject(stage: Stage, fault: (typeof processFaults)[number]): void {
+  const { world, cluster, rng, processes } = stage;
+  const ms = rng.whole(500, rng.pick([5_000, 25_000]));
+  if (fault === "outage") {
+    world.count("majority-down", String(ms));
+    stage.troubleAll(ms + 8_000);
+    for (const region of cluster.regions.slice(rng.whole(0, 1))) {
+      cluster.setUp(region, false);
+      world.after(ms, () => cluster.setUp(region, true));
+    }
+    return;
+  }
+  if (processes.length === 0) return;
+  const process = rng.pick(processes);
+  if (fault === "died") {
+    world.count("process-died", process.name);
+    process.die();
+  } else if (fault === "clock-set") {
+    // A wall clock that is set back during or just before a sleep hides it from every program.
+    if (process.pausedUntil > world.now - 30_000) return;
+    world.count("process-clock-set", process.name);
+    process.wallOffsetMs += rng.pick([-3_600_000, -ms, ms]);
+    process.troubles.addOutage(0);
+    process.clockSetAt = world.now;
+  } else if (fault === "stopped" || process.clockSetAt < world.now - 30_000) {
+    // A read of a signal may abort it, so half of the processes are left to their timers.
+    process.pause(fault, ms, () => (rng.chance(0.5) ? stage.signals.check() : undefined));
+  }
+}

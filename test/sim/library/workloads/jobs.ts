@@ -1,0 +1,94 @@
+/** A producer and two workers of one queue. They check G1 to G3, G6 and G7. */
+import { SynodError } from "../../../../src/client/index.ts";
+import type { Job } from "../../../../src/client/index.ts";
+import { JobHistory } from "../../jobs/job-history.ts";
+import { violated } from "../../violated.ts";
+import type { Program, Stage, Workload } from "../stage.ts";
+import { put, recordKeyEffects } from "./keys.ts";
+
+const queue = "mail";
+
+export const jobs = (stage: Stage): Workload => new Jobs(stage);
+
+class Jobs implements Workload {
+  readonly #stage: Stage;
+  readonly #lease: number;
+  /** The ids of the jobs that were added, and whose handler has not finished yet. */
+  readonly #waiting = new Set<string>();
+  readonly #finished = new Set<string>();
+  #isProducing = true;
+  #hasQueue = false;
+
+  constructor(stage: Stage) {
+    this.#stage = stage;
+    this.#lease = stage.rng.pick([5, 10]);
+    recordKeyEffects(stage);
+    stage.start("producer", async (program) => this.#produce(program));
+    for (const name of ["worker0", "worker1"]) stage.start(name, async (program) => this.#work(program));
+  }
+
+  awaited(): readonly [string, string] | null {
+    if (this.#isProducing) return ["liveness", "a call has not ended"];
+    const id = [...this.#waiting].find((one) => !this.#finished.has(one));
+    return id === undefined ? null : ["liveness", `no worker has finished the job ${id}`];
+  }
+
+  end(): void {
+    const { chosen, limits, writes, world } = this.#stage;
+    for (const [id, versions] of new JobHistory(chosen, limits).jobs) {
+      const [first] = versions;
+      if (first !== undefined) writes.addEffect(first.group, first.revision);
+      // Each attempt counts on from the checkpoint that it got.
+      const steps = versions.map(({ checkpoint }) => Number(checkpoint));
+      const back = steps.findIndex((step, at) => step < (steps[at - 1] ?? 0));
+      if (back !== -1) violated("G6", `the checkpoint of ${id} went back from ${steps[back - 1]} to ${steps[back]}`);
+      if (steps.some((step) => step > 1)) world.count("checkpoints-checked");
+    }
+  }
+
+  async #produce(program: Program): Promise<void> {
+    const { synod } = program;
+    const settings = { lease: this.#lease, attempts: 100 };
+    while (!this.#hasQueue)
+      this.#hasQueue = !((await program.call("queue", async () => synod.queue(queue).put(settings))) instanceof Error);
+    for (; this.#stage.hasFaults; await program.sleep(0, 6_000)) {
+      // Unlike a key, a group does not make the queue refuse a second copy.
+      const group = program.mark();
+      const added = await program.call("enqueue", async () => synod.enqueue(queue, null, { group }));
+      this.#stage.writes.report(group, added);
+      if (!(added instanceof Error)) this.#waiting.add(added.id);
+    }
+    this.#isProducing = false;
+  }
+
+  async #work(program: Program): Promise<void> {
+    while (!this.#hasQueue) await program.sleep(100, 200);
+    const options = { concurrency: program.rng.whole(1, 3), sigterm: false };
+    const work = program.synod.work(queue, options, async (job) =>
+      // The library would report a violation as the job's failure.
+      this.#handle(program, job).catch((error: unknown) => this.#stage.world.fail(error)),
+    );
+    const ended = await program.attempt("work", async () => work.finished);
+    violated("G8", `${program.process.name} stopped working: ${ended?.message ?? "without an error"}`);
+  }
+
+  async #handle(program: Program, { id, token, signal, store, checkpoint, progress }: Job): Promise<void> {
+    const stage = this.#stage;
+    const { process, rng } = program;
+    const name = `the job ${id} with token ${token}`;
+    const hasEnded = (): boolean => !stage.truth.isRunning(id, token);
+    stage.signals.follow({ process, name, signal, ttlMs: this.#lease * 1000, hasEnded, isBroken: () => false });
+    const steps = stage.hasFaults ? rng.pick([0, 2, 8]) : 0;
+    let isAborted = false;
+    for (let step = 1; step <= steps && !isAborted; step += 1) {
+      await program.sleep(200, 2_500, signal);
+      progress(step / steps, Number(checkpoint ?? 0) + step);
+      const isRefused = rng.chance(0.2) && SynodError.is(await put(stage, program, store), "attempt-lost");
+      if (isRefused && !signal.aborted)
+        violated("G2", `${process.name} has a live signal after a write was refused for ${name}`);
+      isAborted = isRefused || (rng.chance(0.5) && signal.aborted);
+    }
+    if (!signal.aborted) this.#finished.add(id);
+    stage.signals.forget(signal);
+  }
+}

@@ -1,0 +1,66 @@
+/** Compares what the library has reported about each write with the write's effects in the log. Checks G6 and G7. */
+import { SynodError } from "../../../src/client/index.ts";
+import type { Outcome } from "../../../src/client/index.ts";
+import { violated } from "../violated.ts";
+import type { World } from "../world.ts";
+import type { Truth } from "./truth.ts";
+
+interface Report {
+  readonly outcome: Outcome;
+  /** The store's revision when the call ended. */
+  readonly revision: number;
+  readonly text: string;
+}
+
+export class Writes {
+  readonly #world: World;
+  readonly #truth: Truth;
+  readonly #doubled: readonly string[];
+  readonly #reports = new Map<string, Report>();
+  /** The revisions at which each mark took effect. */
+  readonly #effects = new Map<string, number[]>();
+
+  /** @param doubled the bodies of the requests that a proxy has repeated. */
+  constructor(world: World, truth: Truth, doubled: readonly string[]) {
+    this.#world = world;
+    this.#truth = truth;
+    this.#doubled = doubled;
+  }
+
+  /** The outcome that a result states, as far as the library can know it. @param text a part of the request's body. */
+  outcomeOf(result: unknown, text: string): Outcome {
+    if (!(result instanceof Error)) return "applied";
+    if (!SynodError.is(result)) return "unknown";
+    const isHidden = result.retryable && this.#doubled.some((body) => body.includes(text));
+    return isHidden ? "unknown" : (result.outcome ?? "unknown");
+  }
+
+  /** A call has ended. @param result what it returned or threw. */
+  report(mark: string, result: unknown, outcome = this.outcomeOf(result, mark)): void {
+    const text = SynodError.is(result) ? `${result.code}, ${outcome}` : outcome;
+    this.#world.count(`write-${result instanceof Error ? outcome : "succeeded"}`, `${mark} ${text}`);
+    this.#reports.set(mark, { outcome, revision: this.#truth.revision, text });
+  }
+
+  addEffect(mark: string, revision: number): void {
+    this.#effects.set(mark, [...this.effectsOf(mark), revision]);
+  }
+
+  effectsOf(mark: string): readonly number[] {
+    return this.#effects.get(mark) ?? [];
+  }
+
+  /** At the end of the run. */
+  check(): void {
+    for (const [mark, revisions] of this.#effects)
+      if (revisions.length > 1) violated("G6", `${mark} took effect more than once: at ${revisions.join(", ")}`);
+    for (const [mark, { outcome, revision, text }] of this.#reports) {
+      const [at] = this.effectsOf(mark);
+      if (outcome === "not-applied" && at !== undefined)
+        violated("G7", `${mark} was reported as ${text}, and took effect at revision ${at}`);
+      if (outcome === "applied" && (at === undefined || at > revision))
+        violated("G7", `${mark} was reported as ${text}, but had not taken effect`);
+      if (outcome === "unknown") this.#world.count(at === undefined ? "unknown-without-effect" : "unknown-with-effect");
+    }
+  }
+}
