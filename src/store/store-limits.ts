@@ -18,6 +18,7 @@ export interface StoreLimits {
   readonly maxSkewMs: number;
   readonly endedJobs: number;
   readonly waitingJobs: number;
+  readonly queueBytes: number;
   readonly openParts: number;
   readonly jobCommandKeys: number;
 }

@@ -353,8 +353,8 @@ export class Store {
   }
 
   /** One page of the jobs of a queue. */
-  jobs(wanted: JobsWanted): JobsFound {
-    return this.#exists ? findJobs(this.#tables, wanted) : { jobs: [], next: null };
+  jobs(wanted: JobsWanted, now = 0): JobsFound {
+    return this.#exists ? findJobs(this.#tables, wanted, Math.max(now, this.logTime)) : { jobs: [], next: null };
   }
 
   /** The log time of the first timer in a list. Infinity if there is none. Reads no row unless the timers have changed. */

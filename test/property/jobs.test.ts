@@ -5,7 +5,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { AttemptUpdate } from "../../src/store/jobs/commands.ts";
-import type { JobRecord } from "../../src/store/jobs/record.ts";
+import type { JobRecord, QueueSettings } from "../../src/store/jobs/record.ts";
+import { defaultSettings } from "../../src/store/jobs/record.ts";
 import { slot } from "../../src/support/brand.ts";
 import { loadFrom, smallLimits } from "../unit/store/driver.ts";
 import { Jobs } from "../unit/store/jobs/driver.ts";
@@ -17,9 +18,14 @@ interface PlainJob {
   state: JobRecord["state"];
   readyAt: number;
   token: number;
+  key: string | null;
+  /** When its attempt must end. */
+  deadline: number;
 }
 
 const beyondEveryLeaseMs = 120_000;
+const leaseMs = 10_000;
+const perMs = 3000;
 const groups = ["", "a", "b", "c"];
 const saids: readonly AttemptUpdate[] = [
   { type: "beat", progress: null, checkpoint: null },
@@ -35,22 +41,43 @@ const job = fc.record({
   group: fc.constantFrom(...groups),
   priority: fc.constantFrom(1, 5, 9),
   delayMs: fc.constantFrom(0, 0, 0, 500, 5000),
+  key: fc.constantFrom(null, null, null, "k", "l"),
 });
 const step = fc.oneof(
-  fc.record({ type: fc.constant("add" as const), jobs: fc.array(job, { minLength: 1, maxLength: 5 }) }),
-  fc.record({ type: fc.constant("claim" as const), max: fc.integer({ min: 1, max: 4 }) }),
+  {
+    weight: 2,
+    arbitrary: fc.record({ type: fc.constant("add" as const), jobs: fc.array(job, { minLength: 1, maxLength: 5 }) }),
+  },
+  { weight: 3, arbitrary: fc.record({ type: fc.constant("claim" as const), max: fc.integer({ min: 1, max: 4 }) }) },
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      type: fc.constant("report" as const),
+      which: fc.nat(50),
+      update: fc.constantFrom(...saids),
+      isOld: fc.constantFrom(false, false, true),
+    }),
+  },
   fc.record({
-    type: fc.constant("report" as const),
-    which: fc.nat(50),
-    update: fc.constantFrom(...saids),
-    isOld: fc.boolean(),
+    type: fc.constant("bulk" as const),
+    action: fc.constantFrom("retry" as const, "retry" as const, "delete" as const),
+    state: fc.constantFrom(...(["waiting", "running", "dead", "cancelled"] as const)),
   }),
-  fc.record({ type: fc.constantFrom("cancel" as const, "retry" as const), which: fc.nat(50) }),
-  fc.record({ type: fc.constant("wait" as const), ms: fc.constantFrom(1, 600, 11_000, beyondEveryLeaseMs) }),
+  fc.record({ type: fc.constantFrom("cancel" as const, "retry" as const, "abort" as const), which: fc.nat(50) }),
+  fc.record({
+    type: fc.constant("wait" as const),
+    ms: fc.constantFrom(1, 600, 2400, 4000, 11_000, beyondEveryLeaseMs),
+  }),
   fc.record({
     type: fc.constant("settings" as const),
-    concurrency: fc.constantFrom(null, 2, 5),
-    perGroup: fc.constantFrom(null, 1, 2),
+    changes: fc.record({
+      concurrency: fc.constantFrom(null, 2, 5),
+      perGroup: fc.constantFrom(null, 1, 2),
+      paused: fc.constantFrom(false, false, false, false, true),
+      rate: fc.constantFrom(null, null, { jobs: 3, perMs }, { jobs: 6, perMs }),
+      ratePerGroup: fc.constantFrom(null, null, { jobs: 1, perMs }, { jobs: 2, perMs }),
+      timeoutMs: fc.constantFrom(null, 3000),
+    }),
   }),
   fc.record({ type: fc.constantFrom("restart" as const, "snapshot" as const) }),
 );
@@ -59,45 +86,83 @@ type Step = typeof step extends fc.Arbitrary<infer One> ? One : never;
 class Judge {
   jobs = new Jobs({ limits: { ...smallLimits, endedJobs: 8 } });
   readonly plain = new Map<string, PlainJob>();
-  concurrency: number | null = null;
-  perGroup: number | null = null;
+  settings: QueueSettings = defaultSettings;
   #claims = 0;
+  #starts: number[] = [];
+  #groupStarts: { readonly group: string; readonly at: number }[] = [];
+  /** By group: the job whose retry holds it up. */
+  readonly #holds = new Map<string, PlainJob>();
 
   do(one: Step): void {
     switch (one.type) {
-      case "add": {
-        const names = this.jobs.add(...one.jobs);
-        for (const [index, name] of names.entries()) {
-          const { group = "", priority = 5, delayMs = 0 } = one.jobs[index] ?? {};
-          const readyAt = delayMs === 0 ? 0 : this.jobs.now + delayMs;
-          this.plain.set(name, { name, group, priority, state: "waiting", readyAt, token: 0 });
-        }
-        return;
-      }
+      case "add":
+        return this.#add(one.jobs);
       case "claim":
         return this.#claim(one.max);
       case "report":
         return this.#report(one.which, one.update, one.isOld);
       case "cancel":
-      case "retry": {
-        const found = this.#pick(one.which);
-        if (found !== undefined) this.jobs.change(one.type, found.name);
-        return;
-      }
+      case "retry":
+      case "abort":
+        return this.#change(one.type, this.#pick(one.which));
+      case "bulk":
+        return this.#bulk(one);
       case "wait":
         this.jobs.now += one.ms;
         this.jobs.expire();
+        this.jobs.tend();
         if (one.ms === beyondEveryLeaseMs) expect(this.jobs.state.running).toBe(0);
         return;
       case "settings":
-        this.concurrency = one.concurrency;
-        this.perGroup = one.perGroup;
-        return this.jobs.set({ leaseMs: 10_000, concurrency: one.concurrency, perGroup: one.perGroup });
+        return this.#update({ ...one.changes, leaseMs });
       case "restart":
         return this.jobs.reopen();
       case "snapshot":
         return this.#carryOver();
     }
+  }
+
+  /** Each job with a key replaces the one that had it. */
+  #add(jobs: Extract<Step, { type: "add" }>["jobs"]): void {
+    const names = this.jobs.add(...jobs.map((one) => ({ ...one, replaces: true as const })));
+    for (const [index, { group, priority, delayMs, key }] of jobs.entries()) {
+      const old = [...this.plain.values()].find((one) => key !== null && one.key === key);
+      if (old !== undefined)
+        Object.assign(old, { key: null, state: old.state === "waiting" ? "cancelled" : old.state });
+      const [name = "", readyAt] = [names[index], delayMs === 0 ? 0 : this.jobs.now + delayMs];
+      this.plain.set(name, { name, group, priority, key, state: "waiting", readyAt, token: 0, deadline: Infinity });
+    }
+    for (const { name, state } of this.plain.values()) expect(this.jobs.find(name)?.state ?? state).toBe(state);
+  }
+
+  #change(type: "cancel" | "retry" | "abort", found: PlainJob | undefined): void {
+    if (found === undefined) return;
+    const isOpen = found.state === "waiting" || found.state === "running";
+    if (type === "abort") return expect(this.jobs.abort(found.name)).toBe(isOpen ? "cancelled" : found.state);
+    this.jobs.change(type, found.name);
+    if (type === "cancel") found.deadline = Math.min(found.deadline, this.jobs.now + this.settings.leaseMs);
+  }
+
+  #bulk({ action, state }: Extract<Step, { type: "bulk" }>): void {
+    if (action === "retry" && state !== "dead" && state !== "cancelled") return;
+    const chosen = [...this.plain.values()].filter((one) => one.state === state);
+    expect(this.jobs.bulk(action, state)).toMatchObject({ jobs: chosen.length, finished: true });
+    for (const one of chosen) {
+      expect(this.jobs.find(one.name)?.state).toBe(action === "retry" ? "waiting" : undefined);
+      if (action === "delete") this.plain.delete(one.name);
+    }
+  }
+
+  #update(changes: Partial<QueueSettings>): void {
+    // Starts in the same ms as a higher rate still count, which the model leaves out.
+    this.jobs.now += 1;
+    this.jobs.tend();
+    this.look();
+    const before = this.settings;
+    this.settings = { ...before, ...changes };
+    expect(this.jobs.update(changes)).toEqual(this.settings);
+    if (this.settings.rate === null) this.#starts = [];
+    if ((this.settings.ratePerGroup?.jobs ?? 0) > (before.ratePerGroup?.jobs ?? 0)) this.#groupStarts = [];
   }
 
   #pick(which: number): PlainJob | undefined {
@@ -115,6 +180,7 @@ class Judge {
 
   /** Removes the jobs one by one, and checks that each was allowed to come next. */
   #claim(max: number): void {
+    if (this.#free().length > 0) expect(this.jobs.claimableIn).toBe(0);
     const { jobs: names, token } = this.jobs.claim(max);
     for (const name of names) {
       const taken = this.plain.get(name);
@@ -123,20 +189,35 @@ class Judge {
       if (taken === undefined) return;
       const ofGroup = others.filter((one) => one.group === taken.group);
       const isTurnOfOldest = this.#claims % 10 === 9;
-      const best = isTurnOfOldest ? ofGroup.map((one) => one.name).toSorted()[0] : first(ofGroup)?.name;
+      const best = isTurnOfOldest ? others.map((one) => one.name).toSorted()[0] : first(ofGroup)?.name;
       expect(name).toBe(best);
       if (!isTurnOfOldest) expect(taken.priority).toBe(first(others)?.priority);
       taken.state = "running";
       taken.token = token;
+      taken.deadline = this.jobs.now + (this.settings.timeoutMs ?? Infinity);
+      if (this.#holds.get(taken.group) === taken) this.#holds.delete(taken.group);
+      if (this.settings.rate !== null) this.#starts.push(this.jobs.now);
+      this.#groupStarts.push({ group: taken.group, at: this.jobs.now });
       this.#claims += 1;
     }
     // No claim misses a runnable job.
     if (names.length < max) expect(this.#free()).toEqual([]);
+    // No further claim is sent in vain.
+    if (this.#free().length === 0) expect(this.jobs.claimableIn).not.toBe(0);
   }
 
   #free(): readonly PlainJob[] {
-    if (this.concurrency !== null && this.#running() >= this.concurrency) return [];
-    return this.#mayRun().filter(({ group }) => this.perGroup === null || this.#running(group) < this.perGroup);
+    const { paused, concurrency, rate } = this.settings;
+    if (paused || this.#running() >= (concurrency ?? Infinity)) return [];
+    if (this.#starts.filter((at) => at + perMs > this.jobs.now).length >= (rate?.jobs ?? Infinity)) return [];
+    return this.#mayRun().filter(({ group }) => this.#isFree(group));
+  }
+
+  #isFree(group: string): boolean {
+    const [{ perGroup, ratePerGroup }, { now }] = [this.settings, this.jobs];
+    if (perGroup === 1 && (this.#holds.get(group)?.readyAt ?? 0) > now) return false;
+    const starts = this.#groupStarts.filter((one) => one.group === group && one.at + perMs > now);
+    return this.#running(group) < (perGroup ?? Infinity) && starts.length < (ratePerGroup?.jobs ?? Infinity);
   }
 
   #report(which: number, update: AttemptUpdate, isOld: boolean): void {
@@ -176,11 +257,18 @@ class Judge {
       }
       if (one.state === "done") expect(entry.state).toBe("done");
       if (entry.state === "running") expect([one.state, entry.token]).toEqual(["running", one.token]);
+      if (entry.state === "running") expect(this.jobs.now).toBeLessThan(one.deadline);
+      expect(entry.key).toBe(one.key);
+      const awaitsRetry = one.state === "running" && entry.state === "waiting" && entry.readyAt > this.jobs.now;
+      if (awaitsRetry && this.settings.perGroup === 1) this.#holds.set(one.group, one);
       one.state = entry.state;
       one.readyAt = entry.readyAt;
       counts[entry.state] += 1;
     }
-    expect(this.jobs.state).toMatchObject(counts);
+    for (const [group, { name }] of this.#holds)
+      if (this.plain.get(name)?.state !== "waiting") this.#holds.delete(group);
+    const withData = counts.waiting + counts.running + counts.dead;
+    expect(this.jobs.state).toMatchObject({ ...counts, bytes: withData * "null".length });
   }
 }
 

@@ -32,7 +32,9 @@ export const isolateBudget = new MemoryBudget(limits.isolateBufferBytes);
 
 const needsAlarm = (store: Running["store"]): boolean =>
   store.nextDue() !== null ||
-  (["runTimers", "scheduleTimers", "pushTimers"] as const).some((list) => store.firstTimer(list) < Infinity);
+  (["runTimers", "scheduleTimers", "pushTimers", "queueTimers"] as const).some(
+    (list) => store.firstTimer(list) < Infinity,
+  );
 
 export class Replica extends DurableObject<Bindings> {
   readonly #timers = new ObjectTimers();

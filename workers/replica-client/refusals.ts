@@ -79,7 +79,11 @@ export function refusedProblem(
     case "attempt-lost":
       return new Problem(why, "the attempt has ended, or another one has begun", { headers });
     case "jobs-full":
-      return new Problem("queue-full", `a queue may have at most ${limits.waitingJobs} waiting jobs`, { headers });
+      return new Problem(
+        "queue-full",
+        `nothing was added: a queue may have ${limits.waitingJobs} waiting jobs, and ${limits.queueBytes} bytes of data in waiting, running and dead jobs`,
+        { headers },
+      );
     case "queue-full":
       return new Problem(why, `a queue may have at most ${limits.waitListEntries} entries`, { headers });
     case "compacted":
@@ -104,7 +108,7 @@ export function refusedProblem(
         { headers },
       );
     case "busy":
-      return new Problem("overloaded", "too many transactions with large answers at the same time", {
+      return new Problem("overloaded", "too many large transactions, or bulk changes of one queue, at the same time", {
         headers,
       });
     default:

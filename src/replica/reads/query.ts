@@ -62,7 +62,7 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       return { type: "last-changes", revisions };
     }
     case "jobs":
-      return { type: "jobs", ...store.jobs(query) };
+      return { type: "jobs", ...store.jobs(query, clock) };
     case "named-jobs":
       return { type: "jobs", jobs: store.namedJobs(query.queue, query.names), next: null };
     case "claimable":

@@ -1,6 +1,6 @@
 /**
- * Proposes the commands that continue runs and fire schedules when their time has come (SPEC J7, J8). The leader does so
- * first, and the other replicas a little later if it has not. The store judges each command by log time, so one that
+ * Proposes the commands that continue runs, fire schedules and tend queues when their time has come (SPEC J7, J8, J12).
+ * The leader does so first, and the other replicas a little later if it has not. The store judges each command by log time, so one that
  * is early or repeated changes nothing. Without a timer in the store there is no alarm.
  */
 import { logTime, requestId } from "../../support/brand.ts";
@@ -60,7 +60,8 @@ export class JobTimers {
   }
 
   get #due(): number {
-    return Math.min(this.#store.firstTimer("runTimers"), this.#store.firstTimer("scheduleTimers"));
+    const store = this.#store;
+    return Math.min(store.firstTimer("runTimers"), store.firstTimer("scheduleTimers"), store.firstTimer("queueTimers"));
   }
 
   /** A replica that has just started knows no leader. Its alarm was set with the delay of that time. */
@@ -90,10 +91,10 @@ export class JobTimers {
   }
 
   #dueAt(passed: number): readonly JobCommand[] {
-    const fires = dueSchedules(this.#store, passed).map((command): JobCommand => ({ type: "schedule", command }));
-    return this.#store.firstTimer("runTimers") > passed
-      ? fires
-      : [...fires, { type: "run", command: { type: "wake" } }];
+    const commands = dueSchedules(this.#store, passed).map((command): JobCommand => ({ type: "schedule", command }));
+    if (this.#store.firstTimer("runTimers") <= passed) commands.push({ type: "run", command: { type: "wake" } });
+    if (this.#store.firstTimer("queueTimers") <= passed) commands.push({ type: "queue", command: { type: "tend" } });
+    return commands;
   }
 
   confirmed(): void {

@@ -8,10 +8,12 @@ import { limits } from "../../support/limits.ts";
 import type { BatchContext } from "../keys/key-changes.ts";
 import type { Leases } from "../leases/leases.ts";
 import type { ChangedState, JobResult, JobCommand, Report, Reported, AttemptUpdate } from "./commands.ts";
-import { leaseOfClaim, partsOf } from "./keys.ts";
+import { endHold, holdGroup } from "./groups.ts";
+import { jobId, leaseOfClaim, partsOf } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { revision } from "../../support/brand.ts";
-import type { JobRecord } from "./record.ts";
+import { tendBy } from "./queue-timer.ts";
+import type { Backoff, JobRecord } from "./record.ts";
 import { shareOf } from "./share.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 
@@ -41,9 +43,15 @@ function reportOne(
   if (record.state !== "running") return isRepeated(record, update) ? "ok" : "lost";
   const queue = work.queue(name);
   const lease = leaseOfClaim(name, revision(token));
+  // The other jobs of the claim have the same lease.
+  if (work.isCurrent || update.type === "beat") leases.renew(lease, {}, context);
   switch (update.type) {
     case "beat":
-      leases.renew(lease, {}, context);
+      // The queue's timer may be late.
+      if (record.deadline > 0 && record.deadline <= work.now) {
+        timeOut(work, queue, job, record);
+        return "lost";
+      }
       keepProgress(work, queue, job, record, update, lease);
       return record.cancelling ? "cancel" : "ok";
     case "done":
@@ -52,9 +60,11 @@ function reportOne(
     case "failed":
       failed(work, queue, job, record, update);
       return "ok";
-    case "released":
-      end(work, queue, job, afterwards({ ...record, attempts: record.attempts - 1, readyAt: 0 }, work.now));
+    case "released": {
+      const readyAt = work.isCurrent ? record.readyAt : 0;
+      end(work, queue, job, afterwards({ ...record, attempts: record.attempts - 1, readyAt }, work.now));
       return "ok";
+    }
   }
 }
 
@@ -79,7 +89,7 @@ function keepProgress(
 
 /** The job is not running any more. Its group may start another one. */
 function end(work: JobWork, queue: OpenQueue, job: JobName, after: JobRecord): void {
-  work.write(queue, job, { ...after, state: "running" }, after);
+  work.write(queue, job, { ...after, state: "running" }, { ...after, deadline: 0 });
   work.addRunning(queue, after.group, -1);
   work.list(queue, after.group);
 }
@@ -103,15 +113,35 @@ function failed(
   if (!record.cancelling && (!retry || record.attempts >= most)) {
     return end(work, queue, job, { ...record, errors, state: "dead", endedAt: now });
   }
-  const pauseMs = afterMs ?? retryPause(job, record.attempts);
+  const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);
+  if (work.isCurrent && queue.settings.perGroup === 1 && pauseMs > 0 && !record.cancelling)
+    holdGroup(work, queue, record.group, job);
   return end(work, queue, job, afterwards({ ...record, errors, readyAt: pauseMs === 0 ? 0 : now + pauseMs }, now));
 }
 
-/** Doubles with each attempt. A hash spreads the retries of jobs that failed together, equally on all replicas. */
-function retryPause(job: JobName, attempts: number): number {
-  const share = 0.5 + shareOf(job, attempts) / 2;
-  const pauseMs = Math.min(limits.retryMostMs, limits.retryFirstMs * 2 ** Math.min(attempts - 1, 20));
-  return Math.round(pauseMs * share);
+/** A hash spreads the retries of jobs that failed together, equally on all replicas. */
+function retryPause({ delayMs, factor, maxMs, jitter }: Backoff, job: JobName, attempts: number): number {
+  let pauseMs = delayMs;
+  // Runtimes may round a power differently, but not a product (L3).
+  for (let earlier = 1; earlier < attempts && pauseMs < maxMs; earlier += 1) pauseMs *= factor;
+  return Math.round(Math.min(maxMs, pauseMs) * (1 - jitter + shareOf(job, attempts) * jitter));
+}
+
+/** J12: ends the attempts whose deadline has come. */
+export function endOverdue(work: JobWork, queue: OpenQueue): void {
+  for (let ended = 0; ended < limits.jobsMovedPerClaim && !work.isSpent; ended += 1) {
+    const first = work.order.first(queue.name, "deadlines");
+    const record = first === null || first.rank > work.now ? null : work.job(queue.name, first.name);
+    if (first === null || record === null) return;
+    timeOut(work, queue, first.name, record);
+  }
+}
+
+function timeOut(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
+  const message = record.cancelling
+    ? "cancelled: the worker did not stop in time"
+    : "timeout: the attempt ran longer than the queue allows";
+  failed(work, queue, job, { ...record, token: 0 }, { message, retry: true, afterMs: null });
 }
 
 /** The worker was silent for too long. @returns the number of its jobs. */
@@ -132,30 +162,65 @@ export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "
   if (record === null) return { type: "changed", state: null };
   const queue = work.queue(name);
   if (record.state === "running") {
-    if (!record.cancelling) {
+    const giveUpAt = work.isCurrent ? work.now + queue.settings.leaseMs : 0;
+    const deadline = record.deadline === 0 ? giveUpAt : Math.min(record.deadline, giveUpAt);
+    if (!record.cancelling || deadline !== record.deadline) {
       const lease = leaseOfClaim(name, revision(record.token));
-      work.write(queue, job, record, { ...record, cancelling: true }, lease);
+      work.write(queue, job, record, { ...record, cancelling: true, deadline }, lease);
+      if (deadline > 0) tendBy(work, queue, deadline);
     }
     return { type: "changed", state: "cancelling" };
   }
-  if (record.state !== "waiting") return { type: "changed", state: record.state };
-  work.write(queue, job, record, { ...record, state: "cancelled", endedAt: work.now });
+  return { type: "changed", state: record.state === "waiting" ? abort(work, queue, job, record).state : record.state };
+}
+
+/** Cancels a waiting or running job at once. @returns its new record. */
+export function abort(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): JobRecord {
+  const after: JobRecord = { ...record, state: "cancelled", endedAt: work.now, cancelling: false };
+  if (record.state === "running") {
+    // Without its token, the worker's next report is refused.
+    end(work, queue, job, { ...after, token: 0 });
+    return { ...after, token: 0, deadline: 0 };
+  }
+  work.write(queue, job, record, after);
+  endHold(work, queue, record.group, job);
   work.list(queue, record.group);
-  return { type: "changed", state: "cancelled" };
+  return after;
+}
+
+/**
+ * J14: takes the key from a job.
+ * @param heir the job that replaces it, or null. @returns true if the job was waiting, and is cancelled now.
+ */
+export function giveUpKey(work: JobWork, queue: OpenQueue, job: JobName, heir: JobName | null): boolean {
+  const record = work.job(queue.name, job);
+  if (record === null) return false;
+  const keyless = { ...record, key: null };
+  const lease = record.state === "running" ? leaseOfClaim(queue.name, revision(record.token)) : null;
+  work.write(queue, job, record, keyless, lease);
+  if (heir === null || record.state !== "waiting") return false;
+  const error = { attempt: record.attempts, at: work.now, message: `replaced: by ${jobId(queue.name, heir)}` };
+  abort(work, queue, job, { ...keyless, errors: [...record.errors, error].slice(-limits.jobErrors) });
+  return true;
 }
 
 export function retry(work: JobWork, { queue: name, job }: Of<"retry">): JobResult {
   const record = work.job(name, job);
   if (record === null) return { type: "changed", state: null };
-  const hasFailed = record.state === "dead" || record.state === "cancelled";
-  // A job of a run is retried with its run, which has recorded its end.
-  if (!hasFailed || record.part !== null) return { type: "changed", state: publicState(record) };
-  const queue = work.queue(name);
+  if (!mayRetry(record)) return { type: "changed", state: publicState(record) };
+  retryJob(work, work.queue(name), job, record);
+  return { type: "changed", state: "waiting" };
+}
+
+/** A job of a run is retried with its run, which has recorded its end. */
+export const mayRetry = ({ state, part }: JobRecord): boolean =>
+  (state === "dead" || state === "cancelled") && part === null;
+
+export function retryJob(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
   // Its time to start begins again.
   const again = { state: "waiting", attempts: 0, createdAt: work.now, readyAt: 0, endedAt: 0 } as const;
-  work.write(queue, job, record, { ...record, ...again });
+  work.write(queue, job, record, { ...record, ...again, token: work.isCurrent ? 0 : record.token });
   work.list(queue, record.group);
-  return { type: "changed", state: "waiting" };
 }
 
 export const publicState = ({ state, cancelling }: JobRecord): ChangedState => (cancelling ? "cancelling" : state);

@@ -1,8 +1,10 @@
 /** What a gateway reads around a claim: before it, whether it is worth a command; after it, the jobs. Reads only. */
+import { jobSemantics } from "../commands/command.ts";
 import type { Entry } from "../keys/entry.ts";
 import type { StoreTables } from "../tables.ts";
 import { dataKey, recordKey, settingsKey, stateKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import { nextStartAt } from "./next-start.ts";
 import { defaultSettings, newQueue, readJob, readQueue, readSettings } from "./record.ts";
 
 export interface Claimable {
@@ -14,15 +16,14 @@ export interface Claimable {
 export const nothingClaimable: Claimable = { inMs: null, leaseMs: defaultSettings.leaseMs };
 
 /** J4: says 0 whenever a claim at the log time `now` would return a job. */
-export function claimable({ keys, jobOrder }: StoreTables, queue: string, now: number): Claimable {
-  const [settings, stored] = [keys.current(settingsKey(queue)), keys.current(stateKey(queue))];
-  const { leaseMs, concurrency, perGroup } = settings === null ? defaultSettings : readSettings(settings.value);
-  const state = stored === null ? newQueue : readQueue(stored.value);
-  const isReady = state.running < (concurrency ?? Infinity) && jobOrder.first(queue, "groups") !== null;
-  const hasNewLimit = state.perGroup !== perGroup && jobOrder.first(queue, "parked") !== null;
-  if (isReady || hasNewLimit) return { inMs: 0, leaseMs };
-  const delayed = jobOrder.first(queue, "delayed");
-  return { inMs: delayed === null ? null : Math.max(0, Math.ceil(delayed.rank - now)), leaseMs };
+export function claimable({ keys, jobOrder, semantics }: StoreTables, name: string, now: number): Claimable {
+  const [storedSettings, storedState] = [keys.current(settingsKey(name)), keys.current(stateKey(name))];
+  const settings = storedSettings === null ? defaultSettings : readSettings(storedSettings.value);
+  const state = storedState === null ? newQueue : readQueue(storedState.value);
+  // Before semantics 4, no signal follows when a queue with only delayed jobs gets room for another attempt.
+  const delayed = semantics.newest >= jobSemantics ? null : jobOrder.first(name, "delayed");
+  const at = Math.min(nextStartAt(jobOrder, { name, settings, state }), delayed?.rank ?? Infinity);
+  return { inMs: at === Infinity ? null : Math.max(0, Math.ceil(at - now)), leaseMs: settings.leaseMs };
 }
 
 /** The records of the jobs that exist, and their data if it is stored apart. */

@@ -6,7 +6,7 @@ import { assertNever } from "../../support/assert.ts";
 import { revision } from "../../support/brand.ts";
 import type { Revision } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { codecOf, semanticsIn, withoutFields } from "../commands/variants.ts";
+import { codecOf, semanticsIn } from "../commands/variants.ts";
 import type { Codec, CodecTable, OfType, VersionTable } from "../commands/variants.ts";
 import { isList, isTuple, isWhole, malformed } from "../../support/json-shape.ts";
 import type { Malformed } from "../../support/json-shape.ts";
@@ -23,8 +23,11 @@ import { packRunResult, readRunResult, runCommandCodec, semanticsOfRunCommand } 
 import type { RunResult, RunCommand } from "../workflows/commands.ts";
 import { isJobName, isQueueName } from "./keys.ts";
 import type { JobName } from "./keys.ts";
-import type { QueueSettings } from "./record.ts";
-import { decodeSettings, encodeSettings } from "./settings-codec.ts";
+import { queueCommandCodec, semanticsOfQueueCommand } from "./queue-commands.ts";
+import type { QueueCommand } from "./queue-commands.ts";
+import { defaultSettings, jobStates } from "./record.ts";
+import type { JobState, QueueSettings } from "./record.ts";
+import { decodeChanges, decodeSettings, encodeSettings } from "./settings-codec.ts";
 import { isJson, isShort } from "./shapes.ts";
 
 export interface NewJob {
@@ -37,6 +40,8 @@ export interface NewJob {
   readonly delayMs: number;
   /** 0: as the queue says. */
   readonly attemptsMax: number;
+  /** It takes the key from any other job, and cancels that job if it is waiting. */
+  readonly replaces?: true;
 }
 
 /** What a worker says of its attempt. */
@@ -75,11 +80,23 @@ export type JobCommand =
   | { readonly type: "cancel"; readonly queue: string; readonly job: JobName }
   | { readonly type: "retry"; readonly queue: string; readonly job: JobName }
   | { readonly type: "configure"; readonly queue: string; readonly settings: QueueSettings }
+  | { readonly type: "queue"; readonly command: QueueCommand }
   | { readonly type: "run"; readonly command: RunCommand }
   | { readonly type: "schedule"; readonly command: ScheduleCommand };
 
 /** `created` false: the queue already had a job with this key. `conflict`: and it is another job. */
-export type Added = { readonly job: JobName; readonly created: boolean; readonly conflict: boolean };
+export interface Added {
+  readonly job: JobName;
+  readonly created: boolean;
+  readonly conflict: boolean;
+  /** The job that was cancelled for the new one. */
+  readonly replaced?: JobName;
+  /** The same job existed: its state, and the fields in which the request differs. Absent before semantics 4. */
+  readonly existing?: { readonly state: JobState; readonly ignored: readonly IgnoredField[] };
+}
+
+export const ignoredFields = ["delay", "attempts"] as const;
+export type IgnoredField = (typeof ignoredFields)[number];
 
 /** `cancel`: the attempt is valid, and should end. `lost`: the token is not valid any more, and nothing was changed. */
 export type Reported = "ok" | "cancel" | "lost";
@@ -97,7 +114,10 @@ export type JobResult =
   | { readonly type: "reported"; readonly reports: readonly Reported[] }
   /** The state after the command. Null: the job does not exist. */
   | { readonly type: "changed"; readonly state: ChangedState | null }
-  | { readonly type: "configured" }
+  /** `settings` is absent before semantics 4. */
+  | { readonly type: "configured"; readonly settings?: QueueSettings }
+  /** `jobs` were in the state when the change began. */
+  | { readonly type: "bulk"; readonly jobs: number; readonly finished: boolean }
   | RunResult
   | ScheduleResult;
 
@@ -110,7 +130,7 @@ const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> 
   add: {
     tag: "a",
     since: 2,
-    fields: { queue: 2, jobs: 2 },
+    fields: { queue: 2, jobs: (jobs) => (jobs.some(({ replaces }) => replaces) ? 4 : 2) },
     pack: ({ queue, jobs }) => [queue, jobs.map(packNew)],
     read: (parts) => {
       const [, queue, listed] = parts;
@@ -154,6 +174,16 @@ const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> 
       return settings === null || !isQueueName(queue) ? malformed("settings") : { type: "configure", queue, settings };
     },
   },
+  queue: {
+    tag: "u",
+    since: 4,
+    fields: { command: semanticsOfQueueCommand },
+    pack: ({ command }) => queueCommandCodec.pack(command),
+    read: (parts) => {
+      const command = queueCommandCodec.read(parts.slice(1));
+      return command === null ? malformed("queue command") : { type: "queue", command };
+    },
+  },
   run: {
     tag: "w",
     since: 2,
@@ -182,7 +212,7 @@ export const semanticsOfJobCommand = (command: JobCommand): number => semanticsI
 const jobResults: CodecTable<JobResult, null> = {
   added: {
     tag: "a",
-    pack: ({ jobs }) => [jobs.map(({ job, created, conflict }) => [job, created ? 1 : conflict ? 2 : 0])],
+    pack: ({ jobs }) => [jobs.map(packAdded)],
     read: (parts) => {
       const jobs = isTuple(parts, 2) && isList(parts[1]) ? parts[1].map(readAdded) : [null];
       return jobs.every((one) => one !== null) ? { type: "added", jobs } : null;
@@ -217,7 +247,24 @@ const jobResults: CodecTable<JobResult, null> = {
       return isTuple(parts, 2) && state !== undefined ? { type: "changed", state } : null;
     },
   },
-  configured: withoutFields("q", "configured"),
+  configured: {
+    tag: "q",
+    pack: ({ settings }) => (settings === undefined ? [] : [settings]),
+    read: (parts) => {
+      if (parts.length === 1) return { type: "configured" };
+      const settings = isTuple(parts, 2) ? decodeChanges(parts[1]) : null;
+      return settings === null ? null : { type: "configured", settings: { ...defaultSettings, ...settings } };
+    },
+  },
+  bulk: {
+    tag: "b",
+    pack: ({ jobs, finished }) => [jobs, finished],
+    read: (parts) => {
+      const [, jobs, finished] = parts;
+      const isRight = isTuple(parts, 3) && isWhole(jobs, 0, Number.MAX_SAFE_INTEGER) && typeof finished === "boolean";
+      return isRight ? { type: "bulk", jobs, finished } : null;
+    },
+  },
   run: { tag: "w", pack: packRunResult, read: (parts) => readRunResult(parts.slice(1)) },
   schedule: { tag: "s", pack: packScheduleResult, read: (parts) => readScheduleResult(parts.slice(1)) },
 };
@@ -239,8 +286,9 @@ function namingJob<Type extends string>(
   };
 }
 
-const packNew = ({ data, key, group, priority, delayMs, attemptsMax }: NewJob): readonly unknown[] => [
+const packNew = ({ data, key, group, priority, delayMs, attemptsMax, replaces }: NewJob): readonly unknown[] => [
   ...[data, key, group, priority, delayMs, attemptsMax],
+  ...(replaces === true ? [1] : []),
 ];
 
 function packUpdate(update: AttemptUpdate): readonly unknown[] {
@@ -261,13 +309,13 @@ function packUpdate(update: AttemptUpdate): readonly unknown[] {
 const isNameOrNull = (value: unknown): value is string | null => value === null || isShort(value, 256);
 
 function readNew(value: unknown): NewJob | null {
-  if (!isTuple(value, 6)) return null;
+  if (!isList(value) || value.length !== (value[6] === 1 ? 7 : 6)) return null;
   const [data, key, group, priority, delayMs, attemptsMax] = value;
   if (!isJson(data) || !isShort(group, limits.jobGroupBytes)) return null;
   if (key !== null && (!isShort(key, limits.jobKeyBytes) || key === "")) return null;
   if (!isWhole(priority, 0, limits.jobPriorityMax) || !isWhole(attemptsMax, 0, limits.jobAttemptsMax)) return null;
   if (!isWhole(delayMs, 0, limits.jobDelaySecondsMax * 1000)) return null;
-  return { data, key, group, priority, delayMs, attemptsMax };
+  return { data, key, group, priority, delayMs, attemptsMax, ...(value.length === 7 ? { replaces: true } : {}) };
 }
 
 function readReports(value: unknown, packed: unknown): OfType<JobCommand, "report"> | Malformed {
@@ -317,8 +365,20 @@ function readUpdate(parts: readonly unknown[]): AttemptUpdate | null {
   }
 }
 
+function packAdded({ job, created, conflict, replaced, existing }: Added): readonly unknown[] {
+  if (created) return replaced === undefined ? [job, 1] : [job, 1, replaced];
+  return existing === undefined ? [job, conflict ? 2 : 0] : [job, 0, existing.state, ...existing.ignored];
+}
+
 function readAdded(value: unknown): Added | null {
-  if (!isTuple(value, 2)) return null;
-  const [job, how] = value;
-  return isJobName(job) && isWhole(how, 0, 2) ? { job, created: how === 1, conflict: how === 2 } : null;
+  if (!isList(value)) return null;
+  const [job, how, first, ...rest] = value;
+  if (!isJobName(job) || !isWhole(how, 0, 2)) return null;
+  const added = { job, created: how === 1, conflict: how === 2 };
+  if (value.length === 2) return added;
+  if (how === 1) return isJobName(first) && rest.length === 0 ? { ...added, replaced: first } : null;
+  const [state, ignored] = [jobStates.find((one) => one === first), ignoredFields.filter((one) => rest.includes(one))];
+  return how === 0 && state !== undefined && ignored.length === rest.length
+    ? { ...added, existing: { state, ignored } }
+    : null;
 }

@@ -31,6 +31,10 @@ export const recordKey = (queue: string, job: JobName): ByteString => within("jo
 export const jobName = (at: Revision, index: number): JobName =>
   at.toString(16).padStart(revisionDigits, "0") + index.toString(16).padStart(indexDigits, "0");
 
+/** A number that orders jobs as their names do. An index is below 10,000. */
+export const ageOf = (job: JobName): number =>
+  Number.parseInt(job.slice(0, revisionDigits), 16) * 10_000 + Number.parseInt(job.slice(revisionDigits), 16);
+
 /** @returns the parts of a key of one of the kinds above, or null for a key outside of this space. */
 export function partsOf(
   key: ByteString,

@@ -2,9 +2,9 @@
  * Lists the jobs of a queue by state, page by page. Ready jobs come in the order of their groups, delayed ones after
  * them, ended ones by the time of their end, and running ones by the age of their claim. Reads only.
  */
+import { oldestOf } from "./groups.ts";
 import { isJobName, leasesOf, partsOf, recordKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
-import { oldestOf } from "./queues.ts";
 import type { StoreTables } from "../tables.ts";
 import type { ByteString } from "../../support/brand.ts";
 import type { Entry } from "../keys/entry.ts";
@@ -20,7 +20,7 @@ export const jobLists = [
 
 export interface JobsWanted {
   readonly queue: string;
-  /** "oldest": of the ready jobs, the one that has waited longest. For runs, `queue` is their workflow. */
+  /** "oldest": the oldest ready job, and the delayed job that is most overdue. For runs, `queue` is their workflow. */
   readonly which: (typeof jobLists)[number];
   /** `next` of the previous page. */
   readonly after: string | null;
@@ -38,9 +38,13 @@ interface Listed {
   readonly position: readonly (string | number)[];
 }
 
-export function findJobs(tables: Pick<StoreTables, "keys" | "leases" | "jobOrder">, wanted: JobsWanted): JobsFound {
+export function findJobs(
+  tables: Pick<StoreTables, "keys" | "leases" | "jobOrder">,
+  wanted: JobsWanted,
+  now: number,
+): JobsFound {
   const { queue, which, limit } = wanted;
-  const listed = which === "oldest" ? oldest(tables, queue) : pageOf(tables, { ...wanted, limit: limit + 1 });
+  const listed = which === "oldest" ? oldest(tables, queue, now) : pageOf(tables, { ...wanted, limit: limit + 1 });
   const keyOf = (name: JobName): ByteString =>
     isOfRuns(which) ? runKey({ workflow: queue, run: name }) : recordKey(queue, name);
   const jobs = listed.slice(0, limit).map(({ job }) => tables.keys.current(keyOf(job)));
@@ -50,10 +54,14 @@ export function findJobs(tables: Pick<StoreTables, "keys" | "leases" | "jobOrder
 
 const isOfRuns = (which: JobsWanted["which"]): which is `${RunState} runs` => which.endsWith(" runs");
 
-const oldest = ({ jobOrder }: Pick<StoreTables, "jobOrder">, queue: string): readonly Listed[] => {
-  const found = oldestOf(jobOrder, queue);
-  return found === null ? [] : [{ job: found.job.name, position: [] }];
-};
+function oldest({ jobOrder }: Pick<StoreTables, "jobOrder">, queue: string, now: number): readonly Listed[] {
+  const groups = (["oldest", "oldestAside", "parked"] as const).map((list) => jobOrder.first(queue, list)?.name);
+  const ready = oldestOf(jobOrder, queue, [...groups, ""])?.job;
+  // Only claims make delayed jobs ready.
+  const delayed = jobOrder.first(queue, "delayed");
+  const overdue = delayed !== null && delayed.rank <= now ? delayed.name : undefined;
+  return [ready, overdue].flatMap((job) => (job === undefined ? [] : [{ job, position: [] }]));
+}
 
 function pageOf(
   { leases, jobOrder }: Pick<StoreTables, "leases" | "jobOrder">,

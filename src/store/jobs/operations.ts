@@ -16,9 +16,9 @@ import { applyToRun } from "../workflows/runs.ts";
 import { cancel, isValid, leaseEnded, report, retry } from "./attempts.ts";
 import { Budget } from "./budget.ts";
 import type { JobResult, JobCommand } from "./commands.ts";
-import { settingsKey } from "./keys.ts";
+import { applyToQueue, configure } from "./queue-operations.ts";
 import { addJobs, claimJobs } from "./queues.ts";
-import { packSettings, readJob } from "./record.ts";
+import { readJob } from "./record.ts";
 import type { JobRecord } from "./record.ts";
 import { JobWork } from "./work.ts";
 
@@ -54,6 +54,7 @@ export class JobOperations {
     if (writes !== null && "type" in writes) return writes;
     const answer = this.#apply(work, command, context);
     if (answer === "queue-full") return this.#refused("jobs-full", context);
+    if (answer === "busy") return this.#refused(answer, context);
     if (writes !== null) this.#transactions.apply(writes, work.at, context);
     settleParts(work);
     work.finish();
@@ -89,7 +90,7 @@ export class JobOperations {
     return this.#transactions.choose(writes, context);
   }
 
-  #apply(work: JobWork, command: JobCommand, context: BatchContext): JobResult | "queue-full" {
+  #apply(work: JobWork, command: JobCommand, context: BatchContext): JobResult | "queue-full" | "busy" {
     const { leases } = this.#tables;
     switch (command.type) {
       case "add":
@@ -103,10 +104,9 @@ export class JobOperations {
       case "retry":
         return retry(work, command);
       case "configure":
-        work.put(settingsKey(command.queue), packSettings(command.settings));
-        // The timers of open queues are brought up to date at the end.
-        work.queue(command.queue);
-        return { type: "configured" };
+        return configure(work, command.queue, command.settings);
+      case "queue":
+        return applyToQueue(work, command.command);
       case "run":
         return applyToRun(work, command.command);
       case "schedule":

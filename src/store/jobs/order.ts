@@ -28,6 +28,14 @@ export const lists = {
   runTimers: 10,
   scheduleTimers: 11,
   pushTimers: 12,
+  queueTimers: 14,
+  // Of a queue: running jobs with a deadline, groups that are set aside, and groups by their oldest ready job.
+  deadlines: 15,
+  limited: 16,
+  resting: 17,
+  idle: 18,
+  oldest: 19,
+  oldestAside: 20,
 } as const;
 export type ListName = keyof typeof lists;
 export type TimerList = Extract<ListName, `${string}Timers`>;
@@ -80,7 +88,7 @@ export function positionOf(
         : { list: "ready", group: record.group, rank: rankOfPriority(record.priority) };
     }
     case "running":
-      return null;
+      return record.deadline === 0 ? null : { list: "deadlines", group: "", rank: record.deadline };
     case "done":
     case "dead":
     case "cancelled":
@@ -88,9 +96,13 @@ export function positionOf(
   }
 }
 
-function positionOfGroup({ rank, parked }: GroupState): Position | null {
-  if (parked) return { list: "parked", group: "", rank: 0 };
-  return rank === null ? null : { list: "groups", group: "", rank };
+function positionsOfGroup({ rank, parked, aside, asideRank, oldest }: GroupState): readonly Position[] {
+  if (parked) return [{ list: "parked", group: "", rank: 0 }];
+  const positions: Position[] = [];
+  if (rank !== null) positions.push({ list: "groups", group: "", rank });
+  if (aside !== null) positions.push({ list: aside, group: "", rank: asideRank });
+  if (oldest !== null) positions.push({ list: aside === null ? "oldest" : "oldestAside", group: "", rank: oldest });
+  return positions;
 }
 
 export class JobOrder {
@@ -134,13 +146,20 @@ export class JobOrder {
 
   /** Lists a group that a snapshot's record names. */
   addGroup(queue: string, group: string, state: GroupState): void {
-    const position = positionOfGroup(state);
-    if (position !== null) this.add(queue, position, group);
+    for (const position of positionsOfGroup(state)) this.add(queue, position, group);
   }
 
   removeGroup(queue: string, group: string, state: GroupState): void {
-    const position = positionOfGroup(state);
-    if (position !== null) this.remove(queue, position, group);
+    for (const position of positionsOfGroup(state)) this.remove(queue, position, group);
+  }
+
+  /** Writes only the rows that differ. */
+  moveGroup(queue: string, group: string, before: GroupState, after: GroupState): void {
+    const [from, to] = [positionsOfGroup(before), positionsOfGroup(after)];
+    const isIn = (all: readonly Position[], { list, rank }: Position): boolean =>
+      all.some((one) => one.list === list && one.rank === rank);
+    for (const position of from) if (!isIn(to, position)) this.remove(queue, position, group);
+    for (const position of to) if (!isIn(from, position)) this.add(queue, position, group);
   }
 
   /** The first of a list, from a rank on. */

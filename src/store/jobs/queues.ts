@@ -5,36 +5,48 @@
  */
 import { assert } from "../../support/assert.ts";
 import type { Revision } from "../../support/brand.ts";
-import { asBytes, utf8, utf8Length } from "../../support/bytes.ts";
-import type { BytesOrText } from "../../support/bytes.ts";
+import { utf8, utf8Length } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import type { Leases } from "../leases/leases.ts";
 import type { BatchContext } from "../keys/key-changes.ts";
+import { giveUpKey } from "./attempts.ts";
+import { deleteJob, isDoomed } from "./bulk.ts";
 import type { Added, JobResult, JobCommand, NewJob } from "./commands.ts";
+import { countStart, endHold, freeGroups, isBlocked, oldestOf } from "./groups.ts";
+import { keepsKey, notAdded } from "./job-keys.ts";
 import { dataKey, leaseOfClaim, uniqueKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
-import { positionOf, priorityRankOf, rankOfGroup } from "./order.ts";
-import type { JobOrder, Placed } from "./order.ts";
-import { jobOf, packJob } from "./record.ts";
+import { nextStartAt, queueAllowsAt } from "./next-start.ts";
+import { positionOf } from "./order.ts";
+import { tendBy } from "./queue-timer.ts";
+import { hasStarted, jobOf, packJob } from "./record.ts";
 import type { JobRecord, PartOfRun } from "./record.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
 
 /** @returns "queue-full" if not all jobs have space. Then nothing is added. */
-export function addJobs(work: JobWork, { queue: name, jobs }: Of<"add">): JobResult | "queue-full" {
-  const queue = work.queue(name);
-  const room = work.roomIn(name);
-  const isNew = ({ key }: NewJob): boolean => key === null || work.named(name, key) === null;
-  if (jobs.length > room && jobs.filter(isNew).length > room) return "queue-full";
-  return { type: "added", jobs: jobs.map((job) => addJob(work, queue, job)) };
+export function addJobs(work: JobWork, command: Of<"add">): JobResult | "queue-full" {
+  const queue = work.queue(command.queue);
+  if (!hasRoomFor(work, command)) return "queue-full";
+  return { type: "added", jobs: command.jobs.map((job) => addJob(work, queue, job)) };
+}
+
+export function hasRoomFor(work: JobWork, { queue, jobs }: Of<"add">): boolean {
+  const room = work.roomIn(queue);
+  const isNew = (job: NewJob): boolean => {
+    const known = job.key === null ? null : work.named(queue, job.key);
+    return known === null || !keepsKey(work, work.queue(queue), known, job);
+  };
+  return jobs.length <= room || jobs.filter(isNew).length <= room;
 }
 
 export function addJob(work: JobWork, queue: OpenQueue, job: NewJob, part: PartOfRun | null = null): Added {
   const name = work.nextName();
   const { data, key, group, priority, delayMs, attemptsMax } = job;
   const known = key === null ? null : work.named(queue.name, key);
-  if (known !== null) return { job: known, created: false, conflict: !isSame(work, queue, known, job) };
+  if (known !== null && keepsKey(work, queue, known, job)) return notAdded(work, queue, known, job);
+  const isReplaced = known !== null && giveUpKey(work, queue, known, job.replaces === true ? name : null);
   const dataBytes = utf8Length(data);
   const isInline = dataBytes <= limits.jobInlineBytes;
   const record = jobOf({
@@ -46,18 +58,8 @@ export function addJob(work: JobWork, queue: OpenQueue, job: NewJob, part: PartO
   if (key !== null) work.put(uniqueKey(queue.name, key), utf8(name));
   work.write(queue, name, null, record);
   if (delayMs === 0) work.list(queue, group);
-  return { job: name, created: true, conflict: false };
+  return { job: name, created: true, conflict: false, ...(isReplaced ? { replaced: known } : {}) };
 }
-
-/** The same key for another job is a mistake of the client. The delay may differ: it is counted from each request. */
-function isSame(work: JobWork, queue: OpenQueue, name: JobName, job: NewJob): boolean {
-  const known = work.job(queue.name, name);
-  if (known === null || known.group !== job.group || known.priority !== job.priority) return false;
-  return known.dataBytes === utf8Length(job.data) && textIn(work.dataOf(queue.name, name, known)) === job.data;
-}
-
-const decoder = new TextDecoder();
-const textIn = (data: BytesOrText): string => (typeof data === "string" ? data : decoder.decode(asBytes(data)));
 
 export function claimJobs(
   work: JobWork,
@@ -68,17 +70,23 @@ export function claimJobs(
   const queue = work.queue(name);
   makeReady(work, queue);
   lookAtParked(work, queue);
-  const { concurrency, leaseMs } = queue.settings;
-  const free = concurrency === null ? max : Math.min(max, concurrency - queue.state.running);
+  if (work.isCurrent) freeGroups(work, queue);
+  const { leaseMs, timeoutMs } = queue.settings;
+  const deadline = timeoutMs === null ? 0 : work.now + timeoutMs;
   const jobs: JobName[] = [];
   const lease = leaseOfClaim(name, work.at);
   let bytes = 0;
   let ended = 0;
-  while (jobs.length < free && ended < limits.jobsMovedPerClaim) {
+  while (jobs.length < max && queueAllowsAt(queue) <= work.now && ended < limits.jobsMovedPerClaim) {
     const found = nextJob(work, queue);
     if (found === null) break;
     const { job, record } = found;
-    if (isTooOld(record, queue, work.now)) {
+    if (isDoomed(queue, job, record)) {
+      deleteJob(work, queue, job, record);
+      ended += 1;
+      continue;
+    }
+    if (isTooOld(work, queue, record)) {
       work.write(queue, job, record, { ...record, state: "dead", endedAt: work.now, errors: [expired(work.now)] });
       work.list(queue, record.group);
       ended += 1;
@@ -90,7 +98,8 @@ export function claimJobs(
     // The lease exists before its first job, which is tied to it.
     if (jobs.length === 0) leases.renew(lease, { ttlMs: leaseMs, group: leaseGroup }, context);
     const attempts = record.attempts + 1;
-    work.write(queue, job, record, { ...record, state: "running", attempts, token: work.at, worker }, lease);
+    work.write(queue, job, record, { ...record, state: "running", attempts, token: work.at, worker, deadline }, lease);
+    if (deadline > 0) tendBy(work, queue, deadline);
     serve(work, queue, record.group);
     jobs.push(job);
   }
@@ -98,7 +107,7 @@ export function claimJobs(
   const answer = { type: "claimed", jobs, leaseMs, token: jobs.length === 0 ? (0 as Revision) : work.at } as const;
   // The end of an expired job may let its run add another one.
   if (jobs.length === 0 && ended > 0) return { ...answer, next: work.now };
-  return { ...answer, next: jobs.length === 0 ? nextTime(work, queue, free) : null };
+  return { ...answer, next: jobs.length === 0 ? nextTime(work, queue) : null };
 }
 
 /** Delayed jobs whose time has come join the others, in the order of their times. */
@@ -116,12 +125,13 @@ function makeReady(work: JobWork, queue: OpenQueue): void {
     const after = positionOf(name, record, queue.state);
     if (before !== null) work.order.remove(queue.name, before, name);
     if (after !== null) work.order.add(queue.name, after, name);
+    endHold(work, queue, record.group, name);
     groups.add(record.group);
   }
   for (const group of groups) work.list(queue, group);
 }
 
-/** Another limit for each group may let the parked ones start a job. */
+/** Another limit for each group may let the parked ones start a job. Semantics 4 park no group, so they empty the list. */
 function lookAtParked(work: JobWork, queue: OpenQueue): void {
   const { perGroup } = queue.settings;
   if (queue.state.perGroup === perGroup) return;
@@ -130,62 +140,53 @@ function lookAtParked(work: JobWork, queue: OpenQueue): void {
   if (parked.length < limits.jobsMovedPerClaim) queue.state = { ...queue.state, perGroup };
 }
 
-/** The next job that may start. Groups that may not start another one leave the list until one of their jobs has ended. */
+/** The next job that may start. Groups that may not start another one leave the list. */
 function nextJob(work: JobWork, queue: OpenQueue): { readonly job: JobName; readonly record: JobRecord } | null {
-  const { perGroup } = queue.settings;
+  const { order, isCurrent } = work;
   const takesOldest = queue.state.claims % limits.oldestEvery === limits.oldestEvery - 1;
-  for (;;) {
-    const oldest = takesOldest ? oldestOf(work.order, queue.name) : null;
-    const group = oldest?.group ?? work.order.first(queue.name, "groups");
-    if (group === null) return null;
-    if (perGroup !== null && work.group(queue, group.name).running >= perGroup) {
-      work.park(queue, group.name);
+  for (let skipped = 0; skipped < (isCurrent ? limits.jobsMovedPerClaim : Infinity); skipped += 1) {
+    const oldest = takesOldest ? oldestOf(order, queue.name, isCurrent ? oldestGroups(work, queue) : []) : null;
+    const group = oldest?.group ?? order.first(queue.name, "groups")?.name;
+    if (group === undefined) return null;
+    if (isBlocked(work, queue, group)) {
+      if (isCurrent) work.list(queue, group);
+      else work.park(queue, group);
       continue;
     }
-    const first = oldest?.job ?? work.order.first(queue.name, "ready", group.name);
-    const record = first === null ? null : work.job(queue.name, first.name);
-    if (first !== null && record !== null) return { job: first.name, record };
-    work.list(queue, group.name);
+    const job = oldest?.job ?? order.first(queue.name, "ready", group)?.name;
+    const record = job === undefined ? null : work.job(queue.name, job);
+    if (job !== undefined && record !== null) return { job, record };
+    work.list(queue, group);
   }
+  return null;
 }
 
-/** Of the groups that are next in each priority, the one with the oldest job, and that job. */
-export function oldestOf(order: JobOrder, queue: string): { readonly group: Placed; readonly job: Placed } | null {
-  const groups = firstOfEach((from) => order.first(queue, "groups", "", rankOfGroup(from, 0)), priorityRankOf);
-  const found = groups.flatMap((group) =>
-    firstOfEach((from) => order.first(queue, "ready", group.name, from), Number).map((job) => ({
-      group,
-      job,
-    })),
-  );
-  const names = found.map(({ job }) => job.name).toSorted();
-  return found.find(({ job }) => job.name === names[0]) ?? null;
-}
-
-/** The first row of each priority. */
-function firstOfEach(first: (from: number) => Placed | null, priorityOf: (rank: number) => number): readonly Placed[] {
-  const found: Placed[] = [];
-  for (let one = first(0); one !== null; one = first(priorityOf(one.rank) + 1)) found.push(one);
-  return found;
-}
+/** One of these listed groups has the oldest job. */
+const oldestGroups = ({ order }: JobWork, { name, state }: OpenQueue): readonly (string | undefined)[] => [
+  order.first(name, "oldest")?.name,
+  state.ungrouped.rank === null ? undefined : "",
+];
 
 /** The group goes behind the others of its priority. */
 function serve(work: JobWork, queue: OpenQueue, group: string): void {
   work.addRunning(queue, group, 1);
+  countStart(work, queue, group);
   const isAlone = work.order.page(queue.name, "groups", { after: null, limit: 2 }).length < 2;
   const { turn, claims } = queue.state;
   queue.state = { ...queue.state, claims: claims + 1, turn: isAlone ? turn : turn + 1 };
   work.list(queue, group, queue.state.turn);
 }
 
-const isTooOld = ({ attempts, createdAt, readyAt }: JobRecord, { settings }: OpenQueue, now: number): boolean =>
-  attempts === 0 && now > Math.max(createdAt, readyAt) + settings.startWithinMs;
+function isTooOld({ isCurrent, now }: JobWork, { settings }: OpenQueue, record: JobRecord): boolean {
+  if (isCurrent ? hasStarted(record) : record.attempts > 0) return false;
+  return now > Math.max(record.createdAt, record.readyAt) + settings.startWithinMs;
+}
 
 const expired = (at: number) => ({ attempt: 0, at, message: "expired: no worker took the job in time" });
 
 /** When a claim without a job should be repeated, if nothing happens before. */
-function nextTime(work: JobWork, queue: OpenQueue, free: number): number | null {
-  if (free > 0 && work.order.first(queue.name, "groups") !== null) return work.now;
-  const next = work.nextDelayed(queue.name);
+function nextTime(work: JobWork, queue: OpenQueue): number | null {
+  // Before semantics 4, a claim that may start a job and gets none has left no group in the list.
+  const next = work.isCurrent ? Math.max(work.now, nextStartAt(work.order, queue)) : work.nextDelayed(queue.name);
   return next === Infinity ? null : next;
 }

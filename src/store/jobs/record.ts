@@ -3,10 +3,19 @@
  * need no migration. Used by the store, and by gateways that show jobs.
  */
 import { assert } from "../../support/assert.ts";
+import type { Revision } from "../../support/brand.ts";
 import { textOf, utf8 } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 
-export type JobState = "waiting" | "running" | "done" | "dead" | "cancelled";
+export const endedStates = ["done", "dead", "cancelled"] as const;
+export const jobStates = ["waiting", "running", ...endedStates] as const;
+export type JobState = (typeof jobStates)[number];
+type EndedState = (typeof endedStates)[number];
+
+export const isEnded = (state: JobState): state is EndedState => state !== "waiting" && state !== "running";
+
+/** How long a queue keeps a job after its end. */
+export const keptMs = { done: limits.endedJobsMs, dead: limits.deadJobsMs, cancelled: limits.endedJobsMs } as const;
 
 /** Why an attempt ended without a result. */
 export interface JobError {
@@ -52,6 +61,8 @@ export interface JobRecord {
   readonly errors: readonly JobError[];
   /** A client cancelled the job while it was running. */
   readonly cancelling: boolean;
+  /** The log time at which the running attempt ends even if its worker reports. 0: there is none. */
+  readonly deadline: number;
   readonly part: PartOfRun | null;
 }
 
@@ -74,8 +85,29 @@ const newJob: JobRecord = {
   progress: null,
   errors: [],
   cancelling: false,
+  deadline: 0,
   part: null,
 };
+
+/** A released attempt does not count, but leaves its token. */
+export const hasStarted = ({ attempts, token }: JobRecord): boolean => attempts > 0 || token !== 0;
+
+/** At most `jobs` start in any period of `perMs`. */
+export interface Rate {
+  readonly jobs: number;
+  readonly perMs: number;
+}
+
+/** Recent starts, the oldest first. */
+export type Starts = readonly (readonly [at: number, count: number])[];
+
+/** The pause after a failure grows from `delayMs` by `factor` up to `maxMs`, and is shortened by up to the share `jitter`. */
+export interface Backoff {
+  readonly delayMs: number;
+  readonly factor: number;
+  readonly maxMs: number;
+  readonly jitter: number;
+}
 
 /** Where replicas send the jobs of a queue. */
 export interface Push {
@@ -96,6 +128,12 @@ export interface QueueSettings {
   /** A job that has waited longer for its first attempt is not started. */
   readonly startWithinMs: number;
   readonly push: Push | null;
+  readonly paused: boolean;
+  readonly rate: Rate | null;
+  readonly ratePerGroup: Rate | null;
+  readonly backoff: Backoff;
+  /** How long an attempt may run. Null: as long as its worker reports. */
+  readonly timeoutMs: number | null;
 }
 
 export const defaultSettings: QueueSettings = {
@@ -105,6 +143,11 @@ export const defaultSettings: QueueSettings = {
   perGroup: null,
   startWithinMs: limits.startWithinSeconds * 1000,
   push: null,
+  paused: false,
+  rate: null,
+  ratePerGroup: null,
+  backoff: { delayMs: limits.retryFirstMs, factor: 2, maxMs: limits.retryMostMs, jitter: 0.5 },
+  timeoutMs: null,
 };
 
 /** The state of a group of jobs, or of all jobs without a group. */
@@ -112,11 +155,45 @@ export interface GroupState {
   readonly running: number;
   /** Its position among the groups with ready jobs. Null: it has none, or is parked. */
   readonly rank: number | null;
-  /** It has ready jobs, but may not start another one. */
+  /** It has ready jobs, but may not start another one. Semantics 4 use `aside` instead. */
   readonly parked: boolean;
+  /**
+   * The list of a group that cannot start a job. `limited`: by `perGroup`, ranked by its running jobs. `resting`: by its
+   * rate, ranked by the start that blocks it. `idle`: it has no ready job, ranked by its last start.
+   */
+  readonly aside: "limited" | "resting" | "idle" | null;
+  readonly asideRank: number;
+  readonly starts: Starts;
+  /** The job whose retry holds the group up. */
+  readonly retry: string | null;
+  /** `ageOf` its oldest ready job. */
+  readonly oldest: number | null;
 }
 
-export const newGroup: GroupState = { running: 0, rank: null, parked: false };
+export const newGroup: GroupState = {
+  running: 0,
+  rank: null,
+  parked: false,
+  aside: null,
+  asideRank: 0,
+  starts: [],
+  retry: null,
+  oldest: null,
+};
+
+/** Such a group needs no record. */
+export const isUnused = ({ running, rank, parked, aside, retry }: GroupState): boolean =>
+  running === 0 && rank === null && !parked && aside === null && retry === null;
+
+/** An unfinished change of all jobs that were in a state at the revision and log time of its command. */
+export interface BulkChange {
+  readonly action: "retry" | "delete";
+  readonly state: JobState | "all";
+  readonly revision: Revision;
+  readonly at: number;
+  /** The last job that was looked at. */
+  readonly after: { readonly rank: number; readonly name: string } | null;
+}
 
 export interface QueueState {
   /** How often a group was served. Orders the groups. */
@@ -135,6 +212,14 @@ export interface QueueState {
   readonly pushAt: number | null;
   /** The limit for each group when the parked groups were looked at. */
   readonly perGroup: number | null;
+  /** The data of waiting, running and dead jobs. Jobs from before semantics 4 were not counted. */
+  readonly bytes: number;
+  readonly starts: Starts;
+  /** Earlier starts do not count for `ratePerGroup`. */
+  readonly groupRateSince: number;
+  readonly bulk: readonly BulkChange[];
+  /** The log time of the queue's timer. */
+  readonly tendAt: number | null;
 }
 
 export const newQueue: QueueState = {
@@ -149,6 +234,11 @@ export const newQueue: QueueState = {
   ungrouped: newGroup,
   pushAt: null,
   perGroup: null,
+  bytes: 0,
+  starts: [],
+  groupRateSince: 0,
+  bulk: [],
+  tendAt: null,
 };
 
 /** Encodes the fields that differ from the defaults. */
@@ -189,8 +279,21 @@ export const packJob = (job: JobRecord): Uint8Array => packed(job, newJob);
 export const readJob = (value: Uint8Array): JobRecord => unpacked(value, newJob);
 export const packSettings = (settings: QueueSettings): Uint8Array => packed(settings, defaultSettings);
 export const readSettings = (value: Uint8Array): QueueSettings => unpacked(value, defaultSettings);
-export const packQueue = (queue: QueueState): Uint8Array => packed(queue, newQueue);
-export const readQueue = (value: Uint8Array): QueueState => unpacked(value, newQueue);
+
+/** Version 0.2.0 stores these three fields of `ungrouped` always, and knows no others. */
+export function packQueue(queue: QueueState): Uint8Array {
+  const { running, rank, parked, aside, starts, retry } = queue.ungrouped;
+  if (aside !== null || retry !== null || starts.length > 0) return packed(queue, newQueue);
+  return packed<object>({ ...queue, ungrouped: { running, rank, parked } }, storedQueue);
+}
+
+const storedQueue = { ...newQueue, ungrouped: { running: 0, rank: null, parked: false } };
+
+export function readQueue(value: Uint8Array): QueueState {
+  const queue = unpacked(value, newQueue);
+  return { ...queue, ungrouped: { ...newGroup, ...queue.ungrouped } };
+}
+
 export const packGroup = (group: GroupState): Uint8Array => packed(group, newGroup);
 export const readGroup = (value: Uint8Array): GroupState => unpacked(value, newGroup);
 

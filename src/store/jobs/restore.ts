@@ -11,6 +11,7 @@ import { partsOf } from "./keys.ts";
 import { positionOf } from "./order.ts";
 import type { JobOrder, OrderRow } from "./order.ts";
 import { rowsOfQueue } from "./push-timer.ts";
+import { timerRowsOfQueue } from "./queue-timer.ts";
 import { newQueue, readGroup, readJob, readQueue } from "./record.ts";
 import type { QueueState } from "./record.ts";
 
@@ -55,7 +56,7 @@ export class JobsRestored {
 
 /** The rows that follow from one record alone. */
 function rowsOf(kind: JobSpace, owner: string, rest: string, value: Uint8Array): readonly OrderRow[] {
-  if (kind === "queue-state") return rowsOfQueue(owner, readQueue(value));
+  if (kind === "queue-state") return [rowsOfQueue, timerRowsOfQueue].flatMap((rows) => rows(owner, readQueue(value)));
   if (kind === "schedule") return rowsOfSchedule(owner, scheduleCodec.read(value));
   if (kind === "run") return rowsOfRun({ workflow: owner, run: rest }, runForm.read(value));
   const part = kind === "run-contents" ? partIn(rest) : null;

@@ -1,6 +1,10 @@
-/** Encodes the settings of a queue for a command as a JSON array, and decodes them strictly. */
+/**
+ * Encodes the settings of a queue for commands, and decodes them strictly. `configure` has those of version 0.2.0 as an
+ * array. Changes are a JSON object with any of the settings.
+ */
 import { limits } from "../../support/limits.ts";
 import { isList, isText, isTuple, isWhole } from "../../support/json-shape.ts";
+import { defaultSettings } from "./record.ts";
 import type { Push, QueueSettings } from "./record.ts";
 import { isShort } from "./shapes.ts";
 
@@ -32,7 +36,9 @@ export function decodeSettings(value: unknown): QueueSettings | null {
   if (!isLimit(concurrency) || !isLimit(perGroup) || !isWhole(startWithinMs, 1, limits.jobDelaySecondsMax * 1000))
     return null;
   const push = decodePush(packed);
-  return push === null && packed !== null ? null : { leaseMs, attempts, concurrency, perGroup, startWithinMs, push };
+  return push === null && packed !== null
+    ? null
+    : { ...defaultSettings, leaseMs, attempts, concurrency, perGroup, startWithinMs, push };
 }
 
 const isHeader = (value: unknown): value is readonly [string, string] =>
@@ -46,3 +52,68 @@ function decodePush(value: unknown): Push | null {
     ? { url, headers: Object.fromEntries(headers), timeoutMs }
     : null;
 }
+
+/** True if `encodeSettings` loses nothing. */
+export const fitsConfigure = (settings: QueueSettings): boolean =>
+  JSON.stringify(decodeSettings(encodeSettings(settings))) === JSON.stringify({ ...defaultSettings, ...settings });
+
+type Check = (value: unknown) => boolean;
+
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null && !isList(value);
+
+const hasOnly = (value: unknown, checks: Readonly<Record<string, Check>>): value is object =>
+  isObject(value) &&
+  Object.entries(value).every(([name, field]) => Object.hasOwn(checks, name) && checks[name]?.(field));
+
+const objectOf =
+  (checks: Readonly<Record<string, Check>>): Check =>
+  (value) =>
+    hasOnly(value, checks) && Object.keys(value).length === Object.keys(checks).length;
+
+const orNull =
+  (check: Check): Check =>
+  (value) =>
+    value === null || check(value);
+
+const whole =
+  (low: number, high: number): Check =>
+  (value) =>
+    isWhole(value, low, high);
+
+const between =
+  (low: number, high: number): Check =>
+  (value) =>
+    typeof value === "number" && value >= low && value <= high;
+
+const longestMs = limits.jobDelaySecondsMax * 1000;
+const isRate = orNull(objectOf({ jobs: whole(1, Number.MAX_SAFE_INTEGER), perMs: whole(1, longestMs) }));
+
+const settingChecks: Readonly<Record<keyof QueueSettings, Check>> = {
+  leaseMs: whole(1, limits.jobLeaseSecondsMax * 1000),
+  attempts: whole(1, limits.jobAttemptsMax),
+  concurrency: isLimit,
+  perGroup: isLimit,
+  startWithinMs: whole(1, longestMs),
+  push: orNull(
+    objectOf({
+      url: (url) => isText(url, limits.checkUrlCharacters),
+      headers: (headers) => isObject(headers) && Object.entries(headers).every(isHeader),
+      timeoutMs: whole(1, limits.pushSecondsMax * 1000),
+    }),
+  ),
+  paused: (paused) => typeof paused === "boolean",
+  rate: isRate,
+  ratePerGroup: isRate,
+  backoff: objectOf({
+    delayMs: whole(0, longestMs),
+    factor: between(1, limits.backoffFactorMax),
+    maxMs: whole(0, longestMs),
+    jitter: between(0, 1),
+  }),
+  timeoutMs: orNull(whole(1, longestMs)),
+};
+
+/** @returns null if a field is unknown or invalid. */
+export const decodeChanges = (value: unknown): Partial<QueueSettings> | null =>
+  hasOnly(value, settingChecks) ? value : null;

@@ -14,25 +14,20 @@ import { allOf } from "../keys/ranges.ts";
 import type { StoreLimits } from "../store-limits.ts";
 import type { StoreTables } from "../tables.ts";
 import type { Budget } from "./budget.ts";
+import { placeGroup } from "./groups.ts";
 import { dataKey, groupKey, jobName, recordKey, settingsKey, stateKey, uniqueKey, wakeKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import { nextStartAt } from "./next-start.ts";
+import type { OpenQueue } from "./open-queue.ts";
 import { positionOf, rankOfGroup, turnOfRank } from "./order.ts";
 import type { JobOrder } from "./order.ts";
 import { withPushTimer } from "./push-timer.ts";
-import { defaultSettings, newGroup, newQueue, packGroup, packJob, packQueue } from "./record.ts";
+import { defaultSettings, isUnused, newGroup, newQueue, packGroup, packJob, packQueue } from "./record.ts";
 import { readGroup, readJob, readQueue, readSettings } from "./record.ts";
-import type { GroupState, JobRecord, JobState, PartOfRun, QueueSettings, QueueState } from "./record.ts";
+import type { GroupState, JobRecord, JobState, PartOfRun } from "./record.ts";
+import { settleQueue } from "./settle.ts";
 
-/** A queue while a command changes it. */
-export interface OpenQueue {
-  readonly name: string;
-  readonly settings: QueueSettings;
-  state: QueueState;
-  readonly groups: Map<string, GroupState>;
-  /** Before the command: a job was available, and when the next delayed one is ready. */
-  readonly wasAvailable: boolean;
-  readonly nextBefore: number;
-}
+export type { OpenQueue };
 
 /** A job of a run that is done, dead or cancelled. */
 export interface EndedPart {
@@ -42,6 +37,9 @@ export interface EndedPart {
 }
 
 const empty = new Uint8Array(0);
+
+/** The number of other jobs is bounded by `endedJobs`. */
+const takesRoom = (state: JobState | null): boolean => state === "waiting" || state === "running" || state === "dead";
 
 export class JobWork {
   /** The revision of all changes. */
@@ -89,7 +87,7 @@ export class JobWork {
   /** How many more jobs may wait in the queue. */
   roomIn(queue: string): number {
     const state = this.#queues.get(queue)?.state ?? this.read(stateKey(queue), readQueue) ?? newQueue;
-    return Math.max(0, this.limits.waitingJobs - state.waiting);
+    return state.bytes >= this.limits.queueBytes ? 0 : Math.max(0, this.limits.waitingJobs - state.waiting);
   }
 
   queue(name: string): OpenQueue {
@@ -98,7 +96,7 @@ export class JobWork {
     const settings = this.read(settingsKey(name), readSettings) ?? defaultSettings;
     const state = this.read(stateKey(name), readQueue) ?? newQueue;
     const open = { name, settings, state, groups: new Map<string, GroupState>() };
-    const opened: OpenQueue = { ...open, wasAvailable: this.#isAvailable(open), nextBefore: this.nextDelayed(name) };
+    const opened: OpenQueue = { ...open, wasAvailable: this.#isAvailable(open), nextBefore: this.#nextTime(open) };
     this.#queues.set(name, opened);
     return opened;
   }
@@ -108,8 +106,13 @@ export class JobWork {
     return this.order.first(queue, "delayed")?.rank ?? Infinity;
   }
 
-  /** True if a claim would find a job. */
+  #nextTime(queue: Pick<OpenQueue, "name" | "settings" | "state">): number {
+    return this.isCurrent ? Math.max(this.now, nextStartAt(this.order, queue)) : this.nextDelayed(queue.name);
+  }
+
+  /** Before semantics 4: true if a claim would find a job. */
   #isAvailable({ name, settings, state }: Pick<OpenQueue, "name" | "settings" | "state">): boolean {
+    if (this.isCurrent) return false;
     const isFree = settings.concurrency === null || state.running < settings.concurrency;
     return isFree && this.order.first(name, "groups") !== null;
   }
@@ -129,6 +132,12 @@ export class JobWork {
     return this.read(uniqueKey(queue, key), (value) => String.fromCharCode(...value));
   }
 
+  /** The names of a queue's jobs in any state, as they were before this command. */
+  namesAfter(queue: string, after: JobName, limit: number): readonly JobName[] {
+    const prefix = recordKey(queue, "");
+    return this.keysAfter(prefix, recordKey(queue, after), limit).map((key) => key.slice(prefix.length));
+  }
+
   /** Writes a new record, or the next state of one. */
   write(
     queue: OpenQueue,
@@ -146,7 +155,7 @@ export class JobWork {
       if (from) this.order.remove(queue.name, from, job);
       if (to) this.order.add(queue.name, to, job);
     }
-    this.count(queue, before?.state ?? null, after.state);
+    this.count(queue, before?.state ?? null, after.state, after.dataBytes);
     if (after.part !== null && after.state !== "waiting" && after.state !== "running") {
       this.#endedParts.push({ job, record: after, part: after.part });
     }
@@ -163,10 +172,12 @@ export class JobWork {
     this.delete(recordKey(queue.name, job));
     if (record.data === null) this.delete(dataKey(queue.name, job));
     if (record.key !== null) this.delete(uniqueKey(queue.name, record.key));
-    this.count(queue, record.state, null);
+    this.count(queue, record.state, null, record.dataBytes);
   }
 
-  count(queue: OpenQueue, before: JobState | null, after: JobState | null): void {
+  count(queue: OpenQueue, before: JobState | null, after: JobState | null, dataBytes: number): void {
+    const bytes = this.isCurrent ? dataBytes * (Number(takesRoom(after)) - Number(takesRoom(before))) : 0;
+    if (bytes !== 0) queue.state = { ...queue.state, bytes: Math.max(0, queue.state.bytes + bytes) };
     const { state } = queue;
     if (before !== null) queue.state = { ...state, [before]: state[before] - 1 };
     if (after !== null) queue.state = { ...queue.state, [after]: queue.state[after] + 1 };
@@ -199,7 +210,8 @@ export class JobWork {
     const first = this.order.first(queue.name, "ready", name);
     const own = turn ?? (group.rank === null ? queue.state.turn : turnOfRank(group.rank));
     const rank = first === null ? null : rankOfGroup(first.rank, own);
-    this.#position(queue, name, { ...group, rank, parked: false });
+    const listed = { ...group, rank, parked: false };
+    this.#position(queue, name, this.isCurrent ? placeGroup(this, queue, name, listed) : listed);
   }
 
   /** The group has ready jobs, but may not start another one before one of its jobs has ended. */
@@ -209,9 +221,8 @@ export class JobWork {
 
   #position(queue: OpenQueue, name: string, after: GroupState): void {
     const before = this.group(queue, name);
-    if (before.rank === after.rank && before.parked === after.parked) return;
-    this.order.removeGroup(queue.name, name, before);
-    this.order.addGroup(queue.name, name, after);
+    if (!this.isCurrent && before.rank === after.rank && before.parked === after.parked) return;
+    this.order.moveGroup(queue.name, name, before, after);
     this.setGroup(queue, name, after);
   }
 
@@ -247,16 +258,16 @@ export class JobWork {
   /** Writes all keys, and wakes waiting claims if there is something new for them. */
   finish(): void {
     for (const queue of this.#queues.values()) {
-      queue.state = withPushTimer(this.order, queue, this.now);
+      if (this.isCurrent) settleQueue(this, queue);
+      queue.state = withPushTimer(this.order, queue, this.now, this.isCurrent);
       const { name, state, groups } = queue;
       this.#putIfChanged(stateKey(name), packQueue(state));
       for (const [group, one] of groups) {
-        // A group without jobs needs no record.
-        if (one.running === 0 && one.rank === null && !one.parked) this.delete(groupKey(name, group));
+        if (isUnused(one)) this.delete(groupKey(name, group));
         else this.#putIfChanged(groupKey(name, group), packGroup(one));
       }
       const isNews = !queue.wasAvailable && this.#isAvailable(queue);
-      if (isNews || this.nextDelayed(name) < queue.nextBefore) this.put(wakeKey(name), empty);
+      if (isNews || this.#nextTime(queue) < queue.nextBefore) this.put(wakeKey(name), empty);
     }
     this.#changes.combining(() => this.#writeKeys());
   }
@@ -280,7 +291,9 @@ export class JobWork {
   /** A record that has only default values is not created. */
   #putIfChanged(key: ByteString, value: Uint8Array): void {
     const known = this.read(key, (before) => before) ?? utf8("{}");
-    if (known.length !== value.length || known.some((byte, at) => byte !== value[at])) this.put(key, value);
+    if (known.length === value.length && known.every((byte, at) => byte === value[at])) return;
+    if (this.isCurrent && value.length === "{}".length) this.delete(key);
+    else this.put(key, value);
   }
 
   delete(key: ByteString): void {

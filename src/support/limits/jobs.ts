@@ -1,5 +1,5 @@
 /** Limits of job queues, workflows and schedules. */
-import { KiB } from "./sizes.ts";
+import { KiB, MiB } from "./sizes.ts";
 
 const day = 86_400_000;
 
@@ -22,6 +22,20 @@ export const jobLimits = {
   reportedAttempts: 1000,
   /** The waiting jobs of one queue. */
   waitingJobs: 1_000_000,
+  /** A queue is full once its waiting, running and dead jobs have this much data. A replica can store 10 GB in all. */
+  queueBytes: 1024 * MiB,
+  /** The unfinished bulk changes of a queue, which are part of its state, and the jobs that one command looks at. */
+  bulkChanges: 8,
+  bulkJobsPerStep: 1000,
+  /** How long a request waits for the end of its bulk change by default, in seconds, and how often it looks, in ms. */
+  bulkWaitSeconds: 3,
+  bulkPollMs: 200,
+  /** The queues that one command of the timer looks at. */
+  tendedQueues: 100,
+  /** Old jobs and idle groups are deleted this much later, in ms, so that many share a command. */
+  cleanUpDelayMs: 60_000,
+  /** A rate above this many jobs counts starts in so many slices of its period. A start can be one slice late. */
+  rateSlices: 20,
   /** The delayed jobs that one claim makes ready, and the expired ones that it ends: limits the time of applying it. */
   jobsMovedPerClaim: 1000,
   /** The highest priority. 0 is the lowest. */
@@ -38,6 +52,7 @@ export const jobLimits = {
   /** The pause before the second attempt, in ms. It doubles with each further attempt, up to the longest. */
   retryFirstMs: 5000,
   retryMostMs: 3_600_000,
+  backoffFactorMax: 100,
   /** The longest delay of a job or a retry, in seconds. */
   jobDelaySecondsMax: 31_536_000,
   /** A job that waits longer than this for its first attempt is not started any more, in seconds. */

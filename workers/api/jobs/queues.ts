@@ -321,7 +321,15 @@ async function set({ request, params, body, context }: Call<typeof setRoute>): R
   const { lease, attempts, perGroup, startWithin } = value;
   const push = value.push === null ? null : await pushIn(context, queue, value.push);
   const concurrency = value.concurrency ?? (push === null ? null : limits.pushConcurrency);
-  const settings = { leaseMs: lease * 1000, attempts, concurrency, perGroup, startWithinMs: startWithin * 1000, push };
+  const settings = {
+    ...defaultSettings,
+    leaseMs: lease * 1000,
+    attempts,
+    concurrency,
+    perGroup,
+    startWithinMs: startWithin * 1000,
+    push,
+  };
   const requested = { method: "PUT", path: `/queues/${queue}`, condition: "always", body: bytes };
   const operation = { type: "jobs", command: { type: "configure", queue, settings } } as const;
   const { outcome, headers } = await write(context, request.headers, requested, operation, "jobs");

@@ -4,7 +4,7 @@ import type { Command, Operation } from "../../../../src/store/commands/command.
 import type { JobResult, JobCommand, NewJob, Report, AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
 import { recordKey, stateKey } from "../../../../src/store/jobs/keys.ts";
 import { defaultSettings, readJob, readQueue } from "../../../../src/store/jobs/record.ts";
-import type { JobRecord, QueueSettings, QueueState } from "../../../../src/store/jobs/record.ts";
+import type { BulkChange, JobRecord, QueueSettings, QueueState } from "../../../../src/store/jobs/record.ts";
 import { newQueue } from "../../../../src/store/jobs/record.ts";
 import { Driver } from "../driver.ts";
 import type { CommandParts } from "../driver.ts";
@@ -73,6 +73,36 @@ export class Jobs extends Driver {
 
   set(settings: Partial<QueueSettings>): void {
     this.answer({ type: "configure", queue: this.queue, settings: { ...defaultSettings, ...settings } }, "configured");
+  }
+
+  update(changes: Partial<QueueSettings>): QueueSettings | undefined {
+    return this.answer({ type: "queue", command: { type: "update", queue: this.queue, changes } }, "configured")
+      .settings;
+  }
+
+  bulk(
+    action: BulkChange["action"],
+    state: BulkChange["state"],
+  ): { readonly jobs: number; readonly finished: boolean } {
+    return this.answer({ type: "queue", command: { type: "bulk", queue: this.queue, action, state } }, "bulk");
+  }
+
+  abort(job: string): string | null {
+    return this.answer({ type: "queue", command: { type: "abort", queue: this.queue, job } }, "changed").state;
+  }
+
+  /** Fires the timers of queues while they are due, as a replica would. @returns the number of commands. */
+  tend(): number {
+    for (let commands = 0; commands < 1000; commands += 1) {
+      if (this.store.firstTimer("queueTimers") > this.now) return commands;
+      this.answer({ type: "queue", command: { type: "tend" } }, "changed");
+    }
+    throw new Error("a timer stays due");
+  }
+
+  /** The ms until a claim is worth a command, or null. */
+  get claimableIn(): number | null {
+    return this.store.claimable(this.queue, this.now).inMs;
   }
 
   /** @returns null if the queue has deleted the job. */

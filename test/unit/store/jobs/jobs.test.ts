@@ -258,7 +258,9 @@ describe("a job's key", () => {
       ({ type: "add", queue: jobs.queue, jobs: [newJob({ key: "video-7", data })] }) as const;
     const [first] = jobs.answer(command("x"), "added").jobs;
     expect(first).toMatchObject({ created: true });
-    expect(jobs.answer(command("x"), "added").jobs).toEqual([{ ...first, created: false }]);
+    expect(jobs.answer(command("x"), "added").jobs).toEqual([
+      { ...first, created: false, existing: { state: "waiting", ignored: [] } },
+    ]);
     expect(jobs.answer(command("y"), "added").jobs).toEqual([{ ...first, created: false, conflict: true }]);
     const long = "z".repeat(5000);
     jobs.add({ key: "long", data: long });
@@ -345,6 +347,7 @@ describe("a queue", () => {
     expect(woken()).toBe(1);
     jobs.report(names[1] ?? "", token, released);
     expect(woken()).toBe(2);
+    jobs.claim();
     jobs.add({ delayMs: 5000 });
     expect(woken()).toBe(3);
     jobs.add({ delayMs: 6000 });
