@@ -6,6 +6,7 @@ import { keyRoutes, oneKeyRoutes } from "./api/keys/kv.ts";
 import { pipelineRoutes } from "./api/keys/pipeline-route.ts";
 import { transactionRoutes } from "./api/keys/txn.ts";
 import { attemptRoutes } from "./api/jobs/attempts.ts";
+import { claimRoutes } from "./api/jobs/claims.ts";
 import { queueRoutes } from "./api/jobs/queues.ts";
 import { runRoutes } from "./api/jobs/runs.ts";
 import { scheduleRoutes } from "./api/jobs/schedules.ts";
@@ -33,7 +34,7 @@ export const subjects: Readonly<Record<string, readonly Served[]>> = {
   leases: leaseRoutes,
   locks: lockRoutes,
   elections: electionRoutes,
-  jobs: [...queueRoutes, ...attemptRoutes],
+  jobs: [...queueRoutes, ...claimRoutes, ...attemptRoutes],
   workflows: [...workflowRoutes, ...runRoutes],
   schedules: scheduleRoutes,
   history: [...compactionRoutes, ...watchRoutes],

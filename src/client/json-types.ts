@@ -587,6 +587,10 @@ export interface RegisteredJson {
 
 export interface ReportResultsJson {
   readonly results: readonly ReportedJson[];
+  /** With `claim`: the claimed jobs. */
+  readonly jobs?: readonly ClaimedJobJson[];
+  /** In seconds. */
+  readonly lease?: number;
 }
 
 export interface ReportedJson {
@@ -596,6 +600,8 @@ export interface ReportedJson {
   readonly code?: "attempt-lost";
   /** A client has cancelled the job. */
   readonly cancel?: true;
+  /** The follow-up jobs. Absent if the report is a repetition. */
+  readonly jobs?: readonly AddResultJson[];
 }
 
 export interface RunJson {

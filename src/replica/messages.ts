@@ -19,6 +19,7 @@ import type { RowRange } from "../store/page-digest.ts";
 import type { EndedReload, ReloadReason } from "../store/snapshot/reload.ts";
 import type { EventPosition, EventQuery, StoreEvent } from "../store/history/events.ts";
 import type { Claimable } from "../store/jobs/claim-reads.ts";
+import type { Exchange } from "../store/jobs/commands.ts";
 import type { JobsFound, JobsWanted } from "../store/jobs/listing.ts";
 import type { RangePosition } from "../store/keys/ranges.ts";
 import type { KeyRange, RangeQuery, RangeResult, Transaction, TxnResponse } from "../store/transactions/transaction.ts";
@@ -197,6 +198,17 @@ export interface WatchRequest {
   readonly maxBytes: number;
   readonly waitMs: number;
 }
+/**
+ * A claim that the replica holds until its queue has a job (SPEC J11). The reply is that of the write, or after `waitMs`
+ * the result `claimable`. Versions before 0.3.0 cannot decode this.
+ */
+export interface ClaimRequest {
+  readonly type: "claim";
+  readonly write: WriteRequest & { readonly operation: { readonly type: "jobs"; readonly command: Exchange } };
+  /** A revision at which the queue had no job. */
+  readonly after: Revision;
+  readonly waitMs: number;
+}
 /** Independent requests in one message. The answer has one reply for each, in the same order. */
 export interface BatchRequest {
   readonly type: "batch";
@@ -209,7 +221,7 @@ export interface StatusRequest {
   /** After the reply, the replica replaces its rows with a snapshot (L14). Versions before 0.3.0 cannot decode this. */
   readonly reload?: true;
 }
-export type ClientRequest = WriteRequest | ReadRequest | WatchRequest | BatchRequest | StatusRequest;
+export type ClientRequest = WriteRequest | ReadRequest | WatchRequest | ClaimRequest | BatchRequest | StatusRequest;
 
 export interface LeaseState {
   readonly id: LeaseId;

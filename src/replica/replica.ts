@@ -5,31 +5,30 @@
  * to them and continues what can be continued.
  */
 import { assertNever } from "../support/assert.ts";
-import { instant } from "../support/brand.ts";
 import type { Instant } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import { randomIdentity } from "../support/random.ts";
 import type { Random } from "../support/random.ts";
 import { SteadyTime } from "../support/steady-time.ts";
 import type { InitializationResult } from "../paxos/initialization.ts";
-import { encodeCommand, fitsBatch } from "../store/commands/command-codec.ts";
 import { SEMANTICS } from "../store/commands/command.ts";
-import { semanticsOf } from "../store/commands/operation-table.ts";
 import type { Store } from "../store/store.ts";
+import { Admission } from "./writes/admission.ts";
 import { Applier } from "./writes/applier.ts";
 import { AcceptorGroup } from "./consensus/acceptor-group.ts";
 import type { ReplicaIdentity } from "./consensus/acceptor-group.ts";
 import { Barriers } from "./reads/barriers.ts";
 import { Batches } from "./batches.ts";
 import { CatchUp } from "./sync/catch-up.ts";
-import { commandKey, PendingCommands, deadlineIn, decodeCommands } from "./writes/pending-commands.ts";
+import { commandKey, PendingCommands, deadlineIn } from "./writes/pending-commands.ts";
 import type { StorePosition } from "./writes/pending-commands.ts";
-import { commandOf } from "./commands.ts";
 import { JobTimers } from "./timers/job-timers.ts";
+import { withClaimedJobs } from "./writes/claimed-jobs.ts";
+import { HeldClaims } from "./writes/held-claims.ts";
 import { KnownOutcomes } from "./writes/known-outcomes.ts";
 import { Leadership } from "./consensus/leadership.ts";
 import { Log } from "./consensus/log.ts";
-import type { ClientRequest, PeerReply, PeerRequest, WriteRequest } from "./messages.ts";
+import type { ClientRequest, PeerReply, PeerRequest } from "./messages.ts";
 import { VersionGate } from "./writes/version-gate.ts";
 import { AcceptorLatency } from "./consensus/acceptor-latency.ts";
 import { Comparison } from "./sync/comparison.ts";
@@ -39,12 +38,12 @@ import { Peers } from "./sync/peers.ts";
 import type { Source } from "./sync/peers.ts";
 import { Readers } from "./reads/readers.ts";
 import type { Reader } from "./reads/readers.ts";
-import { failed, outcomeReply, refusal } from "./replies.ts";
+import { refusal } from "./replies.ts";
 import { SnapshotServer } from "./sync/snapshot-server.ts";
 import type { Start, Trimming } from "./start.ts";
 import { Calls, Step } from "./step.ts";
 import type { Event, Purpose, StepEffects } from "./step.ts";
-import { sourceOf, statusOf } from "./views.ts";
+import { positionOf, sourceOf, statusOf } from "./views.ts";
 import { BackgroundTasks } from "./timers/background-tasks.ts";
 import { Watches } from "./reads/watches.ts";
 
@@ -70,6 +69,8 @@ export class Replica {
   readonly #applier: Applier;
   readonly #readers: Readers;
   readonly #watches: Watches;
+  readonly #claims: HeldClaims;
+  readonly #admission: Admission;
   readonly #batches = new Batches();
   readonly #forms: VersionGate;
   readonly #known: KnownOutcomes;
@@ -97,6 +98,8 @@ export class Replica {
     this.#background = new BackgroundTasks(start, this.#group, this.#barriers, this.#queue, this.#forms, this.#applier);
     this.#readers = new Readers(store, this.#applier, this.#barriers, this.#leadership, this.#background.expiry);
     this.#watches = new Watches(store);
+    this.#claims = new HeldClaims(store);
+    this.#admission = new Admission(store, this.#queue, this.#leadership, this.#forms, this.#known, this.#claims);
     this.#trimming = start.trimming ?? { keptSlots: limits.keptSlots, step: limits.trimStep };
     this.#catchUp = new CatchUp(this.#calls, this.#log, this.#peers, store);
     this.#missing = new MissingSlots(store, this.#log, this.#leadership, this.#barriers, this.#catchUp);
@@ -131,7 +134,7 @@ export class Replica {
   #take(step: Step, event: Event): void {
     switch (event.type) {
       case "client":
-        this.#background.requested(step, event.request.type === "watch" ? event.request.waitMs : 0);
+        this.#background.requested(step, "waitMs" in event.request ? event.request.waitMs : 0);
         return this.#client(step, event.handle, event.request, event.from ?? this.#self.region);
       case "peer":
         return this.#fromPeer(step, event.handle, event.from, event.request);
@@ -169,11 +172,16 @@ export class Replica {
   #client(step: Step, handle: number, request: ClientRequest, from: string): void {
     switch (request.type) {
       case "write":
-        return this.#write(step, handle, request, from);
+        return this.#admission.write(step, handle, request, from);
       case "read":
         return this.#readers.ask(step, handle, request);
       case "watch":
         if (this.#watches.ask(step, handle, request, this.#applier.ageAt(step.now))) {
+          this.#barriers.join({ type: "watches" });
+        }
+        return;
+      case "claim":
+        if (this.#claims.hold(step, handle, request, from, this.#applier.ageAt(step.now))) {
           this.#barriers.join({ type: "watches" });
         }
         return;
@@ -191,37 +199,6 @@ export class Replica {
     }
   }
 
-  #write(step: Step, handle: number, request: WriteRequest, from: string): void {
-    const requested = commandOf(request, Math.max(step.logNow, this.#store.logTime));
-    const earlier = this.#store.remembered(requested.id);
-    const known = this.#known.of(step, requested, earlier);
-    if (known !== null) return step.reply(handle, outcomeReply(known, this.#store.revision));
-    const command = this.#forms.encodeForCluster(
-      step,
-      { handle, request, from },
-      requested,
-      earlier !== null,
-      this.#source(),
-    );
-    if (command === null) return;
-    const cost = this.#store.costOf(command.operation);
-    if (cost === "too-large") {
-      const detail =
-        "it would read too many values or deleted keys: use fewer or smaller ranges, or compact the history";
-      return step.reply(handle, failed("too-large", "not-applied", detail));
-    }
-    const encoded = command === requested && request.encoded !== undefined ? request.encoded : encodeCommand(command);
-    if (!fitsBatch(encoded)) {
-      return step.reply(handle, failed("too-large", "not-applied", "a command must fit one batch of the log"));
-    }
-    const until = instant(step.now + limits.writeMs);
-    this.#leadership.onCommands(step, from, 1);
-    const queued = { encoded, semantics: semanticsOf(command) };
-    if (this.#queue.addClient(commandKey(command), queued, until, handle, cost) === "full") {
-      step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
-    }
-  }
-
   // --- peers ---
 
   #fromPeer(step: Step, handle: number, from: string, request: PeerRequest): void {
@@ -233,7 +210,9 @@ export class Replica {
   #peer(step: Step, handle: number, from: string, request: PeerRequest): PeerReply | null {
     switch (request.type) {
       case "forward":
-        return this.#forwarded(step, handle, from, request.commands, request.relay);
+        if (!request.relay && this.#log.phase === "idle")
+          return { type: "not-leader", leader: this.#leadership.leader };
+        return this.#admission.forwarded(step, handle, from, request.commands, request.relay);
       case "ping": {
         const { leading, leader } = this.#leadership;
         return { type: "pong", leading, stalled: this.#leadership.stalled(step.now), leader };
@@ -265,26 +244,11 @@ export class Replica {
   }
 
   #position(): StorePosition {
-    const { leader, successor } = this.#leadership;
-    return { slot: this.#store.appliedSlot, revision: this.#store.revision, leader, successor };
+    return positionOf(this.#store, this.#leadership);
   }
 
   #progress(): PeerReply {
     return { type: "progress", applied: this.#store.appliedSlot, knows: SEMANTICS };
-  }
-
-  #forwarded(step: Step, handle: number, from: string, encoded: readonly string[], relay: boolean): PeerReply | null {
-    const { leader } = this.#leadership;
-    if (!relay && this.#log.phase === "idle") return { type: "not-leader", leader };
-    const decoded = decodeCommands(encoded);
-    if (decoded === null) return { type: "not-leader", leader: null };
-    this.#forms.prove(decoded);
-    const commands = decoded.map((one) => ({ ...one, known: this.#known.of(step, one) }));
-    if (relay) this.#leadership.doubted(step);
-    else this.#leadership.onCommands(step, from, commands.length);
-    const until = instant(step.now + limits.writeMs);
-    const taken = this.#queue.addGroup(step, handle, commands, until, relay, this.#position(), relay ? "" : from);
-    return taken === "full" ? { type: "busy" } : null;
   }
 
   #source(): Source {
@@ -381,7 +345,8 @@ export class Replica {
     this.#readers.finish(step, !this.#catchUp.exhausted);
     this.#queue.expire(step, "no-quorum", "no majority of acceptors answered in time");
     this.#readers.expire(step);
-    for (const { handle, request, from } of this.#forms.take(step)) this.#write(step, handle, request, from);
+    for (const { handle, request, from } of this.#forms.take(step)) this.#admission.write(step, handle, request, from);
+    for (const { handle, request, from } of this.#claims.take(step)) this.#admission.write(step, handle, request, from);
     if (this.#applier.halted !== null) return this.#stop(step, this.#applier.halted);
     this.#findMembers(step);
     this.#readers.start(step);
@@ -423,8 +388,9 @@ export class Replica {
     const applied = this.#applier.apply(step, (command, outcome) => {
       // The sender of that deadline needs the log's time.
       if (outcome.type === "past-deadline") this.#group.clock.isPast(this.#store.logTime, step.now);
-      if (this.#queue.size === 0) return;
-      this.#queue.resolve(step, commandKey(command), outcome, this.#position(), () => command.deadline);
+      if (this.#queue.size === 0 || !this.#queue.has(commandKey(command))) return;
+      const whole = withClaimedJobs(step, this.#store, command.operation, outcome);
+      this.#queue.resolve(step, commandKey(command), whole, this.#position(), () => command.deadline);
     });
     if (!applied) return;
     this.#leadership.progressed();
@@ -442,6 +408,7 @@ export class Replica {
     this.#queue.failAll(step, "unknown-semantics", why);
     this.#readers.failEverybody(step, "unknown-semantics", why);
     this.#watches.failAll(step, "unknown-semantics", why);
+    this.#claims.failAll(step, "unknown-semantics", why);
   }
 
   #fireTimers(step: Step): void {

@@ -96,6 +96,8 @@ export class Step {
   /** L11: the keys that batches, and that reads, have examined in this event. */
   examined = 0;
   examinedByReads = 0;
+  /** The size of the claimed jobs in the replies. */
+  claimedCharacters = 0;
   #wakeAt: number | null = null;
 
   constructor(now: Instant, clock: Instant = now) {

@@ -3,9 +3,11 @@ import { limits } from "../support/limits.ts";
 import { version } from "../support/version.ts";
 import { lastReloadIn } from "../store/snapshot/reload.ts";
 import type { Store } from "../store/store.ts";
+import type { Leadership } from "./consensus/leadership.ts";
 import type { ClientReply } from "./messages.ts";
 import { disputeIn } from "./sync/comparison.ts";
 import type { Source } from "./sync/peers.ts";
+import type { StorePosition } from "./writes/pending-commands.ts";
 
 type Status = Extract<ClientReply, { readonly type: "status" }>["status"];
 
@@ -33,4 +35,11 @@ export const sourceOf = (store: Store, leading: boolean): Source => ({
     const kept = store.batchesFrom(from, limits.messagePageBytes, limits.messagePageRows);
     return kept === "gone" ? null : kept;
   },
+});
+
+export const positionOf = (store: Store, { leader, successor }: Leadership): StorePosition => ({
+  slot: store.appliedSlot,
+  revision: store.revision,
+  leader,
+  successor,
 });

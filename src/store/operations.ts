@@ -67,14 +67,14 @@ export class Operations {
   readonly #waitLists: WaitListEntries;
   readonly #changes: KeyChanges;
   readonly #compaction: Compaction;
-  readonly #jobs: JobOperations;
+  readonly jobs: JobOperations;
 
   constructor(tables: StoreTables) {
     this.#tables = tables;
     this.#waitLists = new WaitListEntries(tables.ranges);
     this.#changes = new KeyChanges(tables.keys, tables.leases, this.#waitLists);
     this.#compaction = tables.compaction;
-    this.#jobs = new JobOperations(tables, this.#changes, {
+    this.jobs = new JobOperations(tables, this.#changes, {
       choose: (transaction, context) => this.#choose(transaction, context, noLeases),
       apply: (chosen, at, context) => void this.#applyTransaction(chosen, at, context),
     });
@@ -111,7 +111,7 @@ export class Operations {
       case "atomic":
         return this.#atomic(operation, context);
       case "jobs":
-        return this.#jobs.execute(operation.command, context);
+        return this.jobs.execute(operation.command, context);
       default:
         return assertNever(operation, "operation");
     }
@@ -119,7 +119,7 @@ export class Operations {
 
   /** K1, J1: null if the guard's fencing token is that of the first entry of the wait list, or of the attempt that runs. */
   guardRefuses({ key: waitList, token, attempt }: Fence, context: BatchContext): Outcome | null {
-    if (attempt === true) return this.#jobs.isRunning(waitList, token) ? null : this.#refused("attempt-lost", context);
+    if (attempt === true) return this.jobs.isRunning(waitList, token) ? null : this.#refused("attempt-lost", context);
     const [key] = this.#waitLists.of(waitList, context.revision);
     const first = key === undefined ? null : this.#changes.existing(key);
     return first?.createRevision === token ? null : this.#refused("lock-lost", context);
@@ -361,7 +361,7 @@ export class Operations {
       return { type: "suspected", heldUntil, revision: context.revision };
     }
     const deletedKeys = isJobLease(lease.id)
-      ? this.#jobs.leaseEnded(lease.id, context)
+      ? this.jobs.leaseEnded(lease.id, context)
       : this.#end(lease, context, operation);
     return { type: "expired", deletedKeys, revision: context.revision };
   }

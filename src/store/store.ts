@@ -12,7 +12,7 @@ import { unshared } from "../support/memory-budget.ts";
 import type { MemoryShare } from "../support/memory-budget.ts";
 import type { Sql } from "../support/sql.ts";
 import { oldestSemantics, SEMANTICS } from "./commands/command.ts";
-import type { Batch, Command, Operation, Outcome, Refusal } from "./commands/command.ts";
+import type { Batch, Operation, Outcome, Refusal } from "./commands/command.ts";
 import type { Entry } from "./keys/entry.ts";
 import { costOf } from "./commands/operation-table.ts";
 import { ChangeLog, mostTouched } from "./history/change-log.ts";
@@ -20,8 +20,9 @@ import type { Touched } from "./history/change-log.ts";
 import { digestOf, isDigestible } from "./digest.ts";
 import type { KeptBatch } from "./history/latest-batches.ts";
 import type { Malformed } from "../support/json-shape.ts";
-import { claimable, namedJobs, nothingClaimable } from "./jobs/claim-reads.ts";
+import { claimable, claimedJobs, namedJobs, nothingClaimable } from "./jobs/claim-reads.ts";
 import type { Claimable } from "./jobs/claim-reads.ts";
+import type { ClaimedJob } from "./jobs/exchange.ts";
 import { findJobs } from "./jobs/listing.ts";
 import type { JobsFound, JobsWanted } from "./jobs/listing.ts";
 import { wholeNamespace } from "./jobs/order.ts";
@@ -34,7 +35,7 @@ import type { LocalNotes } from "./local-notes.ts";
 import { EventReader } from "./history/events.ts";
 import type { EventBounds, EventQuery, Events } from "./history/events.ts";
 import type { BatchContext } from "./keys/key-changes.ts";
-import { Operations } from "./operations.ts";
+import { CommandRunner } from "./command-runner.ts";
 import type { Remembered } from "./commands/outcomes.ts";
 import { openTables } from "./tables.ts";
 import type { StoreTables } from "./tables.ts";
@@ -44,7 +45,6 @@ import { hasValuesToMove, moveSomeValues } from "./migrations/0002-moving-large-
 import { pageDigest, rangesAfter } from "./page-digest.ts";
 import type { Cursor, PageDigest, RowRange } from "./page-digest.ts";
 import { RegistryFormat } from "./registry-format.ts";
-import { isEvaluatedAgain, isNext } from "./leases/rules.ts";
 import { createTables, markComplete, markIncomplete, prepareTables, putTablesBack, setTablesAside } from "./schema.ts";
 import { noteReloaded, reloadReasonIn } from "./snapshot/reload.ts";
 import type { Reload, ReloadReason } from "./snapshot/reload.ts";
@@ -68,7 +68,7 @@ export class Store {
   readonly #limits: StoreLimits;
   readonly #memory: MemoryShare;
   #tables: StoreTables;
-  #operations: Operations;
+  #commands: CommandRunner;
   #exists: boolean;
   #load: SnapshotLoad | null = null;
   #reload: Reload | null = null;
@@ -81,7 +81,7 @@ export class Store {
     this.#exists = prepareTables(sql);
     this.registryFormat = new RegistryFormat(sql);
     this.#tables = openTables(this.#sql, this.#limits, this.#exists);
-    this.#operations = new Operations(this.#tables);
+    this.#commands = new CommandRunner(this.#tables);
     if (this.#exists && this.provenSemantics === oldestSemantics) this.registryFormat.openedAt(this.revision);
     const reason = reloadReasonIn(this.notes);
     if (reason !== null) this.beginReload(reason);
@@ -168,7 +168,7 @@ export class Store {
     const changes = new ChangeLog((part, rows) => history.insertPart({ slot: at, part, rows }));
     const context: BatchContext = { slot: at, now, revision: before, changes, resultBytes: 0, isBrief: false };
     const results = this.#tables.jobOrder.combining(() =>
-      batch.commands.map((command) => this.#applyOne(command, context)),
+      batch.commands.map((command) => this.#commands.apply(command, context)),
     );
     leases.flush();
     sessions.flush(now);
@@ -348,6 +348,15 @@ export class Store {
     return this.#exists ? claimable(this.#tables, queue, Math.max(now, this.logTime)) : nothingClaimable;
   }
 
+  claimedJobs(queue: string, names: readonly string[], token: number): readonly ClaimedJob[] {
+    return claimedJobs(this.#tables, queue, names, token);
+  }
+
+  /** The queues that may have changed since the last call, for claims that wait. Null: all of them. */
+  takeChangedQueues(): ReadonlySet<string> | null {
+    return this.#commands.takeChangedQueues();
+  }
+
   namedJobs(queue: string, names: readonly string[]): readonly Entry[] {
     return this.#exists ? namedJobs(this.#tables, queue, names) : [];
   }
@@ -490,44 +499,6 @@ export class Store {
     return null;
   }
 
-  #applyOne(command: Command, context: BatchContext): Outcome {
-    const { outcomes } = this.#tables;
-    const { now } = context;
-    const known = outcomes.find(command.id, now);
-    const isOther = known !== null && known.fingerprint !== (command.fingerprint ?? null);
-    if (known !== null && (isOther || !isEvaluatedAgain(command, known))) {
-      // The outcome must be stored until this command's deadline, because the command may be repeated until then.
-      if (command.deadline > known.deadline) outcomes.prolong(command, known, now);
-      return isOther ? { type: "id-reused" } : known.outcome;
-    }
-    // This refusal need not be stored, because log time never goes back.
-    if (command.deadline < now) return { type: "past-deadline" };
-    context.isBrief = this.#limits.unwrittenRows > 0 && outcomes.isBrief(command, now);
-    const outcome =
-      this.#refused(command, now, known !== null) ??
-      (command.guard === undefined ? null : this.#operations.guardRefuses(command.guard, context)) ??
-      this.#operations.execute(command.operation, context);
-    outcomes.remember(command, outcome, now);
-    return outcome;
-  }
-
-  /**
-   * Refusals that must be stored, because another copy of the command could otherwise be applied later.
-   * @param isLater an earlier attempt had a temporary refusal (X6), and has already used its sequence of the session.
-   */
-  #refused({ deadline, order }: Command, now: LogTime, isLater: boolean): Outcome | null {
-    // Stored until exactly that deadline, in a row. If it were deleted earlier, a copy that is chosen near the deadline
-    // would be applied. So one wrong clock uses no memory, and no more disk than writing keys would.
-    if (deadline > now + this.#limits.deadlineAheadMs) return { type: "deadline-too-far" };
-    if (order === undefined) return null;
-    const { sessions } = this.#tables;
-    const expected = sessions.expected(order.session, now);
-    if (!isNext(expected, order.sequence) && !(isLater && isNext(expected, order.sequence + 1)))
-      return { type: "out-of-order", expected };
-    sessions.passed(order.session, order.sequence, now);
-    return null;
-  }
-
   #unreadable(at: Revision): Unreadable | null {
     if (at > this.revision) return { type: "future", revision: this.revision };
     const { compactedRevision } = this;
@@ -537,6 +508,6 @@ export class Store {
   #reopen(): void {
     this.#touch(null);
     this.#tables = openTables(this.#sql, this.#limits, this.#exists);
-    this.#operations = new Operations(this.#tables);
+    this.#commands = new CommandRunner(this.#tables);
   }
 }

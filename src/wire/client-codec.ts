@@ -2,7 +2,7 @@
 import * as v from "valibot";
 import { logTime } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
-import type { ClientReply, ClientRequest, ReadRequest, WriteRequest } from "../replica/messages.ts";
+import type { ClaimRequest, ClientReply, ClientRequest, ReadRequest, WriteRequest } from "../replica/messages.ts";
 import { encodeCommand } from "../store/commands/command-codec.ts";
 import { SEMANTICS } from "../store/commands/command.ts";
 import type { EventQuery } from "../store/history/events.ts";
@@ -42,6 +42,21 @@ const watchSchema = v.strictObject({
   waitMs: v.pipe(whole, v.maxValue(limits.watchWaitMs)),
 });
 
+function readHeldWrite(encoded: unknown): ClaimRequest["write"] | null {
+  const write = readWrite(encoded);
+  if (write?.operation.type !== "jobs") return null;
+  const { command } = write.operation;
+  if (command.type !== "exchange" || command.report !== null) return null;
+  return { ...write, operation: { type: "jobs", command } };
+}
+
+const claimSchema = v.strictObject({
+  type: v.literal("claim"),
+  write: readBy(readHeldWrite, "a claim"),
+  after: revisionSchema,
+  waitMs: v.pipe(whole, v.maxValue(limits.watchWaitMs)),
+});
+
 const single = v.variant("type", [writeSchema, readSchema]);
 const unpackSingle = (request: v.InferOutput<typeof single>): WriteRequest | ReadRequest =>
   request.type === "write" ? request.command : request;
@@ -51,6 +66,7 @@ const requestSchema = v.pipe(
     writeSchema,
     readSchema,
     watchSchema,
+    claimSchema,
     v.strictObject({
       type: v.literal("batch"),
       requests: v.pipe(
@@ -85,12 +101,15 @@ export function clientMessage(
     : envelope(`{"type":"batch","requests":[${bodies.join()}]}`, from, null, clock);
 }
 
+const encodeWrite = (request: WriteRequest): string =>
+  encodeCommand({ ...request, deadline: request.deadline ?? logTime(0) });
+
 function packRequest(request: ClientRequest): object {
   switch (request.type) {
-    case "write": {
-      const { type, ...rest } = request;
-      return { type, command: encodeCommand({ ...rest, deadline: rest.deadline ?? logTime(0) }) };
-    }
+    case "write":
+      return { type: "write", command: encodeWrite(request) };
+    case "claim":
+      return { ...request, write: encodeWrite(request.write) };
     case "read":
       return { ...request, query: queryCodec.pack(request.query) };
     case "watch":

@@ -35,6 +35,10 @@ function shortened(reply: ClientReply): ClientReply {
   return { type: "failed", failure: "too-large", outcome: "not-applied", detail };
 }
 
-/** Removes the results of a transaction and keeps its outcome. The store does the same for long results. */
-export const withoutResponses = (outcome: Outcome): Outcome =>
-  outcome.type === "txn" ? { ...outcome, responses: null } : outcome;
+/** Removes the results of a transaction, or the contents of claimed jobs. The store remembers outcomes in that form. */
+export function withoutResponses(outcome: Outcome): Outcome {
+  if (outcome.type === "txn") return { ...outcome, responses: null };
+  if (outcome.type !== "jobs" || outcome.answer.type !== "exchanged") return outcome;
+  const { contents: _, ...answer } = outcome.answer;
+  return { ...outcome, answer };
+}

@@ -123,7 +123,7 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
     fields: { queue: 2 },
     schema: v.strictObject({ type: v.literal("claimable"), queue: text(limits.queueNameCharacters) }),
     pack: unchanged,
-    coalesces: false,
+    coalesces: true,
   },
   instances: { since: 1, fields: { lookup: 1 }, ...registry.instances, coalesces: false },
   services: { since: 1, fields: { after: 1, limit: 1, prefix: 1 }, ...registry.services, coalesces: false },

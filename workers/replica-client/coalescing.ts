@@ -174,7 +174,8 @@ function remember(context: RequestContext, answered: Answered): void {
   if (clock !== undefined) logLeads.set(context.namespace, clock - answeredAt);
   const writes = requests[0]?.request.type === "write" ? requests.length : 0;
   const tookMs = answeredAt - startedAt;
-  leaders.carried(context.namespace, region, writes, answeredAt, tookMs);
+  // The duration of a waiting claim says nothing about the replica.
+  if (requests[0]?.request.type !== "claim") leaders.carried(context.namespace, region, writes, answeredAt, tookMs);
   // A new leader may have been slow because it had to take over. Any other replica must answer quickly to count as
   // reachable again.
   if (unreachable.size > 0 && leader === region && (isNew || tookMs < limits.hedgeAgainMs))

@@ -59,6 +59,8 @@ function semanticsOfRequest(request: ClientRequest): number {
   switch (request.type) {
     case "write":
       return semanticsOf(request);
+    case "claim":
+      return semanticsOf(request.write);
     case "read":
       return semanticsOfQuery(request.query);
     case "batch":

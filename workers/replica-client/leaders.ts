@@ -57,10 +57,12 @@ export class Leaders {
    * nearest.
    */
   best(namespace: string, request: ClientRequest, coalesces: boolean, now: number): string | null {
-    if (request.type === "batch" ? !this.#holdsSeveral(request.requests) : !coalesces) return null;
+    // Only the leader sees every command that adds a job before it is proposed.
+    const isClaim = request.type === "claim";
+    if (request.type === "batch" ? !this.#holdsSeveral(request.requests) : !coalesces && !isClaim) return null;
     const known = this.#known.get(namespace);
     if (known === null || known.until <= now) return null;
-    return request.type === "batch" || known.busyUntil > now ? known.region : null;
+    return request.type === "batch" || isClaim || known.busyUntil > now ? known.region : null;
   }
 
   #holdsSeveral(requests: readonly ClientRequest[]): boolean {

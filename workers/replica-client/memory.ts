@@ -54,8 +54,6 @@ export class Memory {
   readonly confirming = new Lru<number>(limits.rememberedObjects);
   /** The time until which a queue is expected to have ready jobs, by namespace and queue (`claims.ts`). */
   readonly busyQueues = new Lru<number>(limits.rememberedObjects);
-  /** The revision of the last signal that a waiting claim has followed, by namespace and queue. */
-  readonly queueSignals = new Lru<number>(limits.rememberedObjects);
   /** The token bucket of each address that asks for the time. */
   readonly timeBudgets = new Lru<Bucket>(limits.rememberedObjects);
   /** The time until which this gateway's own clock is considered wrong, and the open time sockets. */

@@ -118,6 +118,10 @@ function inOrder(context: RequestContext, leader: string | null): string[] {
   return context.regions.toSorted((a, b) => rank(a) - rank(b));
 }
 
+/** The replica to ask first. */
+export const firstRegion = (context: RequestContext, request: ClientRequest): string =>
+  inOrder(context, leaderFor(context, request))[0] ?? "";
+
 /** The leader's region, if it should be asked directly and is not the nearest. */
 export function leaderFor(context: RequestContext, request: ClientRequest): string | null {
   const leader = context.memory.leaders.best(
@@ -134,7 +138,8 @@ const isAvoided = (context: RequestContext, region: string): boolean =>
   context.memory.unreachable.size > 0 &&
   (context.memory.unreachable.get(replicaName(context, region)) ?? 0) > context.now();
 
-function avoid(context: RequestContext, region: string): void {
+/** The replica is asked last for a while. */
+export function avoid(context: RequestContext, region: string): void {
   context.memory.unreachable.set(replicaName(context, region), context.now() + limits.unreachableMs);
   context.memory.counters.replicasGivenUp += 1;
 }

@@ -68,7 +68,7 @@ export function writeRequest(
   return { type: "write", ...identity, ...(guard === null ? {} : { guard }), deadline, operation };
 }
 
-const writeHeadersOf = (region: string, at: Revision): Written<AppliedOutcome>["headers"] => ({
+export const writeHeadersOf = (region: string, at: Revision): Written<AppliedOutcome>["headers"] => ({
   "synod-revision": String(at),
   "synod-region": region,
   "cache-control": "no-store",

@@ -9,7 +9,7 @@ import type { MemoryShare } from "../../support/memory-budget.ts";
 import { batchOverheadBytes, commandBytes, decodeCommand, fitsBatch } from "../../store/commands/command-codec.ts";
 import type { EncodedCommand } from "../../store/commands/command-codec.ts";
 import { semanticsOf } from "../../store/commands/operation-table.ts";
-import type { Command, Outcome } from "../../store/commands/command.ts";
+import type { Command, Operation, Outcome } from "../../store/commands/command.ts";
 import type { Failure } from "../messages.ts";
 import { outcomeReply } from "../replies.ts";
 import type { Step } from "../step.ts";
@@ -43,6 +43,7 @@ export interface Forwarded extends EncodedCommand {
   readonly id: RequestId;
   readonly fingerprint: string | null;
   readonly deadline: LogTime;
+  readonly operation: Operation;
 }
 
 /** @returns null if one of the commands cannot be proposed. */
@@ -51,12 +52,13 @@ export function decodeCommands(encoded: readonly string[]): readonly Forwarded[]
   for (const one of encoded) {
     const command = decodeCommand(one);
     if ("type" in command || !fitsBatch(one)) return null;
-    const { id, fingerprint = null, deadline } = command;
+    const { id, fingerprint = null, deadline, operation } = command;
     decoded.push({
       key: commandKey(command),
       id,
       fingerprint,
       deadline,
+      operation,
       encoded: one,
       semantics: semanticsOf(command),
     });
@@ -118,6 +120,9 @@ export class PendingCommands {
   }
   get size(): number {
     return this.#pending.size;
+  }
+  has(key: CommandKey): boolean {
+    return this.#pending.has(key);
   }
   get holdsRelayed(): boolean {
     for (const pending of this.#pending.values()) if (pending.relayed) return true;

@@ -11,7 +11,7 @@ export interface OperationKind<Type extends Operation["type"]>
   extends Codec<OperationOf<Type>, Malformed>, Versions<OperationOf<Type>> {
   /** The keys that it would examine at a revision (SPEC L11). */
   readonly cost: (ranges: Ranges, at: Revision, operation: OperationOf<Type>) => number | "too-large";
-  /** True if a gateway may send it in one call with other clients' writes. Its outcome must be short. */
+  /** True if a gateway may send it in one call with other clients' writes. Its outcome must be short, or be shortened by `message-size.ts`. */
   readonly coalesces: boolean;
 }
 

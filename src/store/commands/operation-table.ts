@@ -39,7 +39,7 @@ export const operationTable: { readonly [Type in Operation["type"]]: OperationKi
       return command.type === "malformed" ? command : { type: "jobs", command };
     },
     cost: noCost,
-    coalesces: false,
+    coalesces: true,
   },
 };
 

@@ -2,10 +2,11 @@
 import { jobSemantics } from "../commands/command.ts";
 import type { Entry } from "../keys/entry.ts";
 import type { StoreTables } from "../tables.ts";
+import type { ClaimedJob } from "./exchange.ts";
 import { dataKey, recordKey, settingsKey, stateKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { nextStartAt } from "./next-start.ts";
-import { defaultSettings, newQueue, readJob, readQueue, readSettings } from "./record.ts";
+import { defaultSettings, newQueue, readJob, readQueue, readSettings, storedText } from "./record.ts";
 
 export interface Claimable {
   /** When a claim may find a job; 0: now. Null: not before one of the queue's `signals` changes. */
@@ -24,6 +25,23 @@ export function claimable({ keys, jobOrder, semantics }: StoreTables, name: stri
   const delayed = semantics.newest >= jobSemantics ? null : jobOrder.first(name, "delayed");
   const at = Math.min(nextStartAt(jobOrder, { name, settings, state }), delayed?.rank ?? Infinity);
   return { inMs: at === Infinity ? null : Math.max(0, Math.ceil(at - now)), leaseMs: settings.leaseMs };
+}
+
+/** The jobs that still run under this token. */
+export function claimedJobs(
+  { keys }: StoreTables,
+  queue: string,
+  names: readonly JobName[],
+  token: number,
+): readonly ClaimedJob[] {
+  return names.flatMap((job) => {
+    const entry = keys.current(recordKey(queue, job));
+    const record = entry === null ? null : readJob(entry.value);
+    if (record?.state !== "running" || record.token !== token) return [];
+    const apart = record.data === null ? keys.current(dataKey(queue, job)) : null;
+    const data = record.data ?? (apart === null ? "null" : storedText(apart.value));
+    return [{ job, attempt: record.attempts, key: record.key, data, checkpoint: record.checkpoint }];
+  });
 }
 
 /** The records of the jobs that exist, and their data if it is stored apart. */

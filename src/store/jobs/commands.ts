@@ -7,7 +7,7 @@ import { revision } from "../../support/brand.ts";
 import type { Revision } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { codecOf, semanticsIn } from "../commands/variants.ts";
-import type { Codec, CodecTable, OfType, VersionTable } from "../commands/variants.ts";
+import type { Codec, CodecTable, OfType, UnionCodec, VersionTable } from "../commands/variants.ts";
 import { isList, isTuple, isWhole, malformed } from "../../support/json-shape.ts";
 import type { Malformed } from "../../support/json-shape.ts";
 import {
@@ -21,6 +21,8 @@ import type { Transaction } from "../transactions/transaction.ts";
 import { packTransaction, readTransaction } from "../transactions/transaction-codec.ts";
 import { packRunResult, readRunResult, runCommandCodec, semanticsOfRunCommand } from "../workflows/commands.ts";
 import type { RunResult, RunCommand } from "../workflows/commands.ts";
+import { exchangeCodec, exchangedCodec, readPart } from "./exchange.ts";
+import type { ExchangedOf, ExchangeOf } from "./exchange.ts";
 import { isJobName, isQueueName } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { queueCommandCodec, semanticsOfQueueCommand } from "./queue-commands.ts";
@@ -61,28 +63,40 @@ export interface Report {
   readonly update: AttemptUpdate;
 }
 
+type AddCommand = { readonly type: "add"; readonly queue: string; readonly jobs: readonly NewJob[] };
+
+interface ClaimCommand {
+  readonly type: "claim";
+  readonly queue: string;
+  readonly max: number;
+  readonly worker: string | null;
+  /** The lease group of the worker (SPEC H1), or null. */
+  readonly leaseGroup: string | null;
+}
+
+interface ReportCommand {
+  readonly type: "report";
+  readonly reports: readonly Report[];
+  /** Applied with the only report, if its attempt is valid and was not reported before. */
+  readonly writes?: Transaction;
+  /** Jobs that are added like `writes` are applied. Each queue occurs once. */
+  readonly adds?: readonly AddCommand[];
+}
+
 export type JobCommand =
-  | { readonly type: "add"; readonly queue: string; readonly jobs: readonly NewJob[] }
-  | {
-      readonly type: "claim";
-      readonly queue: string;
-      readonly max: number;
-      readonly worker: string | null;
-      /** The lease group of the worker (SPEC H1), or null. */
-      readonly leaseGroup: string | null;
-    }
-  | {
-      readonly type: "report";
-      readonly reports: readonly Report[];
-      /** Applied with the only report, if its attempt is valid and was not reported before. */
-      readonly writes?: Transaction;
-    }
+  | AddCommand
+  | ClaimCommand
+  | ReportCommand
+  | Exchange
   | { readonly type: "cancel"; readonly queue: string; readonly job: JobName }
   | { readonly type: "retry"; readonly queue: string; readonly job: JobName }
   | { readonly type: "configure"; readonly queue: string; readonly settings: QueueSettings }
   | { readonly type: "queue"; readonly command: QueueCommand }
   | { readonly type: "run"; readonly command: RunCommand }
   | { readonly type: "schedule"; readonly command: ScheduleCommand };
+
+export interface Exchange extends ExchangeOf<ReportCommand, ClaimCommand> {}
+export interface Exchanged extends ExchangedOf<ReportResult, ClaimResult> {}
 
 /** `created` false: the queue already had a job with this key. `conflict`: and it is another job. */
 export interface Added {
@@ -101,17 +115,27 @@ export type IgnoredField = (typeof ignoredFields)[number];
 /** `cancel`: the attempt is valid, and should end. `lost`: the token is not valid any more, and nothing was changed. */
 export type Reported = "ok" | "cancel" | "lost";
 
+interface ClaimResult {
+  readonly type: "claimed";
+  readonly jobs: readonly JobName[];
+  readonly token: Revision;
+  readonly leaseMs: number;
+  /** If no job was claimed: the log time at which the next one is ready, or null. */
+  readonly next: number | null;
+}
+
+interface ReportResult {
+  readonly type: "reported";
+  readonly reports: readonly Reported[];
+  /** The jobs of `adds` in their order, if this command has applied them. */
+  readonly added?: readonly Added[];
+}
+
 export type JobResult =
   | { readonly type: "added"; readonly jobs: readonly Added[] }
-  | {
-      readonly type: "claimed";
-      readonly jobs: readonly JobName[];
-      readonly token: Revision;
-      readonly leaseMs: number;
-      /** If no job was claimed: the log time at which the next one is ready, or null. */
-      readonly next: number | null;
-    }
-  | { readonly type: "reported"; readonly reports: readonly Reported[] }
+  | ClaimResult
+  | ReportResult
+  | Exchanged
   /** The state after the command. Null: the job does not exist. */
   | { readonly type: "changed"; readonly state: ChangedState | null }
   /** `settings` is absent before semantics 4. */
@@ -155,12 +179,21 @@ const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> 
   report: {
     tag: "r",
     since: 2,
-    fields: { reports: 2, writes: 2 },
-    pack: ({ reports, writes }) => [
+    fields: { reports: 2, writes: 2, adds: 4 },
+    pack: ({ reports, writes, adds }) => [
       reports.map(({ queue, job, token, update }) => [queue, job, token, ...packUpdate(update)]),
-      ...(writes === undefined ? [] : [packTransaction(writes)]),
+      ...(writes === undefined && adds === undefined ? [] : [writes === undefined ? null : packTransaction(writes)]),
+      ...(adds === undefined ? [] : [adds.map(jobCommandCodec.pack)]),
     ],
-    read: (parts) => (parts.length <= 3 ? readReports(parts[1], parts[2] ?? null) : malformed("reports")),
+    read: (parts) => {
+      const report = parts.length <= 4 ? readReports(parts[1], parts[2] ?? null) : malformed("reports");
+      return report.type === "malformed" || parts.length < 4 ? report : withAdds(report, parts[3]);
+    },
+  },
+  exchange: {
+    since: 4,
+    fields: { report: 4, claim: 4 },
+    ...exchangeCodec(() => [jobCommands.report, jobCommands.claim]),
   },
   cancel: { since: 2, fields: { queue: 2, job: 2 }, ...namingJob("x", "cancel") },
   retry: { since: 2, fields: { queue: 2, job: 2 }, ...namingJob("y", "retry") },
@@ -206,7 +239,10 @@ const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> 
   },
 };
 
-export const jobCommandCodec = codecOf<JobCommand, Malformed>(jobCommands, malformed("unknown job command"));
+export const jobCommandCodec: UnionCodec<JobCommand, Malformed> = codecOf(
+  jobCommands,
+  malformed("unknown job command"),
+);
 export const semanticsOfJobCommand = (command: JobCommand): number => semanticsIn<JobCommand>(jobCommands, command);
 
 const jobResults: CodecTable<JobResult, null> = {
@@ -232,13 +268,19 @@ const jobResults: CodecTable<JobResult, null> = {
   },
   reported: {
     tag: "r",
-    pack: ({ reports }) => [reports.map((one) => reported.indexOf(one))],
-    read: (parts) => {
-      const reports =
-        isTuple(parts, 2) && isList(parts[1]) ? parts[1].map((one) => reported[Number(one)]) : [undefined];
-      return reports.every((one) => one !== undefined) ? { type: "reported", reports } : null;
+    pack: ({ reports, added }) => [
+      reports.map((one) => reported.indexOf(one)),
+      ...(added === undefined ? [] : jobResults.added.pack({ type: "added", jobs: added })),
+    ],
+    read: ([tag, listed, ...rest]) => {
+      const reports = isList(listed) ? listed.map((one) => reported[Number(one)]) : [undefined];
+      if (!reports.every((one) => one !== undefined)) return null;
+      if (rest.length === 0) return { type: "reported", reports };
+      const added = jobResults.added.read([tag, ...rest]);
+      return added === null ? null : { type: "reported", reports, added: added.jobs };
     },
   },
+  exchanged: exchangedCodec(() => [jobResults.reported, jobResults.claimed]),
   changed: {
     tag: "x",
     pack: ({ state }) => [state],
@@ -334,6 +376,14 @@ function readReports(value: unknown, packed: unknown): OfType<JobCommand, "repor
     reports.push(report);
   }
   return { type: "report", reports, ...(writes === null ? {} : { writes }) };
+}
+
+function withAdds(report: ReportCommand, packed: unknown): ReportCommand | Malformed {
+  const adds = isList(packed) ? packed.map((one) => readPart(jobCommands.add, one)) : [];
+  if (report.reports.length !== 1 || !adds.every((one) => one !== null)) return malformed("adds");
+  const count = adds.reduce((sum, { jobs }) => sum + jobs.length, 0);
+  const hasRepeats = new Set(adds.map(({ queue }) => queue)).size < adds.length;
+  return count === 0 || count > limits.jobsPerRequest || hasRepeats ? malformed("adds") : { ...report, adds };
 }
 
 function readReport([queue, job, token, ...rest]: readonly unknown[]): Report | null {

@@ -2,7 +2,7 @@
  * Applies the commands of job queues. Used by the store's `operations.ts`, which has checked the command's id, deadline
  * and order. Must depend on the log only (SPEC L3).
  */
-import { assertNever } from "../../support/assert.ts";
+import { assert, assertNever } from "../../support/assert.ts";
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { Outcome, Refusal } from "../commands/command.ts";
@@ -15,18 +15,22 @@ import { settleParts } from "../workflows/progress.ts";
 import { applyToRun } from "../workflows/runs.ts";
 import { cancel, isValid, leaseEnded, report, retry } from "./attempts.ts";
 import { Budget } from "./budget.ts";
-import type { JobResult, JobCommand } from "./commands.ts";
+import type { Exchanged, JobResult, JobCommand } from "./commands.ts";
 import { applyToQueue, configure } from "./queue-operations.ts";
-import { addJobs, claimJobs } from "./queues.ts";
+import { addJobs, claimJobs, hasRoomFor } from "./queues.ts";
 import { readJob } from "./record.ts";
 import type { JobRecord } from "./record.ts";
 import { JobWork } from "./work.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
+type Single = Exclude<JobCommand, { readonly type: "exchange" }>;
+type Refused = Extract<Outcome, { readonly type: "refused" }>;
+
+const noQueues: ReadonlySet<string> = new Set();
 
 /** Transactions of clients, which a worker may send with its result. */
 export interface Transactions {
-  choose(transaction: Transaction, context: BatchContext): Chosen | Extract<Outcome, { readonly type: "refused" }>;
+  choose(transaction: Transaction, context: BatchContext): Chosen | Refused;
   apply(chosen: Chosen, at: Revision, context: BatchContext): void;
 }
 
@@ -38,6 +42,7 @@ export class JobOperations {
   readonly #changes: KeyChanges;
   readonly #transactions: Transactions;
   readonly #budget: Budget;
+  #changedQueues: Set<string> | null = null;
 
   constructor(tables: StoreTables, changes: KeyChanges, transactions: Transactions) {
     this.#tables = tables;
@@ -49,24 +54,57 @@ export class JobOperations {
   execute(command: JobCommand, context: BatchContext): Outcome {
     // Bounds the time to apply a batch.
     if (context.changes.length > limits.deletedKeys) return this.#refused("busy", context);
-    const work = new JobWork(this.#tables, this.#changes, context, this.#budget.begin(context.slot));
-    const writes = command.type === "report" ? this.#writesOf(work, command, context) : null;
-    if (writes !== null && "type" in writes) return writes;
+    if (command.type === "exchange") return this.#exchange(command, context);
+    const answer = this.#run(command, context);
+    return answer.type === "refused" ? answer : { type: "jobs", answer, revision: context.revision };
+  }
+
+  /** J10: the claim sees all effects of the report. Nothing is claimed if the report is refused. */
+  #exchange(command: Of<"exchange">, context: BatchContext): Outcome {
+    let reported: Exchanged["reported"] = null;
+    if (command.report !== null) {
+      const result = this.#run(command.report, context);
+      if (result.type === "refused") return result;
+      assert(result.type === "reported", "J10 a report has its result");
+      reported = result;
+    }
+    this.#changes.settle();
+    const claimed = this.#run(command.claim, context);
+    assert(claimed.type === "claimed", "J10 a claim is never refused");
+    return { type: "jobs", answer: { type: "exchanged", reported, claimed }, revision: context.revision };
+  }
+
+  #run(command: Single, context: BatchContext): JobResult | Refused {
+    const work = this.#begin(context);
     const answer = this.#apply(work, command, context);
     if (answer === "queue-full") return this.#refused("jobs-full", context);
     if (answer === "busy") return this.#refused(answer, context);
-    if (writes !== null) this.#transactions.apply(writes, work.at, context);
+    if (answer.type !== "refused") this.#finish(work);
+    return answer;
+  }
+
+  #begin(context: BatchContext): JobWork {
+    return new JobWork(this.#tables, this.#changes, context, this.#budget.begin(context.slot));
+  }
+
+  #finish(work: JobWork): void {
     settleParts(work);
     work.finish();
-    return { type: "jobs", answer, revision: context.revision };
+    for (const queue of work.queueNames) this.#changedQueues?.add(queue);
+  }
+
+  /** The queues that commands have used since the last call. Null: any queue may have changed. */
+  takeChangedQueues(): ReadonlySet<string> | null {
+    const changed = this.#changedQueues;
+    if (changed?.size !== 0) this.#changedQueues = new Set();
+    return changed?.size === 0 ? noQueues : changed;
   }
 
   /** J3: the jobs of a worker that was silent wait again, or are dead. @returns their number. */
   leaseEnded(lease: LeaseId, context: BatchContext): number {
-    const work = new JobWork(this.#tables, this.#changes, context, this.#budget.begin(context.slot));
+    const work = this.#begin(context);
     const jobs = leaseEnded(work, lease, this.#tables.leases);
-    settleParts(work);
-    work.finish();
+    this.#finish(work);
     return jobs;
   }
 
@@ -78,19 +116,28 @@ export class JobOperations {
     return record?.state === "running" && record.token === token;
   }
 
-  /** J2: the writes of a job are applied with its result, so also once. @returns null if there is nothing to write. */
-  #writesOf(
-    work: JobWork,
-    { reports, writes }: Of<"report">,
-    context: BatchContext,
-  ): ReturnType<Transactions["choose"]> | null {
+  /** J2: writes and follow-up jobs are applied with the result, so also once. Everything is checked before any change. */
+  #report(work: JobWork, command: Of<"report">, context: BatchContext): JobResult | Refused | "queue-full" {
+    const { leases } = this.#tables;
+    const { reports, writes, adds } = command;
     const [only] = reports;
-    if (writes === undefined || only === undefined || !isValid(work, only)) return null;
+    const hasEffects = (writes !== undefined || adds !== undefined) && only !== undefined && isValid(work, only);
+    if (!hasEffects) return report(work, command, leases, context);
     if (isCancelledPart(work.job(only.queue, only.job))) return this.#refused("attempt-lost", context);
-    return this.#transactions.choose(writes, context);
+    if (adds?.every((add) => hasRoomFor(work, add)) === false) return "queue-full";
+    const chosen = writes === undefined ? null : this.#transactions.choose(writes, context);
+    if (chosen !== null && "type" in chosen) return chosen;
+    const added = adds?.flatMap((add) => {
+      const answer = addJobs(work, add);
+      assert(answer !== "queue-full" && answer.type === "added", "J2 follow-up jobs that have room are added");
+      return answer.jobs;
+    });
+    const answer = report(work, command, leases, context);
+    if (chosen !== null) this.#transactions.apply(chosen, work.at, context);
+    return added === undefined || answer.type !== "reported" ? answer : { ...answer, added };
   }
 
-  #apply(work: JobWork, command: JobCommand, context: BatchContext): JobResult | "queue-full" | "busy" {
+  #apply(work: JobWork, command: Single, context: BatchContext): JobResult | Refused | "queue-full" | "busy" {
     const { leases } = this.#tables;
     switch (command.type) {
       case "add":
@@ -98,7 +145,7 @@ export class JobOperations {
       case "claim":
         return claimJobs(work, command, leases, context);
       case "report":
-        return report(work, command, leases, context);
+        return this.#report(work, command, context);
       case "cancel":
         return cancel(work, command);
       case "retry":
@@ -116,7 +163,7 @@ export class JobOperations {
     }
   }
 
-  #refused(why: Refusal, { revision }: BatchContext): Extract<Outcome, { readonly type: "refused" }> {
+  #refused(why: Refusal, { revision }: BatchContext): Refused {
     return { type: "refused", why, revision, compactedRevision: this.#tables.compaction.compacted };
   }
 }

@@ -101,6 +101,10 @@ export class JobWork {
     return opened;
   }
 
+  get queueNames(): Iterable<string> {
+    return this.#queues.keys();
+  }
+
   /** When the first delayed job is ready. Infinity if there is none. */
   nextDelayed(queue: string): number {
     return this.order.first(queue, "delayed")?.rank ?? Infinity;

@@ -8,6 +8,9 @@ import type { Lease } from "./lease.ts";
 import { isMissing } from "./rules.ts";
 import type { LeaseGroup } from "./lease.ts";
 
+/** In the name of a group, before the owner of the lease. Versions before 0.3.0 send no such name. */
+export const ownerMark = "#";
+
 const emptyGroup: LeaseGroup = { leases: 0, missing: 0 };
 
 export class LeaseGroups {
@@ -20,7 +23,15 @@ export class LeaseGroups {
     this.#groups = new Map(counted);
   }
 
+  /** A name of the form `group#owner` counts the owners in the group. An owner is missing if all of its leases are. */
   of(name: string): LeaseGroup {
+    const prefix = name.slice(0, name.indexOf(ownerMark) + 1);
+    if (prefix === "") return this.#counted(name);
+    const owners = [...this.#groups].filter(([other, { leases }]) => leases > 0 && other.startsWith(prefix));
+    return { leases: owners.length, missing: owners.filter(([, one]) => one.missing === one.leases).length };
+  }
+
+  #counted(name: string): LeaseGroup {
     return this.#groups.get(name) ?? emptyGroup;
   }
 
@@ -32,7 +43,7 @@ export class LeaseGroups {
 
   #add(lease: Lease | null, by: 1 | -1): void {
     if (lease === null || lease.group === null) return;
-    const { leases, missing } = this.of(lease.group);
+    const { leases, missing } = this.#counted(lease.group);
     this.#groups.set(lease.group, {
       leases: leases + by,
       missing: isMissing(lease, this.#now) ? missing + by : missing,

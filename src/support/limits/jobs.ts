@@ -18,6 +18,15 @@ export const jobLimits = {
   /** the jobs that one claim returns, and the size of their data: one answer of 1 MiB. */
   claimedJobs: 100,
   claimedBytes: 768 * KiB,
+  /** The data of claimed jobs in the replies of one event: limits memory. Gateways read the data of further claims. */
+  claimedCharactersPerEvent: 2048 * KiB,
+  /** The claims that wait at one replica. */
+  heldClaims: 16_384,
+  /**
+   * How long a claim waits at a replica before its gateway renews the request, in ms. The claim of a gateway that has failed
+   * can get a job for so long. With `gatewayMs` it must be below `commandLifeMs`.
+   */
+  claimHoldMs: 5000,
   /** The attempts that one request reports. */
   reportedAttempts: 1000,
   /** The waiting jobs of one queue. */

@@ -1,7 +1,7 @@
 /** Reports of workers at `/attempts`, and single jobs at `/jobs/{id}`. */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
-import type { Report, Reported, AttemptUpdate } from "../../../src/store/jobs/commands.ts";
+import type { AttemptUpdate, JobCommand, Report, Reported } from "../../../src/store/jobs/commands.ts";
 import { jsonResponse } from "../../http/responses/responses.ts";
 import { jsonBody, noBody } from "../../http/bodies/bodies.ts";
 import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
@@ -12,6 +12,7 @@ import { needs } from "../../http/routing/permissions.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
+import { reportAndClaim } from "../../operations/jobs/claims.ts";
 import * as jobs from "../../operations/jobs/jobs.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
 import {
@@ -23,15 +24,18 @@ import {
 } from "../../replica-client/route-parts.ts";
 import { operationSchema, transactionIn } from "../../operations/keys/transactions.ts";
 import { readsThePast } from "../../../src/store/transactions/transaction.ts";
-import type { Transaction } from "../../../src/store/transactions/transaction.ts";
 import { jobFields, jobIn, jobStateSchema, jsonTextOf, jobToJson, withoutRounding } from "./job-json.ts";
-import { idIn } from "./requests.ts";
+import { claimFields, claimIn, claimResponse } from "./claims.ts";
+import { addedToJson, jobFields as newJobFields, newJob } from "./new-job.ts";
+import { addResultSchema, claimsSchema } from "./queue-schemas.ts";
+import { idIn, nameSchema } from "./requests.ts";
 
 const failedSchema = v.strictObject({
   message: v.optional(v.string(), ""),
   retry: about("False: the job is dead at once", v.optional(v.boolean(), true)),
   after: about("Seconds until the next attempt", v.optional(wholeSchema(0, limits.jobDelaySecondsMax))),
 });
+const followUpSchema = named("FollowUpJob", v.strictObject({ queue: nameSchema, ...newJobFields }));
 const attemptSchema = named(
   "AttemptReport",
   v.strictObject({
@@ -44,6 +48,10 @@ const attemptSchema = named(
       "With `done`: applied exactly once, together with the result",
       v.optional(v.pipe(v.array(operationSchema), v.minLength(1))),
     ),
+    jobs: about(
+      "With `done`: follow-up jobs, added exactly once, together with the result",
+      v.optional(v.pipe(v.array(followUpSchema), v.minLength(1), v.maxLength(limits.jobsPerRequest))),
+    ),
     failed: v.optional(failedSchema),
     released: about("Gives the job back. The attempt does not count", v.optional(v.literal(true))),
   }),
@@ -54,6 +62,10 @@ const bodySchema = named(
   "ReportRequest",
   v.strictObject({
     attempts: v.pipe(v.array(attemptSchema), v.minLength(1, most), v.maxLength(limits.reportedAttempts, most)),
+    claim: about(
+      "Claims the next jobs with the same command",
+      v.optional(v.strictObject({ queue: nameSchema, ...claimFields })),
+    ),
   }),
 );
 
@@ -64,6 +76,15 @@ const reportedSchema = named(
     status: about("412: the attempt is not valid any more", v.picklist([200, 412])),
     code: v.optional(v.literal("attempt-lost")),
     cancel: about("A client has cancelled the job", v.optional(v.literal(true))),
+    jobs: about("The follow-up jobs. Absent if the report is a repetition", v.optional(v.array(addResultSchema))),
+  }),
+);
+const resultsSchema = named(
+  "ReportResults",
+  fields({
+    results: v.array(reportedSchema),
+    jobs: about("With `claim`: the claimed jobs", v.optional(claimsSchema.entries.jobs)),
+    lease: v.optional(claimsSchema.entries.lease),
   }),
 );
 const jobSchema = named("Job", fields({ ...jobFields, revision: revisionField }));
@@ -82,18 +103,26 @@ const reportRoute = route({
   id: "reportAttempts",
   method: "POST",
   path: "/attempts",
-  about: "report on claimed jobs: still working, done, failed or released",
+  about: "report on claimed jobs: still working, done, failed or released; and claim the next ones",
   permission: needs("body", "jobs:write", "keys:read", "keys:write"),
   headers: writeHeaders,
   body: withoutRounding(jsonBody(bodySchema, limits.operationsBodyBytes)),
   responses: {
     200: {
       about: "For each attempt 200, or 412 if it is not valid any more",
-      json: named("ReportResults", fields({ results: v.array(reportedSchema) })),
+      json: resultsSchema,
       headers: writeResponseHeaders,
     },
   },
-  problems: [...writeCodes, "duplicate-key", "invalid-key", "key-not-found", "lease-not-found", "too-many-keys"],
+  problems: [
+    ...writeCodes,
+    "duplicate-key",
+    "invalid-key",
+    "key-not-found",
+    "lease-not-found",
+    "queue-full",
+    "too-many-keys",
+  ],
   example: {
     after: ["addJobs", "claimJobs"],
     url: "/attempts",
@@ -186,28 +215,58 @@ async function report({ request, body, context }: Call<typeof reportRoute>): Res
     seen.add(id);
   }
   const requested = { method: "POST", path: "/attempts", condition: "always", body: bytes };
-  const command = { type: "report", reports, ...writesIn(value.attempts) } as const;
-  const { answer, headers } = await jobs.change(context, request.headers, requested, command, "reported");
-  const results = answer.reports.map((one, at) => ({ id: value.attempts[at]?.id ?? "", ...reportToJson(one) }));
-  return jsonResponse({ results }, 200, headers);
+  const command = { type: "report", reports, ...effectsIn(value.attempts) } as const;
+  if (value.claim === undefined) {
+    const { answer, headers } = await jobs.change(context, request.headers, requested, command, "reported");
+    return jsonResponse(resultsToJson(value.attempts, answer), 200, headers);
+  }
+  const claim = claimIn(request, value.claim.queue, value.claim);
+  const { reported, claimed } = await reportAndClaim(context, request.headers, requested, command, claim);
+  return claimResponse(context, request.signal, claimed, resultsToJson(value.attempts, reported));
 }
+
+function resultsToJson(attempts: readonly Attempt[], { reports, added }: jobs.JobResultOf<"reported">) {
+  // The command has the follow-up jobs by queue, and the response has them in the order of the request.
+  const sent = added === undefined ? [] : [...followUpsByQueue(attempts[0]).values()].flat();
+  const followUps: Json<typeof addResultSchema>[] = [];
+  for (const [index, { at, job }] of sent.entries()) {
+    const one = added?.[index];
+    if (one !== undefined) followUps[at] = addedToJson(job.queue, one);
+  }
+  const more = added === undefined ? {} : { jobs: followUps };
+  return { results: reports.map((one, at) => ({ id: attempts[at]?.id ?? "", ...reportToJson(one), ...more })) };
+}
+
+const followUpsByQueue = (attempt: Attempt | undefined) =>
+  Map.groupBy(
+    (attempt?.jobs ?? []).map((job, at) => ({ job, at })),
+    ({ job }) => job.queue,
+  );
 
 const reportToJson = (reported: Reported): Omit<Json<typeof reportedSchema>, "id"> =>
   reported === "lost"
     ? { status: 412, code: "attempt-lost" }
     : { status: 200, ...(reported === "cancel" ? { cancel: true } : {}) };
 
-/** Writes that are applied with a result. @throws {Problem} if they stand beside something else. */
-function writesIn(attempts: readonly Attempt[]): { readonly writes?: Transaction } {
-  const at = attempts.findIndex(({ writes }) => writes !== undefined);
-  const attempt = attempts[at];
-  if (attempt?.writes === undefined) return {};
-  if (attempts.length > 1) throw invalid(`attempts.${at}.writes`, "a report with writes needs a request of its own");
-  if (!Object.hasOwn(attempt, "done")) throw invalid(`attempts.${at}.writes`, "writes go with done only");
+type Effects = Pick<Extract<JobCommand, { readonly type: "report" }>, "writes" | "adds">;
+
+/** Writes and jobs that are applied with a result. @throws {Problem} if they stand beside something else. */
+function effectsIn(attempts: readonly Attempt[]): Effects {
+  const index = attempts.findIndex((one) => one.writes !== undefined || one.jobs !== undefined);
+  const attempt = attempts[index];
+  if (attempt === undefined) return {};
+  const field = attempt.writes === undefined ? "jobs" : "writes";
+  const at = `attempts.${index}.${field}`;
+  if (attempts.length > 1) throw invalid(at, `a report with ${field} needs a request of its own`);
+  if (!Object.hasOwn(attempt, "done")) throw invalid(at, `${field} go with done only`);
   // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
-  const writes = transactionIn({ if: [], then: attempt.writes, else: [] });
-  if (readsThePast(writes)) throw invalid(`attempts.${at}.writes`, "writes cannot read past revisions");
-  return { writes };
+  const writes = attempt.writes === undefined ? null : transactionIn({ if: [], then: attempt.writes, else: [] });
+  if (writes !== null && readsThePast(writes)) throw invalid(at, "writes cannot read past revisions");
+  const adds = [...followUpsByQueue(attempt)].map(([queue, sent]) => {
+    const added = sent.map((one) => newJob(one.job, `attempts.0.jobs.${one.at}.data`));
+    return { type: "add", queue, jobs: added } as const;
+  });
+  return { ...(writes === null ? {} : { writes }), ...(adds.length === 0 ? {} : { adds }) };
 }
 
 /** @throws {Problem} if the fields exclude each other. */

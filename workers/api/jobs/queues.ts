@@ -1,16 +1,14 @@
 /**
- * Job queues: `/queues/{queue}` with its settings and counts, adding and listing jobs, and claiming them. Workers report
- * to `/attempts` (`attempts.ts`).
+ * Job queues: `/queues/{queue}` with its settings and counts, and adding and listing jobs. Workers use `claims.ts` and
+ * `attempts.ts`.
  */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
-import type { NewJob } from "../../../src/store/jobs/commands.ts";
-import { jobId, settingsKey, stateKey } from "../../../src/store/jobs/keys.ts";
+import { settingsKey, stateKey } from "../../../src/store/jobs/keys.ts";
 import { defaultSettings, newQueue, readQueue, readSettings } from "../../../src/store/jobs/record.ts";
 import type { QueueSettings } from "../../../src/store/jobs/record.ts";
 import { allOf } from "../../../src/store/keys/ranges.ts";
 import { jsonResponse } from "../../http/responses/responses.ts";
-import { handedOver } from "../../http/responses/handover.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
 import { about, named } from "../../http/bodies/schemas.ts";
@@ -20,10 +18,8 @@ import { needs } from "../../http/routing/permissions.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
-import * as claims from "../../operations/jobs/claims.ts";
 import * as jobs from "../../operations/jobs/jobs.ts";
 import type { FoundJob } from "../../operations/jobs/jobs.ts";
-import { claimedToJson } from "../../operations/jobs/push.ts";
 import { read } from "../../replica-client/reads.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
 import {
@@ -34,27 +30,12 @@ import {
   writeHeaders,
 } from "../../replica-client/route-parts.ts";
 import { write } from "../../replica-client/writes.ts";
-import { jsonTextOf, jobToJson, withoutRounding } from "./job-json.ts";
+import { jobToJson, withoutRounding } from "./job-json.ts";
+import { addedToJson, jobFields, jobSchema, newJob } from "./new-job.ts";
 import { pushIn, pushSchema, pushToJson } from "./push-settings.ts";
-import {
-  addedSchema,
-  addResultsSchema,
-  claimsSchema,
-  configuredSchema,
-  jobPageSchema,
-  queueSchema,
-} from "./queue-schemas.ts";
-import type { addResultSchema, listedJobSchema } from "./queue-schemas.ts";
-import {
-  attemptsSchema,
-  cursorOf,
-  keySchema,
-  nameSegment,
-  orderSchemas,
-  pageIn,
-  pageParameters,
-  shortText,
-} from "./requests.ts";
+import { addedSchema, addResultsSchema, configuredSchema, jobPageSchema, queueSchema } from "./queue-schemas.ts";
+import type { listedJobSchema } from "./queue-schemas.ts";
+import { cursorOf, nameSegment, pageIn, pageParameters } from "./requests.ts";
 
 const queuePath = "/queues/{queue}";
 const segments = { queue: nameSegment("a queue") };
@@ -83,14 +64,6 @@ const settingsSchema = named(
   }),
 );
 
-const jobFields = {
-  data: about("Any JSON", v.optional(v.unknown(), null)),
-  key: keySchema,
-  ...orderSchemas,
-  delay: about("In seconds", v.optional(wholeSchema(0, limits.jobDelaySecondsMax), 0)),
-  attempts: attemptsSchema,
-};
-const jobSchema = named("NewJob", v.strictObject(jobFields));
 const most = `one request adds 1 to ${limits.jobsPerRequest} jobs`;
 const addSchema = named(
   "AddJobsRequest",
@@ -100,15 +73,6 @@ const addSchema = named(
       "Several jobs, instead of the other fields",
       v.optional(v.pipe(v.array(jobSchema), v.minLength(1, most), v.maxLength(limits.jobsPerRequest, most))),
     ),
-  }),
-);
-
-const claimSchema = named(
-  "ClaimRequest",
-  v.strictObject({
-    max: about("The most jobs to claim", v.optional(wholeSchema(1, limits.claimedJobs), 1)),
-    wait: about("Seconds to wait for the first job", v.optional(wholeSchema(0, limits.claimWaitSeconds), 0)),
-    worker: v.optional(shortText("a worker's name", limits.ownerCharacters)),
   }),
 );
 
@@ -248,40 +212,11 @@ const listRoute = route({
   },
 });
 
-const claimRoute = route({
-  id: "claimJobs",
-  method: "POST",
-  path: `${queuePath}/claims`,
-  segments,
-  about: "claim jobs for a worker, or wait for them",
-  permission: needs("path", "jobs:write"),
-  body: jsonBody(claimSchema),
-  responses: {
-    200: {
-      about: "The jobs with their tokens, or none after the wait",
-      json: claimsSchema,
-      headers: writeResponseHeaders,
-    },
-  },
-  problems: [...readCodes, ...writeCodes, "too-many-watches"],
-  example: {
-    after: ["addJobs"],
-    url: "/queues/encode/claims",
-    body: { wait: 20 },
-    status: 200,
-    response: {
-      jobs: [{ id: "encode:2-0", attempt: 1, token: 3, data: { src: "in/7.mp4" }, checkpoint: null, key: "video-7" }],
-      lease: 30,
-    },
-  },
-});
-
 export const queueRoutes: readonly Served[] = [
   served(showRoute, show),
   served(setRoute, set),
   served(addRoute, add),
   served(listRoute, list),
-  served(claimRoute, claim),
 ];
 
 const settingsToJson = ({ leaseMs, attempts, concurrency, perGroup, startWithinMs, push }: QueueSettings) => ({
@@ -336,16 +271,6 @@ async function set({ request, params, body, context }: Call<typeof setRoute>): R
   return jsonResponse({ queue, ...settingsToJson(settings), revision: outcome.revision }, 200, headers);
 }
 
-type SentJob = v.InferOutput<typeof jobSchema>;
-
-const newJob = ({ data, key, group = "", priority, delay, attempts = 0 }: SentJob, at: string): NewJob => ({
-  data: jsonTextOf(data, at),
-  key: key ?? null,
-  ...{ group, priority },
-  delayMs: delay * 1000,
-  attemptsMax: attempts,
-});
-
 async function add({ request, params, body, context }: Call<typeof addRoute>): Responds<typeof addRoute> {
   const { queue } = params;
   const { bytes, value } = body;
@@ -356,11 +281,7 @@ async function add({ request, params, body, context }: Call<typeof addRoute>): R
   const requested = { method: "POST", path: `/queues/${queue}/jobs`, condition: "always", body: bytes };
   const command = { type: "add", queue, jobs: sent } as const;
   const { answer, headers } = await jobs.change(context, request.headers, requested, command, "added");
-  const results = answer.jobs.map(({ job, created, conflict }): Json<typeof addResultSchema> =>
-    conflict
-      ? { status: 422, id: jobId(queue, job), code: "job-key-reused" }
-      : { status: created ? 201 : 200, id: jobId(queue, job) },
-  );
+  const results = answer.jobs.map((one) => addedToJson(queue, one));
   if (several !== undefined) return jsonResponse({ results }, 200, headers);
   const [{ status, id } = { status: 200, id: "" } as const] = results;
   if (status !== 422) return jsonResponse({ id }, status, headers);
@@ -381,19 +302,3 @@ const listedJobToJson = (job: FoundJob): Json<typeof listedJobSchema> => {
   const { data, ...json } = jobToJson(job);
   return job.record.data === null ? { ...json, dataBytes: job.record.dataBytes } : { ...json, data };
 };
-
-async function claim({ request, params, body, context }: Call<typeof claimRoute>): Responds<typeof claimRoute> {
-  const { signal } = request;
-  const { queue } = params;
-  const { value } = body;
-  const { max, wait, worker = null } = value;
-  const claiming = claims.claim(context, { queue, max, waitMs: wait * 1000, worker, signal });
-  // If the client disconnects, its jobs must still be released.
-  context.afterwards(claiming.catch(() => undefined));
-  const { jobs: claimed, leaseMs, headers, hasWaited, release } = await claiming;
-  const json = { jobs: claimed.map(claimedToJson), lease: leaseMs / 1000 };
-  if (claimed.length === 0 || !hasWaited) return jsonResponse(json, 200, headers);
-  // A closed connection shows after one round trip, which takes no time within one machine.
-  const isLocal = ["127.0.0.1", "[::1]", "localhost"].includes(new URL(request.url).hostname);
-  return handedOver(context, signal, json, headers, release, 200, isLocal ? 1 : limits.handoverMs);
-}

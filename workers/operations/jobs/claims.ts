@@ -1,147 +1,204 @@
 /**
- * Claims jobs with a long poll. The log decides who gets a job (SPEC J1, J4). A claim reads before it writes, so idle
- * workers add nothing to the log. The gateway's memory only saves requests, and its clock is not used.
+ * Claims jobs for a worker, alone or together with its report (SPEC J10). The log decides who gets a job (J1, J4). A claim
+ * without a report reads before it writes, and waits at a replica (`held-claim.ts`), so idle workers add nothing to the
+ * log (J11). The gateway's memory only saves requests.
  */
 import type { Revision } from "../../../src/support/brand.ts";
+import { Hash } from "../../../src/support/hash.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { startOf } from "../../../src/store/history/events.ts";
-import type { Report } from "../../../src/store/jobs/commands.ts";
-import { signals } from "../../../src/store/jobs/keys.ts";
-import { prefixRange } from "../../../src/store/transactions/transaction.ts";
+import type { ClaimRequest } from "../../../src/replica/messages.ts";
+import type { Exchange, Report } from "../../../src/store/jobs/commands.ts";
+import type { ClaimedJob } from "../../../src/store/jobs/exchange.ts";
+import { ownerMark } from "../../../src/store/leases/lease-groups.ts";
 import { isSpent, pause } from "../../context.ts";
 import type { RequestContext } from "../../context.ts";
 import { freshIdentity } from "../../http/identity.ts";
+import type { RequestParts } from "../../http/identity.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { read } from "../../replica-client/reads.ts";
 import { cleanUp } from "../../replica-client/clean-ups.ts";
-import { readEvents } from "../../replica-client/watching/watching.ts";
-import { writeAs } from "../../replica-client/writes.ts";
+import { holdClaim } from "../../replica-client/held-claim.ts";
+import { read } from "../../replica-client/reads.ts";
+import { write, writeAs } from "../../replica-client/writes.ts";
 import type { Written } from "../../replica-client/writes.ts";
 import { changed, jobsNamed } from "./jobs.ts";
-import type { JobResultOf, FoundJob } from "./jobs.ts";
+import type { JobResultOf } from "./jobs.ts";
 
 export interface Claim {
   readonly queue: string;
   readonly max: number;
   readonly waitMs: number;
   readonly worker: string | null;
+  /** Distinguishes workers that have no name. */
+  readonly client: string;
   /** Fires when the client has disconnected. */
   readonly signal: AbortSignal;
 }
 
 export interface Claimed {
+  readonly queue: string;
+  readonly jobs: readonly ClaimedJob[];
+  readonly token: number;
   readonly leaseMs: number;
-  readonly jobs: readonly FoundJob[];
-  readonly headers: Written<"jobs">["headers"];
+  readonly headers: ResponseHeaders;
   /** The request has waited, so its client may have left. */
   readonly hasWaited: boolean;
   /** Releases the jobs if the client does not receive them. */
   readonly release: () => Promise<unknown>;
 }
 
-/** The pause after a failed watch, and after a claim that came before its job's time. */
-const pauseMs = 100;
+type ResponseHeaders = Written<"jobs">["headers"];
+
+/** The queue had no job for the claim at this revision. */
+interface Empty {
+  readonly leaseMs: number;
+  readonly revision: Revision;
+  readonly headers: ResponseHeaders;
+}
+
+/** The shortest time between two commands of one request that get no job. */
+const retryMs = 100;
+/** The pause between two reads while no replica can hold the claim, as during an upgrade. */
+const pollMs = 250;
 /** After a claim that got all it asked for, claims skip the read for so long. */
 const busyMs = 1000;
-/** One waiting claim follows a signal at once. The others read this much later, because most signals are one job. */
-const headStartMs = 15;
-
-const nameOf = ({ namespace }: RequestContext, queue: string): string => `${namespace}/${queue}`;
 
 /** Claims jobs, and waits for the first one if there is none. */
 export async function claim(context: RequestContext, wanted: Claim): Promise<Claimed> {
-  const { queue, max, waitMs, signal } = wanted;
-  const { busyQueues } = context.memory;
-  const until = context.now() + waitMs;
-  const isOver = (): boolean => context.now() >= until || signal.aborted || isSpent(context);
-  let expectsJobs = (busyQueues.get(nameOf(context, queue)) ?? 0) > context.now();
-  for (let hasWaited = false; ;) {
-    if (!expectsJobs) {
-      const { result, revision } = await read(
-        context,
-        { type: "linearizable" },
-        { type: "claimable", queue },
-        "claimable",
-      );
-      if (result.inMs !== 0 || signal.aborted) {
-        const wakeAt = Math.min(until, context.now() + (result.inMs ?? Infinity));
-        expectsJobs = await signalled(context, wanted, revision, wakeAt);
-        const headers = { "synod-revision": String(revision) };
-        if (isOver()) return { jobs: [], leaseMs: result.leaseMs, headers, hasWaited, release: async () => undefined };
-        hasWaited = true;
-        continue;
-      }
-    }
-    const { answer, headers } = await writeClaim(context, wanted);
-    busyQueues.set(nameOf(context, queue), answer.jobs.length === max && !hasWaited ? context.now() + busyMs : 0);
-    const release = async () => cleanUp(context, async (later) => giveBack(later, queue, answer));
-    const claimed = { jobs: [], leaseMs: answer.leaseMs, headers, hasWaited, release };
-    if (answer.jobs.length > 0) {
-      const jobs = await found(context, queue, answer, release);
-      if (signal.aborted) void release();
-      return { ...claimed, jobs };
-    }
-    if (isOver()) return claimed;
-    if (!expectsJobs && answer.next !== null) await pause(context, pauseMs);
-    expectsJobs = false;
-  }
+  return keptAlive(context, claimUntil(context, wanted, context.now() + wanted.waitMs, null));
 }
 
-async function writeClaim(context: RequestContext, { queue, max, worker }: Claim) {
-  const [region = ""] = context.regions;
-  const command = { type: "claim", queue, max, worker, leaseGroup: `${region}/workers` } as const;
-  const operation = { type: "jobs", command } as const;
-  return changed(
-    await writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, "jobs"),
-    "claimed",
-  );
-}
-
-/** Waits for a signal of the queue. @returns true if this is the first request of the gateway that has seen it. */
-async function signalled(
+/** Applies a report under the client's identity, and claims jobs with the same command. */
+export async function reportAndClaim(
   context: RequestContext,
-  { queue, signal }: Claim,
-  since: Revision,
+  headers: Headers,
+  request: RequestParts,
+  report: NonNullable<Exchange["report"]>,
+  wanted: Claim,
+): Promise<{ readonly reported: JobResultOf<"reported">; readonly claimed: Claimed }> {
+  const until = context.now() + wanted.waitMs;
+  const exchange = async () => {
+    const written = await write(context, headers, request, operationOf(context, wanted, report), "jobs");
+    const { answer } = written.outcome;
+    // While a replica is old, the command is the report alone.
+    const reported = answer.type === "exchanged" ? answer.reported : changed(written, "reported").answer;
+    if (reported === null) throw new Error("the outcome of an exchange lacks its report");
+    try {
+      const first = answer.type === "exchanged" ? await resultOf(context, wanted, written, false) : null;
+      return { reported, claimed: await claimUntil(context, wanted, until, first) };
+    } catch (error) {
+      if (!(error instanceof Problem)) throw error;
+      // U1: the report was applied. The worker's next claim gets the error.
+      const leaseMs = answer.type === "exchanged" ? answer.claimed.leaseMs : limits.jobLeaseSeconds * 1000;
+      return { reported, claimed: noJobs(wanted, { leaseMs, headers: written.headers }) };
+    }
+  };
+  return keptAlive(context, exchange());
+}
+
+/** If the client disconnects, its jobs must still be released. */
+async function keptAlive<Result>(context: RequestContext, work: Promise<Result>): Promise<Result> {
+  context.afterwards(work.catch(() => undefined));
+  return work;
+}
+
+/** @param first the result of a claim that this request has made already. */
+async function claimUntil(
+  context: RequestContext,
+  wanted: Claim,
   until: number,
-): Promise<boolean> {
-  const filter = { range: prefixRange(signals(queue)), puts: true, deletes: true, previous: false };
-  const { queueSignals } = context.memory;
-  try {
-    for (let from = startOf(since + 1); context.now() < until && !signal.aborted && !isSpent(context);) {
-      const waitMs = Math.max(1, Math.ceil(Math.min(until - context.now(), limits.watchWaitMs)));
-      const { events, next } = await readEvents(context, filter, from, waitMs);
-      const at = events.at(-1)?.entry.modRevision;
-      from = next;
-      if (at === undefined || signal.aborted) continue;
-      const isFirst = queueSignals.get(nameOf(context, queue)) !== at;
-      queueSignals.set(nameOf(context, queue), at);
-      if (!isFirst) await pause(context, headStartMs);
-      return isFirst;
-    }
-    return false;
-  } catch (error) {
-    // The read that follows tells the client if no replica answers.
-    if (!(error instanceof Problem)) throw error;
-    await pause(context, pauseMs);
-    return false;
+  first: Claimed | Empty | null,
+): Promise<Claimed> {
+  const isOver = (): boolean => context.now() >= until || wanted.signal.aborted || isSpent(context);
+  let result = first ?? (await claimIfReady(context, wanted, false));
+  for (let retryAt = 0; "revision" in result;) {
+    if (context.now() < retryAt && !isOver()) await pause(context, Math.min(retryAt, until) - context.now());
+    if (isOver()) return noJobs(wanted, result);
+    retryAt = context.now() + retryMs;
+    const waitMs = Math.min(Math.ceil(until - context.now()), limits.claimHoldMs);
+    const held = await holdClaim(context, operationOf(context, wanted, null), result.revision, waitMs, wanted.signal);
+    if (held === "refused") {
+      await pause(context, Math.min(pollMs, waitMs));
+      result = await claimIfReady(context, wanted, true);
+    } else if (held !== "no-job") result = await resultOf(context, wanted, held, true);
   }
+  return result;
 }
 
-/** The records and data of claimed jobs. If they cannot be read, nobody works on them, so they are released. */
-async function found(
+const nameOf = ({ namespace }: RequestContext, queue: string): string => `${namespace}/${queue}`;
+
+async function claimIfReady(context: RequestContext, wanted: Claim, hasWaited: boolean): Promise<Claimed | Empty> {
+  const { queue, signal } = wanted;
+  if ((context.memory.busyQueues.get(nameOf(context, queue)) ?? 0) <= context.now()) {
+    const query = { type: "claimable", queue } as const;
+    const { result, revision } = await read(context, { type: "linearizable" }, query, "claimable");
+    const headers = { "synod-revision": String(revision) };
+    if (result.inMs !== 0 || signal.aborted) return { leaseMs: result.leaseMs, revision, headers };
+  }
+  const intent = {
+    identity: freshIdentity(context.random),
+    guard: null,
+    operation: operationOf(context, wanted, null),
+  };
+  return resultOf(context, wanted, await writeAs(context, intent, "jobs"), hasWaited);
+}
+
+function operationOf(
+  { regions }: RequestContext,
+  { queue, max, worker, client }: Claim,
+  report: Exchange["report"],
+): ClaimRequest["write"]["operation"] {
+  const [region = ""] = regions;
+  const plain = { type: "claim", queue, max, worker, leaseGroup: `${region}/workers` } as const;
+  const owner = new Hash();
+  owner.add(worker ?? client);
+  // H1: the claims of one worker fail together, so they count as one.
+  const owned = { ...plain, leaseGroup: `${plain.leaseGroup}${ownerMark}${owner.hex()}` };
+  return {
+    type: "jobs",
+    command: { type: "exchange", report, claim: owned },
+    downgrade: { type: "jobs", command: report ?? plain },
+  };
+}
+
+const noJobs = ({ queue }: Claim, { leaseMs, headers }: Omit<Empty, "revision">): Claimed => ({
+  ...{ queue, jobs: [], token: 0, leaseMs, headers, hasWaited: false },
+  release: async () => undefined,
+});
+
+async function resultOf(
   context: RequestContext,
-  queue: string,
-  { jobs, token }: JobResultOf<"claimed">,
-  release: () => Promise<unknown>,
-): Promise<readonly FoundJob[]> {
+  { queue, max, signal }: Claim,
+  written: Written<"jobs">,
+  hasWaited: boolean,
+): Promise<Claimed | Empty> {
+  const { outcome, headers } = written;
+  const { claimed, contents } =
+    outcome.answer.type === "exchanged" ? outcome.answer : { claimed: changed(written, "claimed").answer };
+  const { token, leaseMs } = claimed;
+  const isBusy = claimed.jobs.length === max && !hasWaited;
+  context.memory.busyQueues.set(nameOf(context, queue), isBusy ? context.now() + busyMs : 0);
+  if (claimed.jobs.length === 0) return { leaseMs, revision: outcome.revision, headers };
+  const release = async () => cleanUp(context, async (later) => giveBack(later, queue, claimed));
   try {
-    const all = await jobsNamed(context, { type: "session", atLeast: token }, queue, jobs);
-    // Somebody may have cancelled the job in the meantime. Its attempt is still valid.
-    return all.jobs.filter(({ record }) => record.token === token);
+    const jobs = contents ?? (await readClaimed(context, queue, claimed));
+    if (signal.aborted) void release();
+    return { queue, jobs, token, leaseMs, headers, hasWaited, release };
   } catch (error) {
+    // Nobody works on jobs that cannot be read.
     void release();
     throw error;
   }
+}
+
+async function readClaimed(
+  context: RequestContext,
+  queue: string,
+  { jobs, token }: JobResultOf<"claimed">,
+): Promise<readonly ClaimedJob[]> {
+  const found = await jobsNamed(context, { type: "session", atLeast: token }, queue, jobs);
+  return found.jobs
+    .filter(({ record }) => record.state === "running" && record.token === token)
+    .map(({ job, record: { attempts, key, checkpoint }, data }) => ({ job, attempt: attempts, key, data, checkpoint }));
 }
 
 async function giveBack(

@@ -219,7 +219,7 @@ export const greedyClients: readonly Twin[] = [
     area,
     rule: "bounds",
     wrong: "One transaction compares gigabytes of values, and each replica stands still while it applies it.",
-    file: "src/replica/replica.ts",
+    file: "src/replica/writes/admission.ts",
     find: 'if (cost === "too-large") {',
     replace: "if (this.#store.loading) {",
     check: "test/unit/replica/writes/large-comparisons.test.ts",

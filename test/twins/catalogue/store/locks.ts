@@ -10,7 +10,7 @@ export const locks: readonly Twin[] = [
     area,
     rule: "K1",
     wrong: "A stalled client still writes after another client has acquired its lock.",
-    file: "src/store/store.ts",
+    file: "src/store/command-runner.ts",
     find: "(command.guard === undefined ? null : this.#operations.guardRefuses(command.guard, context)) ??",
     replace: "",
     check: "simulation",
@@ -37,7 +37,7 @@ export const locks: readonly Twin[] = [
     replace: "",
     also: [
       {
-        file: "src/replica/replica.ts",
+        file: "src/replica/writes/admission.ts",
         find: "command === requested && request.encoded !== undefined ? request.encoded : encodeCommand(command)",
         replace: "encodeCommand(command)",
       },

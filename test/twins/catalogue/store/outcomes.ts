@@ -2,7 +2,7 @@
 import type { Twin } from "../../twin.ts";
 
 const area = "dedup";
-const store = "src/store/store.ts";
+const store = "src/store/command-runner.ts";
 const queue = "src/replica/writes/pending-commands.ts";
 
 export const outcomes: readonly Twin[] = [

@@ -66,7 +66,7 @@ export const writeBehind: readonly Twin[] = [
     area,
     rule,
     wrong: "A put with an idempotency key is deferred, although its batch lacks its outcome and version.",
-    file: "src/store/store.ts",
+    file: "src/store/command-runner.ts",
     find: "context.isBrief = this.#limits.unwrittenRows > 0 && outcomes.isBrief(command, now);",
     replace: "context.isBrief = this.#limits.unwrittenRows > 0;",
     check: unit,

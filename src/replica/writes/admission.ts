@@ -1,0 +1,92 @@
+/**
+ * Admits the writes of clients, and the commands that peers forward, to the pending commands. A write whose outcome is
+ * known, or that cannot be proposed, gets its reply at once. Used by `replica.ts`.
+ */
+import { instant } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
+import { encodeCommand, fitsBatch } from "../../store/commands/command-codec.ts";
+import { semanticsOf } from "../../store/commands/operation-table.ts";
+import type { Store } from "../../store/store.ts";
+import { commandOf } from "../commands.ts";
+import type { Leadership } from "../consensus/leadership.ts";
+import type { PeerReply, WriteRequest } from "../messages.ts";
+import { failed, outcomeReply } from "../replies.ts";
+import type { Step } from "../step.ts";
+import { positionOf, sourceOf } from "../views.ts";
+import type { HeldClaims } from "./held-claims.ts";
+import type { KnownOutcomes } from "./known-outcomes.ts";
+import { commandKey, decodeCommands } from "./pending-commands.ts";
+import type { PendingCommands } from "./pending-commands.ts";
+import type { VersionGate } from "./version-gate.ts";
+
+export class Admission {
+  readonly #store: Store;
+  readonly #queue: PendingCommands;
+  readonly #leadership: Leadership;
+  readonly #forms: VersionGate;
+  readonly #known: KnownOutcomes;
+  readonly #claims: HeldClaims;
+
+  constructor(
+    store: Store,
+    queue: PendingCommands,
+    leadership: Leadership,
+    forms: VersionGate,
+    known: KnownOutcomes,
+    claims: HeldClaims,
+  ) {
+    this.#store = store;
+    this.#queue = queue;
+    this.#leadership = leadership;
+    this.#forms = forms;
+    this.#known = known;
+    this.#claims = claims;
+  }
+
+  write(step: Step, handle: number, request: WriteRequest, from: string): void {
+    const requested = commandOf(request, Math.max(step.logNow, this.#store.logTime));
+    const earlier = this.#store.remembered(requested.id);
+    const known = this.#known.of(step, requested, earlier);
+    if (known !== null) return step.reply(handle, outcomeReply(known, this.#store.revision));
+    const command = this.#forms.encodeForCluster(
+      step,
+      { handle, request, from },
+      requested,
+      earlier !== null,
+      sourceOf(this.#store, this.#leadership.leading),
+    );
+    if (command === null) return;
+    const cost = this.#store.costOf(command.operation);
+    if (cost === "too-large") {
+      const detail =
+        "it would read too many values or deleted keys: use fewer or smaller ranges, or compact the history";
+      return step.reply(handle, failed("too-large", "not-applied", detail));
+    }
+    const encoded = command === requested && request.encoded !== undefined ? request.encoded : encodeCommand(command);
+    if (!fitsBatch(encoded)) {
+      return step.reply(handle, failed("too-large", "not-applied", "a command must fit one batch of the log"));
+    }
+    const until = instant(step.now + limits.writeMs);
+    this.#leadership.onCommands(step, from, 1);
+    const queued = { encoded, semantics: semanticsOf(command) };
+    if (this.#queue.addClient(commandKey(command), queued, until, handle, cost) === "full") {
+      step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
+    } else this.#claims.follow(command.operation);
+  }
+
+  /** @returns the reply, or null if it follows when the commands are applied. */
+  forwarded(step: Step, handle: number, from: string, encoded: readonly string[], relay: boolean): PeerReply | null {
+    const decoded = decodeCommands(encoded);
+    if (decoded === null) return { type: "not-leader", leader: null };
+    this.#forms.prove(decoded);
+    const commands = decoded.map((one) => ({ ...one, known: this.#known.of(step, one) }));
+    if (relay) this.#leadership.doubted(step);
+    else this.#leadership.onCommands(step, from, commands.length);
+    const until = instant(step.now + limits.writeMs);
+    const position = positionOf(this.#store, this.#leadership);
+    const taken = this.#queue.addGroup(step, handle, commands, until, relay, position, relay ? "" : from);
+    if (taken === "full") return { type: "busy" };
+    for (const { operation, known } of commands) if (known === null) this.#claims.follow(operation);
+    return null;
+  }
+}

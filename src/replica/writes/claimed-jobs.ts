@@ -1,0 +1,24 @@
+/**
+ * Adds the claimed jobs to the outcome of an `exchange`, so that the gateway need not read them (SPEC J10). Only a replica
+ * that must reply does this, right after it has applied the batch. The stored outcome has only the names of the jobs.
+ */
+import { limits } from "../../support/limits.ts";
+import type { Operation, Outcome } from "../../store/commands/command.ts";
+import type { Store } from "../../store/store.ts";
+import type { Step } from "../step.ts";
+
+export function withClaimedJobs(
+  step: Step,
+  store: Pick<Store, "claimedJobs">,
+  operation: Operation,
+  outcome: Outcome,
+): Outcome {
+  if (operation.type !== "jobs" || operation.command.type !== "exchange") return outcome;
+  if (outcome.type !== "jobs" || outcome.answer.type !== "exchanged") return outcome;
+  // A batch can have a thousand claims of the largest size.
+  if (step.claimedCharacters >= limits.claimedCharactersPerEvent) return outcome;
+  const { jobs, token } = outcome.answer.claimed;
+  const contents = store.claimedJobs(operation.command.claim.queue, jobs, token);
+  for (const { data, checkpoint } of contents) step.claimedCharacters += data.length + (checkpoint?.length ?? 0);
+  return { ...outcome, answer: { ...outcome.answer, contents } };
+}

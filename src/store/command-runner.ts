@@ -1,0 +1,66 @@
+/**
+ * Applies one command of a batch: checks its id, deadline, order and fence, executes its operation, and stores the outcome
+ * (SPEC X1-X3, X6). Used by `store.ts`.
+ */
+import type { LogTime } from "../support/brand.ts";
+import type { Command, Outcome } from "./commands/command.ts";
+import type { BatchContext } from "./keys/key-changes.ts";
+import { isEvaluatedAgain, isNext } from "./leases/rules.ts";
+import { Operations } from "./operations.ts";
+import type { StoreLimits } from "./store-limits.ts";
+import type { StoreTables } from "./tables.ts";
+
+export class CommandRunner {
+  readonly #tables: StoreTables;
+  readonly #limits: StoreLimits;
+  readonly #operations: Operations;
+
+  constructor(tables: StoreTables) {
+    this.#tables = tables;
+    this.#limits = tables.limits;
+    this.#operations = new Operations(tables);
+  }
+
+  /** As in `JobOperations`. */
+  takeChangedQueues(): ReadonlySet<string> | null {
+    return this.#operations.jobs.takeChangedQueues();
+  }
+
+  apply(command: Command, context: BatchContext): Outcome {
+    const { outcomes } = this.#tables;
+    const { now } = context;
+    const known = outcomes.find(command.id, now);
+    const isOther = known !== null && known.fingerprint !== (command.fingerprint ?? null);
+    if (known !== null && (isOther || !isEvaluatedAgain(command, known))) {
+      // The outcome must be stored until this command's deadline, because the command may be repeated until then.
+      if (command.deadline > known.deadline) outcomes.prolong(command, known, now);
+      return isOther ? { type: "id-reused" } : known.outcome;
+    }
+    // This refusal need not be stored, because log time never goes back.
+    if (command.deadline < now) return { type: "past-deadline" };
+    context.isBrief = this.#limits.unwrittenRows > 0 && outcomes.isBrief(command, now);
+    const outcome =
+      this.#refused(command, now, known !== null) ??
+      (command.guard === undefined ? null : this.#operations.guardRefuses(command.guard, context)) ??
+      this.#operations.execute(command.operation, context);
+    outcomes.remember(command, outcome, now);
+    return outcome;
+  }
+
+  /**
+   * Refusals that must be stored, because another copy of the command could otherwise be applied later.
+   * @param isLater an earlier attempt had a temporary refusal (X6), and has already used its sequence of the session.
+   */
+  #refused({ deadline, order }: Command, now: LogTime, isLater: boolean): Outcome | null {
+    // Stored until exactly that deadline, in a row. If it were deleted earlier, a copy that is chosen near the deadline
+    // would be applied. So one wrong clock uses no memory, and no more disk than writing keys would.
+    if (deadline > now + this.#limits.deadlineAheadMs) return { type: "deadline-too-far" };
+    if (order === undefined) return null;
+    const { sessions } = this.#tables;
+    const expected = sessions.expected(order.session, now);
+    if (!isNext(expected, order.sequence) && !(isLater && isNext(expected, order.sequence + 1)))
+      return { type: "out-of-order", expected };
+    sessions.passed(order.session, order.sequence, now);
+    return null;
+  }
+}

@@ -1,0 +1,89 @@
+/** `/queues/{queue}/claims`: a worker claims jobs, or waits for them. A report can contain a claim, too (`attempts.ts`). */
+import * as v from "valibot";
+import { limits } from "../../../src/support/limits.ts";
+import { jobId } from "../../../src/store/jobs/keys.ts";
+import type { RequestContext } from "../../context.ts";
+import { clientOf } from "../../http/access/fair-scheduler.ts";
+import { jsonBody } from "../../http/bodies/bodies.ts";
+import { wholeSchema } from "../../http/bodies/fields.ts";
+import { about, named } from "../../http/bodies/schemas.ts";
+import type { Json } from "../../http/bodies/schemas.ts";
+import { jsonResponse } from "../../http/responses/responses.ts";
+import type { JsonResponse } from "../../http/responses/responses.ts";
+import { handedOver } from "../../http/responses/handover.ts";
+import { needs } from "../../http/routing/permissions.ts";
+import { route, served } from "../../http/routing/routes.ts";
+import type { Call, Responds, Served } from "../../http/routing/routes.ts";
+import * as claims from "../../operations/jobs/claims.ts";
+import { readCodes, writeCodes, writeResponseHeaders } from "../../replica-client/route-parts.ts";
+import { claimsSchema } from "./queue-schemas.ts";
+import { nameSegment, shortText } from "./requests.ts";
+
+export const claimFields = {
+  max: about("The most jobs to claim", v.optional(wholeSchema(1, limits.claimedJobs), 1)),
+  wait: about("Seconds to wait for the first job", v.optional(wholeSchema(0, limits.claimWaitSeconds), 0)),
+  worker: v.optional(shortText("a worker's name", limits.ownerCharacters)),
+};
+const claimSchema = named("ClaimRequest", v.strictObject(claimFields));
+
+const claimRoute = route({
+  id: "claimJobs",
+  method: "POST",
+  path: "/queues/{queue}/claims",
+  segments: { queue: nameSegment("a queue") },
+  about: "claim jobs for a worker, or wait for them",
+  permission: needs("path", "jobs:write"),
+  body: jsonBody(claimSchema),
+  responses: {
+    200: {
+      about: "The jobs with their tokens, or none after the wait",
+      json: claimsSchema,
+      headers: writeResponseHeaders,
+    },
+  },
+  problems: [...readCodes, ...writeCodes, "too-many-watches"],
+  example: {
+    after: ["addJobs"],
+    url: "/queues/encode/claims",
+    body: { wait: 20 },
+    status: 200,
+    response: {
+      jobs: [{ id: "encode:2-0", attempt: 1, token: 3, data: { src: "in/7.mp4" }, checkpoint: null, key: "video-7" }],
+      lease: 30,
+    },
+  },
+});
+
+export const claimRoutes: readonly Served[] = [served(claimRoute, claim)];
+
+async function claim({ request, params, body, context }: Call<typeof claimRoute>): Responds<typeof claimRoute> {
+  const claimed = await claims.claim(context, claimIn(request, params.queue, body.value));
+  return claimResponse(context, request.signal, claimed, {});
+}
+
+export const claimIn = (
+  { signal, headers }: Request,
+  queue: string,
+  { max, wait, worker }: v.InferOutput<typeof claimSchema>,
+): claims.Claim => ({ queue, max, waitMs: wait * 1000, worker: worker ?? null, client: clientOf(headers), signal });
+
+/** @param more further fields of the response. */
+export function claimResponse<More extends object>(
+  context: RequestContext,
+  signal: AbortSignal,
+  { queue, jobs, token, leaseMs, headers, hasWaited, release }: claims.Claimed,
+  more: More,
+): JsonResponse<More & Json<typeof claimsSchema>, 200> {
+  const jobsJson = jobs.map(({ job, attempt, data, checkpoint, key }) => ({
+    id: jobId(queue, job),
+    attempt,
+    token,
+    data: JSON.parse(data) as unknown,
+    checkpoint: JSON.parse(checkpoint ?? "null") as unknown,
+    ...(key === null ? {} : { key }),
+  }));
+  const body = { ...more, jobs: jobsJson, lease: leaseMs / 1000 };
+  if (jobs.length === 0 || !hasWaited) return jsonResponse(body, 200, headers);
+  // The runtime's peer is a proxy or a nearby client, whose reset needs no pause to arrive.
+  return handedOver(context, signal, body, headers, release, 200, 1);
+}

@@ -1,0 +1,43 @@
+/**
+ * Lets a claim wait at one replica, the leader if it is known (SPEC J11). No second replica holds it, because that copy
+ * could get a job after this request has ended.
+ */
+import type { Revision } from "../../src/support/brand.ts";
+import { limits } from "../../src/support/limits.ts";
+import type { ClaimRequest } from "../../src/replica/messages.ts";
+import type { RequestContext } from "../context.ts";
+import { freshIdentity } from "../http/identity.ts";
+import { askInKnownForm } from "./downgrade.ts";
+import { avoid, firstRegion, isOpen } from "./replicas.ts";
+import { writeAs, writeHeadersOf, writeRequest } from "./writes.ts";
+import type { Written } from "./writes.ts";
+
+/**
+ * @param after a revision at which the queue had no job. @param signal withdraws the claim.
+ * @returns the outcome, or why the claim was not applied. @throws {Problem} if the outcome is unknown.
+ */
+export async function holdClaim(
+  context: RequestContext,
+  operation: ClaimRequest["write"]["operation"],
+  after: Revision,
+  waitMs: number,
+  signal: AbortSignal,
+): Promise<Written<"jobs"> | "no-job" | "refused"> {
+  const intent = { identity: freshIdentity(context.random), guard: null, operation };
+  const write = { ...writeRequest(context, intent), operation };
+  const request: ClaimRequest = { type: "claim", write, after, waitMs };
+  const region = firstRegion(context, request);
+  const withdraw = (): void =>
+    context.afterwards(askInKnownForm(context, region, { ...request, waitMs: 0 }, limits.callMs));
+  signal.addEventListener("abort", withdraw, { once: true });
+  const reply = await askInKnownForm(context, region, request, waitMs + limits.hedgeMs);
+  signal.removeEventListener("abort", withdraw);
+  if (reply?.type === "result") return "no-job";
+  if (reply?.type === "outcome" && reply.outcome.type === "jobs") {
+    return { outcome: reply.outcome, headers: writeHeadersOf(region, reply.revision) };
+  }
+  if (reply === null || (reply.type === "failed" && reply.failure === "catching-up")) avoid(context, region);
+  if (reply !== null && !isOpen(reply)) return "refused";
+  // X1: the claim may have got jobs. The same id returns them, or else voids the copy that the replica holds.
+  return writeAs(context, intent, "jobs");
+}
