@@ -38,7 +38,7 @@ const layers: readonly Layer[] = [
   { folder: "src/store/", mayImport: ["src/support/"], packages: [] },
   { folder: "src/time/", mayImport: ["src/support/"], packages: [] },
   { folder: "src/registry/", mayImport: ["src/store/", "src/support/"], packages: ["ipaddr.js"] },
-  { folder: "src/jobs/", mayImport: ["src/store/", "src/support/"], packages: ["croner"] },
+  { folder: "src/jobs/", mayImport: ["src/store/", "src/support/"], packages: [] },
   {
     folder: "src/wire/",
     mayImport: ["src/paxos/", "src/store/", "src/registry/", "src/replica/messages.ts", "src/support/"],

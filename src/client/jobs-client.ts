@@ -5,15 +5,16 @@
 import { jsonOf } from "./json.ts";
 import { jobQueue } from "./jobs/job-queue.ts";
 import type { EnqueueOptions, JobQueue } from "./jobs/job-queue.ts";
+import { elementsOf } from "./jobs/methods.ts";
 import { schedule } from "./jobs/schedule.ts";
 import type { Schedule } from "./jobs/schedule.ts";
 import { run, workflow } from "./jobs/workflow.ts";
 import type { Run, Workflow } from "./jobs/workflow.ts";
-import type { JobAddedJson, JobChangedJson, JobJson } from "./json-types.ts";
+import type { JobAddedJson, JobChangedJson, JobJson, SchedulePageJson, WorkflowVersionJson } from "./json-types.ts";
 import { Store } from "./keys/store.ts";
 import type { CallOptions } from "./keys/store.ts";
 import type { Released } from "./released.ts";
-import { resource } from "./resource.ts";
+import { resource, resourceAt } from "./resource.ts";
 import type { Resource, WaitOptions } from "./resource.ts";
 import { segment } from "./transport.ts";
 import type { Fence, Transport } from "./transport.ts";
@@ -68,6 +69,14 @@ export class JobsClient extends Store {
 
   queue(name: string): JobQueue {
     return jobQueue(this.#resource("queue", name));
+  }
+
+  schedules(options?: CallOptions): AsyncGenerator<SchedulePageJson["schedules"][number], void> {
+    return elementsOf(resourceAt(this.#transport, "/schedules"), "?", "schedules", options);
+  }
+
+  workflows(options?: CallOptions): AsyncGenerator<WorkflowVersionJson, void> {
+    return elementsOf(resourceAt(this.#transport, "/workflows"), "?", "workflows", options);
   }
 
   schedule(name: string): Schedule {

@@ -18,8 +18,10 @@ export type Resource = <Result>(
 ) => Promise<Result>;
 
 /** @param kind in the singular, such as `queue`. */
-export function resource(transport: Transport, kind: string, name: string, fence?: Fence): Resource {
-  const path = `/${kind}s/${segment(name, `the ${kind}`)}`;
+export const resource = (transport: Transport, kind: string, name: string, fence?: Fence): Resource =>
+  resourceAt(transport, `/${kind}s/${segment(name, `the ${kind}`)}`, fence);
+
+export function resourceAt(transport: Transport, path: string, fence?: Fence): Resource {
   return async <Result>(
     method: Request["method"],
     rest: string,

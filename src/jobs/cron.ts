@@ -1,48 +1,99 @@
 /**
- * Cron patterns in a time zone. The only file that uses croner, which never starts a timer here. Results depend on this
- * machine's time zone data, so the store must not use it (SPEC L3).
+ * The planned times of a cron pattern in a time zone, or of an interval. Results depend on this machine's time zone data,
+ * so the store must not use it (SPEC L3).
  */
-import { Cron } from "croner";
-import { assert } from "../support/assert.ts";
+import { limits } from "../support/limits.ts";
+import { parseFields, PatternError } from "./cron-fields.ts";
+import type { CronFields } from "./cron-fields.ts";
+import { changeBetween, offsetIn } from "./zones.ts";
+import type { Offset } from "./zones.ts";
+
+export type Pattern = CronFields | { readonly everySeconds: number; readonly isExtended: true };
 
 /** The first planned time after a time, in ms. Null if there is none. */
 export type NextTime = (after: number) => number | null;
 
-/** @throws {Error} if the pattern or the zone is invalid, possibly only when the result is called. */
+const minuteMs = 60_000;
+const dayMs = 86_400_000;
+/** The rarest day is 29 February on a given weekday. It returns within 40 years. */
+const searchedMs = 41 * 366 * dayMs;
+
+const nicknames = new Map([
+  ["@hourly", "0 * * * *"],
+  ["@daily", "0 0 * * *"],
+  ["@midnight", "0 0 * * *"],
+  ["@weekly", "0 0 * * 0"],
+  ["@monthly", "0 0 1 * *"],
+  ["@yearly", "0 0 1 1 *"],
+  ["@annually", "0 0 1 1 *"],
+]);
+
+/** @param cron with single spaces between its fields. @throws {PatternError} */
+export function parsePattern(cron: string): Pattern {
+  if (!cron.startsWith("@")) return parseFields(cron);
+  if (/^@every\b/i.test(cron)) return { everySeconds: secondsIn(cron), isExtended: true };
+  const fields = nicknames.get(cron.toLowerCase());
+  if (fields === undefined) throw new PatternError(`the known names are ${[...nicknames.keys()].join(", ")}, @every`);
+  return parseFields(fields);
+}
+
+function secondsIn(cron: string): number {
+  const [, hours = 0, minutes = 0, seconds = 0] = /^@every (?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$/i.exec(cron) ?? [];
+  const total = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
+  if (total >= 1 && total <= limits.jobDelaySecondsMax) return total;
+  throw new PatternError("@every needs a duration between 1s and one year, such as 90s or 1h30m");
+}
+
+/** @throws {Error} if the pattern or the zone is invalid. */
 export function timesOf(cron: string, zone: string): NextTime {
-  // croner keeps a formatter for each spelling of a zone.
-  const parsed = new Cron(cron, { timezone: zone.toLowerCase(), mode: "5-part", fixedTimeRule: "no-wildcard" });
-  return (after) => {
-    const next = parsed.nextRun(new Date(after))?.getTime() ?? null;
-    assert(next === null || next > after, "J8 planned times only grow");
-    return next;
-  };
+  const [pattern, offset] = [parsePattern(cron), offsetIn(zone)];
+  if (!("everySeconds" in pattern)) return (after) => nextTime(pattern, offset, after);
+  const everyMs = pattern.everySeconds * 1000;
+  return (after) => (Math.floor(after / everyMs) + 1) * everyMs;
 }
 
-export function isZone(zone: string): boolean {
-  try {
-    const known = new Intl.DateTimeFormat("en-US", { timeZone: zone }).resolvedOptions().timeZone;
-    // Intl takes abbreviations, and reads BST as Bangladesh.
-    return zone.includes("/") || known === "UTC";
-  } catch {
-    return false;
+/** Follows the zone's clocks from one change to the next. No zone changes them twice within a day. */
+function nextTime(fields: CronFields, offsetAt: Offset, after: number): number | null {
+  // No planned time is after `after` and up to `from`.
+  let from = after;
+  while (from < after + searchedMs) {
+    const offset = offsetAt(from);
+    const local = nextLocal(fields, from + offset);
+    if (local === null) return null;
+    const at = local - offset;
+    const until = Math.min(at, from + dayMs);
+    if (offsetAt(until) !== offset) {
+      from = changeBetween(offsetAt, from, until);
+      const shown = from + offsetAt(from);
+      // A fixed time that the clocks leave out runs when they have gone forward.
+      if (fields.isFixedTime ? local <= shown : nextLocal(fields, shown - 1) === shown) return from;
+    } else if (until < at) from = Math.max(until, at - 2 * dayMs);
+    else if (fields.isFixedTime && isRepeated(offsetAt, at)) from = at;
+    else return at;
   }
+  return null;
 }
 
-const nicknames = ["@hourly", "@daily", "@midnight", "@weekly", "@monthly", "@yearly", "@annually"];
+/** True if the clocks have gone back, and have shown this local time before. */
+function isRepeated(offsetAt: Offset, at: number): boolean {
+  const offset = offsetAt(at);
+  const backMs = offsetAt(at - dayMs) - offset;
+  return backMs > 0 && offsetAt(at - backMs) !== offset;
+}
 
-/** @param cron with single spaces between its fields. @returns why it cannot be the pattern of a schedule, or null. */
-export function cronFault(cron: string, zone: string, now: number): string | null {
-  const fields = cron.split(" ").length;
-  if (cron.startsWith("@")) {
-    if (!nicknames.includes(cron.toLowerCase())) return `the known names are ${nicknames.join(", ")}`;
-  } else if (fields !== 5)
-    return `a pattern has 5 fields (minute, hour, day of month, month, day of week), not ${fields}`;
-  // croner takes such a text for a single date.
-  if (cron.includes(":")) return "a pattern has no colon: 02:30 on every day is 30 2 * * *";
-  try {
-    return timesOf(cron, zone)(now) === null ? "this pattern never matches" : null;
-  } catch (error) {
-    return error instanceof Error ? error.message.replace(/^CronPattern: /, "") : String(error);
+/** The first match after a local time. Local times count like those of UTC. */
+function nextLocal({ minutes, months, hasDay }: CronFields, after: number): number | null {
+  for (let start = Math.floor(after / dayMs) * dayMs; start < after + searchedMs;) {
+    const day = new Date(start);
+    const [date, month] = [day.getUTCDate(), day.getUTCMonth() + 1];
+    const nextMonth = Date.UTC(day.getUTCFullYear(), month);
+    const isInMonths = months.includes(month);
+    if (isInMonths && hasDay({ date, weekday: day.getUTCDay(), daysInMonth: date - 1 + (nextMonth - start) / dayMs })) {
+      const passed = (after - start) / minuteMs;
+      const minute = minutes.find((one) => one > passed);
+      if (minute !== undefined) return start + minute * minuteMs;
+    }
+    start = isInMonths ? start + dayMs : nextMonth;
   }
+  return null;
 }

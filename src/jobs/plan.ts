@@ -54,8 +54,8 @@ function walk(after: NextTime, first: number, upTo: number, atMost: number): Pla
 /** The last planned time up to `upTo`. Bisection makes a year of outage cost about as much as an hour. */
 function latestOf(after: NextTime, first: number, upTo: number): number {
   let latest = first;
-  // No planned time is after `end` and up to `upTo`. Two of them are at least a minute apart.
-  for (let end = upTo; end - latest >= 60_000;) {
+  // No planned time is after `end` and up to `upTo`. Two of them are at least a second apart.
+  for (let end = upTo; end - latest >= 1000;) {
     const middle = Math.floor((latest + end) / 2);
     const found = after(middle);
     if (found !== null && found <= upTo) latest = found;

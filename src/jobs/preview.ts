@@ -1,6 +1,8 @@
 /** The next planned times of a schedule for its user, and what daylight saving time does to them. Pure. */
 import { plannedText } from "../store/schedules/record.ts";
-import { timesOf } from "./cron.ts";
+import { parsePattern, timesOf } from "./cron.ts";
+import { changeBetween, offsetIn } from "./zones.ts";
+import type { Offset } from "./zones.ts";
 
 export interface Preview {
   /** `at` is in UTC, and `local` is what the zone's clocks show. */
@@ -8,35 +10,31 @@ export interface Preview {
   readonly warning?: string;
 }
 
-const minute = 60_000;
 const day = 86_400_000;
 
-/** How far the clocks of a zone are ahead of UTC at a time, in ms. */
-type Offset = (at: number) => number;
+const localText = (local: number): string =>
+  plannedText(local)
+    .replace(/(:00)?Z/, "")
+    .replace("T", " ");
 
-function offsetIn(zone: string): Offset {
-  const format = new Intl.DateTimeFormat("en-US", { timeZone: zone, timeZoneName: "longOffset" });
-  return (at) => {
-    const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d\d):(\d\d)/.exec(format.format(at)) ?? [];
-    return (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * minute;
-  };
-}
-
-const localText = (local: number): string => plannedText(local).slice(0, 16).replace("T", " ");
-
-/** With a wildcard or a step in its minute or hour, a pattern follows elapsed time. */
-const followsElapsedTime = (cron: string): boolean => /[*?/]|@hourly/i.test(cron.split(" ", 2).join());
+const vixieWarning =
+  "a day matches if either day field does. Vixie cron needs both, because one begins with *: for that, put + before the day of week";
 
 /** @param first the next planned time, if it is stored already. */
 export function previewOf(cron: string, zone: string, from: number, first: number | null, count: number): Preview {
-  const [after, offset] = [timesOf(cron, zone), offsetIn(zone)];
+  const [pattern, after, offset] = [parsePattern(cron), timesOf(cron, zone), offsetIn(zone)];
+  const fields = "everySeconds" in pattern ? null : pattern;
   const next: Preview["next"][number][] = [];
   for (let at = first ?? after(from); at !== null && next.length < count; at = after(at)) {
-    const note = noteOf(cron, offset, at);
-    next.push({ at: plannedText(at), local: localText(at + offset(at)), ...(note === null ? {} : { note }) });
+    const note = fields === null ? null : noteOf(cron, fields.isFixedTime, offset, at);
+    const local = localText(at + offset(at));
+    next.push({ at: plannedText(at), local, ...(note === null ? {} : { note }) });
   }
-  const warning = warningOf(cron, offset, from);
-  return { next, ...(warning === null ? {} : { warning }) };
+  const warnings = [
+    fields?.differsFromVixie === true ? vixieWarning : null,
+    fields?.isFixedTime === false ? gapWarning(cron, offset, from) : null,
+  ].filter((one) => one !== null);
+  return { next, ...(warnings.length === 0 ? {} : { warning: warnings.join(". Also, ") }) };
 }
 
 /** If the clocks go forward at `at`: the first local time of the pattern that they leave out, or null. */
@@ -46,8 +44,7 @@ function leftOut(cron: string, offset: Offset, at: number): string | null {
   return local !== null && local < to ? localText(local) : null;
 }
 
-function noteOf(cron: string, offset: Offset, at: number): string | null {
-  const isFixed = !followsElapsedTime(cron);
+function noteOf(cron: string, isFixed: boolean, offset: Offset, at: number): string | null {
   const missing = isFixed ? leftOut(cron, offset, at) : null;
   if (missing !== null) return `${missing} does not exist, because the clocks go forward: this run replaces it`;
   const backMs = offset(at - day) - offset(at + day);
@@ -56,8 +53,8 @@ function noteOf(cron: string, offset: Offset, at: number): string | null {
 }
 
 /** A pattern that follows elapsed time within certain hours loses its runs if the clocks leave out one of these hours. */
-function warningOf(cron: string, offset: Offset, from: number): string | null {
-  if (!followsElapsedTime(cron) || (cron.split(" ")[1] ?? "*") === "*") return null;
+function gapWarning(cron: string, offset: Offset, from: number): string | null {
+  if ((cron.split(" ")[1] ?? "*") === "*") return null;
   const change = nextChangeForward(offset, from);
   const missing = change === null ? null : leftOut(cron, offset, change);
   return missing === null
@@ -68,15 +65,7 @@ function warningOf(cron: string, offset: Offset, from: number): string | null {
 /** Looks one year ahead. */
 function nextChangeForward(offset: Offset, from: number): number | null {
   for (let start = from; start < from + 366 * day; start += 7 * day) {
-    const before = offset(start);
-    let [low, high] = [start, start + 7 * day];
-    if (offset(high) <= before) continue;
-    while (high - low > 1) {
-      const middle = Math.floor((low + high) / 2);
-      if (offset(middle) === before) low = middle;
-      else high = middle;
-    }
-    return high;
+    if (offset(start + 7 * day) > offset(start)) return changeBetween(offset, start, start + 7 * day);
   }
   return null;
 }

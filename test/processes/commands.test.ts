@@ -90,12 +90,20 @@ describe("synod workflow, run and schedule", () => {
   it("starts a run, which is cancelled, retried and approved", async () => {
     const steps = JSON.stringify({ steps: { review: { event: "approved" } } });
     expect(await answer(["workflow", "put", "release"], steps)).toMatchObject({ version: 1 });
-    const id = (await run(["run", "start", "release", '{"n":1}'])).stdout.trim();
+    const id = (
+      await run(["run", "start", "release", '{"n":1}', "--deadline", "900", "--group", "g", "--priority", "7"])
+    ).stdout.trim();
     await synod.run(id).cancel();
     expect(await run(["run", "wait", id])).toMatchObject({ code: 1 });
     await synod.run(id).retry({ from: "review" });
     expect(await answer(["run", "send", id, "approved", "fine"])).toMatchObject({ state: "done" });
-    expect(await synod.run(id).get()).toMatchObject({ input: { n: 1 }, steps: { review: { result: "fine" } } });
+    expect(await synod.run(id).get()).toMatchObject({
+      input: { n: 1 },
+      group: "g",
+      priority: 7,
+      deadlineAt: expect.any(Number) as number,
+      steps: { review: { result: "fine" } },
+    });
   });
 
   it("sets and lists schedules", async () => {
@@ -106,6 +114,10 @@ describe("synod workflow, run and schedule", () => {
       next: [{ at: expect.stringContaining("12-31T15:00") as string }],
     });
     expect(await answer(["schedule", "list"])).toMatchObject({ schedule: "yearly" });
+    expect(await answer(["schedule", "pause", "yearly"])).toMatchObject({ paused: true });
+    expect(await answer(["schedule", "put", "yearly", "--every", "90", "--queue", "y"])).toMatchObject({ every: 90 });
+    expect(await answer(["schedule", "start", "yearly"])).toMatchObject({ kind: "job" });
+    expect(await answer(["schedule", "resume", "yearly"])).toMatchObject({ paused: false });
     await synod.schedule("yearly").delete();
     await expect(synod.schedule("yearly").get()).rejects.toMatchObject({ code: "schedule-not-found" });
   });

@@ -1,4 +1,4 @@
-/** `synod schedule`: sets, shows and deletes schedules. The server validates the pattern, the zone and the policies. */
+/** `synod schedule`: sets, shows, pauses, starts and deletes schedules. The server validates the pattern, the zone and the policies. */
 import type { ScheduleSettings } from "../../client/index.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
@@ -9,14 +9,18 @@ import { valueIn } from "./json-input.ts";
 import { checkForm, printResponse, printList } from "./verbs.ts";
 
 const forms = [
-  "put NAME CRON --zone ZONE --queue NAME|--workflow NAME [--data DATA] [--missed HOW] [--overlap HOW] [--jitter SECONDS]",
+  "put NAME [CRON] --zone ZONE|--every SECONDS --queue NAME|--workflow NAME [--data DATA] [--missed HOW] [--overlap HOW] [--jitter SECONDS]",
   "get NAME [--next N]",
+  "pause NAME",
+  "resume NAME",
+  "start NAME",
   "delete NAME",
   "list",
 ];
 
 const flags = {
   zone: { value: "ZONE", about: "the time zone of the pattern, such as Europe/Berlin or UTC" },
+  every: { value: "SECONDS", about: "instead of a pattern: the time between starts" },
   queue: { value: "NAME", about: "add a job to this queue" },
   workflow: { value: "NAME", about: "start a run of this workflow" },
   data: { value: "DATA", about: "the job's data or the run's input: JSON, or text" },
@@ -34,32 +38,47 @@ const flags = {
 
 export const schedule = command({
   name: "schedule",
-  about: "start jobs or workflows at the times of a cron pattern",
-  usage: ["put|get|delete|list", ...forms],
-  verbs: ["put", "get", "delete", "list"],
+  about: "start jobs or workflows at the times of a cron pattern, or at an interval",
+  usage: ["put|get|pause|...", ...forms],
+  verbs: forms.map((form) => form.replace(/ .*/, "")),
   words: [1, Infinity],
   flags,
   notes: `Example: synod schedule put nightly '30 2 * * *' --zone Europe/Berlin --queue reports
+start adds the job or run now, also while the schedule is paused.
 ${connectionNotes}`,
   run: async (invocation) =>
     explained(async () => {
       const { values, words } = invocation;
-      const [verb, name = "", cron = ""] = words;
+      const [verb, name = "", cron] = words;
       if (verb === "put" && words.length > 3) throw new UsageError("put the cron pattern in quotes, as '30 2 * * *'");
       checkForm("schedule", forms, invocation);
       if (verb === "list") return printList(transportOf(values), "/schedules");
-      const named = clientOf(values).schedule(name);
+      const named = clientOf(values, verb === "start").schedule(name);
       if (verb === "get") return printResponse(await named.get({ next: readNumber("--next", values.next) }));
+      if (verb === "pause" || verb === "resume" || verb === "start") return printResponse(await named[verb]());
       return printResponse(await (verb === "put" ? named.put(settingsOf(cron, values)) : named.delete()));
     }),
 });
 
-function settingsOf(cron: string, values: Invocation<keyof typeof flags>["values"]): ScheduleSettings {
+function settingsOf(cron: string | undefined, values: Invocation<keyof typeof flags>["values"]): ScheduleSettings {
   const { zone, queue, workflow, missed, overlap } = values;
-  if (zone === undefined) throw new UsageError("--zone is needed, as Europe/Berlin or UTC");
+  const every = readNumber("--every", values.every);
+  if ((cron === undefined) === (every === undefined))
+    throw new UsageError("either a cron pattern or --every is needed");
+  if (cron !== undefined && zone === undefined && !/^\s*((CRON_)?TZ=|@every)/i.test(cron)) {
+    throw new UsageError("--zone is needed, as Europe/Berlin or UTC");
+  }
   if ((queue === undefined) === (workflow === undefined))
     throw new UsageError("either --queue or --workflow is needed");
   const data = valueIn(values.data ?? "");
   const target = queue === undefined ? { run: { workflow, input: data } } : { job: { queue, data } };
-  return { cron, zone, missed, overlap, jitter: readNumber("--jitter", values.jitter), ...target } as ScheduleSettings;
+  return {
+    cron,
+    every,
+    zone,
+    missed,
+    overlap,
+    jitter: readNumber("--jitter", values.jitter),
+    ...target,
+  } as ScheduleSettings;
 }

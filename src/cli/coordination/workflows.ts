@@ -1,6 +1,7 @@
 /** `synod workflow` stores and shows workflows, and `synod run` starts and steers their runs. */
 import { segment } from "../../client/transport.ts";
 import { command } from "../command.ts";
+import { readNumber } from "../flags.ts";
 import { print } from "../output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line, transportOf } from "./client.ts";
 import { readText, valueIn } from "./json-input.ts";
@@ -39,7 +40,7 @@ ${connectionNotes}`,
 });
 
 const runForms = [
-  "start WORKFLOW [INPUT] [--key TEXT]",
+  "start WORKFLOW [INPUT] [--key TEXT] [--group TEXT] [--priority NUMBER] [--deadline SECONDS]",
   "list WORKFLOW [--state STATE]",
   "get ID",
   "wait ID",
@@ -57,6 +58,9 @@ export const run = command({
   words: [1, 4],
   flags: {
     key: { value: "TEXT", about: "the workflow has one run with this key at a time" },
+    group: { value: "TEXT", about: "the group of the run's jobs" },
+    priority: { value: "NUMBER", about: "the priority of the run's jobs, 0 to 9 (5)" },
+    deadline: { value: "SECONDS", about: "until the run fails (as the workflow says)" },
     state: {
       value: "STATE",
       about: "running (default), done, failed or cancelled",
@@ -77,7 +81,12 @@ ${connectionNotes}`,
       const synod = clientOf(values, verb === "start");
       switch (verb) {
         case "start": {
-          const { id } = await synod.workflow(name).start(valueIn(second), { key: values.key });
+          const { id } = await synod.workflow(name).start(valueIn(second), {
+            key: values.key,
+            group: values.group,
+            priority: readNumber("--priority", values.priority),
+            deadline: readNumber("--deadline", values.deadline),
+          });
           print(switches.has("json") ? line({ id }) : `${id}\n`);
           return 0;
         }

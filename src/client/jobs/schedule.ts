@@ -1,39 +1,52 @@
-/** A schedule: starts a job or a run of a workflow at the times of a cron expression. */
-import type { ScheduleJson, ScheduleSettingsJson, ScheduleStoredJson } from "../json-types.ts";
+/** A schedule: starts a job or a run of a workflow at the times of a cron pattern, or at an interval. */
+import type { ScheduleJson, SchedulePausedJson, ScheduleSettingsJson, ScheduleStartedJson } from "../json-types.ts";
+import { callRules, checkOptions, is } from "../options.ts";
 import type { Resource } from "../resource.ts";
 import type { CallOptions } from "../keys/store.ts";
+import { plainMethods } from "./methods.ts";
 import type { Options, Released } from "../released.ts";
 
 type Target<Name extends "job" | "run"> = Required<ScheduleSettingsJson>[Name];
 
-export type ScheduleSettings = Omit<ScheduleSettingsJson, "job" | "run"> &
+type WithoutTimes = Omit<ScheduleSettingsJson, "cron" | "job" | "run"> &
   (
     | { readonly job: Pick<Target<"job">, "queue"> & Options<Target<"job">> }
     | { readonly run: Pick<Target<"run">, "workflow"> & Options<Target<"run">> }
   );
 
+export type ScheduleSettings = WithoutTimes & { readonly cron: string; readonly zone: string };
+
 export type ScheduleShown = ScheduleSettings &
   Released<Omit<ScheduleJson, keyof ScheduleSettingsJson>, "started" | "skipped" | "next">;
 
-type ScheduleStored = ScheduleSettings &
-  Released<Omit<ScheduleStoredJson, keyof ScheduleSettingsJson>, "next"> & {
-    /** @deprecated Undefined after `put`. Use `get`. */
-    readonly started: number;
-    /** @deprecated Undefined after `put`. Use `get`. */
-    readonly skipped: number;
-  };
-
 export interface Schedule {
-  /** Creates or replaces the schedule. */
-  put(settings: ScheduleSettings, options?: CallOptions): Promise<ScheduleStored>;
+  /** Creates or replaces the schedule. It has `cron` and `zone`, or `every` in seconds. */
+  put(
+    settings: ScheduleSettings | (WithoutTimes & { readonly every: number }),
+    options?: CallOptions,
+  ): Promise<ScheduleShown>;
   /** `next`: how many planned times to show. @throws {SynodError} `schedule-not-found`. */
   get(options?: CallOptions & { readonly next?: number | undefined }): Promise<ScheduleShown>;
   delete(options?: CallOptions): Promise<unknown>;
+  /** Planned times pass without a start, until `resume`. */
+  pause(options?: CallOptions): Promise<SchedulePausedJson>;
+  resume(options?: CallOptions): Promise<SchedulePausedJson>;
+  /** Starts the job or run now. @throws {SynodError} `schedule-overlap`. */
+  start(options?: CallOptions): Promise<ScheduleStartedJson>;
 }
 
-/** @internal */
-export const schedule = (call: Resource): Schedule => ({
-  put: async (settings, options) => call("PUT", "", options, settings),
-  get: async (options) => call("GET", `?next=${options?.next ?? 5}`, options),
-  delete: async (options) => call("DELETE", "", options),
-});
+/** @internal The server validates the settings. */
+export function schedule(call: Resource): Schedule {
+  const plain = plainMethods("schedule", call);
+  return {
+    put: async (settings, options) => plain("put", "PUT", "", settings)(options),
+    async get(options) {
+      checkOptions("schedule.get", options, { ...callRules, next: is.integer(0) });
+      return call("GET", `?next=${options?.next ?? 5}`, options);
+    },
+    delete: plain("delete", "DELETE", ""),
+    pause: plain("pause", "POST", "/pause"),
+    resume: plain("resume", "POST", "/resume"),
+    start: plain("start", "POST", "/start"),
+  };
+}

@@ -1,6 +1,8 @@
 /** Workflows and their runs. A workflow is data: its steps name queues, and ordinary workers do their jobs. */
+import { elementsOf, plainMethods } from "./methods.ts";
+import { callRules, checkOptions, is } from "../options.ts";
 import type { EnqueueOptions } from "./job-queue.ts";
-import type { PartJson, PartPageJson, RunChangedJson, RunJson, StepJson } from "../json-types.ts";
+import type { PartJson, RunChangedJson, RunJson, RunPageJson, StepJson } from "../json-types.ts";
 import type { Resource, WaitOptions } from "../resource.ts";
 import type { CallOptions } from "../keys/store.ts";
 import type { Released } from "../released.ts";
@@ -8,7 +10,7 @@ import { segment } from "../transport.ts";
 
 /** A step of one kind: the field that names the kind, and those that go with it. */
 type StepWith<Kind extends keyof StepJson, Others extends keyof StepJson = never> = Required<Pick<StepJson, Kind>> &
-  Pick<StepJson, Others | "after">;
+  Pick<StepJson, Others | "after" | "if" | "unless" | "equals" | "onFailure">;
 
 /** Times are in seconds. */
 export type Step =
@@ -27,6 +29,8 @@ export interface StepData<Input = unknown, Item = unknown, Results = Readonly<Re
   readonly errors?: Readonly<Record<string, readonly { readonly index: number; readonly message: string }[]>>;
   /** Steps whose results are too large for a job. `Run.parts` reads them. */
   readonly omitted?: readonly string[];
+  /** In a step with `onFailure`. `step` null: the deadline has passed. */
+  readonly failure?: { readonly step: string | null; readonly message: string };
   readonly index: number;
   readonly item: Item;
   readonly items: readonly Item[];
@@ -38,13 +42,23 @@ export interface Part extends Omit<PartJson, "state"> {
   readonly state?: string;
 }
 
+interface DeadlineOptions extends CallOptions {
+  /** Seconds until a run that has not ended fails. */
+  readonly deadline?: number | undefined;
+}
+
+type RunListed = RunPageJson["runs"][number];
+type Steps = Readonly<Record<string, Step>>;
+
 export interface Workflow {
   /** Stores a new version. Runs keep the version that they started with. */
-  put(steps: Readonly<Record<string, Step>>, options?: CallOptions): Promise<{ readonly version: number }>;
-  get(options?: CallOptions): Promise<{ readonly version: number; readonly steps: Readonly<Record<string, Step>> }>;
+  put(steps: Steps, options?: DeadlineOptions): Promise<{ readonly version: number }>;
+  get(options?: CallOptions): Promise<{ readonly version: number; readonly steps: Steps; readonly deadline?: number }>;
   delete(options?: CallOptions): Promise<unknown>;
   /** Starts a run, or returns the one that has this `key`. */
-  start(input?: unknown, options?: CallOptions & Pick<EnqueueOptions, "key" | "group" | "priority">): Promise<Run>;
+  start(input?: unknown, options?: DeadlineOptions & Pick<EnqueueOptions, "key" | "group" | "priority">): Promise<Run>;
+  /** The runs in one state, by default `running`. */
+  runs(options?: CallOptions & { readonly state?: RunJson["state"] | undefined }): AsyncGenerator<RunListed, void>;
 }
 
 export interface Run {
@@ -61,34 +75,64 @@ export interface Run {
   retry(options?: CallOptions & { readonly from?: string | undefined }): Promise<RunChangedJson>;
 }
 
-/** @internal */
-export const workflow = (call: Resource, runOf: (id: string) => Run): Workflow => ({
-  put: async (steps, options) => call("PUT", "", options, { steps }),
-  get: async (options) => call("GET", "", options),
-  delete: async (options) => call("DELETE", "", options),
-  start: async (input, { signal, ...options } = {}) =>
-    runOf((await call<RunChangedJson>("POST", "/runs", { signal }, { ...options, input })).id),
-});
+const deadlineRules = { ...callRules, deadline: is.integer(1) };
 
 /** @internal */
-export const run = (call: Resource, id: string): Run => ({
-  id,
-  get: async (options) => call("GET", "", options),
-  async ended(options) {
-    for (;;) {
-      const json = await call<RunShown>("GET", "", { ...options, wait: 30 });
-      if (json.state !== "running") return json;
-    }
-  },
-  async *parts(step, options) {
-    for (let query = ""; ;) {
-      const page: PartPageJson = await call("GET", `/steps/${segment(step, "the step")}${query}`, options);
-      yield* page.parts;
-      if (page.cursor === null) return;
-      query = `?cursor=${page.cursor}`;
-    }
-  },
-  send: async (event, data, options) => call("POST", `/events/${segment(event, "the event")}`, options, { data }),
-  cancel: async (options) => call("DELETE", "", options),
-  retry: async (options) => call("POST", "/retry", options, { from: options?.from }),
-});
+export function workflow(call: Resource, runOf: (id: string) => Run): Workflow {
+  const plain = plainMethods("workflow", call);
+  return {
+    async put(steps, options) {
+      checkOptions("workflow.put", options, deadlineRules);
+      return call("PUT", "", options, { steps, deadline: options?.deadline });
+    },
+    get: plain("get", "GET", ""),
+    delete: plain("delete", "DELETE", ""),
+    async start(input, options) {
+      checkOptions("workflow.start", options, {
+        ...deadlineRules,
+        key: is.string,
+        group: is.string,
+        priority: is.integer(0),
+      });
+      return runOf((await call<RunChangedJson>("POST", "/runs", options, { ...options, signal: undefined, input })).id);
+    },
+    async *runs(options) {
+      checkOptions("workflow.runs", options, {
+        ...callRules,
+        state: is.oneOf("running", "done", "failed", "cancelled"),
+      });
+      yield* elementsOf<RunListed>(call, `/runs?state=${options?.state ?? "running"}&`, "runs", {
+        signal: options?.signal,
+      });
+    },
+  };
+}
+
+/** @internal */
+export function run(call: Resource, id: string): Run {
+  const plain = plainMethods("run", call);
+  return {
+    id,
+    async get(options) {
+      checkOptions("run.get", options, { ...callRules, wait: is.integer(0) });
+      return call("GET", "", options);
+    },
+    async ended(options) {
+      checkOptions("run.ended", options, callRules);
+      for (;;) {
+        const found = await call<RunShown>("GET", "", { ...options, wait: 30 });
+        if (found.state !== "running") return found;
+      }
+    },
+    async *parts(step, options) {
+      yield* elementsOf<Part>(call, `/steps/${segment(step, "the step")}?`, "parts", options);
+    },
+    send: async (event, data, options) =>
+      plain("send", "POST", `/events/${segment(event, "the event")}`, { data })(options),
+    cancel: plain("cancel", "DELETE", ""),
+    async retry(options) {
+      checkOptions("run.retry", options, { ...callRules, from: is.string });
+      return call("POST", "/retry", options, { from: options?.from });
+    },
+  };
+}

@@ -1,12 +1,12 @@
-/** The operations on schedules as commands of the log, and their answer. Encodes them as JSON arrays, and decodes them strictly. */
+/** The operations on schedules as commands of the log, and their result. Encodes them as JSON arrays, and decodes them strictly. */
 import { limits } from "../../support/limits.ts";
 import { codecOf, semanticsIn } from "../commands/variants.ts";
-import type { CodecTable, OfType, VersionTable } from "../commands/variants.ts";
+import type { Codec, CodecTable, OfType, VersionTable } from "../commands/variants.ts";
 import { isQueueName } from "../jobs/keys.ts";
 import { isJson, isShort } from "../jobs/shapes.ts";
 import { isList, isText, isTime, isTuple, isWhole } from "../../support/json-shape.ts";
 import { missedPolicies, overlapPolicies } from "./record.ts";
-import type { ScheduleSettings, Target } from "./record.ts";
+import type { ScheduleRecord, ScheduleSettings, Target } from "./record.ts";
 
 /** What a replica has computed from a schedule's record. */
 export interface Plan {
@@ -17,44 +17,55 @@ export interface Plan {
   readonly next: number | null;
 }
 
-export type ScheduleCommand = { readonly schedule: string } & (
-  | { readonly type: "set"; readonly settings: ScheduleSettings }
-  | { readonly type: "delete" }
-  /** `seen`: the mod revision of the record from which the plan was computed. The command is void after another change. */
-  | ({ readonly type: "fire"; readonly seen: number } & Plan)
-);
+export type ScheduleCommand = { readonly schedule: string } &
+  /** `extended`: version 0.2.0 cannot compute the times of the pattern, so it must not get the command. */
+  (
+    | { readonly type: "set"; readonly settings: ScheduleSettings; readonly extended?: true }
+    | { readonly type: "delete" }
+    | { readonly type: "pause" }
+    | { readonly type: "resume" }
+    /** Starts the job or run now, outside the planned times. */
+    | { readonly type: "start" }
+    /** `seen`: the mod revision of the record from which the plan was computed. The command is void after another change. */
+    | ({ readonly type: "fire"; readonly seen: number } & Plan)
+  );
 
-/** `missing`: the schedule to delete, or the workflow to start, does not exist. */
-const verdicts = ["created", "changed", "unchanged", "missing"] as const;
+/** `missing`: the schedule does not exist. `overlap`: its policy forbids a start. */
+const verdicts = ["created", "changed", "unchanged", "missing", "overlap", "workflow-not-found"] as const;
 
 export interface ScheduleResult {
   readonly type: "schedule";
+  /** After `set`, `missing` means the workflow. */
   readonly verdict: (typeof verdicts)[number];
   /** Of the record after `set`. */
   readonly settledTo: number;
+  /** After `set`, `pause` and `resume`. Version 0.2.0 does not have it. */
+  readonly state?: Pick<ScheduleRecord, "paused" | "started" | "skipped">;
+  /** After `start`: the new job or run, or the one that has not ended. */
+  readonly last?: { readonly kind: Target["kind"]; readonly id: string };
 }
 
 const scheduleCommands: CodecTable<ScheduleCommand, null> & VersionTable<ScheduleCommand> = {
   set: {
     tag: "s",
     since: 2,
-    fields: { schedule: 2, settings: 2 },
-    pack: ({ schedule, settings: { cron, zone, missed, overlap, jitterMs, target } }) => {
+    fields: { schedule: 2, settings: 2, extended: 4 },
+    pack: ({ schedule, settings: { cron, zone, missed, overlap, jitterMs, target }, extended }) => {
       const { kind, name, data, group, priority, attemptsMax } = target;
-      return [schedule, cron, zone, missed, overlap, jitterMs, [kind, name, data, group, priority, attemptsMax]];
+      const packed = [kind, name, data, group, priority, attemptsMax];
+      return [schedule, cron, zone, missed, overlap, jitterMs, packed, ...(extended ? [1] : [])];
     },
     read: ([, schedule, ...rest]) => {
-      const settings = readSettings(rest);
-      return isQueueName(schedule) && settings !== null ? { type: "set", schedule, settings } : null;
+      const isExtended = rest.length === 7 && rest[6] === 1;
+      const settings = readSettings(isExtended ? rest.slice(0, -1) : rest);
+      if (!isQueueName(schedule) || settings === null) return null;
+      return { type: "set", schedule, settings, ...(isExtended ? { extended: true } : {}) };
     },
   },
-  delete: {
-    tag: "x",
-    since: 2,
-    fields: { schedule: 2 },
-    pack: ({ schedule }) => [schedule],
-    read: ([, schedule, ...rest]) => (isQueueName(schedule) && rest.length === 0 ? { type: "delete", schedule } : null),
-  },
+  delete: { since: 2, fields: { schedule: 2 }, ...namingSchedule("x", "delete") },
+  pause: { since: 4, fields: { schedule: 4 }, ...namingSchedule("p", "pause") },
+  resume: { since: 4, fields: { schedule: 4 }, ...namingSchedule("r", "resume") },
+  start: { since: 4, fields: { schedule: 4 }, ...namingSchedule("n", "start") },
   fire: {
     tag: "f",
     since: 2,
@@ -67,6 +78,18 @@ const scheduleCommands: CodecTable<ScheduleCommand, null> & VersionTable<Schedul
 export const scheduleCommandCodec = codecOf<ScheduleCommand, null>(scheduleCommands, null);
 export const semanticsOfScheduleCommand = (command: ScheduleCommand): number =>
   semanticsIn<ScheduleCommand>(scheduleCommands, command);
+
+/** The codec of a command that only names a schedule. */
+function namingSchedule<Type extends string>(
+  tag: string,
+  type: Type,
+): Codec<{ readonly type: Type; readonly schedule: string }, null> {
+  return {
+    tag,
+    pack: ({ schedule }) => [schedule],
+    read: ([, schedule, ...rest]) => (isQueueName(schedule) && rest.length === 0 ? { type, schedule } : null),
+  };
+}
 
 function readFire(schedule: string, parts: readonly unknown[]): OfType<ScheduleCommand, "fire"> | null {
   const [seen, times, settledTo, next] = parts;
@@ -95,13 +118,23 @@ function readTarget(value: unknown): Target | null {
   return isWhole(attemptsMax, 0, limits.jobAttemptsMax) ? { kind, name, data, group, priority, attemptsMax } : null;
 }
 
-export const packScheduleResult = ({ verdict, settledTo }: ScheduleResult): readonly unknown[] => [verdict, settledTo];
+export const packScheduleResult = ({ verdict, settledTo, state, last }: ScheduleResult): readonly unknown[] => [
+  ...[verdict, settledTo],
+  ...(state === undefined ? [] : [state.paused, state.started, state.skipped]),
+  ...(last === undefined ? [] : [last.kind, last.id]),
+];
 
 /** @returns null if `parts` is not from `packScheduleResult`. */
-export function readScheduleResult(parts: readonly unknown[]): ScheduleResult | null {
-  const [sent, settledTo] = parts;
+export function readScheduleResult([sent, settledTo, ...rest]: readonly unknown[]): ScheduleResult | null {
   const verdict = verdicts.find((one) => one === sent);
-  return isTuple(parts, 2) && verdict !== undefined && isTime(settledTo)
-    ? { type: "schedule", verdict, settledTo }
-    : null;
+  if (verdict === undefined || !isTime(settledTo)) return null;
+  const result = { type: "schedule", verdict, settledTo } as const;
+  if (rest.length === 0) return result;
+  const [kind, id] = rest;
+  if (rest.length === 2 && (kind === "job" || kind === "run") && typeof id === "string")
+    return { ...result, last: { kind, id } };
+  const [paused, started, skipped] = rest;
+  const isCount = (value: unknown): value is number => isWhole(value, 0, Number.MAX_SAFE_INTEGER);
+  const isState = rest.length === 3 && typeof paused === "boolean" && isCount(started) && isCount(skipped);
+  return isState ? { ...result, state: { paused, started, skipped } } : null;
 }

@@ -45,6 +45,8 @@ export interface ScheduleRecord extends ScheduleSettings {
   /** The next planned time. Null: no replica has computed it yet. */
   readonly next: number | null;
   readonly wakeAt: number;
+  /** J34: it has no timer, and its planned times start nothing. */
+  readonly paused: boolean;
   readonly started: number;
   /** Without the missed times, which are not enumerated. */
   readonly skipped: number;
@@ -66,15 +68,16 @@ export const scheduleCodec = codecOf<ScheduleRecord>({
   skipped: 0,
   last: null,
   lastSkipped: null,
+  paused: false,
 });
 
 export const rowsOfSchedule = (schedule: string, record: ScheduleRecord | null): readonly OrderRow[] =>
-  record === null ? [] : [rowIn(wholeNamespace, "scheduleTimers", record.wakeAt, schedule)];
+  record === null || record.paused ? [] : [rowIn(wholeNamespace, "scheduleTimers", record.wakeAt, schedule)];
 
 /** How long after each planned time the schedule starts its job, in ms. A hash of the name makes it equal on all replicas. */
 export function offsetOf(schedule: string, { jitterMs }: Pick<ScheduleSettings, "jitterMs">): number {
   return Math.floor(shareOf(schedule, 0) * jitterMs);
 }
 
-/** A planned time as it appears in keys and answers. */
+/** A planned time as it appears in keys and responses. */
 export const plannedText = (at: number): string => new Date(at).toISOString().replace(".000", "");

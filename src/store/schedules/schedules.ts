@@ -16,23 +16,41 @@ import type { Plan, ScheduleResult, ScheduleCommand } from "./commands.ts";
 import { offsetOf, plannedText, rowsOfSchedule, scheduleCodec, scheduleKey } from "./record.ts";
 import type { ScheduleRecord, ScheduleSettings, SkipReason, Target } from "./record.ts";
 
-const answer = (verdict: ScheduleResult["verdict"], settledTo = 0): ScheduleResult => ({
-  type: "schedule",
-  verdict,
-  settledTo,
-});
+const result = (verdict: ScheduleResult["verdict"]): ScheduleResult => ({ type: "schedule", verdict, settledTo: 0 });
 
-export function applyToSchedule(work: JobWork, command: ScheduleCommand): ScheduleResult {
+function resultWith(work: JobWork, verdict: ScheduleResult["verdict"], record: ScheduleRecord): ScheduleResult {
+  const { settledTo, paused, started, skipped } = record;
+  return { ...result(verdict), settledTo, ...(work.isCurrent ? { state: { paused, started, skipped } } : {}) };
+}
+
+export function applyToSchedule(work: JobWork, command: ScheduleCommand): ScheduleResult | "queue-full" {
   const { schedule } = command;
   const entry = work.stored(scheduleKey(schedule));
   const before = entry === null ? null : scheduleCodec.read(entry.value);
   if (command.type === "set") return set(work, schedule, before, command.settings);
-  if (before === null) return answer("missing");
-  if (command.type === "delete") return write(work, schedule, before, null);
-  if (command.seen !== entry?.modRevision) return answer("unchanged");
-  // The proposer's clock may be ahead.
-  const isEarly = command.settledTo > Math.max(before.settledTo, work.now - offsetOf(schedule, before));
-  return isEarly ? answer("unchanged") : write(work, schedule, before, fire(work, schedule, before, command));
+  if (before === null) return result("missing");
+  // The last planned time whose start can be due.
+  const reached = Math.max(before.settledTo, work.now - offsetOf(schedule, before));
+  switch (command.type) {
+    case "delete":
+      return write(work, schedule, before, null);
+    case "pause":
+      return before.paused
+        ? resultWith(work, "unchanged", before)
+        : write(work, schedule, before, { ...before, paused: true });
+    case "resume": {
+      const resumed = { ...before, paused: false, settledTo: reached, next: null, wakeAt: work.now };
+      return before.paused ? write(work, schedule, before, resumed) : resultWith(work, "unchanged", before);
+    }
+    case "start":
+      return startNow(work, schedule, before);
+    case "fire": {
+      if (command.seen !== entry?.modRevision) return result("unchanged");
+      // The proposer's clock may be ahead.
+      const isEarly = command.settledTo > reached;
+      return isEarly ? result("unchanged") : write(work, schedule, before, fire(work, schedule, before, command));
+    }
+  }
 }
 
 function write(
@@ -44,7 +62,7 @@ function write(
   if (after === null) work.delete(scheduleKey(schedule));
   else work.put(scheduleKey(schedule), scheduleCodec.pack(after));
   work.order.replace(rowsOfSchedule(schedule, before), rowsOfSchedule(schedule, after));
-  return answer(before === null ? "created" : "changed", after?.settledTo);
+  return after === null ? result("changed") : resultWith(work, before === null ? "created" : "changed", after);
 }
 
 /** A time that is due stays due if the pattern and the zone stay the same. Another pattern begins now. */
@@ -55,9 +73,9 @@ function set(
   settings: ScheduleSettings,
 ): ScheduleResult {
   const { cron, zone, target } = settings;
-  if (target.kind === "run" && work.stored(workflowKey(target.name)) === null) return answer("missing");
+  if (target.kind === "run" && work.stored(workflowKey(target.name)) === null) return result("missing");
   const after = { ...(before ?? scheduleCodec.defaults), ...settings };
-  if (JSON.stringify(after) === JSON.stringify(before)) return answer("unchanged", after.settledTo);
+  if (JSON.stringify(after) === JSON.stringify(before)) return resultWith(work, "unchanged", after);
   const times = before?.cron === cron && before.zone === zone ? {} : { settledTo: work.now, next: null };
   return write(work, schedule, before, { ...after, ...times, wakeAt: work.now });
 }
@@ -72,20 +90,39 @@ function fire(
   if (before.next !== null && before.next <= settledTo && before.next !== times[0]) {
     record = { ...record, lastSkipped: { at: before.next, reason: "missed" } };
   }
-  for (const at of times) record = { ...record, ...occur(work, schedule, record, at) };
+  for (const at of times) {
+    const started = occur(work, record, at, `${schedule}@${plannedText(at)}`);
+    record =
+      typeof started === "string"
+        ? { ...record, skipped: record.skipped + 1, lastSkipped: { at, reason: started } }
+        : started;
+  }
   const wakeAt = next === null ? work.now + limits.planAgainMs : next + offsetOf(schedule, record);
   return { ...record, settledTo, next, wakeAt };
 }
 
-/** Handles one planned time. @returns the fields of the record that change. */
-function occur(work: JobWork, schedule: string, record: ScheduleRecord, at: number): Partial<ScheduleRecord> {
+/** The job has no key, so it cannot take the place of a planned time. */
+function startNow(work: JobWork, schedule: string, before: ScheduleRecord): ScheduleResult | "queue-full" {
+  const after = occur(work, before, work.now, null);
+  const naming = (verdict: ScheduleResult["verdict"], { last }: ScheduleRecord): ScheduleResult => ({
+    ...result(verdict),
+    ...(last === null ? {} : { last: { kind: last.kind, id: last.id } }),
+  });
+  if (after === "queue-full") return after;
+  if (typeof after === "string") return after === "overlap" ? naming(after, before) : result("workflow-not-found");
+  write(work, schedule, before, after);
+  return naming("changed", after);
+}
+
+/** Starts the job or run, if the policy for overlaps allows it. @returns the record after that, or why nothing started. */
+function occur(work: JobWork, record: ScheduleRecord, at: number, key: string | null): ScheduleRecord | SkipReason {
   const { target, overlap } = record;
   const previous = overlap === "allow" ? null : unfinished(work, record);
-  const started =
-    previous !== null && overlap === "skip" ? "overlap" : start(work, target, `${schedule}@${plannedText(at)}`);
-  if (typeof started === "string") return { skipped: record.skipped + 1, lastSkipped: { at, reason: started } };
+  const started = previous !== null && overlap === "skip" ? "overlap" : start(work, target, key);
+  if (typeof started === "string") return started;
   previous?.cancel();
-  return { started: record.started + 1, last: { at, kind: target.kind, id: jobId(target.name, started.name) } };
+  const last = { at, kind: target.kind, id: jobId(target.name, started.name) };
+  return { ...record, started: record.started + 1, last };
 }
 
 /** The last job or run of the schedule, unless it has ended. */
@@ -100,7 +137,7 @@ function unfinished(work: JobWork, { last }: ScheduleRecord): { readonly cancel:
   return state === "waiting" || state === "running" ? { cancel: () => void cancel(work, name) } : null;
 }
 
-function start(work: JobWork, target: Target, key: string): { readonly name: JobName } | SkipReason {
+function start(work: JobWork, target: Target, key: string | null): { readonly name: JobName } | SkipReason {
   const { kind, name, data, group, priority, attemptsMax } = target;
   if (kind === "job") {
     if (work.roomIn(name) < 1) return "queue-full";

@@ -18,9 +18,13 @@ export interface NewRun {
   readonly key: string | null;
   readonly group: string;
   readonly priority: number;
+  /** Replaces that of the workflow. */
+  readonly deadlineMs?: number;
 }
 
 export type RunCommand =
+  /** Stores a workflow that `isExtended`, so that it needs newer semantics. Others are stored by a `put`. */
+  | { readonly type: "define"; readonly workflow: string; readonly text: string }
   | ({ readonly type: "start" } & NewRun)
   /** `data` is JSON text. */
   | ({ readonly type: "event"; readonly event: string; readonly data: string } & RunName)
@@ -41,14 +45,34 @@ export interface RunResult {
   readonly type: "run";
   /** Null: the run or the workflow does not exist, or the command names none. */
   readonly found: { readonly run: JobName; readonly state: RunState; readonly verdict: Verdict } | null;
+  /** After `define`. `isNew` false: the workflow was the same. */
+  readonly defined?: { readonly version: number; readonly isNew: boolean };
 }
 
 const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
+  define: {
+    tag: "d",
+    since: 4,
+    fields: { workflow: 4, text: 4 },
+    pack: ({ workflow, text }) => [workflow, text],
+    read: (parts) => {
+      const [, workflow, text] = parts;
+      const isValid = isTuple(parts, 3) && isQueueName(workflow) && isText(text, limits.valueBytes);
+      return isValid ? { type: "define", workflow, text } : null;
+    },
+  },
   start: {
     tag: "s",
     since: 2,
-    fields: { workflow: 2, input: 2, key: 2, group: 2, priority: 2 },
-    pack: ({ workflow, input, key, group, priority }) => [workflow, input, key, group, priority],
+    fields: { workflow: 2, input: 2, key: 2, group: 2, priority: 2, deadlineMs: 4 },
+    pack: ({ workflow, input, key, group, priority, deadlineMs }) => [
+      workflow,
+      input,
+      key,
+      group,
+      priority,
+      ...(deadlineMs === undefined ? [] : [deadlineMs]),
+    ],
     read: readStart,
   },
   event: {
@@ -94,19 +118,29 @@ function runIn(parts: readonly unknown[], length: number): RunName | null {
 }
 
 function readStart(parts: readonly unknown[]): OfType<RunCommand, "start"> | null {
-  const [, workflow, input, key, group, priority] = parts;
-  if (!isTuple(parts, 6) || !isQueueName(workflow) || !isJson(input)) return null;
+  const [, workflow, input, key, group, priority, deadlineMs] = parts;
+  if (!isQueueName(workflow) || !isJson(input)) return null;
   if (key !== null && !isText(key, limits.jobKeyBytes)) return null;
   if (!isShort(group, limits.jobGroupBytes) || !isWhole(priority, 0, limits.jobPriorityMax)) return null;
-  return { type: "start", workflow, input, key, group, priority };
+  const start = { type: "start", workflow, input, key, group, priority } as const;
+  if (parts.length === 6) return start;
+  return parts.length === 7 && isWhole(deadlineMs, 1, limits.jobDelaySecondsMax * 1000)
+    ? { ...start, deadlineMs }
+    : null;
 }
 
-export const packRunResult = ({ found }: RunResult): readonly unknown[] =>
-  found === null ? [] : [found.run, found.state, found.verdict];
+export function packRunResult({ found, defined }: RunResult): readonly unknown[] {
+  if (defined !== undefined) return [defined.version, defined.isNew];
+  return found === null ? [] : [found.run, found.state, found.verdict];
+}
 
 /** @returns null if `parts` is not from `packRunResult`. */
 export function readRunResult(parts: readonly unknown[]): RunResult | null {
   if (parts.length === 0) return { type: "run", found: null };
+  const [version, isNew] = parts;
+  if (parts.length === 2 && isWhole(version, 1, Number.MAX_SAFE_INTEGER) && typeof isNew === "boolean") {
+    return { type: "run", found: null, defined: { version, isNew } };
+  }
   const [run] = parts;
   const state = runStates.find((one) => one === parts[1]);
   const verdict = verdicts.find((one) => one === parts[2]);

@@ -6,10 +6,21 @@ export type Path = readonly [source: string, ...fields: string[]];
 
 export const inputName = "input";
 
+/** J30: decides whether a step runs. */
+export interface Condition {
+  readonly path: Path;
+  /** JSON text. Null: any value but null and false. */
+  readonly equals: string | null;
+  readonly isNegated: boolean;
+}
+
 interface Named {
   readonly name: string;
   /** Steps that must be done first. Jobs get their results. */
   readonly after: readonly string[];
+  readonly condition?: Condition;
+  /** J31: the step runs only when the run fails. */
+  readonly onFailure?: true;
 }
 
 export interface Each {
@@ -40,6 +51,12 @@ export type WaitingStep =
 
 export type StepDefinition = JobStep | WaitingStep;
 
+export interface Workflow {
+  readonly steps: readonly StepDefinition[];
+  /** For runs that are started without a deadline of their own. */
+  readonly deadlineMs: number | null;
+}
+
 export const hasEach = (step: StepDefinition): boolean => step.type === "jobs" && step.each !== null;
 
 /** The path in `each` or `until`, or null. */
@@ -50,12 +67,24 @@ export function pathOf(step: StepDefinition): Path | null {
 
 /** The steps that must be done before this one starts. */
 export function needsOf(step: StepDefinition): readonly string[] {
-  const source = pathOf(step)?.[0] ?? inputName;
-  return source === inputName ? step.after : [...step.after, source];
+  const sources = [pathOf(step)?.[0], step.condition?.path[0]].flatMap((source) => source ?? []);
+  return [...step.after, ...sources.filter((source) => source !== inputName)];
 }
 
-export const readSteps = (value: Uint8Array): readonly StepDefinition[] =>
-  JSON.parse(storedText(value)) as readonly StepDefinition[];
+/** True if version 0.2.0 would ignore a part of the workflow. */
+export const isExtended = ({ steps, deadlineMs }: Workflow): boolean =>
+  deadlineMs !== null || steps.some((step) => step.condition !== undefined || step.onFailure === true);
+
+/** A workflow without a deadline is stored as the list of its steps. */
+export const workflowText = (workflow: Workflow): string =>
+  JSON.stringify(workflow.deadlineMs === null ? workflow.steps : workflow);
+
+export function readWorkflow(value: Uint8Array): Workflow {
+  const stored = JSON.parse(storedText(value)) as Workflow | Workflow["steps"];
+  return "steps" in stored ? stored : { steps: stored, deadlineMs: null };
+}
+
+export const readSteps = (value: Uint8Array): readonly StepDefinition[] => readWorkflow(value).steps;
 
 /** @returns undefined if there is no such field. */
 export function valueAt(value: unknown, fields: readonly string[]): unknown {

@@ -32,7 +32,12 @@ export function sharedData(run: OpenRun, step: JobStep): string {
   const omitted: string[] = [];
   let room = limits.joinedBytes - (step.each === null ? 0 : limits.chunkBytes);
   for (const earlier of step.after) {
-    const { resultBytes, failed } = run.step(earlier);
+    const { state, resultBytes, failed } = run.step(earlier);
+    // J31: a step with `onFailure` also starts after steps that are not done.
+    if (state !== "done") {
+      results.push(field(earlier, "null"));
+      continue;
+    }
     if (resultBytes === null || resultBytes > room) {
       omitted.push(earlier);
       continue;
@@ -41,6 +46,7 @@ export function sharedData(run: OpenRun, step: JobStep): string {
     results.push(field(earlier, copyOf(earlier)));
     if (failed > 0) errors.push(field(earlier, run.text(errorsKey(run.name, earlier)) ?? "[]"));
   }
+  const failure = { step: run.record.failedStep, message: run.record.error };
   return [
     field("run", JSON.stringify(runId(run.name))),
     field("step", JSON.stringify(step.name)),
@@ -48,6 +54,7 @@ export function sharedData(run: OpenRun, step: JobStep): string {
     field("results", `{${results.join()}}`),
     ...(errors.length === 0 ? [] : [field("errors", `{${errors.join()}}`)]),
     ...(omitted.length === 0 ? [] : [field("omitted", JSON.stringify(omitted))]),
+    ...(step.onFailure === true ? [field("failure", JSON.stringify(failure))] : []),
   ].join();
 }
 

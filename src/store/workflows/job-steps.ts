@@ -15,6 +15,7 @@ import type { Chunk } from "./elements.ts";
 import { jobData, sharedData } from "./job-data.ts";
 import { elementKey, runId } from "./keys.ts";
 import type { OpenRun } from "./open-run.ts";
+import { hasEnded, isActive, isInPhase } from "./readiness.ts";
 
 export function continueJobs(run: OpenRun, step: JobStep): void {
   const { failed, error } = run.step(step.name);
@@ -27,10 +28,20 @@ export function continueJobs(run: OpenRun, step: JobStep): void {
 }
 
 /** How many jobs of the step may be open. The steps of a run share a limit, which bounds the time to cancel it. */
-function windowOf(run: OpenRun, { each }: JobStep): number {
+function windowOf(run: OpenRun, { name, each }: JobStep): number {
   if (each === null) return 1;
-  const sharing = run.definitions.filter((one) => hasEach(one) && run.step(one.name).state === "running").length;
-  return Math.min(each.concurrency, Math.ceil(run.work.limits.openParts / sharing));
+  const {
+    isCurrent,
+    limits: { openParts },
+  } = run.work;
+  const lists = run.definitions.filter(hasEach);
+  const sharing = lists.filter((one) => (isCurrent ? isActive(run, one) : run.step(one.name).state === "running"));
+  const share = Math.min(each.concurrency, Math.ceil(openParts / sharing.length));
+  if (!isCurrent) return share;
+  // One job is reserved for each step that may still need one, so no step waits for the workers of another.
+  const others = lists.filter((one) => one.name !== name && isInPhase(run, one) && !hasEnded(run, one.name));
+  const taken = others.reduce((sum, one) => sum + Math.max(1, run.step(one.name).open), 0);
+  return Math.max(1, Math.min(share, openParts - taken));
 }
 
 const onlyChunk: Chunk = { elements: ["null"], next: null };

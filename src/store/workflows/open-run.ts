@@ -40,6 +40,11 @@ export class OpenRun {
     return this.#record;
   }
 
+  /** J31: a step has failed or the deadline has passed, and the steps with `onFailure` have not ended. */
+  get isFailing(): boolean {
+    return this.#record.state === "running" && this.#record.error !== null;
+  }
+
   change(fields: Partial<RunRecord>): void {
     const before = this.#record;
     this.#record = { ...before, ...fields };
@@ -92,6 +97,11 @@ export class OpenRun {
     if (errors !== null) this.work.put(errorsKey(this.name, step), utf8(errors));
     const resultBytes = utf8Length(result) + utf8Length(errors ?? "");
     this.changeStep(step, { state: "done", wakeAt: null, resultBytes });
+  }
+
+  skipStep(step: string): void {
+    this.completeStep(step, "null");
+    this.changeStep(step, { skipped: true });
   }
 
   failStep(step: string, error: string): void {

@@ -21,7 +21,12 @@ export interface RunRecord {
   /** Log times, in ms. `endedAt` 0: not ended. */
   readonly createdAt: number;
   readonly endedAt: number;
+  /** In a run that is still running: it has failed, and its steps with `onFailure` run. */
   readonly error: string | null;
+  /** For those steps: the step that failed. Null: the deadline has passed. */
+  readonly failedStep: string | null;
+  /** J32: how long the run may take from its start or retry, and the log time at which that ends. */
+  readonly deadline: { readonly ms: number; readonly at: number } | null;
   /** The log time at which a `wake` command must continue the run, or null. */
   readonly wakeAt: number | null;
   /** Not null: the run does not exist for clients any more, and its keys are deleted up to this one. */
@@ -39,6 +44,8 @@ export const runForm = codecOf<RunRecord>({
   error: null,
   wakeAt: null,
   deletedTo: null,
+  failedStep: null,
+  deadline: null,
 });
 
 export const countsForm = codecOf<Readonly<Record<RunState, number>>>({ running: 0, done: 0, failed: 0, cancelled: 0 });
@@ -63,6 +70,8 @@ export interface StepRecord {
   readonly resultBytes: number | null;
   /** Why it failed, or the error of the last part that failed. */
   readonly error: string | null;
+  /** It is done without having run, and its result is null. */
+  readonly skipped: boolean;
 }
 
 export const stepForm = codecOf<StepRecord>({
@@ -76,6 +85,7 @@ export const stepForm = codecOf<StepRecord>({
   wakeAt: null,
   resultBytes: null,
   error: null,
+  skipped: false,
 });
 
 /** One position in the list of a step's results. It outlives its job, which the queue may delete. */
@@ -91,6 +101,10 @@ export interface PartRecord {
 
 export const partForm = codecOf<PartRecord>({ state: "done", job: "", result: "null", error: null, sameAs: null });
 
+/** The log time from which a run that has ended is not kept any more. */
+export const keptUntil = ({ state, endedAt }: RunRecord): number =>
+  endedAt + (state === "failed" ? limits.deadJobsMs : limits.endedJobsMs);
+
 export function rowsOfRun(name: RunName, record: RunRecord | null): readonly OrderRow[] {
   if (record === null) return [];
   const { state, endedAt, wakeAt, deletedTo } = record;
@@ -98,8 +112,7 @@ export function rowsOfRun(name: RunName, record: RunRecord | null): readonly Ord
   if (deletedTo !== null) return timers;
   const listed = rowIn(name.workflow, "runs", endedAt, name.run, state);
   if (state === "running") return [listed, ...timers];
-  const keptMs = state === "failed" ? limits.deadJobsMs : limits.endedJobsMs;
-  return [listed, rowIn(wholeNamespace, "keptRuns", endedAt + keptMs, runId(name))];
+  return [listed, rowIn(wholeNamespace, "keptRuns", keptUntil(record), runId(name))];
 }
 
 export const rowsOfPart = (run: RunName, step: string, index: number, part: PartRecord | null): readonly OrderRow[] =>

@@ -8,7 +8,7 @@ import type { JobWork } from "../jobs/work.ts";
 import { contentsOf, runCountsKey, runKey, runOfId, uniqueRunKey } from "./keys.ts";
 import type { RunName } from "./keys.ts";
 import { OpenRun } from "./open-run.ts";
-import { countsForm } from "./record.ts";
+import { countsForm, keptUntil } from "./record.ts";
 import type { RunState } from "./record.ts";
 
 /** More than one for each run that ends, so that a backlog shrinks. */
@@ -25,6 +25,10 @@ export function retireOldRuns(work: JobWork, workflow: string, state: RunState):
   const oldest = work.order.page(workflow, "runs", { group: state, after: null, limit: Math.min(surplus, runsAtOnce) });
   for (const { name: run } of oldest) retire(work, { workflow, run });
 }
+
+/** J33: a new run may take the key of one that was cancelled or is past its retention. */
+export const isKeyFree = ({ work, record }: OpenRun): boolean =>
+  work.isCurrent && (record.state === "cancelled" || (record.state !== "running" && keptUntil(record) <= work.now));
 
 function retire(work: JobWork, name: RunName | null): void {
   // `keysAfter` does not see the keys that this command has written.

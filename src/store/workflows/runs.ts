@@ -1,37 +1,47 @@
-/** Applies the commands of runs: start, event, cancel, retry and wake. Part of the store, so it depends on the log only (SPEC L3). */
+/** Applies the commands of runs: define, start, event, cancel, retry and wake. Part of the store, so it depends on the log only (SPEC L3). */
 import { assert } from "../../support/assert.ts";
 import { utf8 } from "../../support/bytes.ts";
+import { sameJson } from "../../support/json-equal.ts";
 import { wholeNamespace } from "../jobs/order.ts";
 import { storedText } from "../jobs/record.ts";
 import type { JobWork } from "../jobs/work.ts";
 import type { NewRun, RunResult, RunCommand, Verdict } from "./commands.ts";
-import { inputName, needsOf, readSteps } from "./definition.ts";
+import { inputName, needsOf, readWorkflow } from "./definition.ts";
 import { eventKey, inputKey, pinnedKey, runOfId, uniqueRunKey, workflowKey } from "./keys.ts";
 import { OpenRun } from "./open-run.ts";
 import { advance, endRun } from "./progress.ts";
 import { runForm, stepForm } from "./record.ts";
-import { deleteSome } from "./retention.ts";
+import type { RunRecord } from "./record.ts";
+import { deleteSome, isKeyFree } from "./retention.ts";
 
 const nothing: RunResult = { type: "run", found: null };
 
-const answer = (run: OpenRun, verdict: Verdict): RunResult => ({
+const result = (run: OpenRun, verdict: Verdict): RunResult => ({
   type: "run",
   found: { run: run.name.run, state: run.record.state, verdict },
 });
 
 export function applyToRun(work: JobWork, command: RunCommand): RunResult | "queue-full" {
+  if (command.type === "define") return define(work, command.workflow, command.text);
   if (command.type === "start") return startRun(work, command);
   if (command.type === "wake") return wake(work);
   const run = OpenRun.find(work, command);
   if (run === null || run.record.deletedTo !== null) return nothing;
   switch (command.type) {
     case "event":
-      return answer(run, receive(run, command.event, command.data));
+      return result(run, receive(run, command.event, command.data));
     case "cancel":
-      return answer(run, cancel(run));
+      return result(run, cancel(run));
     case "retry":
-      return answer(run, retry(run, command.from));
+      return result(run, retry(run, command.from));
   }
+}
+
+function define(work: JobWork, workflow: string, text: string): RunResult {
+  const stored = work.stored(workflowKey(workflow));
+  const isNew = stored === null || storedText(stored.value) !== text;
+  if (isNew) work.put(workflowKey(workflow), utf8(text));
+  return { ...nothing, defined: { version: (stored?.version ?? 0) + Number(isNew), isNew } };
 }
 
 /** @returns "queue-full" if a queue of the workflow is full. Runs that have started may still add their jobs. */
@@ -39,28 +49,39 @@ export function startRun(work: JobWork, wanted: NewRun): RunResult | "queue-full
   const { workflow, input, key, group, priority } = wanted;
   const named = key === null ? null : work.read(uniqueRunKey(workflow, key), storedText);
   const known = named === null ? null : OpenRun.find(work, { workflow, run: named });
-  if (known !== null) return answer(known, isSame(known, wanted) ? "unchanged" : "conflict");
+  if (known !== null && !isKeyFree(known)) return result(known, isSame(known, wanted) ? "unchanged" : "conflict");
   const stored = work.stored(workflowKey(workflow));
   if (stored === null) return nothing;
-  if (readSteps(stored.value).some((step) => step.type === "jobs" && work.roomIn(step.queue) < 1)) return "queue-full";
+  const { steps, deadlineMs } = readWorkflow(stored.value);
+  if (steps.some((step) => step.type === "jobs" && work.roomIn(step.queue) < 1)) return "queue-full";
+  known?.change({ key: null });
+  const deadline = deadlineIn(work, wanted.deadlineMs ?? deadlineMs);
   const name = { workflow, run: work.nextName() };
-  const record = { ...runForm.defaults, version: stored.version, key, group, priority, createdAt: work.now };
+  const record = { ...runForm.defaults, version: stored.version, key, group, priority, deadline, createdAt: work.now };
   const run = OpenRun.create(work, name, record);
   work.put(pinnedKey(name), stored.value);
   work.put(inputKey(name), utf8(input));
   if (key !== null) work.put(uniqueRunKey(workflow, key), utf8(name.run));
   advance(run);
-  return answer(run, "changed");
+  return result(run, "changed");
 }
 
-const isSame = (run: OpenRun, { input, group, priority }: NewRun): boolean =>
-  run.record.group === group && run.record.priority === priority && run.resultOf(inputName) === input;
+const deadlineIn = ({ now }: JobWork, ms: number | null): RunRecord["deadline"] =>
+  ms === null ? null : { ms, at: now + ms };
+
+const isSameText = ({ isCurrent }: JobWork, a: string, b: string): boolean => (isCurrent ? sameJson(a, b) : a === b);
+
+function isSame(run: OpenRun, { input, group, priority, deadlineMs }: NewRun): boolean {
+  if (run.record.group !== group || run.record.priority !== priority) return false;
+  if (deadlineMs !== undefined && deadlineMs !== run.record.deadline?.ms) return false;
+  return isSameText(run.work, run.resultOf(inputName), input);
+}
 
 /** An event is kept, so it may arrive before its step waits. */
 function receive(run: OpenRun, event: string, data: string): Verdict {
   if (!run.definitions.some((step) => step.type === "event" && step.event === event)) return "unknown";
   const known = run.text(eventKey(run.name, event));
-  if (known !== null) return known === data ? "unchanged" : "conflict";
+  if (known !== null) return isSameText(run.work, known, data) ? "unchanged" : "conflict";
   if (run.record.state !== "running") return "wrong-state";
   run.work.put(eventKey(run.name, event), utf8(data));
   advance(run);
@@ -80,14 +101,16 @@ function retry(run: OpenRun, from: string | null): Verdict {
   const restarted = new Set<string>();
   for (const step of run.definitions) {
     const { state, round } = run.step(step.name);
-    if (step.name === from || needsOf(step).some((one) => restarted.has(one))) {
+    // J31: the next failure runs them again.
+    if (step.name === from || step.onFailure === true || needsOf(step).some((one) => restarted.has(one))) {
       restarted.add(step.name);
       run.changeStep(step.name, { ...stepForm.defaults, round: round + 1 });
       // The event was about results that are now replaced.
       if (step.type === "event") run.work.delete(eventKey(run.name, step.event));
     } else if (state !== "done") run.changeStep(step.name, { ...stepForm.defaults, round });
   }
-  run.change({ state: "running", endedAt: 0, error: null });
+  const deadline = deadlineIn(run.work, run.record.deadline?.ms ?? null);
+  run.change({ state: "running", endedAt: 0, error: null, failedStep: null, deadline });
   advance(run);
   return "changed";
 }

@@ -83,6 +83,8 @@ export const jobLimits = {
   /** The jobs of one step, and how many jobs of a run's lists wait or run at once: one command cancels them. */
   stepParts: 1_000_000,
   openParts: 1000,
+  /** The value with which the condition of a step compares, as JSON. */
+  conditionBytes: 1 * KiB,
   /** The elements of one job, and their size. */
   chunkElements: 10_000,
   chunkBytes: 256 * KiB,

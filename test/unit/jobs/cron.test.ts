@@ -1,7 +1,11 @@
 /** Patterns and time zones, with the changes of the clocks in 2027. */
+import { Cron } from "croner";
+import fc from "fast-check";
 import { expect, test } from "vitest";
-import { cronFault, isZone } from "../../../src/jobs/cron.ts";
+import { parsePattern, timesOf } from "../../../src/jobs/cron.ts";
 import { previewOf } from "../../../src/jobs/preview.ts";
+import { isZone } from "../../../src/jobs/zones.ts";
+import { timingIn } from "../../../workers/api/jobs/schedule-timing.ts";
 import { Schedules } from "./driver.ts";
 
 const [berlin, newYork] = ["Europe/Berlin", "America/New_York"];
@@ -18,6 +22,12 @@ test.each([
   ["*/30 2 * * *", berlin, "03-27T23:00", "03-29T00:00"],
   ["@daily", "Asia/Beirut", "03-27T12:00", "03-27T22:00 03-28T21:00"],
   ["45 1 * * *", "Australia/Lord_Howe", "04-03T13:00", "04-03T14:45 04-04T15:15"],
+  ["45 23 27,28 3 *", "America/Nuuk", "01-01T00:00", "03-28T01:00 03-29T00:45"],
+  ["30 2 28 3 *", berlin, "03-28T00:59:59.999", "03-28T01:00"],
+  ["30 2 31 10 *", berlin, "01-01T00:00", "10-31T00:30"],
+  ["*/30 3 * * *", berlin, "03-27T23:00", "03-28T01:00 03-28T01:30"],
+  ["0 9 * * *", "Japan", "01-01T00:00", "01-02T00:00"],
+  ["@every 45m", berlin, "03-28T00:00", "03-28T00:45 03-28T01:30"],
 ])("[J8] %s in %s after %s starts jobs at %s, as its preview says", (cron, zone, from, times) => {
   const expected = times.split(" ").map((one) => `2027-${one}:00Z`);
   expect(previewOf(cron, zone, at(from), null, expected.length).next.map((one) => one.at)).toEqual(expected);
@@ -60,24 +70,125 @@ test.each([
   ["0 0 13 * +FRI", "08-13"],
   ["@Monthly", "02-01"],
 ])("%s first matches on %s", (cron, date) => {
-  expect(cronFault(cron, "utc", 0)).toBeNull();
+  expect(parsePattern(cron).isExtended).toBe(false);
   expect(previewOf(cron, "utc", at("01-01T00:00"), null, 1).next[0]?.local).toBe(`2027-${date} 00:00`);
 });
 
 test.each([
+  ["0/25 1 * * *", "01-01 01:00, 01-01 01:25, 01-01 01:50, 01-02 01:00"],
+  ["/40 1 * * *", "01-01 01:00, 01-01 01:40"],
+  ["0 22-2 * * *", "01-01 01:00, 01-01 02:00, 01-01 22:00, 01-01 23:00, 01-02 00:00"],
+  ["0 21-3/2 * * *", "01-01 01:00, 01-01 03:00, 01-01 21:00, 01-01 23:00"],
+  ["0 0 L-2 * *", "01-29 00:00, 02-26 00:00"],
+  ["0 0 L-30 * *", "03-01 00:00, 05-01 00:00"],
+  ["0 0 L-1W * *", "01-29 00:00, 02-26 00:00, 03-30 00:00"],
+  ["0 0 15,LW * *", "01-15 00:00, 01-29 00:00"],
+  ["0 0 30-2 * *", "01-02 00:00, 01-30 00:00, 01-31 00:00, 02-01 00:00"],
+  ["0 0 * * Monday", "01-04 00:00"],
+  ["0 0 * * SAT-MON", "01-02 00:00, 01-03 00:00, 01-04 00:00, 01-09 00:00"],
+  ["0 0 * * 7-1", "01-03 00:00, 01-04 00:00, 01-10 00:00"],
+  ["0 0 * * Tues-thurs", "01-05 00:00, 01-06 00:00, 01-07 00:00, 01-12 00:00"],
+  ["0 0 2 December-Feb *", "01-02 00:00, 02-02 00:00, 12-02 00:00"],
+  ["0 0 1 APRIL *", "04-01 00:00"],
+  ["@every 1h1m40s", "01-01 00:13:20, 01-01 01:15"],
+])("%s, which version 0.2.0 cannot read, matches at %s", (cron, times) => {
+  const expected = times.split(", ").map((time) => `2027-${time}`);
+  const { next } = previewOf(cron, "UTC", at("01-01T00:00"), null, expected.length);
+  expect([next.map(({ local }) => local), parsePattern(cron).isExtended]).toEqual([expected, true]);
+});
+
+test("[J8] a pattern that is not extended has the times of croner, which version 0.2.0 uses", () => {
+  const field = (first: number, last: number, ...special: string[]) => {
+    const value = fc.integer({ min: first, max: last });
+    const range = fc.tuple(value, value).map((ends) => ends.toSorted((a, b) => a - b).join("-"));
+    const stepped = fc.tuple(fc.oneof(range, fc.constant("*")), fc.integer({ min: 1, max: 7 }));
+    const item = fc.oneof(
+      value,
+      range,
+      stepped.map((parts) => parts.join("/")),
+      fc.constantFrom("?", ...special),
+    );
+    return fc.oneof(
+      fc.constant("*"),
+      fc.array(item, { minLength: 1, maxLength: 2 }).map((items) => items.join()),
+    );
+  };
+  const patterns = fc.tuple(
+    ...[field(0, 59), field(0, 4), field(1, 31, "L", "1W", "15w", "31W"), field(1, 12, "mar", "OCT-NOV")],
+    ...[fc.constantFrom("", "", "+"), field(0, 7, "SUN#L", "5L", "1-5#2", "SUN-SUN", "FRI-SUN", "satL", "0#5")],
+  );
+  const zones = fc.constantFrom("UTC", berlin, newYork, "Australia/Lord_Howe", "America/Santiago", "Asia/Kathmandu");
+  const days = fc.constantFrom("01-30", "03-13", "03-27", "04-03", "09-04", "10-30", "11-06");
+  const property = fc.property(patterns, zones, days, fc.nat(2 * 1440), (parts, timezone, day, minutes) => {
+    const cron = `${parts.slice(0, 5).join(" ")}${parts[5]}`;
+    const from = at(`${day}T00:00`) + minutes * 60_000;
+    const croner = new Cron(cron, { timezone, mode: "5-part", fixedTimeRule: "no-wildcard" });
+    const expected = croner.nextRun(new Date(from))?.getTime() ?? null;
+    expect([timesOf(cron, timezone)(from), parsePattern(cron).isExtended]).toEqual([expected, false]);
+  });
+  fc.assert(property, { seed: 1, numRuns: process.env["SYNOD_WORKFLOWS"] === "long" ? 6000 : 200 });
+});
+
+test.each([
+  ["0 0 */1 * MON", true],
+  ["0 0 13 * */2", true],
+  ["0 0 */2 * +MON", false],
+  ["0 0 1-31/2 * MON", false],
+  ["0 0 */2 * *", false],
+  ["0 0 ? * MON", false],
+])("%s means other days in Vixie cron: %s", (cron, differs) => {
+  expect(previewOf(cron, "UTC", 0, null, 0).warning?.includes("Vixie") ?? false).toBe(differs);
+});
+
+test.each([
+  [{ cron: " CRON_TZ=Asia/Tokyo  0 9 * * *" }, "0 9 * * *", "Asia/Tokyo"],
+  [{ cron: "TZ=japan @daily", zone: "Japan" }, "@daily", "Japan"],
+  [{ every: 90 }, "@every 90s", "UTC"],
+  [{ every: 90, cron: "@every 1m30s", zone: berlin }, "@every 1m30s", berlin],
+])("%j is stored as %s in %s", (sent, cron, zone) => {
+  expect(timingIn(sent, 0)).toEqual({ cron, zone });
+});
+
+test.each([
   ["0 0 30 2 *", "never matches"],
+  ["*/30 2 * 3 SUN#L", "never matches"],
   ["0 0 0 * * *", "5 fields"],
   ["@reboot", "the known names"],
-  ["61 * * * *", "minute: 61"],
+  ["@every 500ms", "between 1s and one year"],
+  ["@every 8761h", "between 1s and one year"],
+  ["60 * * * *", "minute: 60 is not a number from 0 to 59"],
+  ["* 24 * * *", "hour: 24 "],
+  ["* * 0 * *", "day of month: 0 "],
+  ["* * 1-32 * *", "day of month: 32 "],
+  ["* * 32W * *", "day of month: 32 "],
+  ["* * L-31 * *", "L-31 is before"],
+  ["* * * 13 *", "month: 13 is not a number from 1 to 12, or a name"],
+  ["* * * JU *", "month: JU "],
+  ["* * * * 8", "day of week: 8 "],
+  ["* * * * MON#6", "MON#6 needs 1 to 5"],
+  ["*/61 * * * *", "the step 61"],
+  ["*/0 * * * *", "the step 0"],
+  ["1,,2 * * * *", 'minute: "" is not a value'],
   ["2:30 * * * *", "no colon"],
+  ["CRON_TZ=Japan @daily", "differs from the zone Japan"],
 ])("%s is refused", (cron, fault) => {
-  expect(cronFault(cron, berlin, at("01-01T00:00"))).toContain(fault);
+  expect(() => timingIn({ cron, zone: berlin }, at("01-01T00:00"))).toThrow(fault);
+});
+
+test.each([
+  [{}, "needs cron or every"],
+  [{ cron: "@daily" }, "needs a zone"],
+  [{ cron: "@daily", every: 90 }, "exclude each other"],
+  [{ every: 1, zone: "Europe/Berln" }, "did you mean Europe/Berlin?"],
+  [{ every: 1, zone: "new york" }, "did you mean America/New_York?"],
+  [{ every: 1, zone: "Asia/Mumbai" }, "zone: use UTC"],
+  [{ every: 1, zone: "America/Rome" }, "zone: use UTC"],
+  [{ every: 1, zone: "America/London" }, "zone: use UTC"],
+])("%j is refused: %s", (sent, fault) => {
+  expect(() => timingIn(sent, 0)).toThrow(fault);
 });
 
 test("a zone is a name, in any letter case, and no ambiguous abbreviation", () => {
-  expect(["europe/berlin", "UTC", "Asia/Kolkata", "Mars/Olympus", "BST", "+02:00"].filter(isZone)).toEqual([
-    "europe/berlin",
-    "UTC",
-    "Asia/Kolkata",
-  ]);
+  const names = ["europe/berlin", "UTC", "Asia/Kolkata", "Japan", "singapore", "NZ", "PRC", "CET", "EST5EDT"];
+  expect([...names, "Mars/Olympus", "BST", "EST", "+02:00"].filter(isZone)).toEqual(names);
 });

@@ -1,14 +1,14 @@
 /** Sets schedules in a store, and fires them as a replica would. */
 import { dueSchedules } from "../../../src/jobs/plan.ts";
 import { readJob } from "../../../src/store/jobs/record.ts";
-import type { ScheduleCommand } from "../../../src/store/schedules/commands.ts";
+import type { ScheduleCommand, ScheduleResult } from "../../../src/store/schedules/commands.ts";
 import { scheduleCodec, scheduleKey } from "../../../src/store/schedules/record.ts";
 import type { ScheduleRecord, ScheduleSettings, Target } from "../../../src/store/schedules/record.ts";
 import { Flows, queue } from "../store/workflows/driver.ts";
 
 export const target: Target = { ...scheduleCodec.defaults.target, name: queue };
 
-const setting = (settings: Partial<ScheduleSettings>, schedule = "nightly"): ScheduleCommand => ({
+export const setting = (settings: Partial<ScheduleSettings>, schedule = "nightly"): ScheduleCommand => ({
   type: "set",
   schedule,
   settings: { cron: "@hourly", zone: "UTC", missed: "latest", overlap: "allow", jitterMs: 0, target, ...settings },
@@ -23,6 +23,10 @@ export class Schedules extends Flows {
 
   propose(commands: readonly ScheduleCommand[]): void {
     for (const command of commands) this.answer({ type: "schedule", command }, "schedule");
+  }
+
+  steer(type: "pause" | "resume" | "start"): ScheduleResult {
+    return this.answer({ type: "schedule", command: { type, schedule: "nightly" } }, "schedule");
   }
 
   put(settings: Partial<ScheduleSettings> = {}, schedule?: string): this {

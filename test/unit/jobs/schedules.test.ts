@@ -4,7 +4,7 @@ import { dueSchedules } from "../../../src/jobs/plan.ts";
 import { offsetOf, plannedText } from "../../../src/store/schedules/record.ts";
 import { loadFrom } from "../store/driver.ts";
 import { queue, workflow } from "../store/workflows/driver.ts";
-import { Schedules, target } from "./driver.ts";
+import { Schedules, setting, target } from "./driver.ts";
 
 /** So many hours after the beginning of Monday, 4 January 2027. */
 const hour = (n: number): number => Date.UTC(2027, 0, 4) + Math.round(n * 3_600_000);
@@ -43,6 +43,21 @@ describe("a planned time", () => {
     expect(begun().put().at(hour(1)).put({ overlap: "skip" }).planned()).toEqual(hours(1));
   });
 
+  test("[J8] follows a change of the zone alone", () => {
+    const schedules = begun().put({ cron: "@daily" }).put({ cron: "@daily", zone: "Europe/Berlin" });
+    schedules.runUntil(hour(24));
+    expect(schedules.planned()).toEqual(hours(23));
+  });
+
+  test.each([
+    ["latest", [98, 105]],
+    ["all", [7, 14, 21, 28, 35, 42, 49, 56, 63, 70, 77, 84, 91, 98, 105]],
+  ] as const)("[J8] of an interval is a multiple of it, also after an outage with missed: %s", (missed, seconds) => {
+    const schedules = new Schedules().at(700_001).put({ cron: "@every 7s", missed }).at(800_000);
+    schedules.runUntil(805_000);
+    expect(schedules.planned()).toEqual(seconds.map((n) => plannedText(700_000 + n * 1000)));
+  });
+
   test("[J8] of a weekly schedule survives daily restarts and a snapshot", () => {
     const schedules = new Schedules({}, loadFrom(begun().put({ cron: "@weekly" })).sql);
     for (let day = 1; day <= 14; day += 1) {
@@ -50,6 +65,39 @@ describe("a planned time", () => {
       schedules.runUntil(hour(24 * day));
     }
     expect(schedules.planned()).toEqual(hours(6 * 24, 13 * 24));
+  });
+});
+
+describe("a paused schedule", () => {
+  test("[J34] starts nothing for the times of its pause, also after a snapshot and new settings", () => {
+    const paused = begun().put({ missed: "all" });
+    const late = dueSchedules(paused.store, hour(1));
+    expect([paused.steer("pause"), paused.steer("pause")]).toMatchObject([
+      { verdict: "changed", state: { paused: true } },
+      { verdict: "unchanged", state: { paused: true } },
+    ]);
+    paused.at(hour(1)).propose(late);
+    const schedules = new Schedules({}, loadFrom(paused).sql).at(hour(1));
+    expect(schedules.store.firstTimer("scheduleTimers")).toBe(Infinity);
+    schedules.put({ missed: "all", overlap: "skip" }).runUntil(hour(3.5));
+    expect(schedules.steer("resume").state?.paused).toBe(false);
+    schedules.runUntil(hour(4));
+    expect([schedules.planned(), schedules.record?.lastSkipped]).toEqual([hours(4), null]);
+  });
+
+  test("[J34] keeps a time whose jitter ends after the pause", () => {
+    const schedules = begun().put({ jitterMs: 600_000 });
+    schedules.steer("pause");
+    schedules.at(hour(1) + 1).steer("resume");
+    schedules.runUntil(hour(1.5));
+    expect(schedules.planned()).toEqual(hours(1));
+  });
+
+  test("[J8] is the only one that a resume changes", () => {
+    const schedules = begun().put().at(hour(1.5));
+    expect(schedules.steer("resume").verdict).toBe("unchanged");
+    schedules.runUntil(hour(1.5));
+    expect(schedules.planned()).toEqual(hours(1));
   });
 });
 
@@ -94,10 +142,32 @@ describe.each([target, { ...target, kind: "run", name: workflow } as const])("a 
     expect(schedules.record).toMatchObject({ started, skipped: 3 - started, last: { at: hour(3) } });
   });
 
+  test("[J34] is started by a client, also in a pause, and that moves no planned time", () => {
+    const schedules = begun().define({ only: { queue } }).put({ target });
+    schedules.steer("pause");
+    const { verdict, last } = schedules.steer("start");
+    schedules.steer("resume");
+    expect([verdict, last?.kind, schedules.record?.last]).toEqual(["changed", target.kind, { ...last, at: hour(0) }]);
+    schedules.at(hour(1)).steer("start");
+    schedules.runUntil(hour(1));
+    expect([schedules.state.waiting, schedules.record?.started]).toEqual([3, 3]);
+  });
+
+  test.each([
+    ["skip", "overlap", 0],
+    ["replace", "changed", 1],
+  ] as const)("[J34] follows overlap: %s when a client starts it", (overlap, verdict, cancelled) => {
+    const schedules = begun().define({ only: { queue } }).put({ overlap, target });
+    const [first, second] = [schedules.steer("start"), schedules.steer("start")];
+    expect([second.verdict, second.last?.id === first.last?.id]).toEqual([verdict, overlap === "skip"]);
+    expect([schedules.state, schedules.record]).toMatchObject([{ waiting: 1, cancelled }, { skipped: 0 }]);
+  });
+
   test("says that its queue was full", () => {
     const schedules = begun({ waitingJobs: 1 }).define({ only: { queue } }).put({ target });
     schedules.runUntil(hour(2));
     expect(schedules.record).toMatchObject({ started: 1, lastSkipped: { at: hour(2), reason: "queue-full" } });
+    expect(() => schedules.steer("start")).toThrow("jobs-full");
   });
 });
 
@@ -116,4 +186,13 @@ test("a zone that this replica does not know holds up no other schedule", () => 
   const schedules = begun().at(hour(0.9)).put({ zone: "Mars/Olympus" }).put({}, "other");
   schedules.runUntil(hour(1));
   expect([schedules.planned(), schedules.record?.settledTo]).toEqual([hours(1), hour(0.9)]);
+});
+
+test("[L3] the result of a setting has the counts only after the upgrade is recorded", () => {
+  const schedules = begun().beforeUpgrade().put({ overlap: "skip" });
+  schedules.runUntil(hour(3));
+  const set = () => schedules.answer({ type: "schedule", command: setting({}) }, "schedule");
+  expect(set()).toEqual({ type: "schedule", verdict: "changed", settledTo: hour(3) });
+  schedules.upgrade();
+  expect(set().state).toEqual({ paused: false, started: 1, skipped: 2 });
 });

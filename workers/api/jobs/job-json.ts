@@ -23,7 +23,7 @@ export function jsonTextOf(value: unknown, at: string): string {
 }
 
 /** The fields whose values Synod only passes on. Others, such as `progress`, may be rounded. */
-const dataFields = new Set<string | number>(["data", "input", "done", "checkpoint"]);
+const dataFields = new Set<string | number>(["data", "input", "done", "checkpoint", "equals"]);
 
 /** JSON allows numbers that JavaScript rounds. Job data must come back as it was sent, so they are refused. */
 export const withoutRounding = <T>(body: RequestBody<ParsedJson<T>>): RequestBody<ParsedJson<T>> => ({

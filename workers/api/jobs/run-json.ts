@@ -21,6 +21,7 @@ export const runFields = {
   group: v.optional(v.string()),
   priority: integer,
   createdAt: timestamp,
+  deadlineAt: v.optional(timestamp),
   endedAt: v.optional(timestamp),
 };
 
@@ -28,6 +29,7 @@ export const runChangedSchema = named("RunChanged", fields({ id: v.string(), sta
 
 export const stepFields = {
   state: v.picklist(["pending", ...runStates]),
+  skipped: about("The step is done without having run", v.optional(v.literal(true))),
   jobs: v.optional(fields({ open: integer, done: integer, failed: integer })),
   until: about("The end of its wait, in ms since 1970", v.optional(integer)),
   error: v.optional(v.string()),
@@ -48,7 +50,7 @@ export const partSchema = named(
 );
 
 export function runToJson(name: RunName, record: RunRecord): FieldsJson<typeof runFields> {
-  const { version, state, key, group, priority, error, createdAt, endedAt } = record;
+  const { version, state, key, group, priority, error, createdAt, deadline, endedAt } = record;
   return {
     id: runId(name),
     workflow: name.workflow,
@@ -59,6 +61,7 @@ export function runToJson(name: RunName, record: RunRecord): FieldsJson<typeof r
     ...(group === "" ? {} : { group }),
     priority,
     createdAt,
+    ...(deadline === null ? {} : { deadlineAt: deadline.at }),
     ...(endedAt === 0 ? {} : { endedAt }),
   };
 }
@@ -70,6 +73,7 @@ export function stepToJson(
 ): FieldsJson<typeof stepFields> {
   const { state, open, done, failed, wakeAt, error } = record;
   if (state === "pending") return { state };
+  if (record.skipped) return { state, skipped: true, result: null };
   const outcome = result === undefined ? { omitted: true as const } : { result: JSON.parse(result) as unknown };
   return {
     state,

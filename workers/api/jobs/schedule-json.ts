@@ -1,23 +1,27 @@
 /** A schedule as clients write it: validates it, and converts between that form and the stored one. Pure. */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
-import { cronFault, isZone } from "../../../src/jobs/cron.ts";
+import { parsePattern } from "../../../src/jobs/cron.ts";
 import { missedPolicies, offsetOf, overlapPolicies, plannedText } from "../../../src/store/schedules/record.ts";
 import type { ScheduleRecord, ScheduleSettings, Target } from "../../../src/store/schedules/record.ts";
 import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
-import { suggestion } from "../../http/bodies/did-you-mean.ts";
 import { about, anyJson, fields, integer, named, seconds } from "../../http/bodies/schemas.ts";
 import type { FieldsJson } from "../../http/bodies/schemas.ts";
 import { jsonTextOf } from "./job-json.ts";
 import { attemptsSchema, nameSchema, orderSchemas, shortText } from "./requests.ts";
+import { timingIn } from "./schedule-timing.ts";
 
 const dataSchema = v.optional(anyJson, null);
 
 export const scheduleSchema = named(
   "ScheduleSettings",
   v.strictObject({
-    cron: about("Five fields, or a name such as `@daily`", shortText("a pattern", limits.cronBytes)),
-    zone: about("Such as `Europe/Berlin` or `UTC`", shortText("a time zone", limits.cronBytes)),
+    cron: about("Five fields, or a name such as `@daily`", v.optional(shortText("a pattern", limits.cronBytes))),
+    every: about("Instead of `cron`: seconds between starts", v.optional(wholeSchema(1, limits.jobDelaySecondsMax))),
+    zone: about(
+      "Such as `Europe/Berlin` or `UTC`. A pattern needs it",
+      v.optional(shortText("a time zone", limits.cronBytes)),
+    ),
     missed: about("Which planned times are started after an outage", v.optional(v.picklist(missedPolicies), "latest")),
     overlap: about(
       "What happens if the previous job or run has not ended",
@@ -38,15 +42,8 @@ type Sent = v.InferOutput<typeof scheduleSchema>;
 
 /** @param now from which a match of the pattern is searched. @throws {Problem} if the schedule could never start anything. */
 export function settingsIn(sent: Sent, now: number): ScheduleSettings {
-  const { zone, missed, overlap, jitter } = sent;
-  if (!isZone(zone)) {
-    const hint = suggestion(zone, Intl.supportedValuesOf("timeZone")) || ": use UTC, or a name such as Europe/Berlin";
-    throw invalid("zone", `${zone} is not a known time zone${hint}`);
-  }
-  const cron = sent.cron.trim().replaceAll(/\s+/g, " ");
-  const fault = cronFault(cron, zone, now);
-  if (fault !== null) throw invalid("cron", fault);
-  return { cron, zone, missed, overlap, jitterMs: jitter * 1000, target: targetIn(sent) };
+  const { missed, overlap, jitter } = sent;
+  return { ...timingIn(sent, now), missed, overlap, jitterMs: jitter * 1000, target: targetIn(sent) };
 }
 
 function targetIn({ job, run }: Sent): Target {
@@ -68,12 +65,14 @@ const targetFields = {
 
 export const settingsFields = {
   schedule: v.string(),
-  cron: v.string(),
+  cron: about("With `every`: such as `@every 90s`", v.string()),
+  every: v.optional(seconds),
   zone: v.string(),
   missed: v.picklist(missedPolicies),
   overlap: v.picklist(overlapPolicies),
   jitter: seconds,
   offset: about("The part of `jitter` by which each start is later", v.optional(v.number())),
+  paused: v.boolean(),
   ...targetFields,
 };
 
@@ -95,10 +94,27 @@ export const previewFields = {
   warning: v.optional(v.string()),
 };
 
-export function settingsToJson(schedule: string, settings: ScheduleSettings): FieldsJson<typeof settingsFields> {
+export function settingsToJson(
+  schedule: string,
+  settings: ScheduleSettings,
+  paused: boolean,
+): FieldsJson<typeof settingsFields> {
   const { cron, zone, missed, overlap, jitterMs, target } = settings;
   const offset = jitterMs === 0 ? {} : { offset: offsetOf(schedule, settings) / 1000 };
-  return { schedule, cron, zone, missed, overlap, jitter: jitterMs / 1000, ...offset, ...targetToJson(target) };
+  const pattern = /^@every/i.test(cron) ? parsePattern(cron) : null;
+  const every = pattern !== null && "everySeconds" in pattern ? { every: pattern.everySeconds } : {};
+  return {
+    schedule,
+    cron,
+    ...every,
+    zone,
+    missed,
+    overlap,
+    jitter: jitterMs / 1000,
+    ...offset,
+    paused,
+    ...targetToJson(target),
+  };
 }
 
 function targetToJson({
@@ -118,7 +134,7 @@ function targetToJson({
 export function scheduleToJson(schedule: string, record: ScheduleRecord): FieldsJson<typeof scheduleFields> {
   const { started, skipped, last, lastSkipped } = record;
   return {
-    ...settingsToJson(schedule, record),
+    ...settingsToJson(schedule, record, record.paused),
     started,
     skipped,
     ...(last === null ? {} : { last: { at: plannedText(last.at), id: last.id } }),

@@ -1,10 +1,12 @@
-/** Schedules at `/schedules`: setting and deleting them, and their next planned times. Replicas start their jobs. */
+/** Schedules at `/schedules`: setting, pausing, starting and deleting them, and their next planned times. Replicas start their jobs. */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
+import { parsePattern } from "../../../src/jobs/cron.ts";
 import { previewOf } from "../../../src/jobs/preview.ts";
+import type { ScheduleCommand } from "../../../src/store/schedules/commands.ts";
 import { scheduleCodec, scheduleKey, schedulesPrefix } from "../../../src/store/schedules/record.ts";
-import { jsonBody } from "../../http/bodies/bodies.ts";
-import { cursorField, fields, named, revisionField } from "../../http/bodies/schemas.ts";
+import { jsonBody, jsonOrDefaults } from "../../http/bodies/bodies.ts";
+import { about, cursorField, fields, integer, named, revisionField } from "../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../http/responses/responses.ts";
 import { wholeParameter } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
@@ -38,10 +40,10 @@ import { noWorkflow } from "./workflows.ts";
 
 const path = "/schedules/{schedule}";
 const segments = { schedule: nameSegment("a schedule") };
-const timesToJson = 5;
+const previewedTimes = 5;
 const nextParameter = wholeParameter(
   "next",
-  `Planned times to show; by default ${timesToJson}`,
+  `Planned times to show; by default ${previewedTimes}`,
   0,
   limits.plannedAtOnce,
 );
@@ -50,8 +52,11 @@ const pageSchema = named(
   "SchedulePage",
   fields({ schedules: v.array(fields(scheduleFields)), cursor: cursorField, revision: revisionField }),
 );
-const responseSchema = named("Schedule", fields({ ...scheduleFields, ...previewFields, revision: revisionField }));
-const storedSchema = named("ScheduleStored", fields({ ...settingsFields, ...previewFields }));
+const detailsSchema = named("Schedule", fields({ ...scheduleFields, ...previewFields, revision: revisionField }));
+const storedSchema = named(
+  "ScheduleStored",
+  fields({ ...settingsFields, started: v.optional(integer), skipped: v.optional(integer), ...previewFields }),
+);
 
 const listRoute = route({
   id: "listSchedules",
@@ -81,6 +86,7 @@ const listRoute = route({
           missed: "latest",
           overlap: "allow",
           jitter: 0,
+          paused: false,
           job: { queue: "reports", data: null, priority: 5 },
           started: 0,
           skipped: 0,
@@ -100,7 +106,7 @@ const showRoute = route({
   about: "one schedule with its last job and its next planned times",
   permission: needs("path", "jobs:read"),
   parameters: [nextParameter, ...consistencyParameters],
-  responses: { 200: { about: "The schedule", json: responseSchema, headers: readResponseHeaders } },
+  responses: { 200: { about: "The schedule", json: detailsSchema, headers: readResponseHeaders } },
   problems: [...readCodes, "schedule-not-found"],
   example: {
     after: ["setSchedule"],
@@ -113,6 +119,7 @@ const showRoute = route({
       missed: "latest",
       overlap: "allow",
       jitter: 0,
+      paused: false,
       job: { queue: "reports", data: null, priority: 5 },
       started: 0,
       skipped: 0,
@@ -127,7 +134,7 @@ const setRoute = route({
   method: "PUT",
   path,
   segments,
-  about: "start a job or a run at the times of a cron pattern",
+  about: "start a job or a run at the times of a cron pattern, or at an interval",
   permission: needs("body", "jobs:write"),
   headers: writeHeaders,
   body: withoutRounding(jsonBody(scheduleSchema, limits.operationsBodyBytes)),
@@ -147,7 +154,10 @@ const setRoute = route({
       missed: "latest",
       overlap: "allow",
       jitter: 0,
+      paused: false,
       job: { queue: "reports", data: null, priority: 5 },
+      started: 0,
+      skipped: 0,
       next: [{ at: "2027-01-01T01:30:00Z", local: "2027-01-01 02:30" }],
     },
   },
@@ -177,11 +187,66 @@ const deleteRoute = route({
   },
 });
 
+const noFields = jsonOrDefaults(v.strictObject({}));
+const pausedSchema = named("SchedulePaused", fields({ schedule: v.string(), paused: v.boolean() }));
+
+const pausingRoute = (verb: "pause" | "resume", purpose: string) =>
+  route({
+    id: `${verb}Schedule`,
+    method: "POST",
+    path: `${path}/${verb}`,
+    segments,
+    about: purpose,
+    permission: needs("path", "jobs:write"),
+    headers: writeHeaders,
+    body: noFields,
+    responses: {
+      200: { about: "Whether the schedule is paused now", json: pausedSchema, headers: writeResponseHeaders },
+    },
+    problems: [...writeCodes, "schedule-not-found"],
+    example: {
+      after: ["setSchedule"],
+      url: `/schedules/yearly/${verb}`,
+      status: 200,
+      response: { schedule: "yearly", paused: verb === "pause" },
+    },
+  });
+
+const pauseRoute = pausingRoute("pause", "let planned times pass without a start");
+const resumeRoute = pausingRoute("resume", "continue a paused schedule with its next planned time");
+
+const startedSchema = named(
+  "ScheduleStarted",
+  fields({ schedule: v.string(), kind: v.picklist(["job", "run"]), id: about("Of the job or run", v.string()) }),
+);
+
+const startRoute = route({
+  id: "startSchedule",
+  method: "POST",
+  path: `${path}/start`,
+  segments,
+  about: "start the job or run of a schedule now, also while it is paused",
+  permission: needs("path", "jobs:write"),
+  headers: writeHeaders,
+  body: noFields,
+  responses: { 201: { about: "The new job or run", json: startedSchema, headers: writeResponseHeaders } },
+  problems: [...writeCodes, "schedule-not-found", "workflow-not-found", "schedule-overlap", "queue-full"],
+  example: {
+    after: ["setSchedule"],
+    url: "/schedules/yearly/start",
+    status: 201,
+    response: { schedule: "yearly", kind: "job", id: "reports:4-0" },
+  },
+});
+
 export const scheduleRoutes: readonly Served[] = [
   served(listRoute, list),
   served(showRoute, show),
   served(setRoute, set),
   served(deleteRoute, remove),
+  served(pauseRoute, async (call) => setPaused(call, "pause")),
+  served(resumeRoute, async (call) => setPaused(call, "resume")),
+  served(startRoute, start),
 ];
 
 const noSchedule = (schedule: string, headers: Readonly<Record<string, string>>): Problem =>
@@ -202,47 +267,62 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const { schedule } = params;
-  const count = query.get(nextParameter) ?? timesToJson;
+  const count = query.get(nextParameter) ?? previewedTimes;
   const request = { type: "get", key: scheduleKey(schedule) } as const;
   const { result, revision, headers } = await read(context, consistencyIn(query), request, "entry");
   if (result.entry === null) throw noSchedule(schedule, headers);
   const record = scheduleCodec.read(result.entry.value);
-  const preview = previewOf(record.cron, record.zone, record.settledTo, record.next, count);
+  const preview = previewOf(record.cron, record.zone, record.settledTo, record.next, record.paused ? 0 : count);
   return jsonResponse({ ...scheduleToJson(schedule, record), ...preview, revision }, 200, headers);
 }
 
-async function set({ request, params, body, context }: Call<typeof setRoute>): Responds<typeof setRoute> {
-  const { schedule } = params;
-  const { bytes, value } = body;
-  const settings = settingsIn(value, context.clock());
-  const command = { type: "schedule", command: { type: "set", schedule, settings } } as const;
-  const { answer, headers } = await change(
-    context,
-    request.headers,
-    requestPartsOf("PUT", `/schedules/${schedule}`, bytes),
-    command,
-    "schedule",
-  );
-  if (answer.verdict === "missing") throw noWorkflow(settings.target.name, headers);
-  await awaitMajorityApplied(context);
-  const preview = previewOf(settings.cron, settings.zone, answer.settledTo, null, timesToJson);
-  return jsonResponse(
-    { ...settingsToJson(schedule, settings), ...preview },
-    answer.verdict === "created" ? 201 : 200,
-    headers,
-  );
+/** @param suffix of the path, after the schedule's name. */
+async function changeSchedule({ request, context }: Call, command: ScheduleCommand, suffix = "", body?: Uint8Array) {
+  const parts = requestPartsOf(request.method, `/schedules/${command.schedule}${suffix}`, body);
+  const { answer, headers } = await change(context, request.headers, parts, { type: "schedule", command }, "schedule");
+  if (answer.verdict !== "missing") return { ...answer, headers };
+  throw command.type === "set"
+    ? noWorkflow(command.settings.target.name, headers)
+    : noSchedule(command.schedule, headers);
 }
 
-async function remove({ request, params, context }: Call<typeof deleteRoute>): Responds<typeof deleteRoute> {
-  const { schedule } = params;
-  const command = { type: "schedule", command: { type: "delete", schedule } } as const;
-  const { answer, headers } = await change(
+async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
+  const {
+    params: { schedule },
+    body,
     context,
-    request.headers,
-    requestPartsOf("DELETE", `/schedules/${schedule}`),
-    command,
-    "schedule",
-  );
-  if (answer.verdict === "missing") throw noSchedule(schedule, headers);
+  } = call;
+  const settings = settingsIn(body.value, context.clock());
+  const extended = parsePattern(settings.cron).isExtended ? ({ extended: true } as const) : {};
+  const command = { type: "set", schedule, settings, ...extended } as const;
+  const { verdict, settledTo, state, headers } = await changeSchedule(call, command, "", body.bytes);
+  await awaitMajorityApplied(context);
+  const paused = state?.paused ?? false;
+  const preview = previewOf(settings.cron, settings.zone, settledTo, null, paused ? 0 : previewedTimes);
+  const stored = { ...settingsToJson(schedule, settings, paused), ...state, ...preview };
+  return jsonResponse(stored, verdict === "created" ? 201 : 200, headers);
+}
+
+async function remove(call: Call<typeof deleteRoute>): Responds<typeof deleteRoute> {
+  const { schedule } = call.params;
+  const { headers } = await changeSchedule(call, { type: "delete", schedule });
   return jsonResponse({ schedule, deleted: true }, 200, headers);
+}
+
+async function setPaused(call: Call<typeof pauseRoute>, type: "pause" | "resume"): Responds<typeof pauseRoute> {
+  const { schedule } = call.params;
+  const { headers } = await changeSchedule(call, { type, schedule }, `/${type}`);
+  const paused = type === "pause";
+  if (!paused) await awaitMajorityApplied(call.context);
+  return jsonResponse({ schedule, paused }, 200, headers);
+}
+
+async function start(call: Call<typeof startRoute>): Responds<typeof startRoute> {
+  const { schedule } = call.params;
+  const { verdict, last, headers } = await changeSchedule(call, { type: "start", schedule }, "/start");
+  if (last === undefined)
+    throw new Problem("workflow-not-found", "the workflow of the schedule was deleted", { headers });
+  if (verdict === "changed") return jsonResponse({ schedule, ...last }, 201, headers);
+  const detail = `the ${last.kind} ${last.id} has not ended, and overlap is skip: wait for it, or cancel it`;
+  throw new Problem("schedule-overlap", detail, { headers, extra: { id: last.id } });
 }

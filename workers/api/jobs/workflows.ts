@@ -1,9 +1,10 @@
 /** Workflows at `/workflows`: their steps, and starting and listing their runs. Single runs are in `runs.ts`. */
 import * as v from "valibot";
+import { assert } from "../../../src/support/assert.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { partsOf } from "../../../src/store/jobs/keys.ts";
-import { readSteps } from "../../../src/store/workflows/definition.ts";
+import { isExtended, readWorkflow, workflowText } from "../../../src/store/workflows/definition.ts";
 import { runCountsKey, runId, workflowKey, workflowsPrefix } from "../../../src/store/workflows/keys.ts";
 import { countsForm, runForm, runStates } from "../../../src/store/workflows/record.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
@@ -29,7 +30,7 @@ import { write } from "../../replica-client/writes.ts";
 import { jsonTextOf, withoutRounding } from "./job-json.ts";
 import { requestPartsOf, cursorOf, keySchema, nameSegment, orderSchemas, pageIn, pageParameters } from "./requests.ts";
 import { runChangedSchema, runFields, runToJson } from "./run-json.ts";
-import { stepsToJson, stepSchema, stepsIn, workflowSchema } from "./workflow-json.ts";
+import { stepsToJson, stepSchema, workflowIn, workflowSchema, deadlineSchema } from "./workflow-json.ts";
 
 const path = "/workflows/{workflow}";
 const segments = { workflow: nameSegment("a workflow") };
@@ -46,6 +47,7 @@ const responseSchema = named(
   fields({
     ...versionFields,
     steps: v.record(v.string(), stepSchema),
+    deadline: deadlineSchema,
     runs: fields({ running: integer, done: integer, failed: integer, cancelled: integer }),
     revision: revisionField,
   }),
@@ -56,7 +58,7 @@ const runsSchema = named(
 );
 const startSchema = named(
   "RunRequest",
-  v.strictObject({ input: v.optional(anyJson, null), key: keySchema, ...orderSchemas }),
+  v.strictObject({ input: v.optional(anyJson, null), key: keySchema, ...orderSchemas, deadline: deadlineSchema }),
 );
 
 const listRoute = route({
@@ -114,7 +116,7 @@ const setRoute = route({
   about: "define a workflow; runs that have started keep their version",
   permission: needs("body", "jobs:write"),
   headers: writeHeaders,
-  body: jsonBody(workflowSchema),
+  body: withoutRounding(jsonBody(workflowSchema)),
   responses: {
     200: {
       about: "The workflow existed. Other steps make a new version",
@@ -236,31 +238,35 @@ async function show({ params, query, context }: Call<typeof showRoute>): Respond
   const { entries, revision, headers } = await readRecords(context, consistencyIn(query), keys);
   const [stored, counts] = keys.map((key) => entries.get(key));
   if (stored === undefined) throw noWorkflow(workflow, headers);
-  const steps = stepsToJson(readSteps(stored.value));
+  const { steps, deadlineMs } = readWorkflow(stored.value);
+  const definition = { steps: stepsToJson(steps), ...(deadlineMs === null ? {} : { deadline: deadlineMs / 1000 }) };
   const runs = counts === undefined ? countsForm.defaults : countsForm.read(counts.value);
-  return jsonResponse({ workflow, version: stored.version, steps, runs, revision }, 200, headers);
+  return jsonResponse({ workflow, version: stored.version, ...definition, runs, revision }, 200, headers);
 }
 
-async function set({ request, params, body, context }: Call<typeof setRoute>): Responds<typeof setRoute> {
-  const { workflow } = params;
-  const { bytes, value: sent } = body;
-  const value = utf8(JSON.stringify(stepsIn(sent.steps)));
+async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
+  const { version, isNew, headers } = await store(call);
+  return jsonResponse({ workflow: call.params.workflow, version }, version === 1 && isNew ? 201 : 200, headers);
+}
+
+async function store({ request, params: { workflow }, body, context }: Call<typeof setRoute>) {
+  const definition = workflowIn(body.value);
+  const [text, parts] = [workflowText(definition), requestPartsOf("PUT", `/workflows/${workflow}`, body.bytes)];
+  if (isExtended(definition)) {
+    const command = { type: "run", command: { type: "define", workflow, text } } as const;
+    const { answer, headers } = await change(context, request.headers, parts, command, "run");
+    assert(answer.defined !== undefined, "J6 a definition has a version");
+    return { ...answer.defined, headers };
+  }
   const put = {
     type: "put",
     key: workflowKey(workflow),
-    value,
+    value: utf8(text),
     condition: { type: "always" },
     keepIfEqual: true,
   } as const;
-  const { outcome, headers } = await write(
-    context,
-    request.headers,
-    requestPartsOf("PUT", `/workflows/${workflow}`, bytes),
-    put,
-    "put",
-  );
-  const { version, renewedOnly } = outcome;
-  return jsonResponse({ workflow, version }, version === 1 && !renewedOnly ? 201 : 200, headers);
+  const { outcome, headers } = await write(context, request.headers, parts, put, "put");
+  return { version: outcome.version, isNew: !outcome.renewedOnly, headers };
 }
 
 async function remove({ request, params, context }: Call<typeof deleteRoute>): Responds<typeof deleteRoute> {
@@ -281,7 +287,16 @@ async function start({ request, params, body, context }: Call<typeof startRoute>
   const { workflow } = params;
   const { bytes, value } = body;
   const { key = null, group = "", priority } = value;
-  const command = { type: "start", workflow, input: jsonTextOf(value.input, "input"), key, group, priority } as const;
+  const deadline = value.deadline === undefined ? {} : { deadlineMs: value.deadline * 1000 };
+  const command = {
+    type: "start",
+    workflow,
+    input: jsonTextOf(value.input, "input"),
+    key,
+    group,
+    priority,
+    ...deadline,
+  } as const;
   const requested = requestPartsOf("POST", `/workflows/${workflow}/runs`, bytes);
   const { answer, headers } = await change(context, request.headers, requested, { type: "run", command }, "run");
   if (answer.found === null) throw noWorkflow(workflow, headers);

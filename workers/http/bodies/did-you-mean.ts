@@ -23,12 +23,12 @@ function distance(one: string, other: string): number {
   return last[other.length] ?? 0;
 }
 
-/** @returns null if no name is close enough. One character in three may differ. */
-export function nearestName(name: string, known: readonly string[]): string | null {
+/** @returns null if no name is close enough. One character in three may differ, and `atMost` in all. */
+export function nearestName(name: string, known: readonly string[], atMost = Infinity): string | null {
   if (name.length > comparedCharacters) return null;
   const ranked = known
     .map((one) => ({ one, away: distance(plain(name), plain(one)), most: Math.floor(Math.max(one.length, 3) / 3) }))
-    .filter(({ away, most }) => away <= most)
+    .filter(({ away, most }) => away <= Math.min(most, atMost))
     .toSorted((a, b) => a.away - b.away);
   return ranked[0]?.one ?? null;
 }

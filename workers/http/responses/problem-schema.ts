@@ -20,7 +20,10 @@ export const problemSchema = named(
     owner: about("`lock-held`: the holder's name", v.optional(v.nullable(v.string()))),
     value: about("`not-elected`: the leader's value", v.optional(v.string())),
     encoding: base64Mark("value"),
-    id: about("`job-key-reused`, `run-key-reused`: the job or run that has the key", v.optional(v.string())),
+    id: about(
+      "`job-key-reused`, `run-key-reused`: the job or run that has the key. `schedule-overlap`: the one that has not ended",
+      v.optional(v.string()),
+    ),
     state: about("`run-conflict`: the state of the run", v.optional(v.string())),
     revision: about("The revision that was read or written", v.optional(integer)),
     succeeded: about("`result-forgotten`: whether the comparisons held", v.optional(v.boolean())),

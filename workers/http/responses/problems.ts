@@ -113,6 +113,7 @@ const kinds = {
     title: "The run has no such step",
     cause: "The run has no such step, or none that waits for this event",
   },
+  "schedule-overlap": { status: 409, title: "The last job or run of the schedule has not ended" },
   "run-conflict": { status: 409, title: "The state of the run does not allow this" },
   "run-key-reused": { status: 422, title: "The workflow has another run with this key" },
   "precondition-failed": {

@@ -13,6 +13,7 @@ it.each([
   ["POST /attempts", `{"attempts":[{${report},"done":N}]}`, "attempts[0].done"],
   ["POST /attempts", `{"attempts":[{${report},"checkpoint":N}]}`, "attempts[0].checkpoint"],
   ["POST /workflows/w/runs", '{"input":N}', "input"],
+  ["PUT /workflows/w", '{"steps":{"a":{"queue":"q","if":"input","equals":N}}}', "steps.a.equals"],
   ["POST /runs/w:1-0/events/paid", '{"data":N}', "data"],
   ["PUT /schedules/s", '{"cron":"@daily","zone":"UTC","job":{"queue":"q","data":N}}', "job.data"],
   ["PUT /schedules/s", '{"cron":"@daily","zone":"UTC","run":{"workflow":"w","input":N}}', "run.input"],

@@ -3,7 +3,7 @@ import { runInDurableObject } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import { awaitMajorityApplied } from "../../../../workers/replica-client/majority-applied.ts";
-import { expectProblem, freshNamespace, get, jsonIn, problemIn, putJson, send, until } from "../../api.ts";
+import { expectProblem, freshNamespace, get, jsonIn, postJson, problemIn, putJson, send, until } from "../../api.ts";
 import { contextWith } from "../../contexts.ts";
 
 const yearly = { cron: "30 2 * 3 SUN#L", zone: "Europe/Berlin", job: { queue: "reports", data: { full: true } } };
@@ -55,10 +55,42 @@ it("the answer to a new schedule waits for reads at a majority of replicas, also
   expect(answers.filter((one) => one?.includes("last-changes"))).toHaveLength(2);
 });
 
+it("[J34] a schedule is paused, started by hand, and resumed", async () => {
+  const ns = freshNamespace();
+  const path = `${ns}/schedules/tick`;
+  const settings = { every: 1, overlap: "skip", job: { queue: "q", data: 7 } };
+  await expectProblem(await send("POST", `${path}/pause`), 404, "schedule-not-found", "not-applied");
+  await putJson(path, { ...settings, every: 31_536_000 });
+  expect(await jsonIn(await send("POST", `${path}/pause`))).toEqual({ schedule: "tick", paused: true });
+  const start = async () => postJson(`${path}/start`, {}, { "idempotency-key": "once" });
+  const { id } = await jsonIn(await start());
+  expect(await jsonIn(await start())).toEqual({ schedule: "tick", kind: "job", id });
+  expect(await problemIn(await send("POST", `${path}/start`))).toMatchObject({ code: "schedule-overlap", id });
+  const paused = { cron: "@every 1s", every: 1, zone: "UTC", paused: true, started: 1, next: [] };
+  expect(await jsonIn(await putJson(path, { ...settings, overlap: "allow" }))).toMatchObject(paused);
+  expect(await jsonIn(await get(path))).toMatchObject(paused);
+  expect(await jsonIn(await send("POST", `${path}/resume`))).toEqual({ schedule: "tick", paused: false });
+  await until("a planned start", async () => (Number((await jsonIn(await get(path)))["started"]) > 1 ? true : null));
+  await send("DELETE", path);
+});
+
+it("a schedule starts a run by hand, unless its workflow was deleted", async () => {
+  const ns = freshNamespace();
+  await putJson(`${ns}/workflows/w`, { steps: { only: { queue: "q" } } });
+  const stored = await putJson(`${ns}/schedules/s`, {
+    cron: "CRON_TZ=Japan 0 0 L-2 February *",
+    run: { workflow: "w" },
+  });
+  expect(await jsonIn(stored)).toMatchObject({ cron: "0 0 L-2 February *", zone: "Japan" });
+  expect(await jsonIn(await send("POST", `${ns}/schedules/s/start`))).toMatchObject({ kind: "run" });
+  await send("DELETE", `${ns}/workflows/w`);
+  await expectProblem(await send("POST", `${ns}/schedules/s/start`), 404, "workflow-not-found", "not-applied");
+});
+
 it.each([
   ["cron: this pattern never matches", { cron: "0 0 30 2 *" }],
   ["did you mean Europe/Berlin?", { zone: "Europe/Berln" }],
-  ["the member zone is missing", { zone: undefined }],
+  ["a pattern needs a zone", { zone: undefined }],
   ["either job or run", { job: undefined }],
   ["either job or run", { run: { workflow: "w" } }],
   ['missed: must be "latest" or "skip" or "all"', { missed: "none" }],

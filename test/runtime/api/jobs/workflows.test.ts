@@ -88,6 +88,28 @@ describe("a run", () => {
 });
 
 describe("a workflow", () => {
+  it("[J30] [J31] [J32] with conditions and a deadline is returned as it was sent, and handles its failure", async () => {
+    const ns = freshNamespace();
+    const path = `${ns}/workflows/order`;
+    const sent = {
+      deadline: 600,
+      steps: {
+        gift: { queue: "q", if: "input.kind", equals: null },
+        review: { event: "approved", unless: "input.trusted" },
+        rest: { sleep: 1, onFailure: true },
+      },
+    };
+    expect([(await putJson(path, sent)).status, (await putJson(path, sent)).status]).toEqual([201, 200]);
+    expect(await shown(path)).toMatchObject({ ...sent, version: 1 });
+    const { id } = await jsonIn(await postJson(`${path}/runs`, { input: { kind: 1 }, deadline: 1 }));
+    const run = await shown(`${ns}/runs/${String(id)}?wait=60`);
+    expect(run).toMatchObject({
+      state: "failed",
+      deadlineAt: Number(run["createdAt"]) + 1000,
+      steps: { gift: { state: "done", skipped: true }, review: { state: "cancelled" }, rest: { state: "done" } },
+    });
+  });
+
   it("has versions, one run for each key, and lists", async () => {
     const body = { key: "a", input: { parts: 0, share: 0.12345678901234566 } };
     const { ns, id } = await started(steps, body);
@@ -121,7 +143,7 @@ describe("a workflow", () => {
     ["did you mean queue?", { a: { queeu: queue } }],
     ["steps.a: a step needs one of", { a: {} }],
     ["queue and sleep exclude each other", { a: { queue, sleep: 1 } }],
-    ["steps.a.chunk: needs the member each", { a: { queue, chunk: 2 } }],
+    ["steps.a.chunk: needs the field each", { a: { queue, chunk: 2 } }],
     ["has no dot", { "a.b": { queue } }],
     ["cannot be a step", { input: { queue } }],
     ["are reserved", { a: { queue }, constructor: { queue } }],

@@ -3,13 +3,14 @@ import * as v from "valibot";
 import type { AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
 import { dataKey } from "../../../../src/store/jobs/keys.ts";
 import { storedText } from "../../../../src/store/jobs/record.ts";
-import type { RunResult, RunCommand } from "../../../../src/store/workflows/commands.ts";
+import type { NewRun, RunResult, RunCommand } from "../../../../src/store/workflows/commands.ts";
+import { isExtended, workflowText } from "../../../../src/store/workflows/definition.ts";
 import { runKey, stepKey, workflowKey } from "../../../../src/store/workflows/keys.ts";
 import type { RunName } from "../../../../src/store/workflows/keys.ts";
 import { runForm, stepForm } from "../../../../src/store/workflows/record.ts";
 import type { RunRecord, StepRecord } from "../../../../src/store/workflows/record.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
-import { stepsIn, workflowSchema } from "../../../../workers/api/jobs/workflow-json.ts";
+import { workflowIn, workflowSchema } from "../../../../workers/api/jobs/workflow-json.ts";
 import { done, Jobs } from "../jobs/driver.ts";
 
 /** All steps of the tests use the driver's queue. */
@@ -23,15 +24,24 @@ export interface Task {
   readonly step: string;
   readonly input: unknown;
   readonly results: Readonly<Record<string, unknown>>;
+  readonly failure?: unknown;
   readonly index?: number;
   readonly item?: unknown;
   readonly items?: readonly unknown[];
 }
 
 export class Flows extends Jobs {
-  define(steps: object): this {
-    const value = utf8(JSON.stringify(stepsIn(v.parse(workflowSchema, { steps }).steps)));
-    this.one({ type: "put", key: workflowKey(workflow), value, condition: { type: "always" }, keepIfEqual: true });
+  define(steps: object, deadline?: number): this {
+    const definition = workflowIn(v.parse(workflowSchema, { steps, deadline }));
+    const text = workflowText(definition);
+    const put = {
+      key: workflowKey(workflow),
+      value: utf8(text),
+      condition: { type: "always" },
+      keepIfEqual: true,
+    } as const;
+    if (isExtended(definition)) this.send({ type: "define", workflow, text });
+    else this.one({ type: "put", ...put });
     return this;
   }
 
@@ -39,8 +49,16 @@ export class Flows extends Jobs {
     return this.answer({ type: "run", command }, "run").found;
   }
 
-  start(input: unknown = null, key: string | null = null): RunName {
-    const found = this.send({ type: "start", workflow, input: JSON.stringify(input), key, group: "", priority: 5 });
+  start(input: unknown = null, key: string | null = null, fields: Partial<NewRun> = {}): RunName {
+    const found = this.send({
+      type: "start",
+      workflow,
+      input: JSON.stringify(input),
+      key,
+      group: "",
+      priority: 5,
+      ...fields,
+    });
     return { workflow, run: found?.run ?? "" };
   }
 

@@ -1,7 +1,7 @@
 /** Tests the runs of workflows in the store. */
 import { describe, expect, test } from "vitest";
 import { recordKey } from "../../../../src/store/jobs/keys.ts";
-import { contentsOf, workflowKey } from "../../../../src/store/workflows/keys.ts";
+import { contentsOf, uniqueRunKey, workflowKey } from "../../../../src/store/workflows/keys.ts";
 import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { loadFrom, put } from "../driver.ts";
@@ -87,6 +87,28 @@ describe("a long list", () => {
     expect(flows.sql.all("SELECT max(coalesce(size, length(value))) AS n FROM entries")[0]?.["n"]).toBeLessThan(500);
   });
 
+  test("[J7] shares the limit of open jobs evenly with the other lists of its run", () => {
+    const steps = Array.from({ length: 10 }, (_, n) => [`step${n}`, { queue, each: "input" }] as const);
+    const flows = new Flows({ limits: { openParts: 30 } }).define(Object.fromEntries(steps));
+    const run = flows.start(50);
+    flows.wake();
+    expect(steps.map(([name]) => flows.step(run, name).open)).toEqual(Array(10).fill(3));
+  });
+
+  test("[J7] leaves one job to a list that starts later, and more as its own jobs end", () => {
+    const flows = new Flows({ limits: { openParts: 10 } }).define({
+      early: { queue, each: "input" },
+      wait: { event: "go" },
+      late: { queue, each: "input", after: ["wait"] },
+    });
+    const run = flows.start(50);
+    flows.send({ type: "event", ...run, event: "go", data: "1" });
+    const open = () => ["early", "late"].map((name) => flows.step(run, name).open);
+    expect(open()).toEqual([9, 1]);
+    for (const task of flows.tasks(6)) flows.end(task);
+    expect(open()).toEqual([5, 5]);
+  });
+
   test("becomes one job for each chunk", () => {
     const [length, jobs] = isLong ? [3_123_120, 3124] : [23_120, 24];
     const flows = new Flows().define({ encode: { queue, each: "input", chunk: 1000 } });
@@ -129,6 +151,14 @@ test("[J7] a batch of many starts does a bounded amount of work, and timers do t
 });
 
 describe("a run", () => {
+  test("gives its group and priority to all its jobs", () => {
+    const flows = new Flows().define(fanOut());
+    flows.start(2, null, { group: "acme", priority: 8 });
+    const jobs: unknown[] = [];
+    flows.work(({ job }) => done(jobs.push(flows.job(job))));
+    expect(jobs).toMatchObject(Array(3).fill({ group: "acme", priority: 8 }));
+  });
+
   test.each([
     ["is dead", (flows: Flows, task?: Task) => flows.end(task, dead), "broken"],
     [
@@ -239,11 +269,18 @@ describe("a run", () => {
     const next = flows.start(0);
     flows.work();
     expect([flows.run(old), flows.store.count(contentsOf(old), 1), flows.run(next)?.state]).toEqual([null, 0, "done"]);
+    expect(flows.store.get(uniqueRunKey(workflow, "a"))).toBeNull();
     expect(flows.run(flows.start(1, "a"))?.state).toBe("running");
   });
 });
 
 describe("a step that waits", () => {
+  test("[J7] beside others wakes its run at the earliest time", () => {
+    const flows = new Flows().define({ a: { sleep: 60 }, b: { sleep: 5 }, c: { sleep: 30 } });
+    flows.start();
+    expect(flows.store.firstTimer("runTimers")).toBe(flows.now + 5000);
+  });
+
   test.each([
     [{ sleep: 60 }, "done"],
     [{ until: "input" }, "done"],

@@ -1,0 +1,29 @@
+/** Builds the methods that schedules, workflows and runs have in common. */
+import { callRules, checkOptions } from "../options.ts";
+import type { CallOptions } from "../options.ts";
+import type { Resource } from "../resource.ts";
+
+/** Builds methods whose only option is `signal`. @param kind and `name` appear in messages. */
+export const plainMethods =
+  (kind: string, call: Resource) =>
+  (name: string, method: Parameters<Resource>[0], rest: string, body?: unknown) =>
+  async <Result>(options?: CallOptions): Promise<Result> => {
+    checkOptions(`${kind}.${name}`, options, callRules);
+    return call(method, rest, options, body);
+  };
+
+/** Iterates a list that the API returns page by page. @param path ends with `?` or `&`. @param field has the list. */
+export async function* elementsOf<Element>(
+  call: Resource,
+  path: string,
+  field: string,
+  options?: CallOptions,
+): AsyncGenerator<Element, void> {
+  checkOptions(field, options, callRules);
+  for (let query = ""; ;) {
+    const { cursor, [field]: elements } = await call<Readonly<Record<string, unknown>>>("GET", path + query, options);
+    yield* elements as readonly Element[];
+    if (typeof cursor !== "string") return;
+    query = `cursor=${cursor}`;
+  }
+}

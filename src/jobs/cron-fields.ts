@@ -1,0 +1,159 @@
+/** Parses the five fields of a cron pattern. Messages quote what the user typed. Pure. */
+
+export class PatternError extends Error {}
+
+/** A day of the calendar. Sunday is weekday 0. */
+export interface Day {
+  readonly date: number;
+  readonly weekday: number;
+  readonly daysInMonth: number;
+}
+
+export interface CronFields {
+  /** Minutes since midnight, ascending. */
+  readonly minutes: readonly number[];
+  /** January is 1. */
+  readonly months: readonly number[];
+  readonly hasDay: (day: Day) => boolean;
+  /** False with `*` or a step in the minute or the hour: such a pattern follows elapsed time. */
+  readonly isFixedTime: boolean;
+  /** Vixie cron requires both day fields if one begins with `*`. Synod does so only if one is exactly `*`. */
+  readonly differsFromVixie: boolean;
+  /** Version 0.2.0 cannot read the pattern. */
+  readonly isExtended: boolean;
+}
+
+interface Field {
+  readonly name: string;
+  readonly first: number;
+  readonly last: number;
+  readonly names?: readonly string[];
+}
+
+const minuteField: Field = { name: "minute", first: 0, last: 59 };
+const hourField: Field = { name: "hour", first: 0, last: 23 };
+const dateField: Field = { name: "day of month", first: 1, last: 31 };
+const monthField: Field = {
+  ...{ name: "month", first: 1, last: 12 },
+  names: "january february march april may june july august september october november december".split(" "),
+};
+const weekdayField: Field = {
+  ...{ name: "day of week", first: 0, last: 6 },
+  names: "sunday monday tuesday wednesday thursday friday saturday".split(" "),
+};
+
+const fault = ({ name }: Field, detail: string): PatternError => new PatternError(`${name}: ${detail}`);
+const isAny = (text: string): boolean => text === "*" || text === "?";
+
+/** @param pattern with single spaces between its fields. @throws {PatternError} */
+export function parseFields(pattern: string): CronFields {
+  const texts = pattern.split(" ");
+  if (pattern.includes(":")) throw new PatternError("a pattern has no colon: 02:30 on every day is 30 2 * * *");
+  if (texts.length !== 5) {
+    throw new PatternError(
+      `a pattern has 5 fields (minute, hour, day of month, month, day of week), not ${texts.length}`,
+    );
+  }
+  const [minute = "", hour = "", date = "", month = "", signedWeekday = ""] = texts;
+  const weekday = signedWeekday.replace(/^\+/, "");
+  const parser = new Parser();
+  const minutes = parser.list(minuteField, minute);
+  const hours = parser.list(hourField, hour);
+  const dates = date.split(",").map((item) => parser.date(item));
+  const months = parser.list(monthField, month);
+  const weekdays = weekday.split(",").map((item) => parser.weekday(item));
+  const needsBoth = weekday !== signedWeekday || isAny(date) || isAny(weekday);
+  return {
+    minutes: hours.flatMap((one) => minutes.map((past) => one * 60 + past)),
+    months,
+    hasDay(day) {
+      const [hasDate, hasWeekday] = [dates.some((has) => has(day)), weekdays.some((has) => has(day))];
+      return needsBoth ? hasDate && hasWeekday : hasDate || hasWeekday;
+    },
+    isFixedTime: !/[*?/]/.test(minute + hour),
+    differsFromVixie: !needsBoth && (date.startsWith("*") || weekday.startsWith("*")),
+    isExtended: parser.isExtended,
+  };
+}
+
+class Parser {
+  isExtended = false;
+
+  /** @returns the values, ascending. */
+  list(field: Field, text: string): readonly number[] {
+    return [...new Set(text.split(",").flatMap((item) => this.#range(field, item)))].toSorted((a, b) => a - b);
+  }
+
+  /** Also `L` and `L-2` for the end of the month, and `W` after a day for the nearest weekday. */
+  date(item: string): CronFields["hasDay"] {
+    const [, fromEnd, before, date, nearest] = /^(?:(L)(?:-(\d+))?|(\d+))(W)?$/i.exec(item) ?? [];
+    if (fromEnd === undefined && nearest === undefined) {
+      const dates = this.#range(dateField, item);
+      return (day) => dates.includes(day.date);
+    }
+    if (Number(before) > 30) throw fault(dateField, `${item} is before the first day of every month`);
+    // Version 0.2.0 refuses LW in a list.
+    this.isExtended ||= before !== undefined || (date === undefined && nearest !== undefined);
+    const fixed = date === undefined ? null : this.#value(dateField, date);
+    return (day) => {
+      const named = fixed ?? day.daysInMonth - Number(before ?? 0);
+      return day.date === (nearest === undefined ? named : nearestWeekday(named, day));
+    };
+  }
+
+  /** Also `#2` for the second such day of the month, and `L` or `#L` for the last. */
+  weekday(item: string): CronFields["hasDay"] {
+    const [, range = item, nth] = /^(.+?)(?:#(.*)|L)$/i.exec(item) ?? [];
+    const weekdays = this.#range(weekdayField, range);
+    this.isExtended ||= range !== item && isAny(range);
+    const isLast = range !== item && (nth ?? "L").toUpperCase() === "L";
+    if (nth !== undefined && !isLast && !/^0*[1-5]$/.test(nth)) {
+      throw fault(weekdayField, `${item} needs 1 to 5 or L after #`);
+    }
+    return ({ date, weekday, daysInMonth }) =>
+      weekdays.includes(weekday) &&
+      (isLast ? date + 7 > daysInMonth : nth === undefined || Math.ceil(date / 7) === Number(nth));
+  }
+
+  /** `5`, `*`, `1-5` or `22-2`, each with an optional step. `5/15` runs from 5 to the field's end. */
+  #range(field: Field, item: string): readonly number[] {
+    const parts = /^(?:([*?]|(?=\/))|(\w+)(?:-(\w+))?)(?:\/(\d+))?$/.exec(item);
+    if (parts === null) throw fault(field, `"${item}" is not a value, a range such as 1-5, or a step such as */2`);
+    const [, any, fromText, toText, stepText] = parts;
+    const size = field.last - field.first + 1;
+    const step = Number(stepText ?? 1);
+    if (step < 1 || step > size) {
+      throw fault(field, `the step ${stepText} is not between 1 and ${size}. For other intervals use every`);
+    }
+    const from = fromText === undefined ? field.first : this.#value(field, fromText);
+    const isOpen = toText === undefined && (any !== undefined || stepText !== undefined);
+    let to = isOpen ? Math.max(from, field.last) : from;
+    // Sunday ends a range as 7.
+    if (toText !== undefined) to = /^sun/i.test(toText) ? this.#value(field, toText) + 7 : this.#value(field, toText);
+    this.isExtended ||= to < from || (isOpen && !isAny(any ?? ""));
+    if (to < from) to += size;
+    const count = Math.floor((to - from) / step) + 1;
+    return Array.from({ length: count }, (_, n) => field.first + ((from - field.first + n * step) % size));
+  }
+
+  /** A number, or a name of at least three letters. Sunday is 0 or 7. */
+  #value(field: Field, text: string): number {
+    const { first, names = [] } = field;
+    const last = field === weekdayField ? 7 : field.last;
+    const named = text.length < 3 ? -1 : names.findIndex((name) => name.startsWith(text.toLowerCase()));
+    this.isExtended ||= named >= 0 && text.length > 3;
+    if (named >= 0) return first + named;
+    if (/^\d+$/.test(text) && Number(text) >= first && Number(text) <= last) return Number(text);
+    const orName = names.length === 0 ? "" : `, or a name such as ${names[1]?.slice(0, 3).toUpperCase()}`;
+    throw fault(field, `${text} is not a number from ${first} to ${last}${orName}`);
+  }
+}
+
+/** The day from Monday to Friday that is nearest to a date, within the month of `day`. 0 if the month lacks that date. */
+function nearestWeekday(date: number, day: Day): number {
+  if (date < 1 || date > day.daysInMonth) return 0;
+  const weekday = (day.weekday + date - day.date + 35) % 7;
+  if (weekday === 0) return date === day.daysInMonth ? date - 2 : date + 1;
+  if (weekday === 6) return date === 1 ? 3 : date - 1;
+  return date;
+}

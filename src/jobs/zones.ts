@@ -1,0 +1,50 @@
+/** Time zones, from this machine's data. Regions may have different data, so the store must not use this file (SPEC L3). */
+
+/** How far the clocks of a zone are ahead of UTC at a time, in ms. */
+export type Offset = (at: number) => number;
+
+/** By the zone's name in lower case. Creating a formatter takes far longer than using it. */
+const formats = new Map<string, Intl.DateTimeFormat>();
+
+/** @throws {RangeError} if the zone is unknown. */
+function formatOf(zone: string): Intl.DateTimeFormat {
+  const format =
+    formats.get(zone.toLowerCase()) ?? new Intl.DateTimeFormat("en-US", { timeZone: zone, timeZoneName: "longOffset" });
+  formats.set(zone.toLowerCase(), format);
+  return format;
+}
+
+/** @throws {RangeError} if the zone is unknown. */
+export function offsetIn(zone: string): Offset {
+  if (zone === "UTC") return () => 0;
+  const format = formatOf(zone);
+  return (at) => {
+    const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d\d):(\d\d)/.exec(format.format(at)) ?? [];
+    return (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
+  };
+}
+
+/** The first time after `low` with another offset. `high` must have one. */
+export function changeBetween(offset: Offset, low: number, high: number): number {
+  const before = offset(low);
+  let [same, changed] = [low, high];
+  while (changed - same > 1) {
+    const middle = Math.floor((same + changed) / 2);
+    if (offset(middle) === before) same = middle;
+    else changed = middle;
+  }
+  return changed;
+}
+
+/** Intl takes more names of three letters: it reads BST as Bangladesh, and EST as Panama, without daylight saving time. */
+const clearAbbreviations = /^(UTC|UCT|GMT|CET|EET|MET|WET|HST|PRC|ROC|ROK)$/i;
+
+export function isZone(zone: string): boolean {
+  if (!/^[a-z]/i.test(zone) || (zone.length === 3 && !clearAbbreviations.test(zone))) return false;
+  try {
+    formatOf(zone);
+    return true;
+  } catch {
+    return false;
+  }
+}
