@@ -19,13 +19,22 @@ import type { StoreTables } from "./tables.ts";
 const pageBounds = { limit: 1000, maxBytes: 1024 * 1024 };
 const allKeys: Span = { from: "\0" as ByteString, exclusive: false, until: null };
 
+const rowSizes = {
+  leases: "0",
+  lease_keys: "0",
+  job_rows: "length(value)",
+  job_order: "length(entries)",
+  sessions: "0",
+  stored_outcomes: "length(outcome)",
+};
+
 /** Whether the store is small enough to be hashed in one event. */
 export function isDigestible({ sql, keys }: StoreTables, at: Revision): boolean {
   const most = limits.digestRows;
   if (keys.scan(allKeys, at, most, most).deleted > most) return false;
   let { keys: rows, bytes } = keys.measure(allKeys, at, most + 1);
-  for (const table of ["leases", "lease_keys", "job_order", "sessions", "stored_outcomes"]) {
-    const sizes = `SELECT ${table === "stored_outcomes" ? "length(outcome)" : "0"} AS size FROM ${table} LIMIT ? + 0`;
+  for (const [table, size] of Object.entries(rowSizes)) {
+    const sizes = `SELECT ${size} AS size FROM ${table} LIMIT ? + 0`;
     for (const row of sql.all(`SELECT count(*) AS n, total(size) AS bytes FROM (${sizes})`, most + 1)) {
       rows += numberIn(row, "n");
       bytes += numberIn(row, "bytes");
@@ -45,7 +54,8 @@ export function digestOf(tables: StoreTables): string {
   if (semantics.newest > oldestSemantics) hash.add("semantics", semantics.newest);
   addKeys(hash, tables);
   addLeases(hash, tables);
-  for (const row of tables.jobOrder.all()) hash.add("job order", row);
+  addJobRows(hash, tables);
+  for (const entry of tables.jobOrder.scan()) hash.add("job order", JSON.stringify(entry));
   for (const { id, next, expires } of rowsOf(sessions))
     if (expires >= newest.stamp) hash.add("session", id, next, expires);
   for (const { id, deadline, fingerprint, outcome } of validOutcomes(outcomes, newest.stamp)) {
@@ -90,6 +100,16 @@ function addKeys(hash: Hash, { keys, history }: StoreTables): void {
     }
     const last = rows.at(-1);
     span = more && last !== undefined ? { from: last.key, exclusive: true, until: null } : null;
+  }
+}
+
+function addJobRows(hash: Hash, { jobRows }: StoreTables): void {
+  for (let span = allKeys; ;) {
+    const rows = jobRows.rowsIn(span, pageBounds.limit);
+    for (const { key, mod, value } of rows) hash.add("job row", key, mod, value);
+    const last = rows.at(-1);
+    if (last === undefined) return;
+    span = { from: last.key, exclusive: true, until: null };
   }
 }
 

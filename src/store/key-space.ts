@@ -51,6 +51,17 @@ export const jobPrefixes = prefixesOf(prefixes.jobs, jobSpaces);
 export const jobSpaceOf = (key: ByteString): JobSpace | null =>
   key.startsWith(prefixes.jobs) ? ((jobSpaces as Readonly<Record<string, JobSpace>>)[key.charAt(1)] ?? null) : null;
 
+const rowSpaces: ReadonlySet<JobSpace | null> = new Set([
+  "queue-state",
+  "group",
+  "signal",
+  "unique-job",
+  "job",
+] as const);
+
+/** True for the records that `jobs/rows.ts` stores without history. */
+export const isRowKey = (key: ByteString): boolean => rowSpaces.has(jobSpaceOf(key));
+
 /** The prefix of all queue entries of one lock: its name, and a zero byte, which names cannot contain. */
 export const lockPrefix = (name: Uint8Array): ByteString => `${lockSpace}${byteString(name)}\0` as ByteString;
 export const electionPrefix = (name: Uint8Array): ByteString => `${electionSpace}${byteString(name)}\0` as ByteString;

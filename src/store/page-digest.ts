@@ -10,6 +10,8 @@ import { Hash } from "../support/hash.ts";
 import { limits } from "../support/limits.ts";
 import type { SqlRow, SqlValue } from "../support/sql.ts";
 import { decodeOutcome, encodeOutcome } from "./commands/outcome-codec.ts";
+import { compareEntries } from "./jobs/order-table.ts";
+import type { ListEntry } from "./jobs/order-table.ts";
 import type { Span } from "./keys/key-spans.ts";
 import type { StoreTables } from "./tables.ts";
 
@@ -38,11 +40,15 @@ interface Table {
   readonly weight?: number;
 }
 
+/** Replicas may divide its entries into other rows, so the entries are hashed. */
+const orderTable: Table = { name: "job_order", primaryKey: ["queue", "list", "grp", "rank", "name"], others: [] };
+
 /** The first range is that of the keys. These tables follow. */
 const otherTables: readonly Table[] = [
   { name: "leases", primaryKey: ["id"], others: ["ttl_ms", "renewal", "renewed_at", "granted", "herd", "held_until"] },
   { name: "lease_keys", primaryKey: ["lease", "key"], others: [] },
-  { name: "job_order", primaryKey: ["queue", "list", "grp", "rank", "name"], others: [] },
+  orderTable,
+  { name: "job_rows", primaryKey: ["key"], others: ["mod", "value"], weight: 2 },
   { name: "sessions", primaryKey: ["id"], others: ["next", "expires"], valid: "expires >= ?" },
   {
     name: "stored_outcomes",
@@ -61,11 +67,15 @@ export const fitTables = (ranges: readonly RowRange[]): boolean =>
   ranges.every(({ after, upTo }, at) => [after, upTo].every((one) => one === null || one.length === cursorLengths[at]));
 
 /** The ranges with the next `rows` rows of each table. @param cursors `next` of the previous page, or an empty list. */
-export function rangesAfter({ sql, keys }: StoreTables, cursors: readonly Cursor[], rows: number): readonly RowRange[] {
-  const [afterKey = null, ...others] = cursors;
+export function rangesAfter(tables: StoreTables, cursors: readonly Cursor[], rows: number): readonly RowRange[] {
+  const { sql, keys } = tables;
+  // Stored cursors may be those of a version with other tables.
+  const [afterKey = null, ...others] = cursors.length === cursorLengths.length ? cursors : [];
   const lastKey = keys.nthKey(spanOf({ after: afterKey, upTo: null }), rows);
   const ranges = otherTables.map((table, at): RowRange => {
     const after = others[at] ?? null;
+    if (table === orderTable)
+      return { after, upTo: orderEntries(tables, { after, upTo: null }, rows)?.[rows - 1] ?? null };
     const [where, bindings] = conditionOf(table, { after, upTo: null });
     const columns = table.primaryKey.join();
     const statement = `SELECT ${columns} FROM ${table.name} WHERE ${where} ORDER BY ${columns} LIMIT 1 OFFSET ?`;
@@ -84,6 +94,7 @@ export function pageDigest(tables: StoreTables, ranges: readonly RowRange[], row
   const next = ranges.map((range, at) => {
     const table = otherTables[at - 1];
     hash.add("table", at);
+    if (table === orderTable) return addOrder(hash, tables, range, rows);
     return table === undefined
       ? addKeys(hash, tables, range, rows)
       : addRows(hash, tables, table, range, limitOf(table, rows));
@@ -108,6 +119,33 @@ function addKeys(hash: Hash, { keys, history }: StoreTables, range: RowRange, li
     if (!(error instanceof TypeError || error instanceof RangeError || error instanceof InvariantError)) throw error;
     hash.add("unreadable");
     return range.upTo;
+  }
+}
+
+function addOrder(hash: Hash, tables: StoreTables, range: RowRange, limit: number): Cursor {
+  const entries = orderEntries(tables, range, limit);
+  hash.add(JSON.stringify(entries));
+  return entries?.[limit - 1] ?? range.upTo;
+}
+
+/** @returns null if a row is unreadable. */
+function orderEntries({ jobOrder }: StoreTables, range: RowRange, limit: number): readonly ListEntry[] | null {
+  const [after, upTo] = [range.after, range.upTo].map((cursor): ListEntry | undefined => {
+    const [queue, list, group, rank, name] = cursor ?? [];
+    return cursor === null
+      ? undefined
+      : [String(queue), Number(list) || 0, String(group), Number(rank) || 0, String(name)];
+  });
+  const entries: ListEntry[] = [];
+  try {
+    for (const entry of jobOrder.scan(after)) {
+      if (entries.length === limit || (upTo !== undefined && compareEntries(entry, upTo) > 0)) break;
+      entries.push(entry);
+    }
+    return entries;
+  } catch (error) {
+    if (error instanceof TypeError || error instanceof SyntaxError) return null;
+    throw error;
   }
 }
 

@@ -9,12 +9,13 @@ import type { Sql } from "../support/sql.ts";
 import { largeValuesApart } from "./migrations/0002-large-values-apart.ts";
 import { orderOfJobs } from "./migrations/0003-order-of-jobs.ts";
 import { noOlderVersions, refuseFirstVersion } from "./migrations/0005-no-older-versions.ts";
+import { rowsOfJobs } from "./migrations/0006-rows-of-jobs.ts";
 
 /** The name and the format number of the store's database. */
 export const storeKind: StoredKind = {
   name: "store",
-  format: 5,
-  migrations: [largeValuesApart, orderOfJobs, noOlderVersions],
+  format: 6,
+  migrations: [largeValuesApart, orderOfJobs, noOlderVersions, rowsOfJobs],
 };
 
 const entryColumns =
@@ -42,10 +43,12 @@ const tables = [
     true,
   ],
   ["lease_keys", "lease TEXT, key BLOB, PRIMARY KEY (lease, key)", true],
-  // One row for each job that waits or has ended, and for each group with ready jobs: see `jobs/order.ts`.
+  // Jobs and the state of their queues, without history: see `jobs/rows.ts`.
+  ["job_rows", "key BLOB PRIMARY KEY, mod INTEGER, value TEXT", true],
+  // Sorted lists of jobs, groups, runs and timers, in chunks: see `jobs/order-table.ts`.
   [
     "job_order",
-    "queue TEXT, list INTEGER, grp TEXT, rank INTEGER, name TEXT, PRIMARY KEY (queue, list, grp, rank, name)",
+    "queue TEXT, list INTEGER, grp TEXT, rank INTEGER, name TEXT, entries TEXT, PRIMARY KEY (queue, list, grp, rank, name)",
     true,
   ],
   // Outcomes outside the brief memory: under a client's own key, with a distant deadline, or from a snapshot.

@@ -12,7 +12,7 @@ import { unshared } from "../support/memory-budget.ts";
 import type { MemoryShare } from "../support/memory-budget.ts";
 import type { Sql } from "../support/sql.ts";
 import { oldestSemantics, SEMANTICS } from "./commands/command.ts";
-import type { Batch, Operation, Outcome, Refusal } from "./commands/command.ts";
+import type { Batch, Operation, Outcome } from "./commands/command.ts";
 import type { Entry } from "./keys/entry.ts";
 import { costOf } from "./commands/operation-table.ts";
 import { ChangeLog, mostTouched } from "./history/change-log.ts";
@@ -27,6 +27,7 @@ import { findJobs } from "./jobs/listing.ts";
 import type { JobsFound, JobsWanted } from "./jobs/listing.ts";
 import { wholeNamespace } from "./jobs/order.ts";
 import type { TimerList } from "./jobs/order.ts";
+import { rowEvents } from "./jobs/row-reads.ts";
 import { spanOf } from "./keys/listing.ts";
 import type { Listing, Page, Unreadable } from "./keys/listing.ts";
 import type { PageBounds } from "./keys/keys.ts";
@@ -52,10 +53,9 @@ import { Snapshot } from "./snapshot/snapshot.ts";
 import { SnapshotLoad } from "./snapshot/snapshot-load.ts";
 import { storeLimits } from "./store-limits.ts";
 import type { StoreLimits } from "./store-limits.ts";
-import type { KeyRange, RangeQuery, RangeResult, Transaction, TxnResponse } from "./transactions/transaction.ts";
-import { readsTooMuch } from "./transactions/transaction-cost.ts";
-import { execute, check, choose } from "./transactions/execute.ts";
-import type { StoreView } from "./transactions/execute.ts";
+import type { KeyRange, RangeQuery, RangeResult, Transaction } from "./transactions/transaction.ts";
+import { readTransaction } from "./transactions/read.ts";
+import type { ReadResult } from "./transactions/read.ts";
 import type { StoreOptions } from "./store-options.ts";
 
 /** The revision of an empty store. As in etcd it is 1, so that 0 can mean "none". */
@@ -167,9 +167,9 @@ export class Store {
     const now = logTime(Math.max(this.logTime, batch.stamp));
     const changes = new ChangeLog((part, rows) => history.insertPart({ slot: at, part, rows }));
     const context: BatchContext = { slot: at, now, revision: before, changes, resultBytes: 0, isBrief: false };
-    const results = this.#tables.jobOrder.combining(() =>
-      batch.commands.map((command) => this.#commands.apply(command, context)),
-    );
+    const results = batch.commands.map((command) => this.#commands.apply(command, context));
+    this.#tables.jobRows.flush();
+    this.#tables.jobOrder.flush();
     leases.flush();
     sessions.flush(now);
     const position = { slot: at, stamp: now, before, revision: context.revision };
@@ -220,7 +220,7 @@ export class Store {
   }
 
   get(key: ByteString): Entry | null {
-    return this.#exists ? this.#tables.keys.current(key) : null;
+    return this.#exists ? this.#tables.jobRows.entry(key) : null;
   }
 
   getAt(key: ByteString, at: Revision): Entry | Unreadable | null {
@@ -232,7 +232,11 @@ export class Store {
     const unreadable = this.#unreadable(at);
     if (unreadable !== null) return unreadable;
     if (!this.#exists) return { type: "page", entries: [], more: false, revision: at };
-    const { rows, more } = this.#tables.keys.page(spanOf(listing.prefix, listing.after), at, listing);
+    const { keys, jobRows } = this.#tables;
+    const { prefix, after, limit, maxBytes } = listing;
+    const { rows, more } = jobRows.holds(prefix)
+      ? jobRows.page(prefix, after, limit, maxBytes)
+      : keys.page(spanOf(prefix, after), at, listing);
     return { type: "page", entries: rows, more, revision: at };
   }
 
@@ -287,33 +291,20 @@ export class Store {
     return this.#tables.ranges.examined;
   }
 
-  #readingView(): StoreView {
-    return {
-      ranges: this.#tables.ranges,
-      unreadable: (past) => this.#unreadable(past)?.type ?? null,
-      leaseExists: () => false,
-    };
-  }
-
   /** Executes a transaction that only reads. */
-  readTransaction(
-    transaction: Transaction,
-  ): { readonly succeeded: boolean; readonly responses: readonly TxnResponse[] } | Refusal {
-    const at = this.revision;
+  readTransaction(transaction: Transaction): ReadResult {
     assert(this.#exists || this.loading === false, "L7 half a snapshot is not read");
-    const view = this.#readingView();
-    if (readsTooMuch(view.ranges, at, transaction)) return "too-many-keys";
-    const chosen = choose(view, at, transaction);
-    const refused = check(view, at, chosen);
-    if (typeof refused === "string") return refused;
-    return { succeeded: chosen.succeeded, responses: execute(view, at, chosen, null) };
+    return readTransaction(this.#tables, this.revision, transaction, (past) => this.#unreadable(past)?.type ?? null);
   }
 
   /** Events from a position on. Empty if the position is in the future. */
   events(query: EventQuery, bounds: EventBounds): Events | Extract<Unreadable, { type: "compacted" }> {
     const first = this.#firstWatchable;
     if (query.from.revision < first) return { type: "compacted", compactedRevision: first };
-    return new EventReader(this.#tables.keys, this.#tables.history).read(query, this.revision, bounds);
+    const { keys, history, jobRows } = this.#tables;
+    return (
+      rowEvents(jobRows, query, this.revision) ?? new EventReader(keys, history).read(query, this.revision, bounds)
+    );
   }
 
   /** The keys that have changed since the last call, for watches that wait for them. */

@@ -6,6 +6,7 @@ import { Compaction } from "./history/compaction.ts";
 import { ClearedDeletions } from "./history/cleared-deletions.ts";
 import type { BeforeChange } from "./snapshot/earlier-rows.ts";
 import { JobOrder } from "./jobs/order.ts";
+import { JobRows } from "./jobs/rows.ts";
 import { Keys } from "./keys/keys.ts";
 import { Leases } from "./leases/leases.ts";
 import { LocalNotes } from "./local-notes.ts";
@@ -22,6 +23,7 @@ export interface StoreTables {
   readonly ranges: Ranges;
   readonly leases: Leases;
   readonly jobOrder: JobOrder;
+  readonly jobRows: JobRows;
   readonly sessions: Sessions;
   readonly outcomes: Outcomes;
   readonly history: History;
@@ -43,6 +45,7 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
   const leases = new Leases(sql, limits.maxSkewMs, beforeChange);
   const keys = new Keys(sql, exists);
   restoreRows(keys, history);
+  const semantics = new AppliedSemantics(sql, exists);
   return {
     sql,
     limits,
@@ -50,12 +53,13 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
     ranges: new Ranges(keys, exists),
     leases,
     jobOrder: new JobOrder(sql),
+    jobRows: new JobRows(sql, keys, semantics),
     sessions: new Sessions(sql, limits, exists, beforeChange),
     outcomes,
     history,
     compaction: new Compaction(sql, exists, limits.clearedBatchesPerApply),
     clearedDeletions: new ClearedDeletions(sql, exists),
-    semantics: new AppliedSemantics(sql, exists),
+    semantics,
     notes: new LocalNotes(sql, exists),
     snapshots,
   };

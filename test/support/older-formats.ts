@@ -7,8 +7,28 @@ import type { Sql } from "../../src/support/sql.ts";
 
 const format1Tables = ["kv", "batches", "changes", "leases", "lease_keys", "outcomes", "sessions", "store_meta"];
 
+/** One row of `job_order` for each entry, and no `job_rows`. The log must not have recorded semantics 4. */
+export function backToFormat5(sql: Sql): void {
+  for (const prefix of ["", "before_"].filter((one) => hasTable(sql, `${one}job_rows`))) {
+    const table = `${prefix}job_order`;
+    const rows = sql.all(`SELECT queue, list, grp, entries FROM ${table} WHERE entries IS NOT NULL`);
+    sql.all(`DELETE FROM ${table} WHERE entries IS NOT NULL`);
+    sql.all(`ALTER TABLE ${table} DROP COLUMN entries`);
+    for (const row of rows) {
+      sql.all(
+        `INSERT INTO ${table} SELECT ?, ?, ?, rank.value, name.value
+         FROM json_each(?) AS rank JOIN json_each(?) AS name ON rank.key % 2 = 0 AND name.key = rank.key + 1`,
+        ...["queue", "list", "grp", "entries", "entries"].map((column) => row[column] ?? null),
+      );
+    }
+    sql.all(`DROP TABLE ${prefix}job_rows`);
+  }
+  sql.all("UPDATE formats SET number = 5 WHERE kind = 'store'");
+}
+
 /** As version 0.2.0 wrote it, also with a half-loaded snapshot. */
 export function backToFormat3(sql: Sql): void {
+  backToFormat5(sql);
   sql.all("DROP VIEW IF EXISTS outcomes");
   for (const prefix of ["", "before_"]) {
     if (hasTable(sql, `${prefix}stored_outcomes`))

@@ -33,9 +33,14 @@ export class ChangeLog {
   }
 
   push(change: Change): void {
-    this.#length += 1;
     this.#writer.add(change);
-    if (this.#touched !== null && this.#length <= mostTouched) this.#touched.push(change.key);
+    this.touch(change.key);
+  }
+
+  /** Counts a change that leaves no history. */
+  touch(key: ByteString): void {
+    this.#length += 1;
+    if (this.#touched !== null && this.#length <= mostTouched) this.#touched.push(key);
     else this.#touched = null;
   }
 

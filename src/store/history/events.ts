@@ -79,6 +79,9 @@ function holdsAny(range: KeyRange, sorted: readonly ByteString[]): boolean {
 
 export const startOf = (at: number): EventPosition => ({ revision: revision(at), index: 0 });
 
+/** Reading a batch takes about as long as examining this many changes. */
+const changesPerBatch = 10;
+
 export class EventReader {
   readonly #keys: Keys;
   readonly #history: History;
@@ -97,8 +100,8 @@ export class EventReader {
     let [bytes, looked] = [0, 0];
     for (const { change, position } of this.#changesFrom(query.from)) {
       if (looked >= bounds.changes) return { type: "events", events, next: position };
-      looked += 1;
-      if (!isFollowed(query, change.key) || !(change.deleted ? query.deletes : query.puts)) continue;
+      looked += change === null ? changesPerBatch : 1;
+      if (change === null || !isFollowed(query, change.key) || !(change.deleted ? query.deletes : query.puts)) continue;
       const event = this.#eventOf(change, query.previous);
       bytes += sizeOf(event.entry) + (event.previous === null ? 0 : sizeOf(event.previous));
       if (events.length > 0 && (events.length === bounds.events || bytes > bounds.bytes)) {
@@ -112,7 +115,8 @@ export class EventReader {
     return { type: "events", events, next };
   }
 
-  *#changesFrom(from: EventPosition): Generator<{ readonly change: Change; readonly position: EventPosition }> {
+  /** Null stands for a batch that has changed only rows without history. */
+  *#changesFrom(from: EventPosition): Generator<{ readonly change: Change | null; readonly position: EventPosition }> {
     const history = this.#history;
     let batch = history.batchOf(from.revision);
     while (batch !== null) {
@@ -124,6 +128,7 @@ export class EventReader {
         if (at < from.revision || (at === from.revision && index < from.index)) continue;
         yield { change, position: { revision: revision(at), index } };
       }
+      if (at === 0) yield { change: null, position: startOf(batch.revision + 1) };
       batch = history.batchOf(revision(batch.revision + 1), nextSlot(batch.slot));
     }
   }

@@ -9,7 +9,7 @@ import type { BatchContext } from "../keys/key-changes.ts";
 import type { Leases } from "../leases/leases.ts";
 import type { ChangedState, JobResult, JobCommand, Report, Reported, AttemptUpdate } from "./commands.ts";
 import { endHold, holdGroup } from "./groups.ts";
-import { jobId, leaseOfClaim, partsOf } from "./keys.ts";
+import { jobId, leaseOfClaim } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { revision } from "../../support/brand.ts";
 import { tendBy } from "./queue-timer.ts";
@@ -145,16 +145,15 @@ function timeOut(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecor
 }
 
 /** The worker was silent for too long. @returns the number of its jobs. */
-export function leaseEnded(work: JobWork, lease: LeaseId, leases: Leases): number {
-  const keys = leases.keysOf(lease, limits.claimedJobs);
-  for (const key of keys) {
-    const { queue: name, rest: job } = partsOf(key) ?? { queue: "", rest: "" };
+export function leaseEnded(work: JobWork, lease: LeaseId): number {
+  const jobs = work.jobsOf(lease);
+  for (const { queue: name, job } of jobs) {
     const record = work.job(name, job);
     const failure = { message: "lease-expired: the worker did not report in time", retry: true, afterMs: null };
     // Without its token, a late report is not taken for a repeated one.
     if (record !== null) failed(work, work.queue(name), job, { ...record, token: 0 }, failure);
   }
-  return keys.length;
+  return jobs.length;
 }
 
 export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "type">): JobResult {

@@ -1,5 +1,4 @@
 /** What a gateway reads around a claim: before it, whether it is worth a command; after it, the jobs. Reads only. */
-import { jobSemantics } from "../commands/command.ts";
 import type { Entry } from "../keys/entry.ts";
 import type { StoreTables } from "../tables.ts";
 import type { ClaimedJob } from "./exchange.ts";
@@ -17,12 +16,12 @@ export interface Claimable {
 export const nothingClaimable: Claimable = { inMs: null, leaseMs: defaultSettings.leaseMs };
 
 /** J4: says 0 whenever a claim at the log time `now` would return a job. */
-export function claimable({ keys, jobOrder, semantics }: StoreTables, name: string, now: number): Claimable {
-  const [storedSettings, storedState] = [keys.current(settingsKey(name)), keys.current(stateKey(name))];
-  const settings = storedSettings === null ? defaultSettings : readSettings(storedSettings.value);
-  const state = storedState === null ? newQueue : readQueue(storedState.value);
+export function claimable({ jobRows, jobOrder }: StoreTables, name: string, now: number): Claimable {
+  const [storedSettings, storedState] = [jobRows.value(settingsKey(name)), jobRows.value(stateKey(name))];
+  const settings = storedSettings === null ? defaultSettings : readSettings(storedSettings);
+  const state = storedState === null ? newQueue : readQueue(storedState);
   // Before semantics 4, no signal follows when a queue with only delayed jobs gets room for another attempt.
-  const delayed = semantics.newest >= jobSemantics ? null : jobOrder.first(name, "delayed");
+  const delayed = jobRows.isInUse ? null : jobOrder.first(name, "delayed");
   const at = Math.min(nextStartAt(jobOrder, { name, settings, state }), delayed?.rank ?? Infinity);
   return { inMs: at === Infinity ? null : Math.max(0, Math.ceil(at - now)), leaseMs: settings.leaseMs };
 }
@@ -45,10 +44,10 @@ export function claimedJobs(
 }
 
 /** The records of the jobs that exist, and their data if it is stored apart. */
-export function namedJobs({ keys }: StoreTables, queue: string, names: readonly JobName[]): readonly Entry[] {
+export function namedJobs({ jobRows }: StoreTables, queue: string, names: readonly JobName[]): readonly Entry[] {
   return names.flatMap((name) => {
-    const record = keys.current(recordKey(queue, name));
-    const data = record !== null && readJob(record.value).data === null ? keys.current(dataKey(queue, name)) : null;
+    const record = jobRows.entry(recordKey(queue, name));
+    const data = record !== null && readJob(record.value).data === null ? jobRows.entry(dataKey(queue, name)) : null;
     return [record, data].filter((entry) => entry !== null);
   });
 }

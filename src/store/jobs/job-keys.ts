@@ -1,6 +1,5 @@
 /** Decides what happens if a job is added under a key that another job has (SPEC J14). Part of the store (SPEC L3). */
-import { asBytes, utf8Length } from "../../support/bytes.ts";
-import type { BytesOrText } from "../../support/bytes.ts";
+import { utf8Length } from "../../support/bytes.ts";
 import { sameJson } from "../../support/json-equal.ts";
 import { isDoomed } from "./bulk.ts";
 import type { Added, IgnoredField, NewJob } from "./commands.ts";
@@ -31,12 +30,9 @@ export function notAdded(work: JobWork, queue: OpenQueue, known: JobName, job: N
 function isSameJob(work: JobWork, queue: OpenQueue, known: JobName, record: JobRecord, job: NewJob): boolean {
   if (record.group !== job.group || record.priority !== job.priority) return false;
   if (!work.isCurrent && record.dataBytes !== utf8Length(job.data)) return false;
-  const data = textIn(work.dataOf(queue.name, known, record));
+  const data = work.dataOf(queue.name, known, record);
   return data === job.data || (work.isCurrent && sameJson(data, job.data));
 }
-
-const decoder = new TextDecoder();
-const textIn = (data: BytesOrText): string => (typeof data === "string" ? data : decoder.decode(asBytes(data)));
 
 /** A client that repeats its request may compute another delay, so these fields are no conflict. */
 function ignoredOf(record: JobRecord, { delayMs, attemptsMax }: NewJob): readonly IgnoredField[] {

@@ -3,8 +3,10 @@
  * them, ended ones by the time of their end, and running ones by the age of their claim. Reads only.
  */
 import { oldestOf } from "./groups.ts";
-import { isJobName, leasesOf, partsOf, recordKey } from "./keys.ts";
+import { isJobName, partsOf, recordKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import { runningAfter } from "./running.ts";
+import { limits } from "../../support/limits.ts";
 import type { StoreTables } from "../tables.ts";
 import type { ByteString } from "../../support/brand.ts";
 import type { Entry } from "../keys/entry.ts";
@@ -39,7 +41,7 @@ interface Listed {
 }
 
 export function findJobs(
-  tables: Pick<StoreTables, "keys" | "leases" | "jobOrder">,
+  tables: Pick<StoreTables, "jobRows" | "leases" | "jobOrder">,
   wanted: JobsWanted,
   now: number,
 ): JobsFound {
@@ -47,9 +49,17 @@ export function findJobs(
   const listed = which === "oldest" ? oldest(tables, queue, now) : pageOf(tables, { ...wanted, limit: limit + 1 });
   const keyOf = (name: JobName): ByteString =>
     isOfRuns(which) ? runKey({ workflow: queue, run: name }) : recordKey(queue, name);
-  const jobs = listed.slice(0, limit).map(({ job }) => tables.keys.current(keyOf(job)));
-  const last = listed.length > limit ? listed[limit - 1] : undefined;
-  return { jobs: jobs.filter((one) => one !== null), next: last === undefined ? null : JSON.stringify(last.position) };
+  const jobs: Entry[] = [];
+  let [bytes, taken] = [0, 0];
+  for (const { job } of listed.slice(0, limit)) {
+    const entry = tables.jobRows.entry(keyOf(job));
+    bytes += entry?.value.length ?? 0;
+    if (taken > 0 && bytes > limits.claimedBytes) break;
+    taken += 1;
+    if (entry !== null) jobs.push(entry);
+  }
+  const last = listed.length > taken ? listed[taken - 1] : undefined;
+  return { jobs, next: last === undefined ? null : JSON.stringify(last.position) };
 }
 
 const isOfRuns = (which: JobsWanted["which"]): which is `${RunState} runs` => which.endsWith(" runs");
@@ -64,9 +74,10 @@ function oldest({ jobOrder }: Pick<StoreTables, "jobOrder">, queue: string, now:
 }
 
 function pageOf(
-  { leases, jobOrder }: Pick<StoreTables, "leases" | "jobOrder">,
+  tables: Pick<StoreTables, "jobRows" | "leases" | "jobOrder">,
   { queue, which, after, limit }: JobsWanted,
 ): readonly Listed[] {
+  const { jobOrder } = tables;
   const position = after === null ? null : positionIn(after);
   if (isOfRuns(which)) {
     const [rank, name] = position ?? [];
@@ -77,10 +88,8 @@ function pageOf(
   if (which === "oldest") return [];
   // The cursor of another list has another length.
   if (which !== "running") return jobOrder.listed(queue, which, position?.length === 4 ? position : null, limit);
-  const prefix = leasesOf(queue);
-  const [lease = prefix, key = ""] = (position ?? []).map(String);
-  const ties = leases.tiesAfter({ lease, key: (key === "" ? "\0" : key) as ByteString }, limit);
-  const own = ties.filter((one) => one.lease.startsWith(prefix));
+  const [lease, key] = (position ?? []).map(String);
+  const own = runningAfter(tables, queue, lease && key ? { lease, key: key as ByteString } : null, limit);
   return own.map((one) => ({ job: partsOf(one.key)?.rest ?? "", position: [one.lease, one.key] }));
 }
 

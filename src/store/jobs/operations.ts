@@ -103,15 +103,15 @@ export class JobOperations {
   /** J3: the jobs of a worker that was silent wait again, or are dead. @returns their number. */
   leaseEnded(lease: LeaseId, context: BatchContext): number {
     const work = this.#begin(context);
-    const jobs = leaseEnded(work, lease, this.#tables.leases);
+    const jobs = leaseEnded(work, lease);
     this.#finish(work);
     return jobs;
   }
 
   /** J1: true while the attempt with this token runs. @param job the key of its record. */
   isRunning(job: ByteString, token: Revision): boolean {
-    const entry = this.#tables.keys.current(job);
-    const record = entry === null ? null : readJob(entry.value);
+    const value = this.#tables.jobRows.value(job);
+    const record = value === null ? null : readJob(value);
     if (isCancelledPart(record)) return false;
     return record?.state === "running" && record.token === token;
   }

@@ -1,148 +1,239 @@
 /**
- * The table `job_order` with few statements: the first rows of each list are cached, and the writes of a batch are
- * combined. Reads return exactly what the table would, so outcomes do not depend on the cache (SPEC L3). Used by `order.ts`.
+ * Sorted lists in the table `job_order`. One row of the table is a chunk with many entries, so a batch writes a few rows
+ * however many jobs it moves. A row's primary key is a lower bound of its entries, and the next row's key is their upper
+ * bound. Replicas may divide a list differently. Reads depend only on the entries (SPEC L3). Used by `order.ts`.
  */
 import { numberIn, textIn } from "../../support/sql.ts";
-import type { Sql } from "../../support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../../support/sql.ts";
 
 export type List = readonly [queue: string, list: number, group: string];
 
 export interface Placed {
+  /** Not negative. */
   readonly rank: number;
   /** The job's name, or that of a group. */
   readonly name: string;
 }
 
-/** The first rows of a list from one rank on, without gaps. */
-interface Head {
-  readonly rows: Placed[];
-  /** The list has no further rows. */
-  isWhole: boolean;
-  /** The rows that were read for it. The next read doubles them, so reading ahead stays in proportion to use. */
-  readonly read: number;
+/** An entry with its list, in the order of the table's primary key. */
+export type ListEntry = readonly [queue: string, list: number, group: string, rank: number, name: string];
+
+/** All entries from `from` on and before `until`, which is null at the end of the list. */
+interface Chunk {
+  readonly list: List;
+  readonly from: Placed;
+  until: Placed | null;
+  readonly entries: Placed[];
+  /** False only for the part of a list before its first row. */
+  hasRow: boolean;
 }
 
-/** By rank and name: true to insert the row, false to delete it. */
-type Writes = Map<number, Map<string, boolean>>;
-
+const chunkEntries = 64;
 /** At most some megabytes. */
-const cachedHeads = 512;
-const headRows = 128;
+const cachedChunks = 512;
+/** The platform allows 100 bound values per statement. */
+const rowsPerInsert = 16;
+const rowsPerScan = 128;
 
+const start: Placed = { rank: 0, name: "" };
 const inList = "queue = ? AND list = ? AND grp = ?";
+const selectAround = `SELECT * FROM (SELECT rank, name, entries, 1 AS holds FROM job_order
+    WHERE ${inList} AND (rank, name) <= (?, ?) ORDER BY rank DESC, name DESC LIMIT 1)
+  UNION ALL SELECT * FROM (SELECT rank, name, NULL, 0 FROM job_order
+    WHERE ${inList} AND (rank, name) > (?, ?) ORDER BY rank, name LIMIT 1)`;
+const primaryKey = "queue, list, grp, rank, name";
+const selectBefore = `SELECT ${primaryKey}, entries FROM job_order WHERE (${primaryKey}) <= (?, ?, ?, ?, ?)
+  ORDER BY queue DESC, list DESC, grp DESC, rank DESC, name DESC LIMIT 1`;
+const selectAfter = `SELECT ${primaryKey}, entries FROM job_order WHERE (${primaryKey}) > (?, ?, ?, ?, ?)
+  ORDER BY ${primaryKey} LIMIT ? + 0`;
+
 const keyOf = ([queue, list, group]: List): string => `${queue} ${list} ${group}`;
-/** JavaScript and SQLite agree on the order of such a name and any other one. */
-const isPlain = (name: string): boolean => !/[^ -~]/.test(name);
-const isBefore = (a: Placed, b: Placed): boolean => a.rank < b.rank || (a.rank === b.rank && a.name < b.name);
 
 export class OrderTable {
   readonly #sql: Sql;
-  /** By list, and by their first rank. */
-  readonly #heads = new Map<string, Map<number, Head>>();
-  #headCount = 0;
-  readonly #unwritten = new Map<string, { readonly list: List; readonly writes: Writes }>();
-  #isCombining = false;
+  /** By list, in order. Their bounds are always those of the table's rows. */
+  readonly #chunks = new Map<string, Chunk[]>();
+  #cached = 0;
+  readonly #changed = new Set<Chunk>();
 
   constructor(sql: Sql) {
     this.#sql = sql;
   }
 
-  /** Delays writes until `work` has returned. Outside of it, each write is executed at once. */
-  combining<Result>(work: () => Result): Result {
-    this.#isCombining = true;
-    const result = work();
-    this.#isCombining = false;
-    for (const key of this.#unwritten.keys()) this.#flush(key);
-    return result;
+  /** Inserts or deletes an entry. It is written by the next `flush`. */
+  set(list: List, entry: Placed, exists: boolean): void {
+    const chunk = this.#chunkOf(list, entry);
+    const { entries } = chunk;
+    const index = countUpTo(entries, entry, (one) => one);
+    const last = entries[index - 1];
+    if (exists === (last?.rank === entry.rank && last.name === entry.name)) return;
+    if (exists) entries.splice(index, 0, entry);
+    else entries.splice(index - 1, 1);
+    this.#changed.add(chunk);
+    // Otherwise each read of the list would pass over all chunks that the batch has emptied.
+    if (entries.length === 0 && chunk.until !== null) this.#drop(chunk);
   }
 
-  /** Inserts or deletes a row. */
-  set(list: List, row: Placed, exists: boolean): void {
-    const key = keyOf(list);
-    if (!this.#isCombining || !isPlain(row.name)) {
-      this.#heads.delete(key);
-      return this.#write(list, row.rank, [row.name], exists);
-    }
-    this.#heads.get(key)?.forEach((head, from) => (row.rank >= from ? update(head, row, exists) : undefined));
-    const writes: Writes = this.#unwritten.get(key)?.writes ?? new Map<number, Map<string, boolean>>();
-    if (writes.size === 0) this.#unwritten.set(key, { list, writes });
-    writes.set(row.rank, (writes.get(row.rank) ?? new Map<string, boolean>()).set(row.name, exists));
-  }
-
-  /** The first rows with at least the rank `from`. */
+  /** The first entries with at least the rank `from`. */
   first(list: List, from: number, limit: number): readonly Placed[] {
+    return this.#read(list, { rank: from, name: "" }, true, limit);
+  }
+
+  after(list: List, entry: Placed, limit: number): readonly Placed[] {
+    return this.#read(list, entry, false, limit);
+  }
+
+  #read(list: List, from: Placed, isIncluded: boolean, limit: number): readonly Placed[] {
+    let chunk = this.#chunkOf(list, from.rank < 0 ? start : from);
+    const index = countUpTo(chunk.entries, from, (one) => one);
+    const last = chunk.entries[index - 1];
+    const first = isIncluded && last?.rank === from.rank && last.name === from.name ? index - 1 : index;
+    const found = chunk.entries.slice(first, first + limit);
+    while (found.length < limit && chunk.until !== null) {
+      chunk = this.#chunkOf(list, chunk.until);
+      found.push(...chunk.entries.slice(0, limit - found.length));
+    }
+    return found;
+  }
+
+  /** The entries of all lists after a position, read from the table. The lists must not change in the meantime. */
+  *scan(after: ListEntry): Generator<ListEntry, void> {
+    this.flush();
+    for (const row of this.#sql.all(selectBefore, ...after))
+      yield* listEntriesIn(row).filter((entry) => compareEntries(entry, after) > 0);
+    for (let [last, limit] = [after, 2]; ; limit = Math.min(rowsPerScan, 4 * limit)) {
+      const rows = this.#sql.all(selectAfter, ...last, limit);
+      for (const row of rows) {
+        yield* listEntriesIn(row);
+        last = [...listIn(row), numberIn(row, "rank"), textIn(row, "name")];
+      }
+      if (rows.length < limit) return;
+    }
+  }
+
+  #chunkOf(list: List, entry: Placed): Chunk {
     const key = keyOf(list);
-    const head = this.#heads.get(key)?.get(from);
-    if (head !== undefined && (head.isWhole || head.rows.length >= limit)) return head.rows.slice(0, limit);
-    const read = Math.max(limit + 1, Math.min(headRows, 2 * (head?.read ?? 0)));
-    const rows = this.#read(list, ">=", { rank: from, name: "" }, read);
-    if (head === undefined) this.#headCount += 1;
-    if (this.#headCount > cachedHeads) {
-      this.#heads.clear();
-      this.#headCount = 1;
+    const known = this.#chunks.get(key) ?? [];
+    const index = countUpTo(known, entry, ({ from }) => from);
+    const cached = known[index - 1];
+    if (cached !== undefined && (cached.until === null || compare(entry, cached.until) < 0)) return cached;
+    if (this.#cached >= cachedChunks) {
+      this.flush();
+      this.#chunks.clear();
+      this.#cached = 0;
+      return this.#chunkOf(list, entry);
     }
-    const next = { rows: rows.slice(0, headRows), isWhole: rows.length < Math.min(read, headRows), read };
-    this.#heads.set(key, (this.#heads.get(key) ?? new Map<number, Head>()).set(from, next));
-    return rows.slice(0, limit);
+    const chunk = this.#load(list, entry);
+    this.#chunks.set(key, known.toSpliced(index, 0, chunk));
+    this.#cached += 1;
+    return chunk;
   }
 
-  after(list: List, row: Placed, limit: number): readonly Placed[] {
-    return this.#read(list, ">", row, limit);
+  #load(list: List, { rank, name }: Placed): Chunk {
+    const rows = this.#sql.all(selectAround, ...list, rank, name, ...list, rank, name);
+    const [own, next] = [1, 0].map((holds) => rows.find((row) => row["holds"] === holds));
+    const until = next === undefined ? null : placedIn(next);
+    return own === undefined
+      ? { list, from: start, until, entries: [], hasRow: false }
+      : { list, from: placedIn(own), until, entries: entriesIn(own), hasRow: true };
   }
 
-  #read(list: List, follows: ">" | ">=", { rank, name }: Placed, limit: number): readonly Placed[] {
-    this.#flush(keyOf(list));
-    const statement = `SELECT rank, name FROM job_order WHERE ${inList} AND (rank, name) ${follows} (?, ?)
-      ORDER BY rank, name LIMIT ? + 0`;
-    return this.#sql
-      .all(statement, ...list, rank, name, limit)
-      .map((row) => ({ rank: numberIn(row, "rank"), name: textIn(row, "name") }));
+  /** Deletes the row of an empty chunk. Its range then belongs to the chunk before it. */
+  #drop(chunk: Chunk): void {
+    const { list, from, until } = chunk;
+    this.#changed.delete(chunk);
+    if (chunk.hasRow)
+      this.#sql.all(`DELETE FROM job_order WHERE ${inList} AND rank = ? AND name = ?`, ...list, from.rank, from.name);
+    chunk.hasRow = false;
+    if (compare(from, start) === 0) return;
+    const known = this.#chunks.get(keyOf(list)) ?? [];
+    const index = known.indexOf(chunk);
+    const previous = known[index - 1];
+    if (previous?.until && compare(previous.until, from) === 0) previous.until = until;
+    known.splice(index, 1);
+    this.#cached -= 1;
   }
 
-  #flush(key: string): void {
-    const unwritten = this.#unwritten.get(key);
-    if (unwritten === undefined) return;
-    this.#unwritten.delete(key);
-    for (const [rank, names] of unwritten.writes) {
-      for (const exists of [false, true])
-        this.#write(
-          unwritten.list,
-          rank,
-          [...names.keys()].filter((name) => names.get(name) === exists),
-          exists,
-        );
+  /** Writes the chunks that have changed. */
+  flush(): void {
+    if (this.#changed.size === 0) return;
+    for (const chunk of this.#changed) if (chunk.entries.length === 0) this.#drop(chunk);
+    const rows = [...this.#changed].flatMap((chunk) => this.#divided(chunk)).map(rowOf);
+    this.#changed.clear();
+    for (let at = 0; at < rows.length; at += rowsPerInsert) {
+      const some = rows.slice(at, at + rowsPerInsert);
+      const values = some.map(() => "(?, ?, ?, ?, ?, ?)").join();
+      this.#sql.all(`INSERT OR REPLACE INTO job_order (${primaryKey}, entries) VALUES ${values}`, ...some.flat());
     }
   }
 
-  #write(list: List, rank: number, names: readonly string[], exists: boolean): void {
-    const [only = ""] = names;
-    if (names.length === 1) return void this.#sql.all(exists ? insertOne : deleteOne, ...list, rank, only);
-    for (let at = 0; at < names.length; at += namesAtOnce)
-      this.#sql.all(exists ? insertMany : deleteMany, ...list, rank, JSON.stringify(names.slice(at, at + namesAtOnce)));
+  /** Divides a chunk that is too long. Lists mostly grow at their end, so the parts of the last chunk are filled. */
+  #divided(chunk: Chunk): readonly Chunk[] {
+    const { list, entries } = chunk;
+    chunk.hasRow = true;
+    if (entries.length <= chunkEntries) return [chunk];
+    const size =
+      chunk.until === null ? chunkEntries : Math.ceil(entries.length / Math.ceil(entries.length / chunkEntries));
+    const parts: Chunk[] = [];
+    for (let at = size * Math.floor((entries.length - 1) / size); at > 0; at -= size) {
+      const moved = entries.splice(at);
+      const [from = start] = moved;
+      parts.unshift({ list, from, until: chunk.until, entries: moved, hasRow: true });
+      chunk.until = from;
+    }
+    const known = this.#chunks.get(keyOf(list)) ?? [];
+    known.splice(known.indexOf(chunk) + 1, 0, ...parts);
+    this.#cached += parts.length;
+    return [chunk, ...parts];
   }
 }
 
-/** Keeps a bound value far below the platform's limit of 2 MB. */
-const namesAtOnce = 1000;
-const insert = "INSERT OR IGNORE INTO job_order (queue, list, grp, rank, name)";
-const insertOne = `${insert} VALUES (?, ?, ?, ?, ?)`;
-const insertMany = `${insert} SELECT ?, ?, ?, ?, value FROM json_each(?)`;
-const deleteOne = `DELETE FROM job_order WHERE ${inList} AND rank = ? AND name = ?`;
-const deleteMany = `DELETE FROM job_order WHERE ${inList} AND rank = ? AND name IN (SELECT value FROM json_each(?))`;
+/** Ranks and names alternate. */
+const rowOf = ({ list, from, entries }: Chunk): readonly SqlValue[] => {
+  const flat: (number | string)[] = [];
+  for (const { rank, name } of entries) flat.push(rank, name);
+  return [...list, from.rank, from.name, JSON.stringify(flat)];
+};
 
-function update(head: Head, row: Placed, exists: boolean): void {
-  const { rows } = head;
-  const last = rows.at(-1);
-  if (last === undefined || isBefore(last, row)) {
-    // Behind a head that is not whole, other rows may come first.
-    if (exists && head.isWhole) rows.push(row);
-  } else {
-    const at = rows.findIndex((one) => !isBefore(one, row));
-    const isThere = rows[at]?.rank === row.rank && rows[at].name === row.name;
-    if (exists && !isThere) rows.splice(at, 0, row);
-    if (!exists && isThere) rows.splice(at, 1);
+const placedIn = (row: SqlRow): Placed => ({ rank: numberIn(row, "rank"), name: textIn(row, "name") });
+const listIn = (row: SqlRow): List => [textIn(row, "queue"), numberIn(row, "list"), textIn(row, "grp")];
+
+/** A row from before format 6 has no `entries`. Its key is its only entry. */
+function entriesIn(row: SqlRow): Placed[] {
+  if (row["entries"] === null) return [placedIn(row)];
+  const flat = JSON.parse(textIn(row, "entries")) as readonly (number | string)[];
+  const entries: Placed[] = [];
+  for (let at = 0; at < flat.length; at += 2) entries.push({ rank: Number(flat[at]), name: String(flat[at + 1]) });
+  return entries;
+}
+
+function listEntriesIn(row: SqlRow): readonly ListEntry[] {
+  const list = listIn(row);
+  return entriesIn(row).map(({ rank, name }) => [...list, rank, name]);
+}
+
+/** The number of the first items that do not come after `entry`. */
+function countUpTo<Item>(items: readonly Item[], entry: Placed, placeOf: (item: Item) => Placed): number {
+  let [low, high] = [0, items.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const item = items[middle];
+    if (item !== undefined && compare(placeOf(item), entry) <= 0) low = middle + 1;
+    else high = middle;
   }
-  if (rows.length <= headRows) return;
-  rows.pop();
-  head.isWhole = false;
+  return low;
+}
+
+const compare = (a: Placed, b: Placed): number => a.rank - b.rank || compareText(a.name, b.name);
+
+export const compareEntries = (a: ListEntry, b: ListEntry): number =>
+  compareText(a[0], b[0]) || a[1] - b[1] || compareText(a[2], b[2]) || a[3] - b[3] || compareText(a[4], b[4]);
+
+/** The order of SQLite, which is that of code points. JavaScript compares UTF-16 units. */
+function compareText(a: string, b: string): number {
+  if (a === b) return 0;
+  if (!/[\ud800-\uffff]/.test(a)) return a < b ? -1 : 1;
+  let at = 0;
+  while (a[at] === b[at]) at += 1;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }

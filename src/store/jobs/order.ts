@@ -1,12 +1,11 @@
 /**
- * The order of jobs: one row for each job that waits or has ended, and one for each group with ready jobs. Runs and timers
+ * The order of jobs: one entry for each job, and one for each group with ready jobs. Runs and timers
  * are listed here, too. All rows follow from records, so a snapshot does not contain them. Used by the store only.
  */
-import { numberIn, textIn } from "../../support/sql.ts";
 import type { Sql } from "../../support/sql.ts";
 import type { JobName } from "./keys.ts";
 import { OrderTable } from "./order-table.ts";
-import type { Placed } from "./order-table.ts";
+import type { ListEntry, Placed } from "./order-table.ts";
 import type { GroupState, JobRecord, JobState, QueueState } from "./record.ts";
 import { limits } from "../../support/limits.ts";
 
@@ -20,6 +19,7 @@ export const lists = {
   dead: 4,
   cancelled: 5,
   parked: 6,
+  running: 13,
   // Of a workflow, by state. Of a run, by step.
   runs: 7,
   openParts: 8,
@@ -74,7 +74,7 @@ export const rankOfGroup = (first: number, turn: number): number => first * turn
 export const turnOfRank = (rank: number): number => rank % turnsPerPriority;
 export const priorityRankOf = (rank: number): number => Math.floor(rank / turnsPerPriority);
 
-/** Where a job is listed. Null: running jobs are found by their lease. */
+/** Where a job is listed. Null for a running job, which `running.ts` lists. */
 export function positionOf(
   job: JobName,
   record: JobRecord,
@@ -106,19 +106,17 @@ function positionsOfGroup({ rank, parked, aside, asideRank, oldest }: GroupState
 }
 
 export class JobOrder {
-  readonly #sql: Sql;
   readonly #table: OrderTable;
   /** The first time in each list of timers, once it was read. A replica asks for it after every event. */
   #firstTimers: Partial<Record<TimerList, number>> = {};
 
   constructor(sql: Sql) {
-    this.#sql = sql;
     this.#table = new OrderTable(sql);
   }
 
-  /** Combines the writes of `work`, which must not call `listed` or `all`. */
-  combining<Result>(work: () => Result): Result {
-    return this.#table.combining(work);
+  /** Writes the changes. Ends every batch. */
+  flush(): void {
+    this.#table.flush();
   }
 
   add(queue: string, { list, group, rank }: Position, name: JobName): void {
@@ -188,40 +186,20 @@ export class JobOrder {
     limit: number,
   ): readonly { readonly job: JobName; readonly position: readonly (string | number)[] }[] {
     const [first, last] = state === "waiting" ? [lists.ready, lists.delayed] : [lists[state], lists[state]];
-    const start = after ?? [first, "", -1, ""];
-    return this.#sql
-      .all(
-        `SELECT list, grp, rank, name FROM job_order WHERE queue = ? AND list <= ? AND (list, grp, rank, name) > (?, ?, ?, ?)
-         ORDER BY list, grp, rank, name LIMIT ? + 0`,
-        ...[queue, last, ...start, limit],
-      )
-      .map((row) => {
-        const job = textIn(row, "name");
-        return { job, position: [numberIn(row, "list"), textIn(row, "grp"), numberIn(row, "rank"), job] };
-      });
+    const [list, group, rank, name] = after ?? [];
+    const isOfState = typeof list === "number" && list >= first && list <= last && typeof rank === "number";
+    const start: ListEntry = isOfState ? [queue, list, String(group), rank, String(name)] : [queue, first, "", -1, ""];
+    const found: { readonly job: JobName; readonly position: readonly (string | number)[] }[] = [];
+    for (const entry of this.scan(start)) {
+      const [owner, ...position] = entry;
+      if (owner !== queue || position[0] > last || found.length === limit) break;
+      found.push({ job: position[3], position });
+    }
+    return found;
   }
 
-  /** Every row as text, in order, for the digest. */
-  *all(): Generator<string, void> {
-    const pageRows = 1000;
-    for (let after: readonly (string | number)[] = ["", -1, "", 0, ""]; ;) {
-      const rows = this.#sql.all(
-        `SELECT queue, list, grp, rank, name FROM job_order WHERE (queue, list, grp, rank, name) > (?, ?, ?, ?, ?)
-         ORDER BY queue, list, grp, rank, name LIMIT ? + 0`,
-        ...after,
-        pageRows,
-      );
-      for (const row of rows) {
-        after = [
-          textIn(row, "queue"),
-          numberIn(row, "list"),
-          textIn(row, "grp"),
-          numberIn(row, "rank"),
-          textIn(row, "name"),
-        ];
-        yield JSON.stringify(after);
-      }
-      if (rows.length < pageRows) return;
-    }
+  /** The entries of all lists after one of them, in order. */
+  scan(after: ListEntry = ["", -1, "", 0, ""]): Iterable<ListEntry> {
+    return this.#table.scan(after);
   }
 }

@@ -16,10 +16,11 @@ import { countStart, endHold, freeGroups, isBlocked, oldestOf } from "./groups.t
 import { keepsKey, notAdded } from "./job-keys.ts";
 import { dataKey, leaseOfClaim, uniqueKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import { sizeOfJob } from "./large-fields.ts";
 import { nextStartAt, queueAllowsAt } from "./next-start.ts";
 import { positionOf } from "./order.ts";
 import { tendBy } from "./queue-timer.ts";
-import { hasStarted, jobOf, packJob } from "./record.ts";
+import { hasStarted, jobOf } from "./record.ts";
 import type { JobRecord, PartOfRun } from "./record.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 
@@ -93,7 +94,7 @@ export function claimJobs(
       continue;
     }
     // Errors and the checkpoint are part of the answer, too.
-    bytes += packJob(record).length + record.dataBytes;
+    bytes += sizeOfJob(record);
     if (jobs.length > 0 && bytes > limits.claimedBytes) break;
     // The lease exists before its first job, which is tied to it.
     if (jobs.length === 0) leases.renew(lease, { ttlMs: leaseMs, group: leaseGroup }, context);

@@ -5,6 +5,7 @@
 import { assert } from "../../support/assert.ts";
 import type { Revision } from "../../support/brand.ts";
 import { textOf, utf8 } from "../../support/bytes.ts";
+import type { BytesOrText } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 
 export const endedStates = ["done", "dead", "cancelled"] as const;
@@ -23,6 +24,8 @@ export interface JobError {
   /** Log time, in ms. */
   readonly at: number;
   readonly message: string;
+  /** Set if the message is stored apart (`large-fields.ts`). `message` is empty then. */
+  readonly apart?: { readonly id: number; readonly bytes: number };
 }
 
 /** The position of a job in a run of a workflow. */
@@ -57,6 +60,9 @@ export interface JobRecord {
   /** Set by the worker. The next attempt gets the checkpoint. Both are JSON texts, or null. */
   readonly checkpoint: string | null;
   readonly result: string | null;
+  /** Their sizes if they are stored apart (`large-fields.ts`), and the fields above are null. Otherwise 0. */
+  readonly checkpointBytes: number;
+  readonly resultBytes: number;
   readonly progress: number | null;
   readonly errors: readonly JobError[];
   /** A client cancelled the job while it was running. */
@@ -82,6 +88,8 @@ const newJob: JobRecord = {
   worker: null,
   checkpoint: null,
   result: null,
+  checkpointBytes: 0,
+  resultBytes: 0,
   progress: null,
   errors: [],
   cancelling: false,
@@ -242,23 +250,25 @@ export const newQueue: QueueState = {
 };
 
 /** Encodes the fields that differ from the defaults. */
-function packed<Of extends object>(value: Of, defaults: Of): Uint8Array {
+function textWithoutDefaults<Of extends object>(value: Of, defaults: Of): string {
   const changed: Partial<Of> = {};
   for (const name in value) {
     const [one, usual] = [value[name], defaults[name]];
     if (one !== usual && (typeof one !== "object" || JSON.stringify(one) !== JSON.stringify(usual)))
       changed[name] = one;
   }
-  return utf8(JSON.stringify(changed));
+  return JSON.stringify(changed);
 }
 
-export function storedText(value: Uint8Array): string {
-  const text = textOf(value);
+const packed = <Of extends object>(value: Of, defaults: Of): Uint8Array => utf8(textWithoutDefaults(value, defaults));
+
+export function storedText(value: BytesOrText): string {
+  const text = typeof value === "string" ? value : textOf(value);
   assert(text !== null, "a stored record is text");
   return text;
 }
 
-function unpacked<Of extends object>(value: Uint8Array, defaults: Of): Of {
+function unpacked<Of extends object>(value: BytesOrText, defaults: Of): Of {
   return { ...defaults, ...(JSON.parse(storedText(value)) as Partial<Of>) };
 }
 
@@ -275,27 +285,27 @@ export const codecOf = <Of extends object>(defaults: Of): Form<Of> => ({
   read: (value) => unpacked(value, defaults),
 });
 
-export const packJob = (job: JobRecord): Uint8Array => packed(job, newJob);
-export const readJob = (value: Uint8Array): JobRecord => unpacked(value, newJob);
+export const jobText = (job: JobRecord): string => textWithoutDefaults(job, newJob);
+export const readJob = (value: BytesOrText): JobRecord => unpacked(value, newJob);
 export const packSettings = (settings: QueueSettings): Uint8Array => packed(settings, defaultSettings);
-export const readSettings = (value: Uint8Array): QueueSettings => unpacked(value, defaultSettings);
+export const readSettings = (value: BytesOrText): QueueSettings => unpacked(value, defaultSettings);
 
 /** Version 0.2.0 stores these three fields of `ungrouped` always, and knows no others. */
-export function packQueue(queue: QueueState): Uint8Array {
+export function queueText(queue: QueueState): string {
   const { running, rank, parked, aside, starts, retry } = queue.ungrouped;
-  if (aside !== null || retry !== null || starts.length > 0) return packed(queue, newQueue);
-  return packed<object>({ ...queue, ungrouped: { running, rank, parked } }, storedQueue);
+  if (aside !== null || retry !== null || starts.length > 0) return textWithoutDefaults(queue, newQueue);
+  return textWithoutDefaults<object>({ ...queue, ungrouped: { running, rank, parked } }, storedQueue);
 }
 
 const storedQueue = { ...newQueue, ungrouped: { running: 0, rank: null, parked: false } };
 
-export function readQueue(value: Uint8Array): QueueState {
+export function readQueue(value: BytesOrText): QueueState {
   const queue = unpacked(value, newQueue);
   return { ...queue, ungrouped: { ...newGroup, ...queue.ungrouped } };
 }
 
-export const packGroup = (group: GroupState): Uint8Array => packed(group, newGroup);
-export const readGroup = (value: Uint8Array): GroupState => unpacked(value, newGroup);
+export const groupText = (group: GroupState): string => textWithoutDefaults(group, newGroup);
+export const readGroup = (value: BytesOrText): GroupState => unpacked(value, newGroup);
 
 export const jobOf = (given: Pick<JobRecord, "data" | "dataBytes" | "createdAt"> & Partial<JobRecord>): JobRecord => ({
   ...newJob,

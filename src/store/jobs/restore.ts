@@ -1,11 +1,13 @@
 /**
- * Restores the order of jobs from the records of a snapshot. The states of queues and groups come before the jobs, in
- * the order of their keys. Used while a snapshot is loaded.
+ * Restores the order of jobs from the records of a snapshot. Rows come before keys, and in both the states of queues
+ * come first. A job is a row only if the state of its queue is one. Used while a snapshot is loaded.
  */
 import type { ByteString } from "../../support/brand.ts";
+import { utf8 } from "../../support/bytes.ts";
 import { rowsOfSchedule, scheduleCodec } from "../schedules/record.ts";
 import { partIn } from "../workflows/keys.ts";
 import { partForm, rowsOfPart, rowsOfRun, runForm } from "../workflows/record.ts";
+import { isRowKey } from "../key-space.ts";
 import type { JobSpace } from "../key-space.ts";
 import { partsOf } from "./keys.ts";
 import { positionOf } from "./order.ts";
@@ -14,13 +16,27 @@ import { rowsOfQueue } from "./push-timer.ts";
 import { timerRowsOfQueue } from "./queue-timer.ts";
 import { newQueue, readGroup, readJob, readQueue } from "./record.ts";
 import type { QueueState } from "./record.ts";
+import type { JobRow, JobRows } from "./rows.ts";
+import { runningRow } from "./running.ts";
 
 export class JobsRestored {
   readonly #order: JobOrder;
+  readonly #rows: JobRows;
   readonly #queues = new Map<string, QueueState>();
 
-  constructor(order: JobOrder) {
+  constructor(order: JobOrder, rows: JobRows) {
     this.#order = order;
+    this.#rows = rows;
+  }
+
+  /** Stores a row, and lists what it names. */
+  addRow(row: JobRow): void {
+    const { key, value } = row;
+    this.#rows.set(key, null, row);
+    this.add(key, utf8(value));
+    const parts = partsOf(key);
+    const running = parts?.kind === "job" ? runningRow(parts.queue, parts.rest, readJob(value)) : null;
+    if (running !== null) this.#order.add(running.owner, running, running.name);
   }
 
   /** Lists what the newest row of a key names. */
@@ -31,7 +47,8 @@ export class JobsRestored {
     this.#order.replace([], rowsOf(kind, queue, rest, value));
     if (kind === "queue-state") {
       const state = readQueue(value);
-      this.#queues.set(queue, state);
+      // A key that follows the row is outdated: see `remove`.
+      if (!this.#queues.has(queue)) this.#queues.set(queue, state);
       this.#order.addGroup(queue, "", state.ungrouped);
     }
     if (kind === "group") this.#order.addGroup(queue, rest, readGroup(value));
@@ -41,12 +58,19 @@ export class JobsRestored {
     }
   }
 
-  /** The key was deleted, and its deletion is not in the snapshot. */
+  /** The key was deleted, and its deletion is not in the snapshot. A row may have replaced it. */
   remove(key: ByteString, value: Uint8Array): void {
+    this.#unlist(key, value);
+    const row = isRowKey(key) ? this.#rows.row(key) : null;
+    if (row !== null) this.addRow(row);
+  }
+
+  #unlist(key: ByteString, value: Uint8Array): void {
     const parts = partsOf(key);
     if (parts === null) return;
     const { kind, queue, rest } = parts;
     this.#order.replace(rowsOf(kind, queue, rest, value), []);
+    if (kind === "queue-state") this.#order.removeGroup(queue, "", readQueue(value).ungrouped);
     if (kind === "group") this.#order.removeGroup(queue, rest, readGroup(value));
     if (kind !== "job") return;
     const position = positionOf(rest, readJob(value), this.#queues.get(queue) ?? newQueue);

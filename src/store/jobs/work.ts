@@ -5,27 +5,31 @@
  */
 import { revision } from "../../support/brand.ts";
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
-import { prefixEnd, utf8 } from "../../support/bytes.ts";
+import { asBytes } from "../../support/bytes.ts";
+import type { BytesOrText } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
-import { jobSemantics } from "../commands/command.ts";
 import type { Entry } from "../keys/entry.ts";
 import type { BatchContext, KeyChanges } from "../keys/key-changes.ts";
-import { allOf } from "../keys/ranges.ts";
 import type { StoreLimits } from "../store-limits.ts";
 import type { StoreTables } from "../tables.ts";
 import type { Budget } from "./budget.ts";
 import { placeGroup } from "./groups.ts";
 import { dataKey, groupKey, jobName, recordKey, settingsKey, stateKey, uniqueKey, wakeKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import { dataOf, withLargeFields } from "./large-fields.ts";
 import { nextStartAt } from "./next-start.ts";
 import type { OpenQueue } from "./open-queue.ts";
 import { positionOf, rankOfGroup, turnOfRank } from "./order.ts";
 import type { JobOrder } from "./order.ts";
 import { withPushTimer } from "./push-timer.ts";
-import { defaultSettings, isUnused, newGroup, newQueue, packGroup, packJob, packQueue } from "./record.ts";
-import { readGroup, readJob, readQueue, readSettings } from "./record.ts";
+import { RecordChanges } from "./record-changes.ts";
+import { defaultSettings, groupText, isUnused, newGroup, newQueue, queueText, storedText } from "./record.ts";
+import { readGroup, readQueue, readSettings } from "./record.ts";
 import type { GroupState, JobRecord, JobState, PartOfRun } from "./record.ts";
+import { jobsOfLease } from "./running.ts";
+import type { RunningJob } from "./running.ts";
 import { settleQueue } from "./settle.ts";
+import { StoredJobs } from "./stored-jobs.ts";
 
 export type { OpenQueue };
 
@@ -35,8 +39,6 @@ export interface EndedPart {
   readonly record: JobRecord;
   readonly part: PartOfRun;
 }
-
-const empty = new Uint8Array(0);
 
 /** The number of other jobs is bounded by `endedJobs`. */
 const takesRoom = (state: JobState | null): boolean => state === "waiting" || state === "running" || state === "dead";
@@ -50,24 +52,20 @@ export class JobWork {
   readonly order: JobOrder;
   readonly limits: StoreLimits;
   readonly #tables: StoreTables;
-  readonly #changes: KeyChanges;
-  readonly #context: BatchContext;
+  readonly #records: RecordChanges;
+  readonly #jobs: StoredJobs;
   readonly #queues = new Map<string, OpenQueue>();
-  /** The new values of keys. Null deletes a key. */
-  readonly #changed = new Map<ByteString, { readonly value: Uint8Array; readonly lease: LeaseId | null } | null>();
-  /** The keys of new jobs. They contain this revision, so they have no rows to look up. */
-  readonly #created = new Set<ByteString>();
   readonly #endedParts: EndedPart[] = [];
   #names = 0;
   readonly #budget: Budget;
 
   constructor(tables: StoreTables, changes: KeyChanges, context: BatchContext, budget: Budget) {
     this.#tables = tables;
-    this.#changes = changes;
-    this.#context = context;
+    this.#records = new RecordChanges(tables, changes, context, budget);
+    this.#jobs = new StoredJobs(tables, this.#records, context.revision);
     this.at = revision(context.revision + 1);
     this.now = context.now;
-    this.isCurrent = tables.semantics.newest >= jobSemantics;
+    this.isCurrent = tables.jobRows.isInUse;
     this.order = tables.jobOrder;
     this.limits = tables.limits;
     this.#budget = budget;
@@ -86,15 +84,15 @@ export class JobWork {
 
   /** How many more jobs may wait in the queue. */
   roomIn(queue: string): number {
-    const state = this.#queues.get(queue)?.state ?? this.read(stateKey(queue), readQueue) ?? newQueue;
+    const state = this.#queues.get(queue)?.state ?? this.#parsed(stateKey(queue), readQueue) ?? newQueue;
     return state.bytes >= this.limits.queueBytes ? 0 : Math.max(0, this.limits.waitingJobs - state.waiting);
   }
 
   queue(name: string): OpenQueue {
     const known = this.#queues.get(name);
     if (known !== undefined) return known;
-    const settings = this.read(settingsKey(name), readSettings) ?? defaultSettings;
-    const state = this.read(stateKey(name), readQueue) ?? newQueue;
+    const settings = this.#parsed(settingsKey(name), readSettings) ?? defaultSettings;
+    const state = this.#parsed(stateKey(name), readQueue) ?? newQueue;
     const open = { name, settings, state, groups: new Map<string, GroupState>() };
     const opened: OpenQueue = { ...open, wasAvailable: this.#isAvailable(open), nextBefore: this.#nextTime(open) };
     this.#queues.set(name, opened);
@@ -123,17 +121,29 @@ export class JobWork {
 
   // --- jobs ---
 
+  /** The record without its large fields (`large-fields.ts`). */
   job(queue: string, job: JobName): JobRecord | null {
-    return this.read(recordKey(queue, job), readJob);
+    return this.#jobs.read(queue, job);
   }
 
-  dataOf(queue: string, job: JobName, record: JobRecord): Uint8Array | string {
-    return record.data ?? this.read(dataKey(queue, job), (value) => value) ?? empty;
+  dataOf(queue: string, job: JobName, record: JobRecord): string {
+    return dataOf((key) => this.#records.read(key), queue, job, record);
+  }
+
+  /** The record with all its fields. */
+  whole(queue: string, job: JobName, record: JobRecord): JobRecord {
+    const data = this.dataOf(queue, job, record);
+    return { ...withLargeFields((key) => this.#records.read(key), queue, job, record), data };
   }
 
   /** The job with this key of its client. */
   named(queue: string, key: string): JobName | null {
-    return this.read(uniqueKey(queue, key), (value) => String.fromCharCode(...value));
+    return this.#parsed(uniqueKey(queue, key), storedText);
+  }
+
+  /** The jobs that run under the lease of a claim. */
+  jobsOf(lease: LeaseId): readonly RunningJob[] {
+    return jobsOfLease(this.#tables, lease);
   }
 
   /** The names of a queue's jobs in any state, as they were before this command. */
@@ -150,9 +160,7 @@ export class JobWork {
     after: JobRecord,
     lease: LeaseId | null = null,
   ): void {
-    const key = recordKey(queue.name, job);
-    if (before === null) this.#created.add(key);
-    this.put(key, packJob(after), lease);
+    this.#jobs.write(queue.name, job, before === null, after, lease);
     const from = before === null ? null : positionOf(job, before, queue.state);
     const to = positionOf(job, after, queue.state);
     if (from?.list !== to?.list || from?.rank !== to?.rank || from?.group !== to?.group) {
@@ -161,7 +169,8 @@ export class JobWork {
     }
     this.count(queue, before?.state ?? null, after.state, after.dataBytes);
     if (after.part !== null && after.state !== "waiting" && after.state !== "running") {
-      this.#endedParts.push({ job, record: after, part: after.part });
+      // A run needs no checkpoint, and those of version 0.2.0 may be large.
+      this.#endedParts.push({ job, record: { ...after, checkpoint: null }, part: after.part });
     }
   }
 
@@ -173,7 +182,7 @@ export class JobWork {
   forget(queue: OpenQueue, job: JobName, record: JobRecord): void {
     const position = positionOf(job, record, queue.state);
     if (position !== null) this.order.remove(queue.name, position, job);
-    this.delete(recordKey(queue.name, job));
+    this.#jobs.delete(queue.name, job);
     if (record.data === null) this.delete(dataKey(queue.name, job));
     if (record.key !== null) this.delete(uniqueKey(queue.name, record.key));
     this.count(queue, record.state, null, record.dataBytes);
@@ -191,7 +200,7 @@ export class JobWork {
 
   group(queue: OpenQueue, name: string): GroupState {
     if (name === "") return queue.state.ungrouped;
-    return queue.groups.get(name) ?? this.read(groupKey(queue.name, name), readGroup) ?? newGroup;
+    return queue.groups.get(name) ?? this.#parsed(groupKey(queue.name, name), readGroup) ?? newGroup;
   }
 
   setGroup(queue: OpenQueue, name: string, group: GroupState): void {
@@ -253,7 +262,10 @@ export class JobWork {
       if (oldest === null) return;
       const { rank, name } = oldest;
       if (index >= surplus && rank > this.now - keptMs) return;
-      const record = this.hasChanged(recordKey(queue.name, name)) ? null : this.job(queue.name, name);
+      const key = recordKey(queue.name, name);
+      // The result is part of an unconverted record, and may be large.
+      if (index > 0 && this.isSpent && this.#records.isUnconverted(key)) return;
+      const record = this.hasChanged(key) ? null : this.job(queue.name, name);
       if (record === null) return;
       this.forget(queue, name, record);
     }
@@ -265,70 +277,55 @@ export class JobWork {
       if (this.isCurrent) settleQueue(this, queue);
       queue.state = withPushTimer(this.order, queue, this.now, this.isCurrent);
       const { name, state, groups } = queue;
-      this.#putIfChanged(stateKey(name), packQueue(state));
+      this.#putIfChanged(stateKey(name), queueText(state));
       for (const [group, one] of groups) {
         if (isUnused(one)) this.delete(groupKey(name, group));
-        else this.#putIfChanged(groupKey(name, group), packGroup(one));
+        else this.#putIfChanged(groupKey(name, group), groupText(one));
       }
       const isNews = !queue.wasAvailable && this.#isAvailable(queue);
-      if (isNews || this.#nextTime(queue) < queue.nextBefore) this.put(wakeKey(name), empty);
+      if (isNews || this.#nextTime(queue) < queue.nextBefore) this.put(wakeKey(name), "");
     }
-    this.#changes.combining(() => this.#writeKeys());
-  }
-
-  #writeKeys(): void {
-    for (const [key, next] of this.#changed) {
-      const current = this.#created.has(key) ? null : this.#changes.existing(key);
-      if (next !== null) this.#changes.put(key, current, next.value, next.lease, this.at, this.#context);
-      else if (current !== null) this.#changes.remove(key, current, this.at, this.#context);
-      if (next !== null || current !== null) this.#context.revision = this.at;
-    }
+    this.#records.write();
+    this.#jobs.endClaims();
   }
 
   // --- keys ---
 
-  put(key: ByteString, value: Uint8Array, lease: LeaseId | null = null): void {
-    this.#changed.set(key, { value, lease });
-    this.#spend(value);
+  put(key: ByteString, value: BytesOrText): void {
+    this.#records.put(key, value);
   }
 
-  /** A record that has only default values is not created. */
-  #putIfChanged(key: ByteString, value: Uint8Array): void {
-    const known = this.read(key, (before) => before) ?? utf8("{}");
-    if (known.length === value.length && known.every((byte, at) => byte === value[at])) return;
-    if (this.isCurrent && value.length === "{}".length) this.delete(key);
+  /** A record that has only default values is not created. A snapshot relies on the conversion (`restore.ts`). */
+  #putIfChanged(key: ByteString, value: string): void {
+    if ((this.#parsed(key, storedText) ?? "{}") === value && !this.#records.isUnconverted(key)) return;
+    if (this.isCurrent && value === "{}") this.delete(key);
     else this.put(key, value);
   }
 
   delete(key: ByteString): void {
-    this.#changed.set(key, null);
-    this.#spend(empty);
+    this.#records.delete(key);
   }
 
   read<Of>(key: ByteString, as: (value: Uint8Array) => Of): Of | null {
-    const changed = this.#changed.get(key);
-    const value = (changed === undefined ? this.stored(key) : changed)?.value;
-    this.#spend(value ?? empty);
-    return value === undefined ? null : as(value);
+    return this.#parsed(key, (value) => as(asBytes(value)));
+  }
+
+  #parsed<Of>(key: ByteString, as: (value: BytesOrText) => Of): Of | null {
+    const value = this.#records.read(key);
+    return value === null ? null : as(value);
   }
 
   hasChanged(key: ByteString): boolean {
-    return this.#changed.has(key);
+    return this.#records.has(key);
   }
 
   /** The entry as it was before this command. */
   stored(key: ByteString): Entry | null {
-    return this.#tables.keys.current(key);
+    return this.#tables.jobRows.entry(key);
   }
 
   /** The next keys with a prefix, as they were before this command. */
   keysAfter(prefix: ByteString, after: ByteString, limit: number): readonly ByteString[] {
-    const span = { from: after, exclusive: true, until: prefixEnd(prefix) };
-    const selection = { ...allOf({ key: prefix, end: span.until }), skip: 0, keysOnly: true };
-    return this.#tables.keys.page(span, this.at, { limit, maxBytes: Infinity }, selection).rows.map(({ key }) => key);
-  }
-
-  #spend(value: Uint8Array): void {
-    this.#budget.spend(value.length);
+    return this.#tables.jobRows.keysAfter(prefix, after, limit);
   }
 }

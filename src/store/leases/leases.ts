@@ -147,6 +147,11 @@ export class Leases {
     if (left.length === 0) this.#set(id, null);
   }
 
+  /** Ends a lease that is known to have no keys. */
+  endWithoutKeys(id: LeaseId): void {
+    this.#set(id, null);
+  }
+
   /** Keys of a lease in order, after one of them. A lease may have very many. */
   keysOf(id: LeaseId, limit: number, after: ByteString | null = null): readonly ByteString[] {
     const rows =

@@ -24,7 +24,7 @@ export class SnapshotLoad {
 
   constructor(tables: StoreTables) {
     this.#tables = tables;
-    this.#jobs = new JobsRestored(tables.jobOrder);
+    this.#jobs = new JobsRestored(tables.jobOrder, tables.jobRows);
   }
 
   /** False while the tables are still empty. */
@@ -37,6 +37,7 @@ export class SnapshotLoad {
     const rows = decodeRows(page);
     if (rows === null) return malformed("snapshot page");
     for (const row of rows) this.#write(row);
+    this.#flush();
     return null;
   }
 
@@ -58,9 +59,15 @@ export class SnapshotLoad {
     // Deletions before the first readable revision have left no rows.
     clearedDeletions.noteAll(revision(Math.max(0, compaction.floor - 1, history.clearedRevision - 1)));
     clearedDeletions.flush();
+    this.#flush();
     if (history.oldest?.slot !== Math.min(end.firstBatch, end.slot))
       return malformed("the snapshot's batches begin late");
     return history.followsOn() ? null : malformed("the snapshot's batches do not follow each other");
+  }
+
+  #flush(): void {
+    this.#tables.jobRows.flush();
+    this.#tables.jobOrder.flush();
   }
 
   #write(item: SnapshotRow): void {
@@ -71,6 +78,8 @@ export class SnapshotLoad {
         if (this.#last !== null && this.#last.key < item.row.key) this.#tie(this.#last);
         this.#last = item.row;
         return this.#append(item.row);
+      case "job":
+        return this.#jobs.addRow(item.row);
       case "lease":
         return leases.write(item.row);
       case "session":

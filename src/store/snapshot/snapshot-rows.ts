@@ -12,6 +12,8 @@ import { isLeaseName, isName, isStoredKey, isTtl } from "../commands/stored-name
 import { decodeChanges } from "../history/changes.ts";
 import type { BatchRow, ChangesPart } from "../history/history.ts";
 import { isList, isTime, isTuple, isWhole, packValue, parseJson } from "../../support/json-shape.ts";
+import type { JobRow } from "../jobs/rows.ts";
+import { isRowKey } from "../key-space.ts";
 import type { StoredRow } from "../keys/row.ts";
 import { graceMark, holdFrom, storedHold } from "../leases/leases.ts";
 import type { Lease } from "../leases/lease.ts";
@@ -21,6 +23,7 @@ import type { Session } from "../commands/sessions.ts";
 
 export type SnapshotRow =
   | { readonly type: "key"; readonly row: StoredRow }
+  | { readonly type: "job"; readonly row: JobRow }
   | { readonly type: "lease"; readonly row: Lease }
   | { readonly type: "session"; readonly row: Session }
   | { readonly type: "outcome"; readonly row: DurableOutcome }
@@ -45,6 +48,8 @@ export function encodeRow({ type, row }: SnapshotRow): string {
       const value = row.value === null ? null : packValue(row.value);
       return JSON.stringify(["k", row.key, row.modRevision, row.createRevision, row.version, row.lease, value]);
     }
+    case "job":
+      return JSON.stringify(["j", row.key, row.mod, row.value]);
     case "lease":
       return JSON.stringify([
         ...["l", row.id, row.ttlMs, row.renewal, row.renewedAt, row.granted ? 1 : 0],
@@ -86,6 +91,8 @@ function readRow(parts: readonly unknown[]): SnapshotRow | null {
   switch (parts[0]) {
     case "k":
       return readKey(parts);
+    case "j":
+      return readJobRow(parts);
     case "l":
       return readLease(parts);
     case "s":
@@ -125,6 +132,13 @@ function readKey(parts: readonly unknown[]): SnapshotRow | null {
   if (value !== null && value.length > limits.valueBytes) return null;
   const row = { key, modRevision: revision(mod), createRevision: revision(created), version, value };
   return { type: "key", row: { ...row, lease: lease === null ? null : leaseId(lease) } };
+}
+
+function readJobRow(parts: readonly unknown[]): SnapshotRow | null {
+  if (!isTuple(parts, 4)) return null;
+  const [, key, mod, value] = parts;
+  if (!isStoredKey(key) || !isRowKey(key) || !positive(mod) || typeof value !== "string") return null;
+  return { type: "job", row: { key, mod: revision(mod), value } };
 }
 
 function readLease(parts: readonly unknown[]): SnapshotRow | null {

@@ -1,7 +1,7 @@
 /**
  * The state of a store at one slot. A peer that is too far behind for batches reads it page by page, while the store
  * continues to apply. Batch rows never change, and keys are read from their history at one revision. Data without
- * history (leases, sessions, valid outcomes) is copied before it changes. A snapshot writes nothing, so it
+ * history (jobs, leases, sessions, valid outcomes) is copied before it changes. A snapshot writes nothing, so it
  * can be dropped at any time (SPEC L7).
  */
 import { assert, assertNever } from "../../support/assert.ts";
@@ -14,6 +14,10 @@ import type { BatchPosition } from "../history/batch-position.ts";
 import { isStoredKey } from "../commands/stored-names.ts";
 import type { Malformed } from "../../support/json-shape.ts";
 import { isTuple, isWhole, malformed, parseJson } from "../../support/json-shape.ts";
+import type { BeforeRowChange } from "../jobs/rows.ts";
+import { jobPrefixes } from "../key-space.ts";
+import { SnapshotJobRows } from "./snapshot-job-rows.ts";
+import type { RowsSent } from "./snapshot-job-rows.ts";
 import { SnapshotPageText } from "./snapshot-page.ts";
 import { encodeRow } from "./snapshot-rows.ts";
 import { SnapshotTables } from "./snapshot-tables.ts";
@@ -33,7 +37,7 @@ export interface SnapshotGone {
 }
 
 /**
- * A position in the order of all rows: batches, further parts of their changes, keys, data from memory, the tables
+ * A position in the order of all rows: the rows of jobs, batches, further parts of their changes, keys, data from memory, the tables
  * without history, their rows that have changed since, the end. A row that changes after it was sent is sent twice. The
  * rows from it on are still to be sent.
  *
@@ -42,6 +46,7 @@ export interface SnapshotGone {
  * compaction deletes.
  */
 type Position =
+  | ({ readonly type: "jobs"; readonly span: number } & RowsSent)
   | { readonly type: "batch"; readonly slot: number }
   | { readonly type: "changes"; readonly slot: number; readonly part: number }
   | { readonly type: "key"; readonly key: ByteString; readonly mod: number }
@@ -53,6 +58,15 @@ type Positioned = readonly [position: Position, encoded: string | null];
 
 const rowKinds: readonly RowKind[] = ["lease", "session", "outcome"];
 
+/** The order of a job follows from the state of its queue, so those states are a span of their own. */
+const jobSpans = [
+  [jobPrefixes["queue-state"], jobPrefixes.group],
+  [jobPrefixes.group, jobPrefixes["run-counts"]],
+] as const;
+/** Copies of job rows are kept for further peers until they would fill this many pages. */
+const sharedPages = 4;
+
+const firstJob = { type: "jobs", span: 0, copies: 0, after: jobSpans[0][0] } as const;
 const firstBatch = { type: "batch", slot: 1 } as const;
 const firstPart = { type: "changes", slot: 1, part: 0 } as const;
 /** No key is empty, so this position is before all key rows. */
@@ -71,6 +85,7 @@ export class Snapshot {
   readonly #newest: BatchPosition;
   readonly #isCurrent: () => boolean;
   readonly #others: SnapshotTables;
+  readonly #jobs: readonly SnapshotJobRows[];
 
   /** @param isCurrent false once the store's tables were replaced and `tables` is outdated. */
   constructor(tables: StoreTables, isCurrent: () => boolean) {
@@ -82,33 +97,42 @@ export class Snapshot {
     this.#newest = newest;
     this.#isCurrent = isCurrent;
     this.#others = new SnapshotTables(tables, newest.stamp);
+    this.#jobs = jobSpans.map(([after, until]) => new SnapshotJobRows(tables.jobRows, this.revision, after, until));
+    tables.jobRows.listeners.add(this.#beforeRowChange);
   }
+
+  readonly #beforeRowChange: BeforeRowChange = (row) => {
+    for (const span of this.#jobs) span.keep(row);
+    if (this.copiedBytes > limits.snapshotChangeBytes) this.close();
+  };
 
   /** Ends the copying of changed rows. No page can be read afterwards. */
   close(): void {
     this.#others.close();
+    this.#tables.jobRows.listeners.delete(this.#beforeRowChange);
   }
 
   /** The memory of the rows that were copied because they changed. */
   get copiedBytes(): number {
-    return this.#others.earlier.bytes;
+    return this.#jobs.reduce((sum, { bytes }) => sum + bytes, this.#others.earlier.bytes);
   }
 
   /** @param cursor `next` of the previous page, or null for the first page. A page may be requested again. */
   page(cursor: string | null): SnapshotPage | SnapshotGone | Malformed {
-    const at = cursor === null ? firstBatch : readCursor(cursor);
+    const at = cursor === null ? firstJob : readCursor(cursor);
     if (at === null || ("index" in at && at.index > this.#listed(at.type).length)) return malformed("snapshot cursor");
-    if (!this.#others.isOpen) return { type: "gone" };
+    if (!this.#others.isOpen || !this.#hasJobRowsFrom(at)) return { type: "gone" };
     const { history, compaction } = this.#tables;
     const { oldest } = history;
     // Batches up to the slot may be cleared in the meantime. If a later batch was cleared, rows of this state were
     // deleted with it. The newest batch row must still be read.
-    const needed = at.type === "batch" ? this.slot : this.slot + 1;
+    const needed = at.type === "jobs" || at.type === "batch" ? this.slot : this.slot + 1;
     // A compaction beyond the slot deletes rows that were current at it. Another compaction may delete the deletion of
     // a key that was already read. The peer repeats it, so the key does not reappear.
     const isSwept = needsKeys(at) && compaction.swept > this.slot;
     if (oldest === null || oldest.slot > needed || isSwept || !this.#isCurrent()) return { type: "gone" };
     history.keepAfter(this.slot);
+    this.#dropJobRowsBefore(at);
     const page = new SnapshotPageText(this.#tables.limits);
     let skipped = 0;
     for (const [position, encoded] of this.#from(at, oldest.slot)) {
@@ -119,9 +143,33 @@ export class Snapshot {
     return { type: "page", rows: page.toString(), next: null };
   }
 
+  #hasJobRowsFrom(at: Position): boolean {
+    if (at.type !== "jobs") return true;
+    return this.#jobs.every((span, index) => index < at.span || span.continues(index === at.span ? at : span.first));
+  }
+
+  #dropJobRowsBefore(at: Position): void {
+    if (this.copiedBytes <= sharedPages * this.#tables.limits.snapshotPageBytes) return;
+    for (const [index, span] of this.#jobs.entries()) {
+      if (at.type !== "jobs" || index < at.span) span.drop(null);
+      else if (index === at.span) span.drop(at);
+    }
+  }
+
+  *#jobRows(from: Extract<Position, { type: "jobs" }>): Generator<Positioned, void> {
+    for (const [index, span] of this.#jobs.entries()) {
+      if (index < from.span) continue;
+      for (const [sent, encoded] of span.from(index === from.span ? from : span.first))
+        yield [{ type: "jobs", span: index, ...sent }, encoded];
+    }
+  }
+
   /** All rows from a position on, section by section. They are read lazily. */
   *#from(at: Position, oldest: Slot): Generator<Positioned, void> {
     switch (at.type) {
+      case "jobs":
+        yield* this.#jobRows(at);
+        return yield* this.#from(firstBatch, oldest);
       case "batch":
         yield* this.#batches(Math.max(at.slot, oldest));
         return yield* this.#from(firstPart, oldest);
@@ -210,10 +258,13 @@ export class Snapshot {
   }
 }
 
-const needsKeys = ({ type }: Position): boolean => type === "batch" || type === "changes" || type === "key";
+const needsKeys = ({ type }: Position): boolean =>
+  type === "jobs" || type === "batch" || type === "changes" || type === "key";
 
 function writeCursor(position: Position): string {
   switch (position.type) {
+    case "jobs":
+      return JSON.stringify(["j", position.span, position.copies, position.after]);
     case "batch":
       return JSON.stringify(["b", position.slot]);
     case "changes":
@@ -241,6 +292,11 @@ function readCursor(text: string): Position | null {
     if (kind === "b") return { type: "batch", slot: at };
     if (kind === "e") return { type: "earlier", index: at };
     return kind === "c" ? { type: "captured", index: at } : null;
+  }
+  if (isTuple(parts, 4)) {
+    const [kind, span, copies, after] = parts;
+    const isValid = kind === "j" && isWhole(span, 0, jobSpans.length - 1) && whole(copies) && isStoredKey(after);
+    return isValid ? { type: "jobs", span, copies, after } : null;
   }
   if (!isTuple(parts, 3)) return null;
   const [kind, first, second] = parts;

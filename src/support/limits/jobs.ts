@@ -11,8 +11,10 @@ export const jobLimits = {
   jobGroupBytes: 256,
   /** The data of a job, a result and a checkpoint, as JSON, in bytes each. Larger things belong into a file store. */
   jobDataBytes: 64 * KiB,
-  /** Data up to this size is stored in the job's record, which is written again with each change of its state. */
+  /** Each of them is stored in the job's record up to this size. The record is written again with each change. */
   jobInlineBytes: 1 * KiB,
+  /** The same for the message of each error. */
+  jobInlineErrorBytes: 256,
   /** The jobs that one request adds, */
   jobsPerRequest: 1000,
   /** the jobs that one claim returns, and the size of their data: one answer of 1 MiB. */

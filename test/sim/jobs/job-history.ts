@@ -7,6 +7,8 @@ import { startOf } from "../../../src/store/history/events.ts";
 import { jobId, partsOf, recordKey } from "../../../src/store/jobs/keys.ts";
 import { readJob } from "../../../src/store/jobs/record.ts";
 import type { JobRecord } from "../../../src/store/jobs/record.ts";
+import { JobRows } from "../../../src/store/jobs/rows.ts";
+import type { JobRow } from "../../../src/store/jobs/rows.ts";
 import type { StoreLimits } from "../../../src/store/store-limits.ts";
 import { Store } from "../../../src/store/store.ts";
 import { runKey } from "../../../src/store/workflows/keys.ts";
@@ -36,6 +38,22 @@ const everyKey = {
 };
 const unbounded = { events: 1e6, bytes: 1e9, changes: 1e6 };
 
+/** Rows have no history, and one batch may change a job several times. So each change is taken as it is made. */
+function rowsWrittenBy(apply: () => unknown): JobRow[] {
+  const written: JobRow[] = [];
+  const set = Reflect.get(JobRows.prototype, "set");
+  JobRows.prototype.set = function (key, before, after) {
+    if (after !== null) written.push(after);
+    set.call(this, key, before, after);
+  };
+  try {
+    apply();
+  } finally {
+    JobRows.prototype.set = set;
+  }
+  return written;
+}
+
 export class JobHistory {
   /** In the order of the log. */
   readonly versions: Version[] = [];
@@ -54,7 +72,7 @@ export class JobHistory {
       const batch = decodeBatch(encoded);
       if ("type" in batch) violated("L4", `slot ${at} cannot be read: ${batch.type}`);
       const from = startOf(store.revision + 1);
-      store.apply(slot(at), encoded, batch);
+      const records = rowsWrittenBy(() => store.apply(slot(at), encoded, batch));
       const found = store.events({ ...everyKey, from }, unbounded);
       if (found.type !== "events") violated("N1", `the changes of slot ${at} cannot be read`);
       for (const { entry } of found.events) {
@@ -63,6 +81,10 @@ export class JobHistory {
         const { queue = "", rest = "" } = partsOf(key) ?? {};
         if (key === runKey({ workflow: queue, run: rest }))
           this.#addRun(jobId(queue, rest), runForm.read(value), revision);
+        records.push({ key, mod: revision, value: textOf(value) ?? "" });
+      }
+      for (const { key, mod: revision, value } of records) {
+        const { queue = "", rest = "" } = partsOf(key) ?? {};
         if (key !== recordKey(queue, rest)) continue;
         const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at) };
         this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when });

@@ -70,8 +70,8 @@ export const workflows: readonly Twin[] = [
     rule: "J7",
     wrong: "A run waits for ever for a job that died with its last worker.",
     file: "src/store/jobs/operations.ts",
-    find: "this.#tables.leases); this.#finish(work);",
-    replace: "this.#tables.leases); work.finish();",
+    find: "leaseEnded(work, lease); this.#finish(work);",
+    replace: "leaseEnded(work, lease); work.finish();",
     expected: /\[J7\] fails when a job loses its worker/,
   },
   {

@@ -335,7 +335,8 @@ describe("a queue", () => {
 
   test("wakes waiting claims when a job is there for them, and only then", () => {
     const jobs = new Jobs();
-    const woken = () => jobs.store.get(wakeKey(jobs.queue))?.version ?? 0;
+    const signals = new Set<number | undefined>([undefined]);
+    const woken = () => signals.add(jobs.store.get(wakeKey(jobs.queue))?.modRevision).size - 1;
     expect(jobs.claim().jobs).toEqual([]);
     expect([woken(), jobs.store.revision]).toEqual([0, 1]);
     jobs.add({}, {});

@@ -1,0 +1,79 @@
+/**
+ * Reads a span of `job_rows` as it was when a snapshot was opened (SPEC L7). A row is copied before its first change. A busy
+ * queue changes more rows than fit into memory, so each page begins with the new copies, and the copies that a peer has
+ * received can be dropped. Used by `snapshot.ts`.
+ */
+import type { ByteString, Revision } from "../../support/brand.ts";
+import type { JobRow, JobRows } from "../jobs/rows.ts";
+import { encodeRow } from "./snapshot-rows.ts";
+
+/** A peer has received so many copies, and the table up to this key. */
+export interface RowsSent {
+  readonly copies: number;
+  readonly after: ByteString;
+}
+
+const rowsAtOnce = 256;
+/** The memory of a copy besides its text, in bytes. */
+const copyBytes = 64;
+
+export class SnapshotJobRows {
+  /** No row has the key `first.after` or `until`. */
+  readonly first: RowsSent;
+  readonly #until: ByteString;
+  readonly #rows: JobRows;
+  readonly #revision: Revision;
+  readonly #copies: string[] = [];
+  #bytes = 0;
+  /** What is not kept any more. */
+  #dropped: RowsSent;
+
+  constructor(rows: JobRows, at: Revision, after: ByteString, until: ByteString) {
+    this.#rows = rows;
+    this.#revision = at;
+    this.#until = until;
+    this.first = { copies: 0, after };
+    this.#dropped = this.first;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Called before a row changes. */
+  keep(row: JobRow): void {
+    if (row.mod > this.#revision || row.key <= this.#dropped.after || row.key >= this.#until) return;
+    const encoded = encodeRow({ type: "job", row });
+    this.#copies.push(encoded);
+    this.#bytes += copyBytes + encoded.length;
+  }
+
+  /** False if rows that follow this position were dropped. */
+  continues({ copies, after }: RowsSent): boolean {
+    const index = copies - this.#dropped.copies;
+    return index >= 0 && index <= this.#copies.length && after >= this.#dropped.after;
+  }
+
+  /** Drops what a peer has received. @param sent null if it has received the whole span. */
+  drop(sent: RowsSent | null): void {
+    const upTo = sent ?? { copies: this.#dropped.copies + this.#copies.length, after: this.#until };
+    for (const copy of this.#copies.splice(0, upTo.copies - this.#dropped.copies))
+      this.#bytes -= copyBytes + copy.length;
+    this.#dropped = upTo;
+  }
+
+  /** The remaining rows, each with the position before it. Null for a row that has changed since. */
+  *from(sent: RowsSent): Generator<readonly [RowsSent, string | null], void> {
+    let { copies, after } = sent;
+    for (; copies - this.#dropped.copies < this.#copies.length; copies += 1)
+      yield [{ copies, after }, this.#copies[copies - this.#dropped.copies] ?? null];
+    for (;;) {
+      const rows = this.#rows.rowsIn({ from: after, exclusive: true, until: this.#until }, rowsAtOnce);
+      for (const row of rows) {
+        yield [{ copies, after }, row.mod > this.#revision ? null : encodeRow({ type: "job", row })];
+        after = row.key;
+      }
+      if (rows.length < rowsAtOnce) return;
+    }
+  }
+}
