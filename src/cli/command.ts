@@ -53,6 +53,9 @@ export async function invoke(declared: Command, args: readonly string[]): Promis
   if (programAfter === "--" && end === args.length && !args.includes("--help") && !args.includes("-h")) {
     throw new UsageError(`write -- before the command to run: synod ${name} ${usage[0]}`);
   }
+  if (args.slice(0, end).some((one) => programAfter === "--exec" && one.startsWith("--exec="))) {
+    throw new UsageError("write a space instead of = after --exec");
+  }
   const names = Object.keys(flags).filter((flag) => `--${flag}` !== programAfter);
   const withValue = names.filter((flag) => flags[flag]?.value !== undefined);
   const switches = names.filter((flag) => !withValue.includes(flag));

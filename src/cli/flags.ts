@@ -22,26 +22,35 @@ export function readFlags<Name extends string>(
   switches: readonly string[] = [],
 ): Flags<Name> {
   const options = {
-    ...Object.fromEntries(names.map((name) => [name, { type: "string" as const }])),
+    ...Object.fromEntries(names.map((name) => [name, { type: "string" as const, multiple: true }])),
     ...Object.fromEntries(switches.map((name) => [name, { type: "boolean" as const }])),
   };
   try {
     const { values, positionals } = parseArgs({
       args: bindValues(names, args),
       options: { ...options, help: { type: "boolean", short: "h" } },
-      allowPositionals: words > 0,
+      allowPositionals: true,
     });
     const [extra] = positionals.slice(words);
     if (extra !== undefined) throw new UsageError(`"${extra}" is one argument too many (see --help)`);
-    const { help, ...rest } = values;
-    const given = new Set(switches.filter((name) => name in rest));
-    const texts = Object.fromEntries(Object.entries(rest).filter(([name]) => !given.has(name)));
-    return { help: help === true, values: texts as Partial<Record<Name, string>>, switches: given, words: positionals };
+    const found: Readonly<Record<string, unknown>> = values;
+    const texts = names.flatMap((name) => {
+      const [text, other] = new Set(found[name] as readonly string[] | undefined);
+      if (other !== undefined) throw new UsageError(`--${name} is given twice, with different values`);
+      return text === undefined ? [] : [[name, text] as const];
+    });
+    return {
+      help: values.help === true,
+      values: Object.fromEntries(texts) as Partial<Record<Name, string>>,
+      switches: new Set(switches.filter((name) => name in found)),
+      words: positionals,
+    };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     // The first sentence of Node's message names the flag. The rest is advice for rare cases.
     const [sentence = error.message] = error.message.split(/\.\s/);
-    throw new UsageError(`${sentence} (see --help)`);
+    const isNumber = /^Unknown option '-[\d.]/.test(sentence);
+    throw new UsageError(`${sentence}${isNumber ? ": write -- before a negative number" : ""} (see --help)`);
   }
 }
 
@@ -66,8 +75,33 @@ function bindValues(names: readonly string[], args: readonly string[]): string[]
 /** A number from 0, such as `30` or `0.5`. */
 export function readNumber(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  if (/^(\d+|\d*\.\d+|Infinity)$/.test(text)) return Number(text);
+  if (/^(\d+|\d*\.\d+|Infinity)$/.test(text.trim())) return Number(text);
   throw new UsageError(`${flag} must be a number without a unit, as 30, not "${text}"`);
+}
+
+/** An integer from `least`, such as a revision or a fencing token. */
+export function readInteger(flag: string, text: string | undefined, least = 0): number | undefined {
+  if (text === undefined) return undefined;
+  const value = /^\d+$/.test(text.trim()) ? Number(text) : Number.NaN;
+  if (Number.isSafeInteger(value) && value >= least) return value;
+  throw new UsageError(`${flag} must be an integer from ${least}, not "${text}"`);
+}
+
+export function readChoice<const Choice extends string>(
+  flag: string,
+  text: string | undefined,
+  choices: readonly Choice[],
+): Choice | undefined {
+  const choice = choices.find((one) => one === text?.trim().toLowerCase());
+  if (text === undefined || choice !== undefined) return choice;
+  throw new UsageError(`${flag} must be one of ${choices.join(", ")}, not "${text}"`);
+}
+
+/** Items that are separated by commas. */
+export function readList(flag: string, text: string | undefined): readonly string[] | undefined {
+  const items = text?.split(",").map((one) => one.trim());
+  if (items?.includes("") === true) throw new UsageError(`${flag} has an empty item: "${text}"`);
+  return items;
 }
 
 export interface Endpoint {
@@ -86,23 +120,17 @@ export function readEndpoint(flag: string, text: string): Endpoint {
   return { address, port };
 }
 
-/** The URL of a deployment. It has no path, because all namespaces share the time. */
+/** The URL of a deployment. It has a path if a Worker serves Synod below one. @returns it without a last slash. */
 export function readUrl(flag: string, text: string | undefined): string {
   if (text === undefined) throw new UsageError(`${flag} is needed: the URL of a Synod, as http://127.0.0.1:8787`);
   const url = URL.canParse(text.trim()) ? new URL(text.trim()) : null;
-  if (
-    url === null ||
-    !["http:", "https:"].includes(url.protocol) ||
-    url.pathname !== "/" ||
-    url.search !== "" ||
-    url.hash !== ""
-  ) {
-    throw new UsageError(`${flag} must be an http or https URL without a path, not "${text}"`);
+  if (url === null || !["http:", "https:"].includes(url.protocol) || url.search !== "" || url.hash !== "") {
+    throw new UsageError(`${flag} must be an http or https URL without a query, not "${text}"`);
   }
   if (url.username !== "" || url.password !== "") {
     throw new UsageError(`${flag} must hold no password: put the token into SYNOD_TOKEN`);
   }
-  return url.origin;
+  return `${url.origin}${url.pathname.replace(/\/+$/, "")}`;
 }
 
 /** A script with Windows line endings passes a carriage return at the end of its last argument. */
@@ -119,6 +147,6 @@ export function readRegions(flag: string, text: string): readonly string[] {
   throw new UsageError(`${flag} must be names, separated by commas, not "${text.trim()}"`);
 }
 
-/** The bearer token from the environment, because other users can read command lines. */
+/** The API token from the environment, because other users can read command lines. */
 export const apiTokenOf = (environment: Readonly<Record<string, string | undefined>>): string | undefined =>
   environment["SYNOD_TOKEN"]?.trim() || undefined;

@@ -12,7 +12,7 @@ const help = `synod: coordination and time from Durable Objects.
 
 ${columns(commands.map(({ name, usage, about }) => [`synod ${name} ${usage[0]}`, about]))}
 
-synod COMMAND --help says more. SYNOD_URL is the address of Synod, and SYNOD_TOKEN its bearer token.
+synod COMMAND --help says more. SYNOD_URL is the address of Synod, and SYNOD_TOKEN its API token.
 `;
 
 async function main([name, ...args]: readonly string[]): Promise<number> {
@@ -29,9 +29,21 @@ async function main([name, ...args]: readonly string[]): Promise<number> {
   enableWatchdog(fileURLToPath(import.meta.url));
   const found = commands.find((one) => one.name === name);
   if (found !== undefined) return invoke(found, args);
-  throw new UsageError(
-    `"${name}" is no command${name.startsWith("-") ? ": flags follow the command" : ""} (see --help)`,
-  );
+  throw new UsageError(`"${name}" is no command${adviceFor(name)} (see --help)`);
+}
+
+function adviceFor(name: string): string {
+  if (name.startsWith("-")) return ": flags follow the command";
+  const meant = commands.flatMap((one) => {
+    if (one.verbs?.includes(name) === true) return [`${one.name} ${name}`];
+    return [name.toLowerCase().replace(/s$/, ""), `${name}s`].includes(one.name) ? [one.name] : [];
+  });
+  return meant.length === 0
+    ? ""
+    : `: did you mean ${meant
+        .slice(0, 3)
+        .map((one) => `"synod ${one}"`)
+        .join(" or ")}?`;
 }
 
 process.once("beforeExit", () => {

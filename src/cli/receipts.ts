@@ -5,7 +5,7 @@ import { decodeReceipt } from "../time/receipt.ts";
 import { command } from "./command.ts";
 import type { Invocation } from "./command.ts";
 import { CommandError, UsageError } from "./errors.ts";
-import { readUrl, apiTokenOf } from "./flags.ts";
+import { readRegions, readUrl, apiTokenOf } from "./flags.ts";
 import { getJson } from "./deployment.ts";
 import { readText } from "./input.ts";
 import { print } from "./output.ts";
@@ -30,7 +30,7 @@ prints the chain with its keys as JSON. Without --regions: those that /time/regi
 
 verify reads such a file ("-" is standard input). Exit code 0: every receipt is signed and linked to the previous one, and
 no two contradict each other. 3: two do, which proves that a clock was further off than it claimed. 1: the chain is invalid.
-Without --key and --from, the keys in the file are used. SYNOD_TOKEN in the environment is the bearer token.`,
+Without --key and --from, the keys in the file are used. SYNOD_TOKEN in the environment is the API token.`,
   run,
 });
 
@@ -58,7 +58,7 @@ function readRounds(text: string | undefined): number {
 
 async function collect(from: string, named: string | undefined, rounds: number): Promise<void> {
   const token = apiTokenOf(process.env);
-  const regions = named === undefined ? await regionsOf(from, token) : named.split(",");
+  const regions = named === undefined ? await regionsOf(from, token) : readRegions("--regions", named);
   const keys = await getJson(from, "/time/keys", token);
   const chain: unknown[] = [];
   let previous = "";

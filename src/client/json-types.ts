@@ -351,27 +351,6 @@ export interface PartJson {
   readonly sameAs?: number;
 }
 
-export interface PartPageJson {
-  readonly state: "pending" | "running" | "done" | "failed" | "cancelled";
-  readonly jobs?: {
-    readonly open: number;
-    readonly done: number;
-    readonly failed: number;
-  };
-  /** The end of its wait, in ms since 1970. */
-  readonly until?: number;
-  readonly error?: string;
-  /** Any JSON. */
-  readonly result?: unknown;
-  /** Instead of a result that is too large. */
-  readonly omitted?: true;
-  readonly parts: readonly PartJson[];
-  /** Continues the list. Null on the last page. */
-  readonly cursor: string | null;
-  /** The revision that was read or written. */
-  readonly revision: number;
-}
-
 export interface ProblemJson {
   /** `urn:synod:problem:` and the code. */
   readonly type: string;
@@ -401,7 +380,7 @@ export interface ProblemJson {
   readonly value?: string;
   /** Present if `value` is base64 instead of text. */
   readonly encoding?: "base64";
-  /** `job-key-reused`, `run-key-reused`: the job or run that has the key. */
+  /** `job-key-reused`, `run-key-reused`: the job or run that has the key. `schedule-overlap`: the one that has not ended. */
   readonly id?: string;
   /** `run-conflict`: the state of the run. */
   readonly state?: string;
@@ -449,6 +428,7 @@ export type ProblemCodeJson =
   | "schedule-not-found"
   | "run-not-found"
   | "step-not-found"
+  | "schedule-overlap"
   | "run-conflict"
   | "run-key-reused"
   | "precondition-failed"
@@ -616,6 +596,8 @@ export interface RunJson {
   /** In ms since 1970. */
   readonly createdAt: number;
   /** In ms since 1970. */
+  readonly deadlineAt?: number;
+  /** In ms since 1970. */
   readonly endedAt?: number;
   /** Any JSON. */
   readonly input: unknown;
@@ -629,10 +611,35 @@ export interface RunChangedJson {
   readonly state: RunStateJson;
 }
 
+export interface RunPageJson {
+  readonly runs: readonly {
+    readonly id: string;
+    readonly workflow: string;
+    readonly version: number;
+    readonly state: RunStateJson;
+    readonly error?: string;
+    readonly key?: string;
+    readonly group?: string;
+    readonly priority: number;
+    /** In ms since 1970. */
+    readonly createdAt: number;
+    /** In ms since 1970. */
+    readonly deadlineAt?: number;
+    /** In ms since 1970. */
+    readonly endedAt?: number;
+  }[];
+  /** Continues the list. Null on the last page. */
+  readonly cursor: string | null;
+  /** The revision that was read or written. */
+  readonly revision: number;
+}
+
 export type RunStateJson = "running" | "done" | "failed" | "cancelled";
 
 export interface RunStepJson {
   readonly state: "pending" | "running" | "done" | "failed" | "cancelled";
+  /** The step is done without having run. */
+  readonly skipped?: true;
   readonly jobs?: {
     readonly open: number;
     readonly done: number;
@@ -649,7 +656,10 @@ export interface RunStepJson {
 
 export interface ScheduleJson {
   readonly schedule: string;
+  /** With `every`: such as `@every 90s`. */
   readonly cron: string;
+  /** In seconds. */
+  readonly every?: number;
   readonly zone: string;
   readonly missed: "latest" | "skip" | "all";
   readonly overlap: "allow" | "skip" | "replace";
@@ -657,6 +667,7 @@ export interface ScheduleJson {
   readonly jitter: number;
   /** The part of `jitter` by which each start is later. */
   readonly offset?: number;
+  readonly paused: boolean;
   readonly job?: {
     readonly queue: string;
     /** Any JSON. */
@@ -694,11 +705,66 @@ export interface ScheduleJson {
   readonly revision: number;
 }
 
+export interface SchedulePageJson {
+  readonly schedules: readonly {
+    readonly schedule: string;
+    /** With `every`: such as `@every 90s`. */
+    readonly cron: string;
+    /** In seconds. */
+    readonly every?: number;
+    readonly zone: string;
+    readonly missed: "latest" | "skip" | "all";
+    readonly overlap: "allow" | "skip" | "replace";
+    /** In seconds. */
+    readonly jitter: number;
+    /** The part of `jitter` by which each start is later. */
+    readonly offset?: number;
+    readonly paused: boolean;
+    readonly job?: {
+      readonly queue: string;
+      /** Any JSON. */
+      readonly data: unknown;
+      readonly group?: string;
+      readonly priority: number;
+      readonly attempts?: number;
+    };
+    readonly run?: {
+      readonly workflow: string;
+      /** Any JSON. */
+      readonly input: unknown;
+      readonly group?: string;
+      readonly priority: number;
+    };
+    readonly started: number;
+    readonly skipped: number;
+    /** The last job or run. */
+    readonly last?: {
+      readonly at: string;
+      readonly id: string;
+    };
+    readonly lastSkipped?: {
+      readonly at: string;
+      readonly reason: "missed" | "overlap" | "queue-full" | "workflow-not-found" | "key-reused";
+    };
+  }[];
+  /** Continues the list. Null on the last page. */
+  readonly cursor: string | null;
+  /** The revision that was read or written. */
+  readonly revision: number;
+}
+
+export interface SchedulePausedJson {
+  readonly schedule: string;
+  readonly paused: boolean;
+}
+
 export interface ScheduleSettingsJson {
   /** Five fields, or a name such as `@daily`. */
-  readonly cron: string;
-  /** Such as `Europe/Berlin` or `UTC`. */
-  readonly zone: string;
+  readonly cron?: string;
+  /** Instead of `cron`: seconds between starts. */
+  readonly every?: number;
+  /** Such as `Europe/Berlin` or `UTC`. A pattern needs it. */
+  readonly zone?: string;
   /** Which planned times are started after an outage. By default `"latest"`. */
   readonly missed?: "latest" | "skip" | "all";
   /** What happens if the previous job or run has not ended. By default `"allow"`. */
@@ -728,38 +794,11 @@ export interface ScheduleSettingsJson {
   };
 }
 
-export interface ScheduleStoredJson {
+export interface ScheduleStartedJson {
   readonly schedule: string;
-  readonly cron: string;
-  readonly zone: string;
-  readonly missed: "latest" | "skip" | "all";
-  readonly overlap: "allow" | "skip" | "replace";
-  /** In seconds. */
-  readonly jitter: number;
-  /** The part of `jitter` by which each start is later. */
-  readonly offset?: number;
-  readonly job?: {
-    readonly queue: string;
-    /** Any JSON. */
-    readonly data: unknown;
-    readonly group?: string;
-    readonly priority: number;
-    readonly attempts?: number;
-  };
-  readonly run?: {
-    readonly workflow: string;
-    /** Any JSON. */
-    readonly input: unknown;
-    readonly group?: string;
-    readonly priority: number;
-  };
-  /** The next planned times, in UTC and in the schedule's zone. */
-  readonly next: readonly {
-    readonly at: string;
-    readonly local: string;
-    readonly note?: string;
-  }[];
-  readonly warning?: string;
+  readonly kind: "job" | "run";
+  /** Of the job or run. */
+  readonly id: string;
 }
 
 export interface StepJson {
@@ -787,6 +826,14 @@ export interface StepJson {
   readonly sleep?: number;
   /** The step waits until the time at a path, such as `input.publishAt`. */
   readonly until?: string;
+  /** The step is skipped if the value at this path is missing, null or false. */
+  readonly if?: string;
+  /** The opposite of `if`. */
+  readonly unless?: string;
+  /** With `if` or `unless`: the value to compare with. */
+  readonly equals?: unknown;
+  /** The step runs only when the run fails. */
+  readonly onFailure?: boolean;
 }
 
 export interface TimeJson {
@@ -892,4 +939,9 @@ export interface WatchPositionJson {
   readonly revision: number;
   /** The position at which a watch continues. */
   readonly next: string;
+}
+
+export interface WorkflowVersionJson {
+  readonly workflow: string;
+  readonly version: number;
 }

@@ -31,6 +31,8 @@ const tests: readonly (readonly [RegExp, Test])[] = [
   [/^POST \/services/, ({ renew }) => Array.isArray(renew)],
   [/^GET \/services\/[^/]+$/, hasList("instances")],
   [/ \/decisions/, ({ value, acceptors }) => isString(value) && Array.isArray(acceptors)],
+  [/ \/time\/keys/, ({ keys }) => Array.isArray(keys)],
+  [/ \/time\/regions/, ({ regions }) => Array.isArray(regions)],
   [/ \/time/, ({ radius_ms: radius }) => typeof radius === "number"],
   [/ \/status/, ({ acceptors }) => Array.isArray(acceptors)],
   [/ \/doctor/, (json) => "slot" in json],

@@ -21,7 +21,7 @@ export const check = command({
     ...connectionFlags,
   },
   notes: `Instances of /services and of Consul's /v1 share the node "${sharedNode}": select those of this host with --address.
-SYNOD_TOKEN in the environment is the bearer token.
+SYNOD_TOKEN in the environment is the API token.
 Runs until SIGINT or SIGTERM, also while Synod cannot be reached. Exit code 2: wrong usage or token.`,
   run: async ({ values, switches }) =>
     explained(async () => {

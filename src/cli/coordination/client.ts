@@ -15,7 +15,7 @@ export const connectionFlags = {
 } as const satisfies Record<string, Flag>;
 type ClientValues = Readonly<Partial<Record<keyof typeof connectionFlags, string>>>;
 
-export const connectionNotes = `SYNOD_TOKEN in the environment is the bearer token.
+export const connectionNotes = `SYNOD_TOKEN in the environment is the API token.
 Exit codes: 0 yes, 1 no, 2 wrong usage or token, 3 Synod cannot be reached or has no majority.`;
 
 /** For commands without another format, so that a script can pass `--json` to all. */
@@ -78,7 +78,8 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
     const isWrong = ["invalid-argument", "unauthorized", "not-synod", "not-found"].includes(code) || status === 400;
     if (isWrong) throw new UsageError(text);
     const isAway = code === "network" || code === "deadline" || status >= 500 || (retryable && status === 429);
-    throw isAway ? new Unavailable(text) : new CommandError(text, { cause: error });
+    // Exit code 1 would also read as "nothing was written".
+    throw isAway || outcome === "unknown" ? new Unavailable(text) : new CommandError(text, { cause: error });
   }
 }
 

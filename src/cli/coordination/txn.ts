@@ -1,9 +1,11 @@
 /** `synod txn`: sends a transaction in the JSON of `POST /txn`. The server validates it, and names the place of a mistake. */
+import { SynodError } from "../../client/index.ts";
 import { limits } from "../../support/limits.ts";
 import { command } from "../command.ts";
 import { asUtf8, readInput } from "../input.ts";
-import { print } from "../output.ts";
-import { alwaysJson, connectionFlags, connectionNotes, explained, line, transportOf } from "./client.ts";
+import { log } from "../output.ts";
+import { alwaysJson, connectionFlags, connectionNotes, explained, transportOf } from "./client.ts";
+import { printResponse } from "./verbs.ts";
 
 export const txn = command({
   name: "txn",
@@ -21,17 +23,26 @@ ${connectionNotes}`,
     explained(async () => {
       const body = asUtf8(await readInput(file, limits.operationsBodyBytes));
       const isWriting = !onlyReads(body);
-      const { json } = await transportOf(values, isWriting).send({
-        method: "POST",
-        path: "/txn",
-        headers: { "content-type": "application/json" },
-        body,
-        repeatable: isWriting ? "once" : "reads",
-      });
-      print(line(json));
-      return (json as { readonly succeeded: boolean }).succeeded ? 0 : 1;
+      const { json } = await transportOf(values, isWriting)
+        .send({
+          method: "POST",
+          path: "/txn",
+          headers: { "content-type": "application/json" },
+          body,
+          repeatable: isWriting ? "once" : "reads",
+        })
+        .catch(withoutResults);
+      return printResponse(json, (json as { readonly succeeded: boolean }).succeeded);
     }),
 });
+
+/** The response to a retry, if the first one was lost and too large to store. The transaction was applied. */
+function withoutResults(error: unknown): { readonly json: unknown } {
+  if (!SynodError.is(error, "result-forgotten")) throw error;
+  log("synod: the transaction was applied, but the response with its results was lost");
+  const { succeeded, revision } = error.details;
+  return { json: { succeeded, revision, results: null } };
+}
 
 /** Synod refuses a lock's token on a read. A body that cannot be parsed counts as a write. */
 function onlyReads(body: Uint8Array): boolean {

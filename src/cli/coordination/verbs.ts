@@ -2,26 +2,40 @@
 import type { Transport } from "../../client/transport.ts";
 import type { Invocation } from "../command.ts";
 import { UsageError } from "../errors.ts";
-import { print } from "../output.ts";
+import { deliver, print } from "../output.ts";
 import { connectionFlags, line } from "./client.ts";
 
 /**
  * Checks a command line against the form of its verb, such as `retry ID [--from STEP]`.
  * @throws {UsageError} if the number of arguments is wrong, or a flag belongs to another verb.
  */
-export function checkForm(name: string, forms: readonly string[], { words, values }: Invocation<string>): void {
-  const form = forms.find((one) => one.startsWith(words[0] ?? "")) ?? "";
+export function checkForm(name: string, forms: readonly string[], invocation: Invocation<string>): void {
+  const { words, values, switches } = invocation;
+  const form = forms.find((one) => one.split(" ", 1)[0] === words[0]) ?? "";
   const named = form.replace(/ \[?--.*/, "").split(" ");
   const fits = words.length <= named.length && words.length >= named.filter((one) => !one.startsWith("[")).length;
-  const stray = Object.keys(values).find((flag) => !(flag in connectionFlags) && !form.includes(`--${flag} `));
+  const allowed = ["json", ...Object.keys(connectionFlags), ...(form.match(/(?<=--)[a-z-]+/g) ?? [])];
+  const stray = [...Object.keys(values), ...switches].find((flag) => !allowed.includes(flag));
   if (stray !== undefined) throw new UsageError(`--${stray} does not belong to synod ${name} ${form}`);
   if (!fits) throw new UsageError(`the arguments are: synod ${name} ${form}`);
 }
+
+/** The verbs of a command, from its forms. */
+export const verbsOf = (forms: readonly string[]): readonly string[] => forms.map((form) => form.replace(/ .*/, ""));
 
 /** @returns the exit code. */
 export function printResponse(response: unknown, isYes = true): number {
   print(line(response));
   return isYes ? 0 : 1;
+}
+
+/** Prints each text as it arrives, as fast as it is read. Stops when the reader has ended, as after `| head`. */
+export async function printEach<Item>(
+  items: AsyncIterable<Item>,
+  textOf: (item: Item) => string = line,
+): Promise<number> {
+  for await (const item of items) if (!(await deliver(textOf(item)))) break;
+  return 0;
 }
 
 /** Prints all pages of a list, one line for each element. The last segment of the path names the list in the response. */

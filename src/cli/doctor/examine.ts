@@ -30,7 +30,8 @@ const silenceMs = 6_000;
 
 const adviceByCode: Readonly<Record<string, string>> = {
   unauthorized: "Set SYNOD_TOKEN to the API token of the deployment.",
-  "token-not-set": "Run `npx wrangler secret put SYNOD_TOKEN`.",
+  "token-not-set":
+    "Run `npx wrangler secret put SYNOD_TOKEN`. For `wrangler dev`, write SYNOD_TOKEN=... into .dev.vars.",
   "not-synod": "Check the URL, and that no login page or firewall stands before Synod.",
   network: "Check the URL, and that Synod runs.",
   "founding-incomplete": `The first write of a namespace needs every region. ${platformAdvice}`,

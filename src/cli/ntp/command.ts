@@ -22,7 +22,7 @@ export const ntp = command({
   usage: ["--listen 127.0.0.1:11123 --from URL"],
   flags,
   notes: `While most of the regions do not agree, the answers say "not synchronised" (leap 3). Clients that ask too often get RATE.
-This program never sets the machine's clock. SYNOD_TOKEN in the environment is the bearer token.`,
+This program never sets the machine's clock. SYNOD_TOKEN in the environment is the API token.`,
   run,
 });
 

@@ -42,7 +42,7 @@ export class Upstream {
     const platform = usualPlatform(baseTickMs);
     const fetch = singleAttempts(from, token, failed);
     const sources = regions.map((region) =>
-      this.#observed(httpTimeSource({ url: from, region, fetch, random: platform.random })),
+      this.#observed(httpTimeSource({ url: new URL(from).origin, region, fetch, random: platform.random })),
     );
     this.#clock = new SynodClock({
       sources,
@@ -105,7 +105,7 @@ export class Upstream {
   }
 }
 
-/** Requests without retries, which would count as network delay. Reports each failure. */
+/** Requests below the path of `from`, without retries, which would count as network delay. Reports each failure. */
 function singleAttempts(from: string, token: string | undefined, failed: (what: string) => void): Fetch {
   const deployment = deploymentAt(from, token);
   return async (url, { signal }) => {

@@ -45,7 +45,7 @@ describe("the token", () => {
     const response = await at({ SYNOD_OPEN: "false", ...bindings }, "/", bearing("Bearer x"));
     const problem = await problemIn(response);
     expect(problem).toMatchObject({ code: "token-not-set", status: 503, retryable: false });
-    expect(problem["detail"]).toContain("wrangler secret put SYNOD_TOKEN");
+    expect(problem["detail"]).toMatch(/wrangler secret put SYNOD_TOKEN.*\.dev\.vars/);
   });
 
   it("is not asked for where the gateway is open", async () => {

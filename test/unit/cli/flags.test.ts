@@ -1,6 +1,14 @@
 /** Command-line flags: accepted values, and the error message for invalid ones. */
 import { describe, expect, it } from "vitest";
-import { readEndpoint, readFlags, readUrl, apiTokenOf } from "../../../src/cli/flags.ts";
+import {
+  readChoice,
+  readEndpoint,
+  readFlags,
+  readInteger,
+  readList,
+  readUrl,
+  apiTokenOf,
+} from "../../../src/cli/flags.ts";
 
 describe("readFlags", () => {
   it("reads values, words, switches and --help", () => {
@@ -25,9 +33,27 @@ describe("readFlags", () => {
     [["--form", "x"], "Unknown option '--form' (see --help)"],
     [["--from"], "Option '--from <value>' argument missing (see --help)"],
     [["a", "b"], '"b" is one argument too many (see --help)'],
+    [["--from", "x", "--from=y"], "--from is given twice, with different values"],
+    [["-1"], "write -- before a negative number"],
   ])("refuses %j", (args, complaint) => {
     expect(() => readFlags(["from"], args, 1)).toThrow(complaint);
   });
+});
+
+it("reads numbers, choices and lists, and refuses what is not one", () => {
+  expect(readFlags(["from"], ["--from", "x", "--from", "x"]).values).toEqual({ from: "x" });
+  expect(["1", "9007199254740991\r", undefined].map((one) => readInteger("--n", one, 1))).toEqual([
+    1,
+    2 ** 53 - 1,
+    undefined,
+  ]);
+  for (const text of ["0", "1.5", "1e3", "", "9007199254740992"]) {
+    expect(() => readInteger("--n", text, 1)).toThrow("--n must be an integer from 1");
+  }
+  expect(readChoice("--c", "Local", ["session", "local"])).toBe("local");
+  expect(() => readChoice("--c", "", ["session", "local"])).toThrow("--c must be one of session, local");
+  expect(readList("--l", "a, b")).toEqual(["a", "b"]);
+  expect(() => readList("--l", "a,")).toThrow("--l has an empty item");
 });
 
 describe("readEndpoint", () => {
@@ -50,6 +76,7 @@ describe("readEndpoint", () => {
 describe("readUrl", () => {
   it("takes a deployment's address", () => {
     expect(readUrl("--from", "https://synod.example/")).toBe("https://synod.example");
+    expect(readUrl("--from", "https://shop.example/synod/")).toBe("https://shop.example/synod");
     expect(readUrl("--from", "http://127.0.0.1:8787")).toBe("http://127.0.0.1:8787");
   });
 
@@ -57,8 +84,8 @@ describe("readUrl", () => {
     [undefined, "--from is needed"],
     ["synod.example", "must be an http or https URL"],
     ["ftp://synod.example", "must be an http or https URL"],
-    ["https://synod.example/ns/team", "without a path"],
-    ["https://synod.example/?a", "without a path"],
+    ["https://synod.example/?a", "without a query"],
+    ["https://synod.example/#a", "without a query"],
     ["https://user:secret@synod.example", "put the token into SYNOD_TOKEN"],
   ])("refuses %j", (text, complaint) => {
     expect(() => readUrl("--from", text)).toThrow(complaint);

@@ -25,7 +25,7 @@ export function authenticate(headers: Headers, env: Bindings, elsewhere: () => s
   if (token === undefined || token === "") {
     throw new Problem(
       "token-not-set",
-      "this deployment has no token: set one with `npx wrangler secret put SYNOD_TOKEN`",
+      "this deployment has no token: set one with `npx wrangler secret put SYNOD_TOKEN`, or for `wrangler dev` write SYNOD_TOKEN=... into .dev.vars",
     );
   }
   const given =
