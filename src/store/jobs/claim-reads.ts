@@ -4,8 +4,10 @@ import type { StoreTables } from "../tables.ts";
 import type { ClaimedJob } from "./exchange.ts";
 import { dataKey, recordKey, settingsKey, stateKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import { dataOf, withLargeFields } from "./large-fields.ts";
+import type { ReadValue } from "./large-fields.ts";
 import { nextStartAt } from "./next-start.ts";
-import { defaultSettings, newQueue, readJob, readQueue, readSettings, storedText } from "./record.ts";
+import { defaultSettings, newQueue, readJob, readQueue, readSettings } from "./record.ts";
 
 export interface Claimable {
   /** When a claim may find a job; 0: now. Null: not before one of the queue's `signals` changes. */
@@ -28,18 +30,18 @@ export function claimable({ jobRows, jobOrder }: StoreTables, name: string, now:
 
 /** The jobs that still run under this token. */
 export function claimedJobs(
-  { keys }: StoreTables,
+  { jobRows }: StoreTables,
   queue: string,
   names: readonly JobName[],
   token: number,
 ): readonly ClaimedJob[] {
+  const read: ReadValue = (key) => jobRows.value(key);
   return names.flatMap((job) => {
-    const entry = keys.current(recordKey(queue, job));
-    const record = entry === null ? null : readJob(entry.value);
+    const value = read(recordKey(queue, job));
+    const record = value === null ? null : readJob(value);
     if (record?.state !== "running" || record.token !== token) return [];
-    const apart = record.data === null ? keys.current(dataKey(queue, job)) : null;
-    const data = record.data ?? (apart === null ? "null" : storedText(apart.value));
-    return [{ job, attempt: record.attempts, key: record.key, data, checkpoint: record.checkpoint }];
+    const { checkpoint } = withLargeFields(read, queue, job, { ...record, errors: [] });
+    return [{ job, attempt: record.attempts, key: record.key, data: dataOf(read, queue, job, record), checkpoint }];
   });
 }
 

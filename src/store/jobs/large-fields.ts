@@ -1,6 +1,6 @@
 /**
  * The large fields of a job: its data, checkpoint, result and error messages. Each is a key of its own, so the record stays
- * small and a change of the job touches none of them (SPEC J21).
+ * small and a change of the job touches none of them (SPEC J27).
  */
 import type { ByteString } from "../../support/brand.ts";
 import { utf8Length } from "../../support/bytes.ts";

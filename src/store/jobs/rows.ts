@@ -1,7 +1,7 @@
 /**
  * The table `job_rows`: one mutable row for each job, and for the other records that a job's life changes. The rows have
  * no history. Version 0.2.0 stored these records as keys with the same names. Such a key is read until its record changes,
- * and is then replaced by a row (SPEC J20). Reads do not depend on the cache (SPEC L3).
+ * and is then replaced by a row (SPEC J26). Reads do not depend on the cache (SPEC L3).
  */
 import { revision } from "../../support/brand.ts";
 import type { ByteString, Revision } from "../../support/brand.ts";

@@ -1,7 +1,7 @@
 /**
  * Stores the jobs that one command changes. Until the log has recorded `jobSemantics`, a job is one key with all its fields,
  * tied to the lease of its claim. From then on it is a small row, with its large fields apart and its claim in a list (SPEC
- * J20, J21). Used by `work.ts`.
+ * J26, J27). Used by `work.ts`.
  */
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
 import type { BytesOrText } from "../../support/bytes.ts";
