@@ -20,7 +20,9 @@ const shape = fc.record({
 /** The steps with `onFailure` come last, so no other step needs them. */
 const shapes = fc
   .array(shape, { minLength: 1, maxLength: 5 })
-  .map((all) => all.map((one, at) => ({ ...one, onFailure: at > 0 && all.slice(at).every((later) => later.onFailure) })));
+  .map((all) =>
+    all.map((one, at) => ({ ...one, onFailure: at > 0 && all.slice(at).every((later) => later.onFailure) })),
+  );
 const budgets = fc.constantFrom(4, 25, 6000);
 const deadlines = fc.constantFrom(undefined, 5000);
 const openParts = 5;
@@ -50,7 +52,10 @@ test("[J5] [J7] [J30] [J31] [J32] every job gets all results before it, and ever
       const needed = before(Number(step));
       // While a run fails, a step that has not been reached is not skipped.
       const isReached = (one: string): boolean => flows.step(run, one).state === "done";
-      return steps[Number(step)]?.isWanted === false || (needed.length > 0 && needed.every((one) => isReached(one) && isSkipped(one)));
+      return (
+        steps[Number(step)]?.isWanted === false ||
+        (needed.length > 0 && needed.every((one) => isReached(one) && isSkipped(one)))
+      );
     };
     const resultOf = (step: string): unknown => {
       const length = steps[Number(step)]?.parts ?? null;
@@ -65,13 +70,19 @@ test("[J5] [J7] [J30] [J31] [J32] every job gets all results before it, and ever
       seen.skipped += needed.filter(isSkipped).length;
       seen.handled += Number(error !== null);
       expect([isSkipped(task.step), steps[Number(task.step)]?.onFailure]).toEqual([false, error !== null]);
-      expect([task.input, task.results]).toEqual([input, Object.fromEntries(needed.map((step) => [step, resultOf(step)]))]);
+      expect([task.input, task.results]).toEqual([
+        input,
+        Object.fromEntries(needed.map((step) => [step, resultOf(step)])),
+      ]);
       return task;
     };
     const finish = (task: Task) => done([task.step, task.item]);
     const definitions = steps.map(({ parts, isWanted, onFailure }, at) => {
       const each = parts === null ? undefined : `input.${at}.parts`;
-      return [at, { queue, after: before(at), each, onFailure, if: isWanted === null ? undefined : `input.${at}.isWanted` }] as const;
+      return [
+        at,
+        { queue, after: before(at), each, onFailure, if: isWanted === null ? undefined : `input.${at}.isWanted` },
+      ] as const;
     });
     let flows = new Flows({ limits: { ...smallLimits, endedJobs: 2, openParts, jobCommandKeys } });
     const run = flows.define(Object.fromEntries(definitions), deadline).start(input);
@@ -122,7 +133,10 @@ test("[J5] [J7] [J30] [J31] [J32] every job gets all results before it, and ever
           { parts: null, needs: 3, isWanted: null, onFailure: false },
           { parts: 2, needs: 7, isWanted: null, onFailure: true },
         ],
-        [["snapshot", 0], ["silence", 0]],
+        [
+          ["snapshot", 0],
+          ["silence", 0],
+        ],
         4,
         5000,
       ],

@@ -11,6 +11,7 @@ import { dataKey, partsOf, within } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { jobText, readJob, storedText } from "./record.ts";
 import type { JobError, JobRecord } from "./record.ts";
+import { withSharedTexts } from "./shared-texts.ts";
 
 /** The current value of a key, or null. */
 export type ReadValue = (key: ByteString) => BytesOrText | null;
@@ -86,7 +87,7 @@ export function wholeEntry(read: ReadValue, key: ByteString, value: string): str
 
 /** The data of a job, as JSON text. */
 export const dataOf = (read: ReadValue, queue: string, job: JobName, record: JobRecord): string =>
-  record.data ?? storedText(read(dataKey(queue, job)) ?? "null");
+  record.data ?? withSharedTexts(read, storedText(read(dataKey(queue, job)) ?? "null"));
 
 /** About the size of a job with all its fields, in bytes. */
 export const sizeOfJob = (record: JobRecord): number =>

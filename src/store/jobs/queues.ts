@@ -42,13 +42,19 @@ export function hasRoomFor(work: JobWork, { queue, jobs }: Of<"add">): boolean {
   return jobs.length <= room || jobs.filter(isNew).length <= room;
 }
 
-export function addJob(work: JobWork, queue: OpenQueue, job: NewJob, part: PartOfRun | null = null): Added {
+/** @param dataBytes the size of the data with the texts that it shares with other jobs. */
+export function addJob(
+  work: JobWork,
+  queue: OpenQueue,
+  job: NewJob,
+  part: PartOfRun | null = null,
+  dataBytes = utf8Length(job.data),
+): Added {
   const name = work.nextName();
   const { data, key, group, priority, delayMs, attemptsMax } = job;
   const known = key === null ? null : work.named(queue.name, key);
   if (known !== null && keepsKey(work, queue, known, job)) return notAdded(work, queue, known, job);
   const isReplaced = known !== null && giveUpKey(work, queue, known, job.replaces === true ? name : null);
-  const dataBytes = utf8Length(data);
   const isInline = dataBytes <= limits.jobInlineBytes;
   const record = jobOf({
     data: isInline ? data : null,

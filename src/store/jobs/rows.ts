@@ -10,13 +10,15 @@ import { bytesIn, numberIn, textIn } from "../../support/sql.ts";
 import type { Sql, SqlValue } from "../../support/sql.ts";
 import type { AppliedSemantics } from "../commands/applied-semantics.ts";
 import { jobSemantics } from "../commands/command.ts";
-import { isRowKey } from "../key-space.ts";
+import { isRowKey, jobSpaceOf } from "../key-space.ts";
 import type { Entry } from "../keys/entry.ts";
 import type { Span } from "../keys/key-spans.ts";
 import type { Keys, Rows } from "../keys/keys.ts";
 import { spanOf } from "../keys/listing.ts";
 import { allOf } from "../keys/ranges.ts";
 import { wholeEntry } from "./large-fields.ts";
+import { storedText } from "./record.ts";
+import { hasReferences, withSharedTexts } from "./shared-texts.ts";
 
 export interface JobRow {
   readonly key: ByteString;
@@ -86,7 +88,7 @@ export class JobRows {
 
   /** The current entry of any key. The record of a job has all fields except large data. */
   entry(key: ByteString): Entry | null {
-    if (!this.holds(key)) return this.#keys.current(key);
+    if (!this.holds(key)) return this.#withSharedTexts(this.#keys.current(key));
     const row = this.row(key);
     return row === null ? this.#earlier(key) : this.#entryOf(row);
   }
@@ -125,6 +127,11 @@ export class JobRows {
 
   #earlier(key: ByteString): Entry | null {
     return this.mayHaveKeys(key) ? this.#keys.current(key) : null;
+  }
+
+  #withSharedTexts(entry: Entry | null): Entry | null {
+    if (entry === null || jobSpaceOf(entry.key) !== "job-data" || !hasReferences(entry.value)) return entry;
+    return { ...entry, value: utf8(withSharedTexts((key) => this.value(key), storedText(entry.value))) };
   }
 
   #entryOf({ key, mod, value }: JobRow): Entry {

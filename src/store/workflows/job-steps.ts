@@ -13,6 +13,7 @@ import type { JobStep } from "./definition.ts";
 import { Elements, tooManyParts } from "./elements.ts";
 import type { Chunk } from "./elements.ts";
 import { jobData, sharedData } from "./job-data.ts";
+import type { JobData } from "./job-data.ts";
 import { elementKey, runId } from "./keys.ts";
 import type { OpenRun } from "./open-run.ts";
 import { hasEnded, isActive, isInPhase } from "./readiness.ts";
@@ -51,7 +52,7 @@ function addParts(run: OpenRun, step: JobStep): string | null {
   const source = step.each === null ? null : new Elements(run, step.each);
   const window = windowOf(run, step);
   let { cursor, parts, open, done } = run.step(step.name);
-  let shared: string | null = null;
+  let shared: JobData | null = null;
   const stop = (fault: string | null): string | null => {
     // J7: a timer continues what did not fit into this command.
     const wakeAt = cursor !== null && open < window ? run.work.now : null;
@@ -94,10 +95,15 @@ function firstWithKey(run: OpenRun, { name, each }: JobStep, index: number, { el
   return known === null ? index : Number(known);
 }
 
-function addPart(run: OpenRun, { name: step, queue, attemptsMax }: JobStep, index: number, data: string): void {
+function addPart(
+  run: OpenRun,
+  { name: step, queue, attemptsMax }: JobStep,
+  index: number,
+  { text: data, bytes }: JobData,
+): void {
   const { work, record } = run;
   const wanted = { data, key: null, group: record.group, priority: record.priority, delayMs: 0, attemptsMax };
-  const { job } = addJob(work, work.queue(queue), wanted, { run: runId(run.name), step, index });
+  const { job } = addJob(work, work.queue(queue), wanted, { run: runId(run.name), step, index }, bytes);
   run.writePart(step, index, null, { state: "open", job });
 }
 

@@ -39,6 +39,9 @@ export const stepKey = (run: RunName, step: string): ByteString => below(run, `s
 /** The result of a step that is done, and the errors of the parts that it tolerated. */
 export const resultKey = (run: RunName, step: string): ByteString => below(run, `r/${step}`);
 export const errorsKey = (run: RunName, step: string): ByteString => below(run, `x/${step}`);
+/** J35: a text that jobs share. `variant` tells the forms of one input or result apart. */
+export const sharedKey = (run: RunName, { step, round }: Round, variant: string): ByteString =>
+  below(run, `c/${step}/${round}/${variant}`);
 /** Names the first part whose element has this key. */
 export const elementKey = (run: RunName, { step, round }: Round, key: string): ByteString =>
   below(run, `u/${step}/${round}/${key}`);

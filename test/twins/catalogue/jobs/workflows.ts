@@ -138,4 +138,15 @@ export const workflows: readonly Twin[] = [
     check: "test/unit/store/workflows/keys.test.ts",
     expected: /\[J33\] a cancelled run/,
   },
+  {
+    ...shared,
+    name: "shares-a-result-across-rounds",
+    rule: "J35",
+    wrong: "After a retry, new jobs get the result that the retry has replaced.",
+    file: "src/store/workflows/keys.ts",
+    find: "`c/${step}/${round}/${variant}`",
+    replace: "`c/${step}/${variant}`",
+    check: "test/unit/store/workflows/shared-data.test.ts",
+    expected: /\[J35\] a retry/,
+  },
 ];
