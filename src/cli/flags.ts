@@ -9,6 +9,8 @@ export interface Flags<Name extends string> {
   /** The given flags without a value. */
   readonly switches: ReadonlySet<string>;
   readonly words: readonly string[];
+  /** A flag that has several values. `values` has the last one. */
+  readonly repeated: Name | undefined;
 }
 
 /**
@@ -29,21 +31,20 @@ export function readFlags<Name extends string>(
     const { values, positionals } = parseArgs({
       args: bindValues(names, args),
       options: { ...options, help: { type: "boolean", short: "h" } },
-      allowPositionals: true,
+      allowPositionals: words > 0,
     });
     const [extra] = positionals.slice(words);
     if (extra !== undefined) throw new UsageError(`"${extra}" is one argument too many (see --help)`);
     const found: Readonly<Record<string, unknown>> = values;
-    const texts = names.flatMap((name) => {
-      const [text, other] = new Set(found[name] as readonly string[] | undefined);
-      if (other !== undefined) throw new UsageError(`--${name} is given twice, with different values`);
-      return text === undefined ? [] : [[name, text] as const];
-    });
+    const given = names
+      .filter((name) => name in found)
+      .map((name) => [name, found[name] as readonly string[]] as const);
     return {
       help: values.help === true,
-      values: Object.fromEntries(texts) as Partial<Record<Name, string>>,
+      values: Object.fromEntries(given.map(([name, texts]) => [name, texts.at(-1)])) as Partial<Record<Name, string>>,
       switches: new Set(switches.filter((name) => name in found)),
       words: positionals,
+      repeated: given.find(([, texts]) => new Set(texts).size > 1)?.[0],
     };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;

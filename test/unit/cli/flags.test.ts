@@ -33,7 +33,6 @@ describe("readFlags", () => {
     [["--form", "x"], "Unknown option '--form' (see --help)"],
     [["--from"], "Option '--from <value>' argument missing (see --help)"],
     [["a", "b"], '"b" is one argument too many (see --help)'],
-    [["--from", "x", "--from=y"], "--from is given twice, with different values"],
     [["-1"], "write -- before a negative number"],
   ])("refuses %j", (args, complaint) => {
     expect(() => readFlags(["from"], args, 1)).toThrow(complaint);
@@ -41,7 +40,8 @@ describe("readFlags", () => {
 });
 
 it("reads numbers, choices and lists, and refuses what is not one", () => {
-  expect(readFlags(["from"], ["--from", "x", "--from", "x"]).values).toEqual({ from: "x" });
+  expect(readFlags(["from"], ["--from", "x", "--from", "x"]).repeated).toBeUndefined();
+  expect(readFlags(["from"], ["--from", "x", "--from=y"])).toMatchObject({ values: { from: "y" }, repeated: "from" });
   expect(["1", "9007199254740991\r", undefined].map((one) => readInteger("--n", one, 1))).toEqual([
     1,
     2 ** 53 - 1,
