@@ -1,4 +1,4 @@
-/** Clients of workflows and schedules in the simulator: they start, approve, cancel and retry runs, and change the workflow. */
+/** Clients of workflows and schedules in the simulator: they start, approve, cancel and retry runs, change the workflow, and pause a schedule. */
 import { json } from "../actors/api/answers.ts";
 import type { ApiDriver, Sent } from "../actors/api/driver.ts";
 import { retryUntilDone } from "./queue-clients.ts";
@@ -6,6 +6,9 @@ import { retryUntilDone } from "./queue-clients.ts";
 const queue = "steps";
 export const tolerated = 1;
 export const sleepSeconds = 2;
+export const deadlineSeconds = 40;
+/** Large enough to be stored once for all jobs of a run. */
+export const runInput = "x".repeat(1100);
 
 /** Versions alternate between two names of the last step, so a job shows which version it belongs to. */
 export const mergeOf = (version: number): string => `merge${version % 2}`;
@@ -17,13 +20,18 @@ function definition(version: number): Sent {
     rest: { sleep: sleepSeconds, after: ["split"] },
     review: { event: "approved", within: 30 },
     [mergeOf(version)]: { queue, after: ["encode", "rest", "review"] },
+    extra: { queue, if: "split.wrote" },
+    clean: { queue, onFailure: true },
   };
-  return { method: "PUT", path: "/workflows/film", body: { steps } };
+  return { method: "PUT", path: "/workflows/film", body: { steps, deadline: deadlineSeconds } };
 }
 
 /** Every schedule runs once a minute. The jitter spreads them over the fault phase. */
 export const schedules = { all1: "all", all2: "all", latest1: "latest", latest2: "latest" } as const;
 export const jitterSeconds = 25;
+
+/** The interval of the schedule `tick`, which clients pause, resume and start. */
+export const tickSeconds = 12;
 
 const schedule = (name: string, missed: string, data: number): Sent => ({
   method: "PUT",
@@ -33,12 +41,14 @@ const schedule = (name: string, missed: string, data: number): Sent => ({
 
 export async function defineFlows(api: ApiDriver): Promise<void> {
   await retryUntilDone(api, "operator", definition(1));
+  const tick = { every: tickSeconds, missed: "all", job: { queue } };
+  await retryUntilDone(api, "operator", { method: "PUT", path: "/schedules/tick", body: tick });
   for (const [name, missed] of Object.entries(schedules))
     await retryUntilDone(api, "operator", schedule(name, missed, 0));
 }
 
 export async function deleteSchedules(api: ApiDriver): Promise<void> {
-  for (const name of Object.keys(schedules)) {
+  for (const name of [...Object.keys(schedules), "tick"]) {
     await retryUntilDone(api, "operator", { method: "GET", path: `/schedules/${name}` });
     await retryUntilDone(api, "operator", { method: "DELETE", path: `/schedules/${name}`, key: `delete-${name}` });
   }
@@ -52,12 +62,13 @@ export async function startRuns(api: ApiDriver, client: string): Promise<void> {
   while (api.running) {
     const key = api.mark(client);
     for (let copies = rng.whole(1, 2); copies > 0; copies -= 1) {
-      const { id } = json((await send("POST", "/workflows/film/runs", { key })).body);
+      const { id } = json((await send("POST", "/workflows/film/runs", { key, input: runInput })).body);
       if (typeof id === "string") ids.push(id);
     }
     if (rng.chance(0.5)) await api.call(client, definition(rng.whole(1, 2)));
     // Changing the job's data must not move a planned time.
     if (rng.chance(0.7)) await api.call(client, schedule("all1", "all", rng.whole(1, 1000)));
+    await send("POST", `/schedules/tick/${rng.pick(["pause", "resume", "resume", "start"])}`);
     await api.pause(rng.between(1_000, 12_000));
     if (ids.length === 0) continue;
     if (rng.chance(0.9)) await send("POST", `/runs/${ids.at(-1)}/events/approved`, {});

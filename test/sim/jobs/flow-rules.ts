@@ -1,9 +1,18 @@
-/** Checks J5 to J8 against the jobs that runs and schedules added, and the data that workers received. */
+/** Checks J5 to J8 and J30 to J35 against the jobs that runs and schedules added, and the data that workers received. */
 import { isDeepStrictEqual } from "node:util";
 import { json, listOf } from "../actors/api/answers.ts";
 import type { ApiDriver } from "../actors/api/driver.ts";
 import { violated } from "../violated.ts";
-import { jitterSeconds, mergeOf, schedules, sleepSeconds, tolerated } from "./flow-clients.ts";
+import {
+  deadlineSeconds,
+  jitterSeconds,
+  mergeOf,
+  runInput,
+  schedules,
+  sleepSeconds,
+  tickSeconds,
+  tolerated,
+} from "./flow-clients.ts";
 import type { JobHistory, Version } from "./job-history.ts";
 import { claimedIn } from "./queue-clients.ts";
 
@@ -36,15 +45,63 @@ export function checkRuns(history: JobHistory, api: ApiDriver): void {
         received.get(merge.id)?.["results"],
       );
     }
+    for (const job of jobs) {
+      if (received.has(job.id) && received.get(job.id)?.["input"] !== runInput)
+        violated("J35", `${job.id} got another input`);
+    }
+    checkBranches(history, id, jobs, api);
     if (state === "running") violated("J7", `${id} is still running at the end`);
     if (state === "done" && history.at(merges.at(-1)?.id ?? "")?.state !== "done")
       violated("J5", `${id} is done without its merge`);
   }
   for (const { sent, status, body } of api.calls) {
     if (sent.path !== "/workflows/film/runs" || status === null || status >= 300) continue;
-    const ids = [...history.runs].filter(([, { key }]) => key === json(sent.body)["key"]).map(([id]) => id);
-    if (ids.join() !== json(body)["id"])
-      violated("J7", `${JSON.stringify(body)} was accepted, and its key has the runs [${ids.join()}]`);
+    const ids = history.keyed.get(String(json(sent.body)["key"])) ?? [];
+    const holders = ids.filter((id) => history.runs.get(id)?.key !== null);
+    if (!ids.includes(String(json(body)["id"])) || holders.join() !== ids.at(-1))
+      violated("J33", `${JSON.stringify(body)} was accepted, and its key has the runs [${ids.join()}]`);
+  }
+}
+
+/** Checks the condition, the step with `onFailure` and the deadline of a run. @param jobs as the run added them. */
+function checkBranches(history: JobHistory, id: string, jobs: readonly Version[], api: ApiDriver): void {
+  const { state, error, endedAt = 0, deadline, starts = [] } = history.runs.get(id) ?? {};
+  const of = (step: string): readonly Version[] => jobs.filter(({ part }) => part?.step === step);
+  const isWanted = json(resultOf(history.at(of("split").at(-1)?.id ?? "")))["wrote"] === true;
+  if (isWanted ? state === "done" && of("extra").length === 0 : of("extra").length > 0)
+    violated("J30", `${id} has ${of("extra").length} jobs of a step whose condition is ${isWanted}`);
+  const clean = of("clean").find(({ revision }) => revision >= (starts.at(-1) ?? 0));
+  if (state !== "cancelled" && (clean !== undefined) !== (state === "failed"))
+    violated("J31", `${id} is ${state}, and its cleanup is ${clean?.id ?? "missing"}`);
+  if (state === "done" && !(endedAt < Number(deadline?.at))) violated("J32", `${id} is done after its deadline`);
+  if (clean === undefined || state !== "failed") return;
+  api.driver.world.count("run-failure-checked");
+  if (
+    jobs.at(-1) !== clean ||
+    jobs.some((one) => one !== clean && history.at(one.id, clean.revision)?.state === "waiting")
+  )
+    violated("J31", `${id} has other jobs beside its cleanup`);
+  if (history.at(clean.id, Infinity)?.endedAt === 0) violated("J31", `${id} has ended before its cleanup`);
+  if (
+    error?.includes("deadline") === true &&
+    (clean.logTime < Number(deadline?.at) || deadline?.ms !== deadlineSeconds * 1000)
+  )
+    violated("J32", `${id} has failed before its deadline`);
+}
+
+/** A time that is due when a pause begins may be dropped, so all times must start only after the last pause. */
+function checkPauses(history: JobHistory, { from, until }: Readonly<Record<"from" | "until", number>>): void {
+  const times = createdIn(history).flatMap(({ key }) =>
+    key?.startsWith("tick@") === true ? Date.parse(key.slice(5)) : [],
+  );
+  const tickMs = tickSeconds * 1000;
+  for (const at of times) {
+    if (at % tickMs !== 0 || history.pauses.some((pause) => pause.from < at && at <= pause.to))
+      violated("J34", `tick has a job for ${new Date(at).toISOString()}`);
+  }
+  const resumed = Math.max(from, history.pauses.at(-1)?.to ?? 0);
+  for (let at = Math.ceil((resumed + 1) / tickMs) * tickMs; at <= until; at += tickMs) {
+    if (!times.includes(at)) violated("J8", `tick has no job for ${new Date(at).toISOString()}`);
   }
 }
 
@@ -69,6 +126,8 @@ export function checkSchedules(
   { from, until }: Readonly<Record<"from" | "until", number>>,
   api: ApiDriver,
 ): void {
+  checkPauses(history, { from, until });
+  if (history.pauses.length > 0) api.driver.world.count("schedule-paused");
   for (const [name, missed] of Object.entries(schedules)) {
     const shown = json(
       api.calls.findLast(({ sent }) => sent.method === "GET" && sent.path === `/schedules/${name}`)?.body,

@@ -9,6 +9,7 @@ import { readJob } from "../../../src/store/jobs/record.ts";
 import type { JobRecord } from "../../../src/store/jobs/record.ts";
 import { JobRows } from "../../../src/store/jobs/rows.ts";
 import type { JobRow } from "../../../src/store/jobs/rows.ts";
+import { scheduleCodec, scheduleKey } from "../../../src/store/schedules/record.ts";
 import type { StoreLimits } from "../../../src/store/store-limits.ts";
 import { Store } from "../../../src/store/store.ts";
 import { runKey } from "../../../src/store/workflows/keys.ts";
@@ -62,6 +63,10 @@ export class JobHistory {
   readonly writes: { readonly key: string; readonly value: string; readonly revision: number }[] = [];
   /** The last record of each run, by id, and the revisions at which it started or was retried. */
   readonly runs = new Map<string, RunRecord & { readonly starts: readonly number[] }>();
+  /** The runs that have had each key, in order. */
+  readonly keyed = new Map<string, readonly string[]>();
+  /** When the schedule `tick` was paused and resumed, in log time. */
+  readonly pauses: { readonly from: number; to: number }[] = [];
   readonly digest: string;
 
   constructor(chosen: ChosenLog, limits: Partial<StoreLimits>) {
@@ -81,6 +86,7 @@ export class JobHistory {
         const { queue = "", rest = "" } = partsOf(key) ?? {};
         if (key === runKey({ workflow: queue, run: rest }))
           this.#addRun(jobId(queue, rest), runForm.read(value), revision);
+        if (key === scheduleKey("tick")) this.#addPause(scheduleCodec.read(value).paused, store.logTime);
         records.push({ key, mod: revision, value: textOf(value) ?? "" });
       }
       for (const { key, mod: revision, value } of records) {
@@ -96,8 +102,18 @@ export class JobHistory {
   }
 
   #addRun(id: string, record: RunRecord, revision: number): void {
-    const { state, starts = [] } = this.runs.get(id) ?? {};
+    const { state, key, starts = [] } = this.runs.get(id) ?? {};
+    if (state === undefined && record.key !== null)
+      this.keyed.set(record.key, [...(this.keyed.get(record.key) ?? []), id]);
+    if (state !== undefined && key !== record.key && state !== "cancelled")
+      violated("J33", `${id} lost its key while ${state}`);
     this.runs.set(id, { ...record, starts: state === "running" ? starts : [...starts, revision] });
+  }
+
+  #addPause(isPaused: boolean, logTime: number): void {
+    const last = this.pauses.at(-1);
+    if (last?.to === Infinity && !isPaused) last.to = logTime;
+    else if (last?.to !== Infinity && isPaused) this.pauses.push({ from: logTime, to: Infinity });
   }
 
   /** The job at a revision; by default at the end. */

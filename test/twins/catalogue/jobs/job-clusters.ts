@@ -24,6 +24,8 @@ export const jobClusters: readonly Twin[] = [
   inCluster("hides-a-lost-worker-from-its-run"),
   inCluster("fires-an-outdated-plan"),
   inCluster("drops-a-due-time-when-a-schedule-is-set"),
+  inCluster("catches-up-after-a-pause"),
+  inCluster("lets-other-steps-run-during-a-failure"),
   {
     name: "guards-with-the-state-alone",
     area,
