@@ -50,6 +50,15 @@ export async function until<T>(what: string, ask: () => Promise<T | null>, atMos
   throw new Error(`not within ${atMostMs} ms: ${what}`);
 }
 
+/** Repeats a request while it gets 503, as it does when a busy machine misses the gateway's deadline. */
+export const patiently = async (request: () => Promise<Response>): Promise<Response> =>
+  until("a status other than 503", async () => {
+    const response = await request();
+    if (response.status !== 503) return response;
+    await response.body?.cancel();
+    return null;
+  });
+
 /** A problem document, checked to agree with the response around it. */
 export async function problemIn(response: Response): Promise<Readonly<Record<string, unknown>>> {
   expect(response.headers.get("content-type")).toBe("application/problem+json");

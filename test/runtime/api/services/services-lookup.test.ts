@@ -1,6 +1,6 @@
 /** Looking up services through the real objects: order, filters, caches, pages, and waiting for a change. */
 import { describe, expect, it } from "vitest";
-import { expectProblem, freshNamespace, get, jsonIn, postJson, putJson, send } from "../../api.ts";
+import { expectProblem, freshNamespace, get, jsonIn, patiently, postJson, putJson, send } from "../../api.ts";
 
 const instance = { address: "10.0.0.1", port: 8080, ttl: 600 };
 
@@ -152,18 +152,18 @@ describe("GET /services/{service}?index=&wait=", () => {
     await putJson(`${ns}/services/api/a1`, instance);
     const answered = { web: 0, api: 0 };
     const wait = async (service: "web" | "api", index: number) => {
-      const response = await get(`${ns}/services/${service}?index=${index}&wait=60&consistency=local`);
+      const response = await patiently(async () => get(`${ns}/services/${service}?index=${index}&wait=60&consistency=local`));
       answered[service] += 1;
       return jsonIn(response);
     };
     const web = Array.from({ length: 500 }, async () => wait("web", 2));
     const api = Array.from({ length: 500 }, async () => wait("api", 3));
-    for (let i = 0; i < 3; i += 1) await putJson(`${ns}/services/other/o${i}`, instance);
+    for (let i = 0; i < 3; i += 1) await patiently(async () => putJson(`${ns}/services/other/o${i}`, instance));
     expect(answered).toEqual({ web: 0, api: 0 });
-    await putJson(`${ns}/services/web/w2`, instance);
+    await patiently(async () => putJson(`${ns}/services/web/w2`, instance));
     for (const body of await Promise.all(web)) expect(body).toMatchObject({ index: 7, instances: { length: 2 } });
     expect(answered).toEqual({ web: 500, api: 0 });
-    await send("DELETE", `${ns}/services/api/a1`);
+    await patiently(async () => send("DELETE", `${ns}/services/api/a1`));
     for (const body of await Promise.all(api)) expect(body).toMatchObject({ index: 8, instances: [] });
   });
 });

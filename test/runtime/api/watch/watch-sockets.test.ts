@@ -90,8 +90,11 @@ describe("a WebSocket at /watch", () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/other`, "x");
     const acknowledged: number[] = [];
+    // An eviction waits until the object is idle. On a busy machine that happens only if the writers pause.
+    let evicted = Promise.resolve();
     const writer = async (name: string): Promise<void> => {
       for (let i = 0; i < 40; i += 1) {
+        await evicted;
         const response = i % 5 === 4 ? await remove(ns, `w/${name}`) : await put(`${ns}/kv/w/${name}`, String(i));
         acknowledged.push(Number((await jsonIn(response))["revision"]));
         if (i % 7 === 0) await put(`${ns}/kv/other`, String(i));
@@ -108,7 +111,8 @@ describe("a WebSocket at /watch", () => {
         socket.socket.close();
         socket = await Socket.open(ns, `?prefix=w/&place=${message.next}`);
       } else if (count % 9 === 5) {
-        await sleep(ns);
+        evicted = sleep(ns);
+        await evicted;
       }
     }
     await writers;

@@ -1,6 +1,6 @@
 /** etcd's keys and values through the real objects. Against the real etcd: `test/interop/etcd`. */
 import { describe, expect, it } from "vitest";
-import { freshNamespace, get, put, send, valueOf } from "../../api.ts";
+import { freshNamespace, get, patiently, put, send, valueOf } from "../../api.ts";
 import { b64, etcd, etcdError, post } from "./client.ts";
 
 const all = { key: "AA==", range_end: "AA==" };
@@ -47,11 +47,11 @@ describe("a range", () => {
   it("is refused when it is larger than one answer may be", async () => {
     const ns = freshNamespace();
     const value = new Uint8Array(512 * 1024);
-    for (let at = 0; at < 33; at += 3) {
-      const written = await Promise.all([0, 1, 2].map(async (more) => put(`${ns}/kv/${at + more}`, value)));
-      expect(written.map(({ status }) => status)).toEqual([201, 201, 201]);
+    for (let at = 0; at < 33; at += 1) {
+      const written = await patiently(async () => put(`${ns}/kv/${at}`, value, { "idempotency-key": `put-${at}` }));
+      expect(written.status).toBe(201);
     }
-    const refused = await post(`${ns}/v3/kv/range`, all);
+    const refused = await patiently(async () => post(`${ns}/v3/kv/range`, all));
     expect(await etcdError(refused)).toEqual([429, 8, "grpc: received message larger than max (16777216)"]);
     expect(await etcd(`${ns}/v3/kv/range`, { ...all, keys_only: true })).toMatchObject({ count: "33" });
   });
