@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startCluster, type Cluster } from "../../src/launcher/cluster.ts";
+import type { Settings } from "../../src/launcher/settings.ts";
 import { Disks } from "./faults/disks.ts";
 
 export interface Site {
@@ -24,7 +25,7 @@ export interface RegionOutput {
 }
 
 /** @param mounts false keeps the data on the machine's disk, for runs that write more than a mounted one holds. */
-export async function openSite(mounts = true): Promise<Site> {
+export async function openSite(mounts = true, settings: Settings = {}): Promise<Site> {
   const dataDir = mkdtempSync(join(tmpdir(), "synod-chaos-"));
   const received: RegionOutput = { diskFull: 0, stops: [] };
   const listen = (line: string): void => {
@@ -42,7 +43,7 @@ export async function openSite(mounts = true): Promise<Site> {
     const regions = first.regions.map(({ region }) => region);
     await first.stop();
     if (mounts) disks = Disks.mount(dataDir, regions);
-    const cluster = await startCluster({ dataDir, log: listen });
+    const cluster = await startCluster({ ...settings, dataDir, log: listen });
     const close = async (): Promise<void> => {
       await cluster.stop();
       clear();

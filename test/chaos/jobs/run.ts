@@ -21,10 +21,13 @@ import type { Site } from "../site.ts";
 import { defineFlows, judgeFlows, startRuns, stepQueue } from "./flows.ts";
 import { attemptsPerJob, judgeJobs } from "./judge.ts";
 import type { Evidence, Stored, Task } from "./judge.ts";
+import { openPushTarget } from "./push-target.ts";
+import type { PushTarget } from "./push-target.ts";
 import { call, drained, listAll } from "./requests.ts";
 import { Workers } from "./workers.ts";
 
 const queue = "chaos";
+const pushQueue = "pushed";
 /** Fewer than the 10,000 finished jobs that a queue keeps. Long runs add them more slowly. */
 const mostJobs = 9_000;
 const producersPerRegion = 5;
@@ -33,12 +36,13 @@ const producersPerRegion = 5;
 export async function runJobs(options: Options, asked: Promise<unknown>): Promise<boolean> {
   printHead(
     `npm run chaos -- --mode jobs --minutes ${options.minutes} --seed ${options.seed}`,
-    "Three region processes, each with producers and two worker processes.",
+    "Three region processes, each with producers and two worker processes, and a target of pushes.",
   );
-  const site = await openSite();
+  const site = await openSite(true, { checkPrivate: true });
+  const target = await openPushTarget(site.cluster.regions.map(({ url }) => url));
   const workers = new Workers();
   try {
-    const findings = await runAt(site, workers, options, asked);
+    const findings = await runAt(site, workers, target, options, asked);
     printTable([
       ["promise", "judged", "verdict"],
       ...findings.map((one) => [one.check, String(one.judged), one.verdict]),
@@ -49,6 +53,7 @@ export async function runJobs(options: Options, asked: Promise<unknown>): Promis
     return broken.length === 0;
   } finally {
     await workers.stop();
+    target.close();
     await site.close();
   }
 }
@@ -56,6 +61,7 @@ export async function runJobs(options: Options, asked: Promise<unknown>): Promis
 async function runAt(
   { cluster, disks, received }: Site,
   workers: Workers,
+  target: PushTarget,
   { seed, minutes }: Options,
   asked: Promise<unknown>,
 ): Promise<readonly Finding[]> {
@@ -65,7 +71,7 @@ async function runAt(
   const totalMs = minutes * 60_000;
   if (!(disks instanceof Disks)) print(`SKIPPED: no disk was filled: ${disks}\n`);
   await call("PUT", `${first}/queues/${queue}`, { lease: 5, attempts: attemptsPerJob });
-
+  await call("PUT", `${first}/queues/${pushQueue}`, { lease: 5, attempts: attemptsPerJob, push: { url: target.url } });
   const scheduledFrom = await defineFlows(first);
 
   let isOver = false;
@@ -74,7 +80,10 @@ async function runAt(
   const pauseMs = Math.max(300, (totalMs * urls.length * producersPerRegion) / mostJobs);
   const producers = urls
     .flatMap((url) => Array<string>(producersPerRegion).fill(url))
-    .map(async (url, at) => produce(url, `p${at}`, seededRandom(seed * 100 + at), pauseMs, () => isOver));
+    .map(async (url, at) => produce(url, queue, `p${at}`, seededRandom(seed * 100 + at), pauseMs, () => isOver));
+  const pushProducers = urls.map(async (url, at) =>
+    produce(url, pushQueue, `u${at}`, seededRandom(seed * 100 + 40 + at), 2 * pauseMs, () => isOver),
+  );
   for (const [at, url] of urls.entries()) workers.start(url, queue, seededRandom(seed * 100 + 30 + at));
   const watch = new LeaderWatch(urls);
   const plan = drawPlan(seededRandom(seed), { names, totalMs, disks: disks instanceof Disks });
@@ -89,15 +98,23 @@ async function runAt(
   workers.calm();
   await watch.stop();
   const accepted = (await Promise.all(producers)).flat();
-  await drained(`${first}/queues/${queue}`);
+  const pushed = (await Promise.all(pushProducers)).flat();
+  for (const name of [queue, pushQueue]) await drained(`${first}/queues/${name}`);
   const flows = await judgeFlows(first, await starting, scheduledFrom);
   await workers.stop();
 
   const stored = await listAll<Stored>(`${first}/queues/${queue}`, "jobs");
+  const pushFindings = judgeJobs({
+    accepted: pushed,
+    seen: target.seen,
+    stored: await listAll<Stored>(`${first}/queues/${pushQueue}`, "jobs"),
+  });
   const events = [
     ...storm.ledger.faults.map(({ kind }) => kind),
     ...workers.faults.toSorted(),
     ...accepted.map(() => "job accepted"),
+    ...pushed.map(() => "job accepted for pushing"),
+    ...Array<string>(target.refusals()).fill("push refused with 401"),
     ...stored.map(({ state, attempts }) => `job ${state}, attempts: ${attempts}`).toSorted(),
   ];
   printTable([
@@ -111,6 +128,7 @@ async function runAt(
   const crashes = workers.exitCodes.filter((code) => code !== 0).map((code) => `exit code ${code}`);
   return [
     ...judgeJobs({ accepted, seen: workers.seen, stored }),
+    ...pushFindings.map((one) => ({ ...one, check: `pushed: ${one.check}` })),
     ...flows,
     finding("no worker ended with an error", workers.exitCodes.length, crashes),
     finding("all replicas hold the same (L2)", names.length, unequal),
@@ -122,6 +140,7 @@ async function runAt(
 /** Sends each job until it is accepted, with the same key. */
 async function produce(
   url: string,
+  to: string,
   name: string,
   random: Random,
   pauseMs: number,
@@ -135,7 +154,7 @@ async function produce(
     const ms = random.next() < 0.02 ? 6_000 : integerBetween(random, 0, 300);
     const task: Task = { key, ms, failures: random.next() < 0.1 ? integerBetween(random, 1, attemptsPerJob) : 0 };
     const options = { key, group: name, delay: integerBetween(random, 0, 1) };
-    const { id } = await eventually(`the job ${key}`, async () => synod.enqueue(queue, task, options), 300_000);
+    const { id } = await eventually(`the job ${key}`, async () => synod.enqueue(to, task, options), 300_000);
     accepted.push({ id, key });
     await pause(pauseMs);
   }

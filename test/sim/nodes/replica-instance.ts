@@ -8,8 +8,9 @@ import type { ExpiryGuard } from "../../../src/store/commands/command.ts";
 import { Store } from "../../../src/store/store.ts";
 import type { StoreLimits } from "../../../src/store/store-limits.ts";
 import { decodePeerReply } from "../../../src/wire/peer-codec.ts";
+import type { Pusher } from "../../../workers/objects/pusher.ts";
 import { ReplicaExecutor } from "../../../workers/objects/replica-executor.ts";
-import type { ReplicaPlatform } from "../../../workers/objects/replica-executor.ts";
+import type { ReplicaPlatform, Running } from "../../../workers/objects/replica-executor.ts";
 import type { Clock } from "../clocks.ts";
 import { assertUnknownVersion } from "../versions.ts";
 import type { WireVersion } from "../versions.ts";
@@ -18,6 +19,8 @@ import { ClampingTimers } from "./clamping-timers.ts";
 import type { Hang } from "./hang.ts";
 import { OutputGate } from "./output-gate.ts";
 import { allowed, InvocationLimits } from "./invocation-limits.ts";
+import { simulatedPusher } from "./sim-pusher.ts";
+import type { PushTarget } from "./sim-pusher.ts";
 import { WriteFailed } from "./sim-sql.ts";
 import type { SimSql } from "./sim-sql.ts";
 import { CounterMonitor } from "./counter-monitor.ts";
@@ -38,6 +41,8 @@ export interface Tuning {
   readonly expiryGuard?: ExpiryGuard;
   /** If absent, leadership does not follow the writers. */
   readonly placement?: PlacementRule;
+  /** If absent, no job is pushed. */
+  readonly pushTarget?: PushTarget;
 }
 
 export interface ReplicaEnvironment {
@@ -82,6 +87,7 @@ export class ReplicaInstance {
   #wasLoading = false;
   #isInTurn = false;
   #durable = { state: -1, slot: 0 };
+  #pusher: Pusher | null = null;
   readonly #counterMonitor = new CounterMonitor();
   readonly #invocations = new InvocationLimits();
 
@@ -95,7 +101,7 @@ export class ReplicaInstance {
 
   #platform(): ReplicaPlatform {
     const { world, region, regions, clock, tuning } = this.#around;
-    const { limits: storeLimits = {}, ...rules } = tuning;
+    const { limits: storeLimits = {}, pushTarget, ...rules } = tuning;
     return {
       sql: this.sql,
       now: () => clock.now() - this.#timers.lagMs,
@@ -145,12 +151,30 @@ export class ReplicaInstance {
       onStarted: () => {
         this.#asleep = null;
       },
-      onStepped: ({ store }) => {
+      onStepped: (running) => {
+        const { store } = running;
+        if (pushTarget !== undefined && store.firstTimer("pushTimers") < Infinity)
+          (this.#pusher ??= this.#newPusher(running, pushTarget)).look();
         if (this.#wasLoading && !store.loading) world.count("snapshot-loaded");
         this.#wasLoading = store.loading;
         if (this.#executor.running?.rows.hasBuffered === true) world.count("rows-held", region);
       },
     };
+  }
+
+  #newPusher(running: Running, target: PushTarget): Pusher {
+    const { world, clock } = this.#around;
+    const host = {
+      world,
+      target,
+      executor: this.#executor,
+      now: () => clock.now() - this.#timers.lagMs,
+      isAlive: () => this.#alive,
+      after: (ms: number, then: () => void) => this.#timers.after(ms, () => this.#turn(then)),
+      inStep: (work: () => void) => (this.#isInTurn ? work() : this.#turn(work)),
+      leave: (effect: () => void) => void this.#leaving.push(effect),
+    };
+    return simulatedPusher(host, running);
   }
 
   /** Whether the replica has started. Until then its rows may be a copy of another replica's, which it drops (L8). */

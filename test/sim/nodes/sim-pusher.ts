@@ -1,0 +1,53 @@
+/** The production pusher of a simulated replica. Its promises continue outside of steps, so each effect gets a step. */
+import type { ClientReply } from "../../../src/replica/messages.ts";
+import { Pusher } from "../../../workers/objects/pusher.ts";
+import type { PushPlatform } from "../../../workers/objects/pusher.ts";
+import type { ReplicaExecutor, Running } from "../../../workers/objects/replica-executor.ts";
+import type { World } from "../world.ts";
+
+/** The service that receives pushed jobs. */
+export type PushTarget = PushPlatform["deliver"];
+
+export interface PusherHost {
+  readonly world: World;
+  readonly executor: ReplicaExecutor;
+  readonly target: PushTarget;
+  now(): number;
+  isAlive(): boolean;
+  /** Runs `then` in a step of the replica, unless the replica has crashed. */
+  after(ms: number, then: () => void): () => void;
+  /** Runs `work` in the current step, or in a new one. */
+  inStep(work: () => void): void;
+  /** Runs `effect` once the rows of the current step are durable. */
+  leave(effect: () => void): void;
+}
+
+export function simulatedPusher(host: PusherHost, { core, store, row }: Running): Pusher {
+  const { world, executor } = host;
+  const { region } = row;
+  const never = async (): Promise<never> => new Promise(() => undefined);
+  const leave = (effect: () => void): void =>
+    host.leave(() => {
+      world.stir();
+      effect();
+    });
+  return new Pusher({
+    region,
+    store,
+    random: world.random,
+    logNow: () => core.logNow ?? Math.max(host.now(), store.logTime),
+    follows: () => (core.leaderFor(region) ?? region) !== region,
+    ask: async (request) =>
+      new Promise((resolve) => {
+        const answer = (reply: unknown): void => leave(() => resolve(reply as ClientReply));
+        host.after(0, () => executor.request(row, (handle) => ({ type: "client", handle, request }), answer));
+      }),
+    deliver: async (push, job, stop) => {
+      const update = host.isAlive() ? await host.target(push, job, stop) : never();
+      return host.isAlive() ? update : never();
+    },
+    after: (ms, then) => host.after(ms, () => leave(then)),
+    alarmIn: (ms) => host.inStep(() => executor.setAlarm(host.now() + ms)),
+    afterwards: (work) => void work.catch((error: unknown) => world.fail(error)),
+  });
+}
