@@ -6,9 +6,10 @@
 import { limits } from "../../src/support/limits.ts";
 import type { Random } from "../../src/support/random.ts";
 import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
+import { jobSemantics } from "../../src/store/commands/command.ts";
 import type { JobResult, JobCommand, Report, AttemptUpdate } from "../../src/store/jobs/commands.ts";
-import { dataKey, recordKey, settingsKey } from "../../src/store/jobs/keys.ts";
-import { readJob, readSettings, storedText } from "../../src/store/jobs/record.ts";
+import { recordKey, settingsKey } from "../../src/store/jobs/keys.ts";
+import { readJob, readSettings } from "../../src/store/jobs/record.ts";
 import type { Push } from "../../src/store/jobs/record.ts";
 import type { Store } from "../../src/store/store.ts";
 import { freshIdentity } from "../http/identity.ts";
@@ -16,7 +17,7 @@ import type { FoundJob } from "../operations/jobs/jobs.ts";
 
 export interface PushPlatform {
   readonly region: string;
-  readonly store: Pick<Store, "firstTimer" | "dueTimers" | "get">;
+  readonly store: Pick<Store, "firstTimer" | "dueTimers" | "get" | "claimedJobs" | "provenSemantics">;
   readonly random: Random;
   /** The log's time, as well as this replica knows it. */
   logNow(): number;
@@ -130,14 +131,15 @@ export class Pusher {
   /** Releases the job if this replica has not applied the claim, or if the job or its queue has changed since. */
   async #deliver({ queue, job, token }: Attempt, stop: AbortSignal): Promise<AttemptUpdate> {
     const { store } = this.#platform;
-    const [settings, entry, apart] = [settingsKey(queue), recordKey(queue, job), dataKey(queue, job)].map(
-      (key) => store.get(key)?.value,
-    );
+    const [settings, entry] = [settingsKey(queue), recordKey(queue, job)].map((key) => store.get(key)?.value);
+    const [claimed] = store.claimedJobs(queue, [job], token);
     const push = settings === undefined ? null : readSettings(settings).push;
     const record = entry === undefined ? null : readJob(entry);
-    if (push === null || record?.token !== token || record.cancelling) return { type: "released" };
-    const data = record.data ?? (apart === undefined ? "null" : storedText(apart));
-    return this.#platform.deliver(push, { queue, job, record, data }, stop);
+    if (push === null || claimed === undefined || record === null || record.cancelling) return { type: "released" };
+    const update = await this.#platform.deliver(push, { queue, job, record, data: claimed.data }, stop);
+    // Older replicas know no refusal (L10).
+    if (update.type !== "refused" || store.provenSemantics >= jobSemantics) return update;
+    return { type: "failed", message: update.message, retry: true, afterMs: update.afterMs };
   }
 
   /** One command renews all attempts, as often as the shortest lease needs it. */

@@ -12,6 +12,7 @@ import { endHold, holdGroup } from "./groups.ts";
 import { jobId, leaseOfClaim } from "./keys.ts";
 import type { JobName } from "./keys.ts";
 import { revision } from "../../support/brand.ts";
+import { backOff, endBackoff } from "./push-backoff.ts";
 import { tendBy } from "./queue-timer.ts";
 import type { Backoff, JobRecord } from "./record.ts";
 import { shareOf } from "./share.ts";
@@ -45,6 +46,7 @@ function reportOne(
   const lease = leaseOfClaim(name, revision(token));
   // The other jobs of the claim have the same lease.
   if (work.isCurrent || update.type === "beat") leases.renew(lease, {}, context);
+  if (update.type === "done" || update.type === "failed") endBackoff(queue, work.now);
   switch (update.type) {
     case "beat":
       // The queue's timer may be late.
@@ -60,12 +62,21 @@ function reportOne(
     case "failed":
       failed(work, queue, job, record, update);
       return "ok";
-    case "released": {
-      const readyAt = work.isCurrent ? record.readyAt : 0;
-      end(work, queue, job, afterwards({ ...record, attempts: record.attempts - 1, readyAt }, work.now));
+    case "refused":
+      backOff(queue, work.now, update.afterMs, update.message);
+      if (update.counts) failed(work, queue, job, record, { ...update, retry: true });
+      else release(work, queue, job, { ...record, errors: withError(record, work.now, update.message) });
       return "ok";
-    }
+    case "released":
+      release(work, queue, job, record);
+      return "ok";
   }
+}
+
+/** The job waits again, and the attempt does not count. */
+function release(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
+  const readyAt = work.isCurrent ? record.readyAt : 0;
+  end(work, queue, job, afterwards({ ...record, attempts: record.attempts - 1, readyAt }, work.now));
 }
 
 /** The answer to the first report was lost, and the worker sends it again. */
@@ -100,6 +111,9 @@ const afterwards = (record: JobRecord, now: number): JobRecord =>
     ? { ...record, state: "cancelled", endedAt: now, cancelling: false }
     : { ...record, state: "waiting" };
 
+const withError = ({ errors, attempts }: JobRecord, at: number, message: string): JobRecord["errors"] =>
+  [...errors, { attempt: attempts, at, message }].slice(-limits.jobErrors);
+
 function failed(
   work: JobWork,
   queue: OpenQueue,
@@ -108,7 +122,7 @@ function failed(
   { message, retry, afterMs }: Omit<Extract<AttemptUpdate, { readonly type: "failed" }>, "type">,
 ): void {
   const { now } = work;
-  const errors = [...record.errors, { attempt: record.attempts, at: now, message }].slice(-limits.jobErrors);
+  const errors = withError(record, now, message);
   const most = record.attemptsMax === 0 ? queue.settings.attempts : record.attemptsMax;
   if (!record.cancelling && (!retry || record.attempts >= most)) {
     return end(work, queue, job, { ...record, errors, state: "dead", endedAt: now });
@@ -198,8 +212,8 @@ export function giveUpKey(work: JobWork, queue: OpenQueue, job: JobName, heir: J
   const lease = record.state === "running" ? leaseOfClaim(queue.name, revision(record.token)) : null;
   work.write(queue, job, record, keyless, lease);
   if (heir === null || record.state !== "waiting") return false;
-  const error = { attempt: record.attempts, at: work.now, message: `replaced: by ${jobId(queue.name, heir)}` };
-  abort(work, queue, job, { ...keyless, errors: [...record.errors, error].slice(-limits.jobErrors) });
+  const errors = withError(record, work.now, `replaced: by ${jobId(queue.name, heir)}`);
+  abort(work, queue, job, { ...keyless, errors });
   return true;
 }
 

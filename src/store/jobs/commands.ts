@@ -53,6 +53,8 @@ export type AttemptUpdate =
   | { readonly type: "done"; readonly result: string | null }
   /** `afterMs` null: by the rule for retries. */
   | { readonly type: "failed"; readonly message: string; readonly retry: boolean; readonly afterMs: number | null }
+  /** The push URL takes no requests now, so the whole queue waits. `counts` false: the job is not the cause. */
+  | { readonly type: "refused"; readonly message: string; readonly counts: boolean; readonly afterMs: number | null }
   /** It did not work on the job. The attempt does not count. */
   | { readonly type: "released" };
 
@@ -179,7 +181,7 @@ const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> 
   report: {
     tag: "r",
     since: 2,
-    fields: { reports: 2, writes: 2, adds: 4 },
+    fields: { reports: (all) => (all.some(({ update }) => update.type === "refused") ? 4 : 2), writes: 2, adds: 4 },
     pack: ({ reports, writes, adds }) => [
       reports.map(({ queue, job, token, update }) => [queue, job, token, ...packUpdate(update)]),
       ...(writes === undefined && adds === undefined ? [] : [writes === undefined ? null : packTransaction(writes)]),
@@ -341,6 +343,8 @@ function packUpdate(update: AttemptUpdate): readonly unknown[] {
       return ["d", update.result];
     case "failed":
       return ["f", update.message, update.retry ? 1 : 0, update.afterMs];
+    case "refused":
+      return ["p", update.message, update.counts ? 1 : 0, update.afterMs];
     case "released":
       return ["r"];
     default:
@@ -402,11 +406,15 @@ function readUpdate(parts: readonly unknown[]): AttemptUpdate | null {
     }
     case "d":
       return isTuple(parts, 2) && (first === null || isJson(first)) ? { type: "done", result: first } : null;
-    case "f": {
+    case "f":
+    case "p": {
       if (!isTuple(parts, 4) || !isShort(first, limits.jobErrorCharacters) || (second !== 0 && second !== 1))
         return null;
       if (third !== null && !isWhole(third, 0, limits.jobDelaySecondsMax * 1000)) return null;
-      return { type: "failed", message: first, retry: second === 1, afterMs: third };
+      const common = { message: first, afterMs: third };
+      return kind === "f"
+        ? { type: "failed", retry: second === 1, ...common }
+        : { type: "refused", counts: second === 1, ...common };
     }
     case "r":
       return isTuple(parts, 1) ? { type: "released" } : null;

@@ -24,8 +24,9 @@ export function nextStartAt(order: JobOrder, queue: QueueView): number {
 /** The log time from which the limits of the whole queue allow a start. */
 export function queueAllowsAt({ settings: { paused, concurrency, rate }, state }: QueueView): number {
   if (paused || state.running >= (concurrency ?? Infinity)) return Infinity;
+  if (state.pushBackoff !== null && state.running > 0) return Infinity;
   const start = rate === null ? null : blockingStart(state.starts, rate);
-  return rate === null || start === null ? 0 : start + rate.perMs;
+  return Math.max(state.pushBackoff?.until ?? 0, rate === null || start === null ? 0 : start + rate.perMs);
 }
 
 /** The log time at which a start of a group does not count any more. */

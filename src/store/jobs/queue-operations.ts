@@ -46,6 +46,8 @@ function update(work: JobWork, queue: OpenQueue, changes: Partial<QueueSettings>
   const settings = { ...merged, concurrency };
   queue.settings = settings;
   work.put(settingsKey(queue.name), packSettings(settings));
+  // The change may have repaired what the push URL refused.
+  queue.state = { ...queue.state, pushBackoff: null };
   if (settings.rate === null) queue.state = { ...queue.state, starts: newQueue.starts };
   // Resting groups are ordered by one of their starts, which says nothing about a higher number of jobs.
   if ((settings.ratePerGroup?.jobs ?? 0) > (before.ratePerGroup?.jobs ?? 0))

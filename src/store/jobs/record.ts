@@ -228,6 +228,8 @@ export interface QueueState {
   readonly bulk: readonly BulkChange[];
   /** The log time of the queue's timer. */
   readonly tendAt: number | null;
+  /** The push URL refuses requests: the log time of the next one, the last pause, and the last refusal. */
+  readonly pushBackoff: { readonly until: number; readonly pauseMs: number; readonly message: string } | null;
 }
 
 export const newQueue: QueueState = {
@@ -247,6 +249,7 @@ export const newQueue: QueueState = {
   groupRateSince: 0,
   bulk: [],
   tendAt: null,
+  pushBackoff: null,
 };
 
 /** Encodes the fields that differ from the defaults. */

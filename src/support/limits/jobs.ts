@@ -122,6 +122,11 @@ export const jobLimits = {
   pushesAtOnce: 32,
   /** The open pushes while some queues hold more than their share. Each keeps a job and a result in memory. */
   pushesMost: 128,
+  /** The pause of a queue whose URL refuses requests, in ms. It doubles. A short maximum finds a repaired URL soon. */
+  pushPauseFirstMs: 1000,
+  pushPauseMostMs: 60_000,
+  /** A longer `Retry-After` delays only its job, so that one response cannot stop a queue for days. */
+  pushRetryAfterMostMs: 3_600_000,
   /** The longest time until a push of a cancelled job ends, in ms. */
   pushBeatMs: 10_000,
   /** How often a replica tries to claim, or to report a result: for more than a minute. */

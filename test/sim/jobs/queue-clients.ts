@@ -12,9 +12,13 @@ export interface Settings {
   readonly perGroup?: number;
 }
 
+/** Replicas push its jobs, so it has no workers. */
+export const pushQueue = "pushed";
+
 export const queues: Readonly<Record<string, Settings>> = {
   open: { lease: 5, attempts: 3 },
   limited: { lease: 5, attempts: 3, concurrency: 3, perGroup: 1 },
+  [pushQueue]: { lease: 5, attempts: 3, concurrency: 3 },
   // The jobs of runs and schedules.
   steps: { lease: 5, attempts: 2 },
 };
@@ -47,7 +51,7 @@ export async function produce(api: ApiDriver, client: string): Promise<void> {
   const { rng } = api;
   const ids: string[] = [];
   while (api.running) {
-    const path = `/queues/${rng.pick(["open", "limited"])}/jobs`;
+    const path = `/queues/${rng.pick(["open", "limited", pushQueue])}/jobs`;
     const jobs = Array.from({ length: rng.whole(1, 4) }, () => {
       const [key, delay] = [api.mark(client), rng.pick([0, 0, 0, 2, 7])];
       // Large data is stored apart from the job.

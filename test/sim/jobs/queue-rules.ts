@@ -33,7 +33,7 @@ function checkChange(before: Version, after: Version): void {
   if (state === "done" && (before.state !== "running" || resultOf(after)["by"] !== attemptName(before)))
     violated("J1", `${id} was ${before.state} with token ${token}, and got the result ${after.result}`);
   const hasAttempts = after.attempts < (queues[after.queue]?.attempts ?? 0);
-  if (state === "dead" && hasAttempts && after.errors.at(-1)?.message !== "final")
+  if (state === "dead" && hasAttempts && !/^(push: HTTP 400 )?final$/.test(after.errors.at(-1)?.message ?? ""))
     violated("J3", `${id} is dead after ${after.attempts} attempts`);
   if (state === "waiting" && !hasAttempts) violated("J3", `${id} waits after its last attempt`);
   if (state === "waiting" && before.cancelling) violated("J3", `${id} waits although it was cancelled`);

@@ -18,8 +18,9 @@ import { World } from "../world.ts";
 import { defineFlows, deleteSchedules, startRuns } from "./flow-clients.ts";
 import { checkRuns, checkSchedules } from "./flow-rules.ts";
 import { JobHistory } from "./job-history.ts";
+import { setPushUrl, SimulatedTarget } from "./push-target.ts";
 import { QueueAnswers } from "./queue-answers.ts";
-import { retryUntilDone, produce, queues, work } from "./queue-clients.ts";
+import { retryUntilDone, produce, pushQueue, queues, work } from "./queue-clients.ts";
 import { checkQueueRules } from "./queue-rules.ts";
 
 const faultPhaseMs = 70_000;
@@ -37,10 +38,16 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   const world = new World(options.seed, options.trace ?? null);
   const swarm = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
   const chosen = new ChosenLog(world, swarm.regions.length);
-  const cluster = new Cluster(world, swarm, tuning, {
-    onAcceptorStep: (turn) => chosen.watch(turn),
-    onReplicaStep: assertNoAlarm,
-  });
+  const target = new SimulatedTarget(world, options.seed);
+  const cluster = new Cluster(
+    world,
+    swarm,
+    { ...tuning, pushTarget: target.deliver },
+    {
+      onAcceptorStep: (turn) => chosen.watch(turn),
+      onReplicaStep: assertNoAlarm,
+    },
+  );
   setClocks(cluster);
   const driver = new Driver(cluster);
   const api = new ApiDriver(driver, options.seed);
@@ -61,11 +68,12 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   await passDuring(async () => {
     for (const [queue, body] of Object.entries(queues))
       await retryUntilDone(api, "operator", { method: "PUT", path: `/queues/${queue}`, body });
+    await setPushUrl(api);
     await defineFlows(api);
   });
   const scheduled = { from: logTimeOf(cluster), until: 0 };
   let isOver = false;
-  for (const queue of Object.keys(queues)) {
+  for (const queue of Object.keys(queues).filter((name) => name !== pushQueue)) {
     for (let at = 0; at < workersPerQueue; at += 1)
       driver.begin(async () => work(api, `${queue}${at}`, queue, () => isOver));
   }
@@ -78,6 +86,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   const healthyFrom = world.now + recoveryMs;
   await pass(recoveryMs + healthyMs);
   driver.stop();
+  target.isFaulty = false;
   scheduled.until = logTimeOf(cluster);
   await pass(recoveryMs);
   await passDuring(async () => {
@@ -98,6 +107,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
 
   const history = new JobHistory(chosen, tuning.limits ?? {});
   checkQueueRules(history, world);
+  target.check(history);
   checkRuns(history, api);
   checkSchedules(history, scheduled, api);
   const answers = new QueueAnswers(history, api, healthyFrom);

@@ -6,7 +6,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { Pusher, sharesOf } from "../../../workers/objects/pusher.ts";
 import { loadFrom, startTime } from "../store/driver.ts";
-import { done, Jobs, released } from "../store/jobs/driver.ts";
+import { done, failed, Jobs, released } from "../store/jobs/driver.ts";
 
 beforeEach(() => void vi.useFakeTimers({ now: startTime }));
 afterEach(() => void vi.useRealTimers());
@@ -140,4 +140,83 @@ test.each([
   ["stop at the highest total", ["a", "b", "c"], many(limits.pushesMost - 2), { a: 1, b: 1 }],
 ])("[J9] queues %s", (_, due, open, expected) => {
   expect(Object.fromEntries(sharesOf(due, open).map(({ queue, max }) => [queue, max]))).toEqual(expected);
+});
+
+test("[J9] a job that is cancelled between its claim and its request is not sent", async () => {
+  const jobs = pushed();
+  const [job = ""] = jobs.add({});
+  const { open, faults, pass } = replicaOf(jobs);
+  faults.lostAnswers = 1;
+  await pass(0);
+  expect(jobs.change("cancel", job)).toBe("cancelling");
+  await pass(2000);
+  expect([open, jobs.job(job).state]).toEqual([[], "cancelled"]);
+});
+
+const refused = (counts: boolean, afterMs: number | null = null): AttemptUpdate => ({
+  ...{ type: "refused", message: "no" },
+  ...{ counts, afterMs },
+});
+
+test("[J28] a wrong secret costs no attempt, and one request at a time looks for its repair", async () => {
+  const jobs = pushed({ attempts: 1 });
+  const names = jobs.add(...Array.from({ length: 20 }, () => ({})));
+  const { open, pass } = replicaOf(jobs);
+  await pass(0);
+  const sentAt: number[] = [];
+  for (let second = 1; second <= 200; second += 1) {
+    for (const { answer } of open.splice(0)) answer(refused(false));
+    await pass(1000);
+    sentAt.push(...open.map(() => second));
+  }
+  expect(sentAt).toEqual([1, 3, 7, 15, 31, 63, 123, 183]);
+  expect(jobs.state).toMatchObject({ waiting: 20, dead: 0 });
+  expect(jobs.job(names[0] ?? "")).toMatchObject({
+    attempts: 0,
+    errors: expect.arrayContaining([expect.objectContaining({ message: "no" })]) as unknown,
+  });
+  await pass(43_000);
+  open.pop()?.answer(done());
+  await pass(0);
+  expect([open.length, jobs.state.pushBackoff]).toEqual([6, null]);
+});
+
+test("[J28] Retry-After holds the whole queue, also if an earlier request succeeds, until its settings change", () => {
+  const jobs = pushed();
+  jobs.add({}, {}, {}, {});
+  const {
+    jobs: [first = "", second = "", third = ""],
+    token,
+  } = jobs.claim(3);
+  jobs.report(first, token, refused(true, 60_000));
+  jobs.report(second, token, refused(true, 5000));
+  jobs.report(third, token, done());
+  expect([jobs.claimableIn, jobs.claim().jobs, jobs.job(first).attempts]).toEqual([60_000, [], 1]);
+  expect(loadFrom(jobs).store.firstTimer("pushTimers")).toBe(jobs.now + 60_000);
+  jobs.update({ paused: false });
+  expect(jobs.claimableIn).toBe(0);
+});
+
+test("[J28] a job that is refused alone dies, an ordinary failure ends the backoff, and no pause exceeds an hour", () => {
+  const jobs = pushed({ attempts: 1 });
+  jobs.add({}, {}, {});
+  const end = (update: AttemptUpdate): unknown => {
+    const { jobs: claimed, token } = jobs.claim(jobs.state.dead === 0 ? 1 : 5);
+    return claimed.map((job) => jobs.report(job, token, update));
+  };
+  end(refused(true, 86_400_000));
+  expect([jobs.state.dead, jobs.claimableIn]).toEqual([1, 3_600_000]);
+  jobs.now += 3_600_000;
+  expect([end(failed()), jobs.state.pushBackoff]).toEqual([["ok"], null]);
+});
+
+test("[L10] a refusal is an ordinary failure while a replica may be older", async () => {
+  const jobs = new Jobs().beforeUpgrade();
+  jobs.set({ push });
+  const [job = ""] = jobs.add({});
+  const { open, pass } = replicaOf(jobs);
+  await pass(0);
+  open[0]?.answer(refused(false, 7000));
+  await pass(0);
+  expect([jobs.job(job), jobs.store.provenSemantics]).toMatchObject([{ attempts: 1, readyAt: jobs.now + 7000 }, 2]);
 });

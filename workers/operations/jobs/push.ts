@@ -66,12 +66,25 @@ const whySilent = (error: unknown, timeout: AbortSignal, timeoutMs: number): str
     ? `no answer within ${timeoutMs / 1000} s`
     : `the connection failed (${error instanceof Error ? error.message : String(error)})`;
 
-const failure = (why: string, retry: boolean, afterMs: number | null = null): AttemptUpdate => ({
+const messageOf = (why: string): string => `push: ${why}`.slice(0, limits.jobErrorCharacters).toWellFormed();
+
+const failure = (why: string, retry: boolean): AttemptUpdate => ({
   type: "failed",
-  message: `push: ${why}`.slice(0, limits.jobErrorCharacters).toWellFormed(),
+  message: messageOf(why),
   retry,
-  afterMs,
+  afterMs: null,
 });
+
+/** A refusal of the queue's headers, URL or deployment. They are the same for all jobs, so the attempt does not count. */
+const misconfigured = (why: string): AttemptUpdate => ({
+  type: "refused",
+  message: messageOf(why),
+  counts: false,
+  afterMs: null,
+});
+
+/** These usually refuse all jobs. The attempt counts, so that a job that is refused alone does not hold its queue for ever. */
+const refusingStatuses: ReadonlySet<number> = new Set([403, 408, 425, 429, 503]);
 
 /** Never throws. @param stop fires when the job was cancelled or the attempt is lost. */
 export async function deliver(
@@ -83,7 +96,7 @@ export async function deliver(
 ): Promise<AttemptUpdate> {
   // The configuration may have changed since the URL was set.
   const fault = pushFault(push, allowed);
-  if (fault !== null) return failure(fault, true);
+  if (fault !== null) return misconfigured(fault);
   // The timer of `AbortSignal.timeout` cannot be cleared, and would keep the object awake.
   const timeout = new AbortController();
   const cancel = after(push.timeoutMs, () => timeout.abort());
@@ -100,16 +113,18 @@ export async function deliver(
   }
 }
 
-async function reportOf(response: Response): Promise<AttemptUpdate> {
+/** What the response to a push means for its attempt. */
+export async function reportOf(response: Response): Promise<AttemptUpdate> {
   const { ok, status, headers } = response;
   const text = await beginningOf(response, ok ? limits.jobDataBytes : limits.jobErrorCharacters);
   if (ok) return resultOf(text);
   const refusal = sameZoneFault(status, text);
   // The job has not reached its target, so the target has not refused it.
-  if (refusal !== null) return failure(refusal, true);
-  const isBusy = status === 429 || status === 503;
-  const isFinal = status >= 400 && status < 500 && !isBusy;
-  return failure(`HTTP ${status} ${text}`.trim(), !isFinal, isBusy ? pauseIn(headers) : null);
+  if (refusal !== null) return misconfigured(refusal);
+  const why = `HTTP ${status} ${text}`.trim();
+  if (status === 401 || status === 407) return misconfigured(why);
+  if (!refusingStatuses.has(status)) return failure(why, status < 400 || status >= 500);
+  return { type: "refused", message: messageOf(why), counts: true, afterMs: pauseIn(headers) };
 }
 
 /** Stops reading once the text is longer than `bytes`. */
@@ -134,12 +149,12 @@ function resultOf(text: string): AttemptUpdate {
   return utf8Length(result) > limits.jobDataBytes ? tooLarge : { type: "done", result };
 }
 
-/** `Retry-After` in ms. A date is compared with the server's own `Date`, because the clocks may differ. */
+/** `Retry-After` in ms, or null if it asks for no pause. A date is compared with the server's own `Date`, because the clocks may differ. */
 function pauseIn(headers: Headers): number | null {
   const after = headers.get("retry-after") ?? "";
   const untilMs = after.endsWith(" GMT")
     ? Date.parse(after) - (Date.parse(headers.get("date") ?? "") || Date.now())
     : NaN;
   const ms = /^\d+$/.test(after) ? Number(after) * 1000 : untilMs;
-  return Number.isNaN(ms) ? null : Math.min(Math.max(ms, 0), limits.jobDelaySecondsMax * 1000);
+  return ms > 0 ? Math.min(ms, limits.jobDelaySecondsMax * 1000) : null;
 }

@@ -82,8 +82,16 @@ describe("the answer to a push", () => {
     ["a number that would be rounded", { body: "9007199254740993" }, { result: '"9007199254740993"' }],
     ["a fraction that would be rounded", { body: "[1e400]" }, { result: '"[1e400]"' }],
     ["too much", { body: "x".repeat(65_537) }, { retry: false }],
-    ["429", { status: 429, headers: { "retry-after": "7" } }, { retry: true, afterMs: 7000 }],
-    ["503", { status: 503, headers: dates }, { retry: true, afterMs: 60_000 }],
+    ["429", { status: 429, headers: { "retry-after": "7" } }, { type: "refused", counts: true, afterMs: 7000 }],
+    ["503", { status: 503, headers: dates }, { type: "refused", counts: true, afterMs: 60_000 }],
+    ["503 without a pause", { status: 503, headers: { "retry-after": "0" } }, { type: "refused", afterMs: null }],
+    ["401", { status: 401, body: "who?" }, { type: "refused", counts: false, message: "push: HTTP 401 who?" }],
+    ...[403, 408, 425].map((status): [string, object, object] => [
+      `${status}`,
+      { status },
+      { type: "refused", counts: true },
+    ]),
+    ["400", { status: 400 }, { type: "failed", retry: false }],
     ["404", { status: 404, body: "gone" }, { retry: false, message: "push: HTTP 404 gone" }],
     ["500", { status: 500 }, { retry: true, afterMs: null }],
     ["a redirection", { status: 307, headers: { location: "/other" } }, { retry: true, message: "push: HTTP 307" }],
@@ -100,6 +108,6 @@ describe("the answer to a push", () => {
 
   it("is not requested from a private host, unless the deployment allows it", async () => {
     const { url, seen } = await target({});
-    expect([(await sent(url, 60_000, false)).type, await seen()]).toEqual(["failed", []]);
+    expect([(await sent(url, 60_000, false)).type, await seen()]).toEqual(["refused", []]);
   });
 });

@@ -152,7 +152,9 @@ describe("GET /services/{service}?index=&wait=", () => {
     await putJson(`${ns}/services/api/a1`, instance);
     const answered = { web: 0, api: 0 };
     const wait = async (service: "web" | "api", index: number) => {
-      const response = await patiently(async () => get(`${ns}/services/${service}?index=${index}&wait=60&consistency=local`));
+      const response = await patiently(async () =>
+        get(`${ns}/services/${service}?index=${index}&wait=60&consistency=local`),
+      );
       answered[service] += 1;
       return jsonIn(response);
     };
