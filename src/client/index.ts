@@ -21,6 +21,7 @@ export type { Transaction } from "./keys/transaction.ts";
 export type { Fetch } from "./transport.ts";
 export { json } from "./keys/value.ts";
 export type { Bytes, Entry, Schema, Value } from "./keys/value.ts";
+export type { Effects } from "./jobs/effects.ts";
 export type { Handler, Job, Work, WorkOptions } from "./jobs/work.ts";
 export type { Part, Run, RunShown, Step, StepData, Workflow } from "./jobs/workflow.ts";
 export type { Change, DeleteChange, PutChange, ResetChange, Watched, WatchOptions } from "./keys/watch.ts";

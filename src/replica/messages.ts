@@ -199,7 +199,7 @@ export interface WatchRequest {
   readonly waitMs: number;
 }
 /**
- * A claim that the replica holds until its queue has a job (SPEC J11). The reply is that of the write, or after `waitMs`
+ * A claim that the replica holds until its queue has a job (SPEC J17). The reply is that of the write, or after `waitMs`
  * the result `claimable`. Versions before 0.3.0 cannot decode this.
  */
 export interface ClaimRequest {

@@ -1,5 +1,5 @@
 /**
- * Lets a claim wait at one replica, the leader if it is known (SPEC J11). No second replica holds it, because that copy
+ * Lets a claim wait at one replica, the leader if it is known (SPEC J17). No second replica holds it, because that copy
  * could get a job after this request has ended.
  */
 import type { Revision } from "../../src/support/brand.ts";

@@ -3,7 +3,7 @@
  * command runs in the background, so Ctrl-C lets it finish.
  */
 import { StringDecoder } from "node:string_decoder";
-import type { Job } from "../../client/index.ts";
+import type { Effects, Job } from "../../client/index.ts";
 import { textOf } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { printErrors } from "../output.ts";
@@ -20,8 +20,9 @@ const finalExitCode = 65;
 /** @returns the result. @throws {Error} with `retry`, and the end of the command's standard error, if it fails. */
 export async function runCommand(
   program: readonly string[],
-  { id, key = "", token, attempt, data, signal }: Job,
+  { id, key = "", token, attempt, data, signal, withResult }: Job,
   environment: NodeJS.ProcessEnv,
+  hasEffects = false,
 ): Promise<unknown> {
   const env = {
     ...environment,
@@ -48,7 +49,8 @@ export async function runCommand(
     throw failure(`${program[0]} ended with ${endedBy ?? code}${detail}`, code !== finalExitCode);
   }
   try {
-    return resultOf(printed, printedBytes);
+    const output = outputOf(printed, printedBytes);
+    return checkedResult(hasEffects ? takeEffects(output, withResult) : output);
   } catch (error) {
     // The work is done. Another attempt would repeat it, and print the same.
     throw failure(`${program[0]} succeeded, but its output cannot be the result: ${(error as Error).message}`, false);
@@ -57,13 +59,27 @@ export async function runCommand(
 
 const failure = (message: string, retry: boolean): Error => Object.assign(new Error(message), { retry });
 
-function resultOf(printed: readonly Buffer[], printedBytes: number): unknown {
-  const tooLarge = (bytes: number): Error =>
-    new Error(`it has ${bytes} bytes, and may have ${limits.jobDataBytes}: print logs to standard error`);
+const tooLarge = (bytes: number): Error =>
+  new Error(`it has ${bytes} bytes, and may have ${limits.jobDataBytes}: print logs to standard error`);
+
+function outputOf(printed: readonly Buffer[], printedBytes: number): unknown {
   if (printedBytes > mostPrintedBytes) throw tooLarge(printedBytes);
   const text = textOf(Buffer.concat(printed));
   if (text === null) throw new Error("it is not UTF-8: encode it, for example in base64");
-  const result = resultIn(text);
+  return resultIn(text);
+}
+
+/** @returns the field `result`. The other fields go to `withResult`, which validates them. */
+function takeEffects(output: unknown, withResult: Job["withResult"]): unknown {
+  if (typeof output !== "object" || Array.isArray(output)) {
+    throw new Error("with --effects it must be a JSON object with the fields result, writes and jobs");
+  }
+  const { result = null, ...effects } = { ...output } as Effects & { readonly result?: unknown };
+  withResult(effects);
+  return result;
+}
+
+function checkedResult(result: unknown): unknown {
   const bytes = Buffer.byteLength(JSON.stringify(result));
   if (bytes > limits.jobDataBytes) throw tooLarge(bytes);
   return result;

@@ -10,7 +10,11 @@ import { onEndingSignals } from "../signals.ts";
 import { clientOf, connectionFlags, connectionNotes, environmentOf, explained } from "./client.ts";
 import { runCommand } from "./job-command.ts";
 
-const workFlags = { concurrency: { value: "N", about: "jobs at the same time (1)" }, ...connectionFlags };
+const workFlags = {
+  concurrency: { value: "N", about: "jobs at the same time (1)" },
+  effects: { about: 'the command prints {"result":…,"writes":[…],"jobs":[…]}, which are applied together' },
+  ...connectionFlags,
+};
 
 export const work = command({
   name: "work",
@@ -31,6 +35,7 @@ ${connectionNotes}`,
 
 async function runWorker({
   values,
+  switches,
   program,
   words: [queue = ""],
 }: Invocation<keyof typeof workFlags>): Promise<number> {
@@ -44,7 +49,7 @@ async function runWorker({
   };
   return explained(async () => {
     const working = clientOf(values).work(queue, options, async (job) =>
-      runCommand(program, job, environmentOf(values)).catch((error: unknown) => {
+      runCommand(program, job, environmentOf(values), switches.has("effects")).catch((error: unknown) => {
         // Every job would fail here. Other workers get them, with all their attempts.
         if (error instanceof CannotStart && error.isPermanent) ending.abort(error);
         else log(`synod: ${job.id}: ${((job.signal.reason ?? error) as Error).message.split("\n", 1).join()}`);

@@ -1,113 +1,227 @@
 /**
- * One attempt at a job, from its claim to the report of its end. Used by `work.ts`. Its signal aborts before the lease
- * can end. Only Synod decides which attempt is valid (SPEC J1), so a late abort costs work, but changes no result.
+ * One attempt at a job, from its claim to the report of its end. Used by `work.ts`. Its lease counts from the sending of
+ * the claim or the renewal, and its signal aborts before the lease can end. A handler that has not taken the signal cannot
+ * have stopped early, so its attempt goes on until Synod refuses it (SPEC J1).
  */
+import { backOff } from "../attempts.ts";
 import { invalid, SynodError } from "../error.ts";
 import { jsonOf } from "../json.ts";
-import { moment, msSince, stopTimer } from "../limited.ts";
-import type { Timer } from "../limited.ts";
+import { after, checkOnRead, moment, msSince } from "../limited.ts";
+import type { Moment } from "../limited.ts";
+import { checkArgument, is } from "../options.ts";
+import { withEffects } from "./effects.ts";
+import type { Effects, EffectsJson } from "./effects.ts";
 import { isRefusal } from "./reports.ts";
-import type { Reports } from "./reports.ts";
+import type { WorkerRequests } from "./worker-requests.ts";
 
-/** The share of the lease after which an attempt without a confirmed renewal is given up. */
+/** Shares of the lease: after the first a renewal is due, and after the second the attempt is not trusted any more. */
+const renewedShare = 1 / 3;
 const trustedShare = 0.8;
+/** A handler starts only with this share of the lease ahead in which it is trusted. */
+const startShare = 1 / 8;
+
+export type Outcome = { readonly done: unknown } | { readonly failed: object } | { readonly released: true };
 
 /** The report of an attempt that ended with this error. */
-export function failure(error: unknown): object {
-  const { message = error, retry, after } = Object(error) as Readonly<Record<string, unknown>>;
-  const seconds = Number.isFinite(after) ? Math.ceil(Number(after)) : undefined;
-  return { failed: { message: String(message).slice(0, 1000), retry: retry !== false, after: seconds } };
+export function failure(error: unknown, mayRetry = true): Outcome {
+  const { message = error, retry, after: pause } = Object(error) as Readonly<Record<string, unknown>>;
+  const seconds = Number.isFinite(pause) ? Math.ceil(Number(pause)) : undefined;
+  return { failed: { message: String(message).slice(0, 1000), retry: mayRetry && retry !== false, after: seconds } };
+}
+
+/** The worker, as its attempts see it. */
+export interface Owner {
+  readonly requests: WorkerRequests;
+  readonly onError: (error: unknown) => void;
+  /** Aborts when the worker takes no further jobs. */
+  readonly stopping: AbortSignal;
+  /** Rejects if the client is closed. */
+  readonly pause: (ms: number) => Promise<void>;
 }
 
 export class Attempt {
-  readonly controller = new AbortController();
   readonly #name: { readonly id: string; readonly token: number };
   readonly #leaseMs: number;
-  readonly #reports: Reports;
-  readonly #onError: (error: unknown) => void;
+  readonly #owner: Owner;
+  /** Created when the handler takes the signal. */
+  #controller: AbortController | undefined;
+  #aborted: { readonly reason: unknown } | undefined;
   /** Progress and checkpoint that Synod has not confirmed yet. */
   #news: { readonly progress?: number; readonly checkpoint?: unknown } = {};
   /** Why Synod refused them. The attempt fails with this error. */
   #refusal: SynodError | undefined;
-  #renewed = moment();
-  #timer: Timer | undefined;
-  /** The attempt is lost, or its end is being reported. */
-  #isOver = false;
+  #effects: EffectsJson = {};
+  #renewed: Moment;
+  #renewal: Promise<void> | undefined;
+  #stopWatching = (): void => undefined;
+  /** `ending`: the handler has returned. `over`: nothing more is sent. */
+  #state: "running" | "ending" | "over" = "running";
 
-  constructor(id: string, token: number, leaseMs: number, reports: Reports, onError: (error: unknown) => void) {
+  /** @param claimed when the claim was sent. */
+  constructor(id: string, token: number, leaseMs: number, claimed: Moment, owner: Owner) {
     this.#name = { id, token };
     this.#leaseMs = leaseMs;
-    this.#reports = reports;
-    this.#onError = onError;
-    this.#watchLease();
+    this.#renewed = claimed;
+    this.#owner = owner;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      // Timers do not count the time in which the machine slept.
+      checkOnRead(this.#controller.signal, () => this.#loseIfLate());
+      if (this.#aborted !== undefined) this.#controller.abort(this.#aborted.reason);
+      this.#watchLease();
+    }
+    return this.#controller.signal;
+  }
+
+  /** The time until a renewal is due, in ms. */
+  get renewInMs(): number {
+    return this.#state === "over" ? Infinity : this.#leaseMs * renewedShare - msSince(this.#renewed);
+  }
+
+  /** False if so much of the lease has passed that it must be renewed first. */
+  get mayStart(): boolean {
+    return this.#state === "running" && this.#leftMs() >= this.#leaseMs * startShare;
   }
 
   readonly progress = (share: number, checkpoint?: unknown): void => {
-    if (!(share >= 0 && share <= 1)) throw invalid(`progress must be a number from 0 to 1, not ${share}`);
+    checkArgument("progress", share, is.number(0, 1));
     // A copy, because the handler may change its object before it is sent.
     const copy: unknown = checkpoint === undefined ? this.#news.checkpoint : JSON.parse(jsonOf(checkpoint));
     this.#news = { progress: share, checkpoint: copy };
   };
 
-  /** Renews the lease and sends the progress. Never rejects. */
+  readonly withResult = (effects: Effects): void => {
+    if (this.#state === "ending") throw invalid("job.withResult must be called before the handler returns");
+    this.#effects = withEffects(this.#effects, effects);
+  };
+
+  /** What the handler returns from now on is not a result. */
+  abort(reason: unknown): void {
+    this.#aborted ??= { reason };
+    this.#controller?.abort(reason);
+  }
+
+  /** Another attempt may have begun. */
+  lose(): void {
+    if (this.#state !== "running") return;
+    this.#state = "over";
+    this.#stopWatching();
+    this.abort(this.#lost());
+  }
+
+  /** Renews the lease until the handler may start. @returns false if it must not. */
+  async confirm(): Promise<boolean> {
+    for (let failures = 0; !this.mayStart; failures += 1) {
+      if (this.#state !== "running" || this.#aborted !== undefined || this.#owner.stopping.aborted) return false;
+      if (failures > 0 && !(await this.#pause(failures))) return false;
+      await this.renew();
+    }
+    return true;
+  }
+
+  /** Renews the lease and sends the progress, unless that is under way. Never rejects. */
   async renew(): Promise<void> {
-    // Timers do not count the time in which the machine slept.
-    if (this.#leftMs() <= 0) this.#lose();
-    if (this.#isOver) return;
-    const [sent, news] = [moment(), this.#news];
+    this.#loseIfLate();
+    if (this.#state === "over") return;
+    await (this.#renewal ??= this.#sendRenewal().finally(() => (this.#renewal = undefined)));
+  }
+
+  async #sendRenewal(): Promise<void> {
+    const news = this.#news;
+    const report = { id: this.#name.id, text: jsonOf({ ...this.#name, ...news }), isOrdered: "progress" in news };
+    const timeoutMs = this.#leaseMs * (trustedShare - renewedShare);
     try {
-      const { status, cancel } = await this.#reports.send({ ...this.#name, ...news }, this.#leftMs());
-      if (status === 412) return this.#lose();
-      if (cancel) this.controller.abort(new SynodError("closed", `the job ${this.#name.id} was cancelled`));
+      const { status, cancel, sent } = await this.#owner.requests.renew({ ...report, timeoutMs });
+      if (status === 412) return this.lose();
+      // A pause of the process may have hidden the deadline from its timer.
+      this.#loseIfLate();
+      if (cancel) this.abort(new SynodError("closed", `the job ${this.#name.id} was cancelled`));
       if (this.#news === news) this.#news = {};
       this.#renewed = sent;
       this.#watchLease();
     } catch (error) {
-      this.#onError(error);
+      this.#owner.onError(error);
+      if (SynodError.is(error, "closed")) this.lose();
       if (!isRefusal(error)) return;
       this.#news = {};
       this.#refusal = error;
-      this.controller.abort(error);
+      this.abort(error);
     }
   }
 
-  /** Reports the end. Never rejects. @param outcome what the handler returned or threw, as a report. */
-  async end(outcome: object): Promise<void> {
+  /** Reports the end. Never rejects. @param outcome what the handler returned or threw. */
+  async end(outcome: Outcome): Promise<void> {
+    if (this.#state === "over") return;
+    this.#state = "ending";
+    this.#stopWatching();
     // A handler that returns after the abort may have left its work unfinished.
-    const update = this.controller.signal.aborted ? { released: true } : outcome;
-    // The next attempt needs the last checkpoint.
-    if (!("done" in update) && this.#news.checkpoint !== undefined) await this.renew();
-    if (this.#isOver) return;
-    this.#isOver = true;
-    stopTimer(this.#timer);
+    const update = this.#aborted === undefined ? outcome : ({ released: true } as const);
+    // The next attempt needs the last checkpoint. A renewal that is under way may have an older one.
+    for (let renewals = 0; renewals < 2 && !("done" in update) && this.#news.checkpoint !== undefined; renewals += 1) {
+      await this.renew();
+    }
     try {
       await this.#report(this.#refusal === undefined ? update : failure(this.#refusal));
     } catch (error) {
-      this.#onError(error);
-      // The result is too large, or is not JSON.
-      if (isRefusal(error) || !SynodError.is(error) || error.code === "invalid-argument")
-        await this.#report(failure(error)).catch(this.#onError);
+      this.#owner.onError(error);
+      // The result is too large or is not JSON. Another attempt would repeat the work, and return the same.
+      const isInvalid = !SynodError.is(error) || error.code === "invalid-argument" || [400, 413].includes(error.status);
+      if (isInvalid || isRefusal(error)) {
+        await this.#report(failure(error, !(isInvalid && "done" in update))).catch(this.#owner.onError);
+      }
+    }
+    this.#state = "over";
+  }
+
+  /** Tries until Synod responds. A worker that is stopping gives up after one lease. */
+  async #report(update: Outcome): Promise<void> {
+    const effects = "done" in update ? this.#effects : {};
+    if ("done" in update && ["function", "symbol"].includes(typeof update.done)) {
+      // JSON would leave the field out, and the report would be a renewal.
+      throw invalid("the result is not JSON");
+    }
+    const { id } = this.#name;
+    const report = { id, text: jsonOf({ ...this.#name, ...update, ...effects }) };
+    const { requests, onError, stopping } = this.#owner;
+    for (let failures = 1, began = moment(); ; failures += 1) {
+      try {
+        const { status, jobs = [] } = await requests.end(report, Object.keys(effects).length > 0);
+        if (status === 412) onError(this.#lost());
+        for (const other of jobs.filter((one) => one.status === 422)) {
+          onError(new SynodError("job-key-reused", `a follow-up job of ${id} was not added: ${other.id} has its key`));
+        }
+        return;
+      } catch (error) {
+        if (isRefusal(error)) throw error;
+        onError(error);
+        if ((stopping.aborted && msSince(began) > this.#leaseMs) || !(await this.#pause(failures))) return;
+      }
     }
   }
 
-  async #report(update: object): Promise<void> {
-    const { status } = await this.#reports.send({ ...this.#name, ...update }, this.#leaseMs);
-    if (status === 412) this.#onError(this.#lost());
+  /** @returns false if the client is closed. */
+  async #pause(failures: number): Promise<boolean> {
+    return this.#owner.pause(backOff(failures)).then(
+      () => true,
+      () => false,
+    );
   }
 
   #leftMs(): number {
     return this.#leaseMs * trustedShare - msSince(this.#renewed);
   }
 
-  #watchLease(): void {
-    stopTimer(this.#timer);
-    if (!this.#isOver) this.#timer = setTimeout(() => this.#lose(), Math.max(0, this.#leftMs()));
+  #loseIfLate(): void {
+    if (this.#controller !== undefined && this.#leftMs() <= 0) this.lose();
   }
 
-  #lose(): void {
-    this.#isOver = true;
-    stopTimer(this.#timer);
-    this.controller.abort(this.#lost());
+  #watchLease(): void {
+    this.#stopWatching();
+    if (this.#controller === undefined || this.#state !== "running") return;
+    this.#stopWatching = after(this.#leftMs(), () => this.lose());
   }
 
   #lost(): SynodError {

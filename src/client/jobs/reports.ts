@@ -1,18 +1,30 @@
 /**
- * Sends a worker's reports to `/attempts`, one request at a time. Reports that wait share the next request, which is one
- * command in the log. A report that Synod refuses does not affect the others.
+ * Sends a worker's reports, one request at a time. Reports that wait share the next request, which is one command in the
+ * log. A report that Synod refuses does not affect the others.
  */
 import { SynodError } from "../error.ts";
-import { jsonOf } from "../json.ts";
-import type { ReportedJson, ReportResultsJson } from "../json-types.ts";
-import type { Transport } from "../transport.ts";
+import type { ReportedJson } from "../json-types.ts";
+import type { Moment } from "../limited.ts";
 
-interface Waiting {
+export interface Report {
+  /** The job's id. */
   readonly id: string;
+  /** An element of `attempts`, as JSON. */
   readonly text: string;
-  /** When retries end, by `performance.now()`. */
-  readonly until: number;
-  readonly resolve: (reported: ReportedJson) => void;
+  /** It has progress or a checkpoint, which a late copy must not set back. */
+  readonly isOrdered?: boolean;
+  /** The time after which it should be sent again, in ms. */
+  readonly timeoutMs?: number;
+}
+
+/** `sent`: Synod applied the report after this moment. */
+export type Reported = ReportedJson & { readonly sent: Moment };
+
+/** Sends the reports with one request. @returns a result for each. */
+export type Send = (reports: readonly Report[]) => Promise<readonly Reported[]>;
+
+interface Waiting extends Report {
+  readonly resolve: (reported: Reported) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -25,19 +37,18 @@ export const isRefusal = (error: unknown): error is SynodError =>
   SynodError.is(error) && !error.retryable && error.status >= 400 && error.status < 500;
 
 export class Reports {
-  readonly #transport: Transport;
+  readonly #send: Send;
   readonly #waiting = new Set<Waiting>();
   #isSending = false;
 
-  constructor(transport: Transport) {
-    this.#transport = transport;
+  constructor(send: Send) {
+    this.#send = send;
   }
 
-  /** @throws {SynodError} if the report is refused or not answered in time. @throws {TypeError} if it is not JSON. */
-  async send(report: { readonly id: string; readonly token: number }, timeoutMs: number): Promise<ReportedJson> {
+  /** @throws {SynodError} if the report is refused, or gets no response in time. */
+  async send(report: Report): Promise<Reported> {
     return new Promise((resolve, reject) => {
-      const until = performance.now() + timeoutMs;
-      this.#waiting.add({ id: report.id, text: jsonOf(report), until, resolve, reject });
+      this.#waiting.add({ ...report, resolve, reject });
       if (this.#isSending) return;
       this.#isSending = true;
       // Jobs that end together add their reports first.
@@ -63,15 +74,7 @@ export class Reports {
 
   async #sendBatch(batch: readonly Waiting[]): Promise<void> {
     try {
-      const { json } = await this.#transport.send({
-        method: "POST",
-        path: "/attempts",
-        headers: { "content-type": "application/json" },
-        body: `{"attempts":[${batch.map(({ text }) => text).join()}]}`,
-        repeatable: "same-effect",
-        timeoutMs: Math.max(...batch.map(({ until }) => until)) - performance.now(),
-      });
-      (json as ReportResultsJson).results.forEach((one, at) => batch[at]?.resolve(one));
+      (await this.#send(batch)).forEach((one, at) => batch[at]?.resolve(one));
     } catch (error) {
       const half = batch.length >> 1;
       if (half === 0 || !isRefusal(error)) return batch.forEach(({ reject }) => reject(error));

@@ -1,17 +1,21 @@
 /**
  * Works on the jobs of a queue: claims as many as it has room for, runs the handler for each, and renews all of them
- * with one request. `attempt.ts` follows a single job, and `reports.ts` combines the requests.
+ * with one request. `attempt.ts` follows a single job, and `worker-requests.ts` sends the requests.
  */
 import { Attempt, failure } from "./attempt.ts";
+import type { Outcome, Owner } from "./attempt.ts";
+import type { Effects } from "./effects.ts";
 import { invalid, SynodError } from "../error.ts";
-import type { ClaimedJobJson, ClaimJson } from "../json-types.ts";
-import { pause, stopTimer } from "../limited.ts";
-import type { Timer } from "../limited.ts";
-import { isRefusal, Reports } from "./reports.ts";
+import type { ClaimedJobJson } from "../json-types.ts";
+import { after, pause } from "../limited.ts";
+import { checkOptions, is } from "../options.ts";
+import { isRefusal } from "./reports.ts";
 import { onSigterm } from "./sigterm.ts";
 import { Store } from "../keys/store.ts";
-import { backOff, segment } from "../transport.ts";
+import { backOff } from "../transport.ts";
 import type { Transport } from "../transport.ts";
+import { WorkerRequests } from "./worker-requests.ts";
+import type { Claimant } from "./worker-requests.ts";
 
 /** `Data` is what the caller expects. It is not validated. */
 export interface Job<Data = unknown> {
@@ -32,6 +36,8 @@ export interface Job<Data = unknown> {
   readonly store: Store;
   /** Reports how far the job is, from 0 to 1, and what the next attempt should know. Sent with the next renewal. */
   readonly progress: (share: number, checkpoint?: unknown) => void;
+  /** Writes and follow-up jobs that are applied exactly once, together with the result. Each call adds to the earlier ones. */
+  readonly withResult: (effects: Effects) => void;
 }
 
 /**
@@ -53,25 +59,37 @@ export interface WorkOptions {
   readonly onError?: ((error: unknown) => void) | undefined;
 }
 
+const workRules = {
+  concurrency: is.integer(1),
+  worker: is.string,
+  signal: is.signal,
+  sigterm: is.boolean,
+  onError: is.function,
+};
+
 const waitSeconds = 20;
 /** The most jobs of one claim. */
 const mostClaimed = 100;
+/** The shortest time between two rounds of renewals, in ms. It applies while renewals fail. */
+const renewAgainMs = 250;
 
 export class Work {
   readonly #transport: Transport;
-  readonly #path: string;
   readonly #handler: Handler;
-  readonly #options: WorkOptions;
-  readonly #reports: Reports;
+  readonly #concurrency: number;
+  readonly #owner: Owner;
   /** From the claim until the end is reported. A lost attempt and the next one at the same job can both be here. */
   readonly #attempts = new Set<Attempt>();
   /** Ends waiting claims, but no job. */
   readonly #stopping = new AbortController();
-  /** The handlers that are running. */
+  /** The attempts whose handlers have not returned. */
   #busy = 0;
-  /** The shortest lease of the attempts. */
-  #leaseMs = Infinity;
-  #timer: Timer | undefined;
+  /** The jobs that the open requests may claim. */
+  #reserved = 0;
+  /** The last claim got all the jobs that it asked for. */
+  #hasBacklog = false;
+  /** The next round of renewals. `at` is by `performance.now()`. */
+  #renewal: { readonly at: number; readonly cancel: () => void } | undefined;
   #wake: () => void = () => undefined;
   /** Resolves when the work was stopped and all jobs have ended. Rejects if claims are refused, as for a wrong token. */
   readonly finished: Promise<void>;
@@ -79,20 +97,24 @@ export class Work {
   /** @internal */
   constructor(transport: Transport, queue: string, handler: Handler, options: WorkOptions) {
     if (typeof handler !== "function") throw invalid("the handler is missing: call work(queue, options, handler)");
-    const { concurrency = 1, signal, sigterm = true } = options;
-    if (!Number.isSafeInteger(concurrency) || concurrency < 1)
-      throw invalid("concurrency must be a whole number from 1");
+    checkOptions("work", options, workRules);
+    const { concurrency = 1, worker, signal, sigterm = true, onError } = { ...options };
     this.#transport = transport;
-    this.#path = `/queues/${segment(queue, "the queue's name")}/claims`;
     this.#handler = handler;
-    this.#options = options;
-    this.#reports = new Reports(transport);
+    this.#concurrency = concurrency;
+    this.#owner = {
+      requests: new WorkerRequests(transport, queue, worker, this.#claimant),
+      // In a task of its own, because a callback that throws must not interrupt a report.
+      onError: (error) => void (SynodError.is(error, "closed") || queueMicrotask(() => onError?.(error))),
+      stopping: this.#stopping.signal,
+      pause: async (ms) => pause(ms, transport.lifetime, undefined),
+    };
     const abort = (): void => this.#abort(signal?.reason);
     const removals = [transport.lifetime.add((reason) => this.#abort(reason))];
     if (sigterm) removals.push(onSigterm(() => this.#stopping.abort()));
     signal?.addEventListener("abort", abort);
     if (signal?.aborted === true) abort();
-    this.finished = this.#run(concurrency).finally(() => {
+    this.finished = this.#run().finally(() => {
       signal?.removeEventListener("abort", abort);
       for (const remove of removals) remove();
     });
@@ -104,106 +126,121 @@ export class Work {
     return this.finished;
   }
 
-  readonly #onError = (error: unknown): void => {
-    // In a task of its own, because a callback that throws must not interrupt a report.
-    if (!SynodError.is(error, "closed")) queueMicrotask(() => this.#options.onError?.(error));
+  readonly #claimant: Claimant = {
+    // Each attempt that ends makes room for one job, so the worker does not get ahead of its reports.
+    reserve: (ends) => this.#reserve(this.#busy, ends),
+    received: (reserved, claim) => {
+      this.#reserved -= reserved;
+      this.#hasBacklog = claim?.jobs.length === reserved;
+      this.#wake();
+      if (claim === null) return;
+      for (const job of claim.jobs) {
+        void this.#work(job, new Attempt(job.id, job.token, claim.lease * 1000, claim.sent, this.#owner));
+      }
+    },
   };
+
+  /** @param used the room that attempts occupy. @returns the jobs that a request may claim. */
+  #reserve(used: number, atMost: number): number {
+    const room = this.#stopping.signal.aborted ? 0 : this.#concurrency - used - this.#reserved;
+    const max = Math.max(0, Math.min(room, atMost, mostClaimed));
+    this.#reserved += max;
+    return max;
+  }
 
   #abort(reason: unknown): void {
     this.#stopping.abort();
-    for (const { controller } of this.#attempts) controller.abort(reason);
+    for (const attempt of this.#attempts) attempt.abort(reason);
   }
 
-  /** Resolves when a handler or an attempt has ended. */
+  /** Resolves when an attempt or a request with a claim has ended. */
   async #change(): Promise<void> {
     return new Promise((resolve) => (this.#wake = resolve));
   }
 
-  async #run(concurrency: number): Promise<void> {
+  async #run(): Promise<void> {
     try {
-      await this.#claimAll(concurrency);
+      await this.#claimAll();
     } finally {
+      this.#stopping.abort();
       while (this.#attempts.size > 0) await this.#change();
+      this.#renewal?.cancel();
     }
   }
 
-  async #claimAll(concurrency: number): Promise<void> {
+  /** Claims jobs for the room that no report will fill. If a response is lost, they come back when their lease ends. */
+  async #claimAll(): Promise<void> {
     const { signal } = this.#stopping;
-    for (let failures = 0, wait = waitSeconds; !signal.aborted;) {
-      // The next claim travels with the reports of the last jobs, but does not get further ahead of them.
-      const max = Math.min(concurrency - this.#busy, 2 * concurrency - this.#attempts.size, mostClaimed);
+    for (let failures = 0; !signal.aborted;) {
+      const max = this.#reserve(this.#attempts.size, Infinity);
       try {
         if (max === 0) await this.#change();
-        else wait = (await this.#claim(max, wait)) === max ? 0 : waitSeconds;
+        // A claim on a busy queue probably has jobs already. Its response is needed to give them back.
+        else if (this.#hasBacklog) await this.#owner.requests.claim(max, 0, undefined);
+        else await this.#owner.requests.claim(max, waitSeconds, signal);
         failures = 0;
       } catch (error) {
         if (signal.aborted) return;
-        // A wrong token or name, or an address that has never worked.
-        if (
-          isRefusal(error) ||
-          (SynodError.is(error, "network") && error.retryable && !this.#transport.mayRetry(error))
-        )
-          throw error;
-        this.#onError(error);
+        if (this.#isPermanent(error)) throw error;
+        this.#owner.onError(error);
         failures += 1;
-        wait = waitSeconds;
         await pause(backOff(failures), this.#transport.lifetime, signal).catch(() => undefined);
       }
     }
   }
 
-  /** Starts the claimed jobs. If the answer is lost, they come back when their lease ends. @returns their number. */
-  async #claim(max: number, wait: number): Promise<number> {
-    const { json } = await this.#transport.send({
-      method: "POST",
-      path: this.#path,
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ max, wait, worker: this.#options.worker }),
-      repeatable: "never",
-      // A claim on a busy queue probably has jobs already. Its answer is needed to give them back.
-      signal: wait === 0 ? undefined : this.#stopping.signal,
-      waitMs: wait * 1000,
-      timeoutMs: wait * 1000 + this.#transport.timeoutMs,
-    });
-    const { jobs, lease } = json as ClaimJson;
-    for (const job of jobs) void this.#work(job, lease * 1000);
-    return jobs.length;
+  /** A wrong API token or name, or an address at which Synod has never responded. */
+  #isPermanent(error: unknown): boolean {
+    if (SynodError.is(error, "network") && error.retryable) return !this.#transport.mayRetry(error);
+    return SynodError.is(error, "not-synod") || isRefusal(error);
   }
 
-  async #work(job: ClaimedJobJson, leaseMs: number): Promise<void> {
-    if (leaseMs < this.#leaseMs) {
-      this.#leaseMs = leaseMs;
-      this.#renewAll();
-    }
-    const attempt = new Attempt(job.id, job.token, leaseMs, this.#reports, this.#onError);
+  async #work(job: ClaimedJobJson, attempt: Attempt): Promise<void> {
     this.#attempts.add(attempt);
     this.#busy += 1;
-    const outcome = this.#stopping.signal.aborted ? { released: true } : await this.#outcomeOf(job, attempt);
+    this.#renewIn(attempt.renewInMs);
+    // The response to the claim may have come after the end of the lease.
+    const mayStart = (attempt.mayStart || (await attempt.confirm())) && !this.#stopping.signal.aborted;
+    const outcome = mayStart ? await this.#outcomeOf(job, attempt) : ({ released: true } as const);
     this.#busy -= 1;
-    this.#wake();
     await attempt.end(outcome);
     this.#attempts.delete(attempt);
     this.#wake();
-    if (this.#attempts.size > 0) return;
-    stopTimer(this.#timer);
-    this.#leaseMs = Infinity;
   }
 
-  async #outcomeOf(job: ClaimedJobJson, { controller: { signal }, progress }: Attempt): Promise<object> {
-    const store = new Store(this.#transport, { headers: { "if-attempt": `${job.id};${job.token}` } });
+  async #outcomeOf(job: ClaimedJobJson, attempt: Attempt): Promise<Outcome> {
+    const store = new Store(this.#transport, {
+      headers: { "if-attempt": `${job.id};${job.token}` },
+      onError: ({ code }) => void (code === "attempt-lost" && attempt.lose()),
+    });
+    const { progress, withResult } = attempt;
     try {
-      const done = (await this.#handler({ ...job, signal, store, progress })) ?? null;
-      // JSON would leave the field out, and the report would be a renewal.
-      if (typeof done === "function" || typeof done === "symbol") throw invalid("the result is not JSON");
-      return { done };
+      const done: unknown = await this.#handler({
+        ...{ ...job, store, progress, withResult },
+        get signal() {
+          return attempt.signal;
+        },
+      });
+      return { done: done ?? null };
     } catch (error) {
       return failure(error);
     }
   }
 
+  #renewIn(ms: number): void {
+    const at = performance.now() + ms;
+    if (at >= (this.#renewal?.at ?? Infinity)) return;
+    this.#renewal?.cancel();
+    this.#renewal = { at, cancel: after(ms, () => this.#renewAll()) };
+  }
+
+  /** Renews all attempts with one request if one of them is due. */
   #renewAll(): void {
-    stopTimer(this.#timer);
-    this.#timer = setTimeout(() => this.#renewAll(), this.#leaseMs / 3);
+    this.#renewal = undefined;
+    const dueInMs = [...this.#attempts].reduce((least, { renewInMs }) => Math.min(least, renewInMs), Infinity);
+    // Timers may fire a little early.
+    if (dueInMs >= 2) return this.#renewIn(dueInMs);
     for (const attempt of this.#attempts) void attempt.renew();
+    this.#renewIn(renewAgainMs);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Adds the claimed jobs to the outcome of an `exchange`, so that the gateway need not read them (SPEC J10). Only a replica
+ * Adds the claimed jobs to the outcome of an `exchange`, so that the gateway need not read them (SPEC J16). Only a replica
  * that must reply does this, right after it has applied the batch. The stored outcome has only the names of the jobs.
  */
 import { limits } from "../../support/limits.ts";

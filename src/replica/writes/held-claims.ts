@@ -1,5 +1,5 @@
 /**
- * Claims of workers that wait at this replica until their queue has a job (SPEC J11). A held claim is not in the log and is
+ * Claims of workers that wait at this replica until their queue has a job (SPEC J17). A held claim is not in the log and is
  * not stored. It becomes an ordinary write right behind a command that adds jobs, so both share a batch. Jobs that become
  * ready in another way are noticed in the store. The log alone decides who gets a job (J1, J4).
  */

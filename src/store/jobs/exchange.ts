@@ -1,5 +1,5 @@
 /**
- * The command that reports on a worker's attempts and claims its next jobs (SPEC J10), with its outcome and their
+ * The command that reports on a worker's attempts and claims its next jobs (SPEC J16), with its outcome and their
  * encodings. It contains a `report` and a `claim`, which `operations.ts` applies in this order.
  */
 import { isList, isTuple, isWhole, malformed } from "../../support/json-shape.ts";

@@ -59,18 +59,18 @@ export class JobOperations {
     return answer.type === "refused" ? answer : { type: "jobs", answer, revision: context.revision };
   }
 
-  /** J10: the claim sees all effects of the report. Nothing is claimed if the report is refused. */
+  /** J16: the claim sees all effects of the report. Nothing is claimed if the report is refused. */
   #exchange(command: Of<"exchange">, context: BatchContext): Outcome {
     let reported: Exchanged["reported"] = null;
     if (command.report !== null) {
       const result = this.#run(command.report, context);
       if (result.type === "refused") return result;
-      assert(result.type === "reported", "J10 a report has its result");
+      assert(result.type === "reported", "J16 a report has its result");
       reported = result;
     }
     this.#changes.settle();
     const claimed = this.#run(command.claim, context);
-    assert(claimed.type === "claimed", "J10 a claim is never refused");
+    assert(claimed.type === "claimed", "J16 a claim is never refused");
     return { type: "jobs", answer: { type: "exchanged", reported, claimed }, revision: context.revision };
   }
 

@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { describe, expect, it, vi } from "vitest";
+import { op } from "../../../src/client/index.ts";
 import type { Store, SynodError } from "../../../src/client/index.ts";
 import { createFixture, holdTime, seen } from "./fixture.ts";
 
@@ -89,7 +90,7 @@ describe("a worker", () => {
       throw new Error("another error");
     });
     const ended = await Promise.all(ids.map(async (id) => other.job(id, { wait: 30 })));
-    const [size, bigint, notJson] = ["65536", "BigInt", "not JSON"].map((text): unknown =>
+    const [size, bigint, notJson] = ["65536", "cannot be sent as JSON", "not JSON"].map((text): unknown =>
       expect.stringContaining(text),
     );
     expect(ended.map(({ result, errors }) => result ?? errors?.[0]?.message)).toEqual([
@@ -136,6 +137,22 @@ describe("a worker", () => {
     expect((await other.job(id, { wait: 30 })).result).toEqual([{ frame: 9 }, "attempt-lost"]);
     expect((await other.get("out"))?.text()).toBe("2");
     await work.stop();
+  });
+
+  it("[J2] applies writes and follow-up jobs once, although the response to its result is lost", async () => {
+    const { client, other, proxy, ask } = await createFixture();
+    const { id } = await client.enqueue("q", 1);
+    proxy.faultOf = ({ path }) =>
+      path.endsWith("/attempts") && proxy.to("/attempts").length <= 1 ? "lose" : undefined;
+    const work = client.work("q", {}, ({ withResult }) => {
+      withResult({ writes: [op.put("out", "1")], jobs: [{ queue: "next", data: 2 }] });
+      return "made";
+    });
+    await seen(() => proxy.to("/attempts").length > 1);
+    await work.stop();
+    expect(await other.job(id)).toMatchObject({ result: "made", attempts: 1 });
+    expect(await other.get("out")).toMatchObject({ version: 1 });
+    expect(await ask("GET", "/queues/next")).toMatchObject({ jobs: { waiting: 1 } });
   });
 
   it("that has stopped does not keep a job from the next one", async () => {

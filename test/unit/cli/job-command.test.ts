@@ -1,5 +1,5 @@
 /** The command of `synod work`: what becomes of its output, its exit code, and the programs that it starts. */
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { runCommand } from "../../../src/cli/coordination/job-command.ts";
 import { valueIn } from "../../../src/cli/coordination/json-input.ts";
 import { CannotStart } from "../../../src/cli/processes/child.ts";
@@ -39,6 +39,15 @@ it("takes the largest result, indented JSON, and text that begins like JSON", as
   expect(await shell(letters(65_534))).toHaveLength(65_534);
   expect(await shell(`printf '[%100000s1]' ''`)).toEqual([1]);
   expect(await shell("echo '[info] done'")).toBe("[info] done");
+});
+
+it("[J2] passes on the writes and jobs that a command prints with --effects", async () => {
+  const withResult = vi.fn<Job["withResult"]>();
+  const print = async (data: unknown) => runCommand(["cat"], jobOf({ data, withResult }), process.env, true);
+  const effects = { writes: [{ put: { key: "a", value: "x".repeat(70_000) } }], jobs: [{ queue: "next" }] };
+  expect([await print({ result: 7, ...effects }), await print(null)]).toEqual([7, null]);
+  expect(withResult.mock.calls).toEqual([[effects], [{}]]);
+  for (const wrong of ["text", [1]]) await expect(print(wrong)).rejects.toMatchObject({ retry: false });
 });
 
 it("reads typed data as JSON or text", () => {

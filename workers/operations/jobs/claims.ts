@@ -1,7 +1,7 @@
 /**
- * Claims jobs for a worker, alone or together with its report (SPEC J10). The log decides who gets a job (J1, J4). A claim
+ * Claims jobs for a worker, alone or together with its report (SPEC J16). The log decides who gets a job (J1, J4). A claim
  * without a report reads before it writes, and waits at a replica (`held-claim.ts`), so idle workers add nothing to the
- * log (J11). The gateway's memory only saves requests.
+ * log (J17). The gateway's memory only saves requests.
  */
 import type { Revision } from "../../../src/support/brand.ts";
 import { Hash } from "../../../src/support/hash.ts";

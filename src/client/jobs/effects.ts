@@ -1,0 +1,28 @@
+/** Writes and follow-up jobs that Synod applies together with the result of a job (SPEC J2). Sends nothing. */
+import { jsonOf } from "../json.ts";
+import type { NewJobJson } from "../json-types.ts";
+import type { Operation } from "../keys/operation.ts";
+import { checkOptions, is } from "../options.ts";
+
+export interface Effects {
+  /** From `op.put` and `op.delete` without `if`, or operations of `POST /txn`. */
+  readonly writes?: readonly object[] | undefined;
+  readonly jobs?: readonly (NewJobJson & { readonly queue: string })[] | undefined;
+}
+
+/** The fields of a report. */
+export interface EffectsJson {
+  readonly writes?: readonly unknown[];
+  readonly jobs?: readonly unknown[];
+}
+
+/** Appends copies, because the handler may change its objects afterwards. @throws {SynodError} `invalid-argument` */
+export function withEffects(earlier: EffectsJson, effects: Effects): EffectsJson {
+  checkOptions("job.withResult", effects, { writes: is.listOf(is.object), jobs: is.listOf(is.object) });
+  const copy = (values: readonly unknown[] = []): readonly unknown[] => JSON.parse(jsonOf(values)) as unknown[];
+  const writes = (earlier.writes ?? []).concat(
+    copy(effects.writes?.map((one) => ("resultOf" in one ? (one as Operation<unknown>).body : one))),
+  );
+  const jobs = (earlier.jobs ?? []).concat(copy(effects.jobs));
+  return { ...(writes.length > 0 && { writes }), ...(jobs.length > 0 && { jobs }) };
+}

@@ -1,0 +1,109 @@
+/**
+ * The requests of a worker: claims, renewals, and the ends of attempts. A request with ends also claims the next jobs
+ * (SPEC J16). A claim is never repeated, because the jobs of the first one would stay unknown until their lease ends.
+ */
+import { SynodError } from "../error.ts";
+import type { ClaimJson, ReportResultsJson } from "../json-types.ts";
+import type { Moment } from "../limited.ts";
+import { segment } from "../transport.ts";
+import type { Request, Transport } from "../transport.ts";
+import { Reports } from "./reports.ts";
+import type { Report, Reported } from "./reports.ts";
+
+/** The worker, as its requests see it. */
+export interface Claimant {
+  /** @returns how many jobs a request with so many ends may claim. The room for them is reserved until `received` is called. */
+  reserve(ends: number): number;
+  /** @param claim null if the request has failed. `sent`: the lease began after this moment. */
+  received(reserved: number, claim: (ClaimJson & { readonly sent: Moment }) | null): void;
+}
+
+const headers = { "content-type": "application/json" };
+/** Below 15 s the transport sends further copies of a request that has no response yet. */
+const longestRenewalMs = 14_000;
+
+export class WorkerRequests {
+  readonly #transport: Transport;
+  readonly #queue: string;
+  readonly #claimPath: string;
+  readonly #worker: string | undefined;
+  readonly #claimant: Claimant;
+  /** Renewals have their own requests, so a result without a response does not delay them. */
+  readonly #renewals = new Reports(async (reports) => this.#sendRenewals(reports));
+  readonly #ends = new Reports(async (reports) => this.#sendEnds(reports));
+  /** Servers before 0.3.0 refuse a claim in a report. */
+  #mayClaimWithEnds = true;
+
+  constructor(transport: Transport, queue: string, worker: string | undefined, claimant: Claimant) {
+    this.#transport = transport;
+    this.#queue = queue;
+    this.#claimPath = `/queues/${segment(queue, "the queue's name")}/claims`;
+    this.#worker = worker;
+    this.#claimant = claimant;
+  }
+
+  /** @param wait in seconds. */
+  async claim(max: number, wait: number, signal: AbortSignal | undefined): Promise<void> {
+    let claim: Parameters<Claimant["received"]>[1] = null;
+    try {
+      const { json, sent } = await this.#transport.send({
+        ...{ method: "POST", path: this.#claimPath, headers, repeatable: "never", signal },
+        body: JSON.stringify({ max, wait, worker: this.#worker }),
+        waitMs: wait * 1000,
+        timeoutMs: wait * 1000 + this.#transport.timeoutMs,
+      });
+      claim = { ...(json as ClaimJson), sent };
+    } finally {
+      this.#claimant.received(max, claim);
+    }
+  }
+
+  async renew(report: Report): Promise<Reported> {
+    return this.#renewals.send(report);
+  }
+
+  /** @param hasEffects it has writes or follow-up jobs, and so needs a request of its own. */
+  async end(report: Report, hasEffects: boolean): Promise<Reported> {
+    return (hasEffects ? new Reports(async (reports) => this.#sendEnds(reports)) : this.#ends).send(report);
+  }
+
+  async #sendRenewals(reports: readonly Report[]): Promise<readonly Reported[]> {
+    const timeoutMs = Math.min(longestRenewalMs, ...reports.map((one) => one.timeoutMs ?? Infinity));
+    // The transport uses up an idempotency key in doubt before it sends the next one.
+    const repeatable = reports.some(({ isOrdered }) => isOrdered) ? "once" : "same-effect";
+    return (await this.#post(reports, "", { repeatable, timeoutMs })).results;
+  }
+
+  async #sendEnds(reports: readonly Report[]): Promise<readonly Reported[]> {
+    const max = this.#mayClaimWithEnds ? this.#claimant.reserve(reports.length) : 0;
+    if (max > 0) {
+      let claim: Parameters<Claimant["received"]>[1] = null;
+      try {
+        const more = `,"claim":${JSON.stringify({ queue: this.#queue, max, worker: this.#worker })}`;
+        const { results, jobs = [], lease = 0, sent } = await this.#post(reports, more, { repeatable: "never" });
+        claim = { jobs, lease, sent };
+        return results;
+      } catch (error) {
+        if (!SynodError.is(error) || error.status !== 400) throw error;
+      } finally {
+        this.#claimant.received(max, claim);
+      }
+    }
+    const { results } = await this.#post(reports, "", { repeatable: "same-effect" });
+    if (max > 0) this.#mayClaimWithEnds = false;
+    return results;
+  }
+
+  async #post(reports: readonly Report[], more: string, how: Pick<Request, "repeatable" | "timeoutMs">) {
+    const { json, sent } = await this.#transport.send({
+      ...{ method: "POST", path: "/attempts", headers, ...how },
+      body: `{"attempts":[${reports.map(({ text }) => text).join()}]${more}}`,
+      accept: ({ json: received, status }) => {
+        if ((received as ReportResultsJson).results.length === reports.length) return;
+        throw this.#transport.foreign({ status, headers: new Headers() });
+      },
+    });
+    const response = json as ReportResultsJson;
+    return { ...response, results: response.results.map((one) => ({ ...one, sent })), sent };
+  }
+}

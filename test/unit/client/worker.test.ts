@@ -1,0 +1,348 @@
+/** The library's worker against scripted responses, on virtual time. */
+import { describe, expect, it, vi } from "vitest";
+import { op } from "../../../src/client/index.ts";
+import type { Handler, Job, WorkOptions } from "../../../src/client/index.ts";
+import { broken, refuse, ScriptedServer, silent, slow, useVirtualTime, within } from "./scripted-server.ts";
+import type { Received, Script } from "./scripted-server.ts";
+
+useVirtualTime();
+
+interface Body {
+  readonly max?: number;
+  readonly attempts?: readonly Readonly<Record<string, unknown>>[];
+  readonly claim?: { readonly max: number };
+}
+const bodyOf = ({ body }: Received): Body => body as Body;
+const isEnd = (request: Received): boolean =>
+  bodyOf(request).attempts?.some((one) => "done" in one || "failed" in one || "released" in one) === true;
+const sleep = async (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
+const forever = async (): Promise<never> => new Promise(() => undefined);
+
+/** A queue with a lease of 5 s. A test replaces `claims`, `renewals` or `ends` to disturb those requests. */
+class Queue {
+  readonly errors: unknown[] = [];
+  readonly server = new ScriptedServer((request, count) => {
+    if (request.line.endsWith("/claims")) return this.claims(request, count);
+    if (request.line !== "POST /attempts") return this.others(request, count);
+    return (isEnd(request) ? this.ends : this.renewals)(request, count);
+  });
+  waiting: number;
+  #claimed = 0;
+  readonly usual: Script = (request, count) => {
+    const { attempts, claim, max = claim?.max ?? 0 } = bodyOf(request);
+    const jobs = Array.from({ length: Math.min(max, this.waiting) }, () => {
+      this.#claimed += 1;
+      return { id: `q:${this.#claimed}-0`, token: 7, attempt: 1, data: this.#claimed, checkpoint: null };
+    });
+    this.waiting -= jobs.length;
+    if (attempts === undefined) return jobs.length === 0 ? silent(request, count) : { jobs, lease: 5 };
+    return { results: attempts.map(({ id }) => ({ id, status: 200 })), ...(claim && { jobs, lease: 5 }) };
+  };
+  claims = this.usual;
+  renewals = this.usual;
+  ends = this.usual;
+  others = broken;
+
+  constructor(waiting = 1) {
+    this.waiting = waiting;
+  }
+
+  work(handler: Handler, options: WorkOptions = {}) {
+    const onError = (error: unknown): void => void this.errors.push(error);
+    return this.server.client.work("q", { sigterm: false, onError, ...options }, handler);
+  }
+
+  /** Starts a job that never ends. @returns when its signal aborted, by the clock of `Received`. */
+  follow(): () => number | null {
+    const began = Date.now();
+    let abortedAt: number | null = null;
+    this.work(async ({ signal }) => {
+      signal.addEventListener("abort", () => (abortedAt = Date.now() - began));
+      return forever();
+    });
+    return () => abortedAt;
+  }
+
+  get sentEnds(): readonly Received[] {
+    return this.server.requests.filter(isEnd);
+  }
+
+  get sentRenewals(): readonly Received[] {
+    return this.server.requests.filter((one) => one.line === "POST /attempts" && !isEnd(one));
+  }
+
+  get reported(): readonly object[] {
+    return this.sentEnds.flatMap((request) => bodyOf(request).attempts ?? []);
+  }
+}
+
+const lost: Script = (request) => ({ results: bodyOf(request).attempts?.map(({ id }) => ({ id, status: 412 })) });
+
+/** Uses `first` for so many requests, and `later` afterwards. */
+function firstTimes(times: number, first: Script, later: Script): Script {
+  let used = 0;
+  return (request, count) => ((used += 1) <= times ? first : later)(request, count);
+}
+
+describe("the requests of a worker", () => {
+  it.each([1, 8])("[J16] are one for each round with a concurrency of %i", async (concurrency) => {
+    const queue = new Queue(5 * concurrency);
+    queue.work(({ data }) => data, { concurrency, worker: "w" });
+    await vi.advanceTimersByTimeAsync(1);
+    const claim = { queue: "q", max: concurrency, worker: "w" };
+    const [first, ...later] = queue.server.requests.map(({ body }) => body);
+    expect([first, later.pop()]).toEqual([0, 1].map(() => ({ max: concurrency, wait: 20, worker: "w" })));
+    expect(later).toEqual(Array.from({ length: 5 }, () => ({ attempts: expect.any(Array) as unknown, claim })));
+    expect(queue.reported).toHaveLength(5 * concurrency);
+  });
+
+  it("never claim more jobs than the worker has room for", async () => {
+    const queue = new Queue(500);
+    queue.claims = queue.ends = slow(3, queue.usual);
+    let [running, most] = [0, 0];
+    const handler: Handler = async ({ data }) => {
+      most = Math.max(most, (running += 1));
+      await sleep(10 + (Number(data) % 7));
+      running -= 1;
+    };
+    queue.work(handler, { concurrency: 130 });
+    await vi.advanceTimersByTimeAsync(1000);
+    expect([most, queue.reported.length]).toEqual([130, 500]);
+    expect(Math.max(...queue.server.requests.map((one) => bodyOf(one).max ?? bodyOf(one).claim?.max ?? 0))).toBe(100);
+  });
+
+  it("have no claim after a server of 0.2.0 has refused one", async () => {
+    const queue = new Queue(3);
+    const refused = refuse(400, "invalid-body");
+    queue.ends = (request, count) => (bodyOf(request).claim === undefined ? queue.usual : refused)(request, count);
+    queue.work(({ data }) => data);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(queue.sentEnds.map((one) => "claim" in bodyOf(one))).toEqual([true, false, false, false]);
+    expect(queue.reported).toMatchObject([{ done: 1 }, { done: 1 }, { done: 2 }, { done: 3 }]);
+    expect(queue.errors).toEqual([]);
+  });
+
+  it("have no claim after stop, and release the jobs of a claim that was under way", async () => {
+    const queue = new Queue(5);
+    queue.ends = slow(10, queue.usual);
+    const work = queue.work(() => "made");
+    await vi.advanceTimersByTimeAsync(5);
+    expect(await within(100, work.stop())).toBeUndefined();
+    expect(queue.reported).toMatchObject([{ done: "made" }, { released: true }]);
+    expect(queue.waiting).toBe(3);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it("end the worker if the address is not Synod's", async () => {
+    const queue = new Queue();
+    queue.claims = () => ({ ok: true });
+    expect(await within(1, queue.work(() => 1).finished)).toMatchObject({ code: "not-synod" });
+  });
+
+  it("are not sent with an unknown option", () => {
+    expect(() => new Queue().work(() => 1, { concurency: 2 } as WorkOptions)).toThrow("concurency is unknown");
+    expect(() => new Queue().work(() => 1, { concurrency: 0 })).toThrow("concurrency must be");
+  });
+});
+
+describe("[G1] the lease of a job", () => {
+  it("counts from the sending of the claim", async () => {
+    const queue = new Queue();
+    [queue.claims, queue.renewals] = [slow(3000, queue.usual), silent];
+    const abortedAt = queue.follow();
+    await vi.advanceTimersByTimeAsync(9000);
+    expect([queue.sentRenewals[0]?.at, abortedAt()]).toEqual([expect.closeTo(3000, -1), 4000]);
+  });
+
+  it("counts from the sending of a renewal", async () => {
+    const queue = new Queue();
+    queue.renewals = firstTimes(1, slow(2000, queue.usual), silent);
+    const abortedAt = queue.follow();
+    await vi.advanceTimersByTimeAsync(12_000);
+    const sentAt = queue.sentRenewals[0]?.at ?? 0;
+    expect([sentAt, abortedAt()]).toEqual([expect.closeTo(1667, -1), sentAt + 4000]);
+  });
+
+  it.each([
+    [3300, lost, 1],
+    [3400, lost, 0],
+    [9000, lost, 0],
+    [9000, null, 1],
+  ])("is renewed before the start if the claim took %i ms", async (ms, renewals, starts) => {
+    const queue = new Queue();
+    // The claim waited, so the transport allows it this long.
+    [queue.claims, queue.renewals] = [slow(ms, queue.usual), renewals ?? queue.usual];
+    const handler = vi.fn(() => 1);
+    queue.work(handler);
+    await vi.advanceTimersByTimeAsync(ms + 100);
+    expect([handler.mock.calls.length, queue.reported.length]).toEqual([starts, starts]);
+  });
+
+  it("is checked at the first read of the signal after a pause", async () => {
+    const queue = new Queue();
+    let signal: AbortSignal | undefined;
+    queue.work(async (job) => {
+      ({ signal } = job);
+      return forever();
+    });
+    await vi.advanceTimersByTimeAsync(1);
+    vi.setSystemTime(Date.now() + 3990);
+    expect(signal?.aborted).toBe(false);
+    vi.setSystemTime(Date.now() + 20);
+    expect(signal?.reason).toMatchObject({ code: "attempt-lost" });
+  });
+
+  it.each([silent, broken])("[G3] survives a renewal that fails", async (fault) => {
+    const queue = new Queue();
+    queue.renewals = firstTimes(1, fault, queue.usual);
+    const abortedAt = queue.follow();
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(abortedAt()).toBeNull();
+    expect(queue.sentRenewals.length).toBeLessThan(20);
+  });
+
+  it("[G2] ends when a write of the job is refused", async () => {
+    const queue = new Queue();
+    queue.others = refuse(412, "attempt-lost");
+    const seen: boolean[] = [];
+    queue.work(async ({ store, signal }) => store.put("a", "1").catch(() => seen.push(signal.aborted)));
+    await vi.advanceTimersByTimeAsync(1);
+    expect([seen, queue.reported]).toEqual([[true], []]);
+  });
+});
+
+describe("a worker that is cut off", () => {
+  function cutOff(ms: number): Queue {
+    const queue = new Queue();
+    const until = Date.now() + ms;
+    queue.ends = queue.renewals = (request, count) => (Date.now() < until ? broken : queue.usual)(request, count);
+    return queue;
+  }
+
+  it.each([1000, 6000])("reports a result from %i ms until Synod takes it, and renews it meanwhile", async (ms) => {
+    const queue = cutOff(40_000);
+    queue.work(async () => sleep(ms).then(() => "made"));
+    await vi.advanceTimersByTimeAsync(50_000);
+    expect(queue.sentEnds.filter(({ at }) => at >= 40_000).map(bodyOf)).toMatchObject([
+      { attempts: [{ done: "made" }] },
+    ]);
+    expect(queue.sentRenewals.at(-1)?.at).toBeGreaterThan(35_000);
+  });
+
+  it("does not report what a handler returns after its signal has aborted", async () => {
+    const queue = cutOff(7000);
+    queue.work(async ({ signal }) => new Promise((resolve) => signal.addEventListener("abort", () => resolve("half"))));
+    await vi.advanceTimersByTimeAsync(20_000);
+    expect(queue.reported).toEqual([]);
+  });
+
+  it("stops reporting after 412", async () => {
+    const queue = new Queue();
+    queue.ends = firstTimes(2, broken, lost);
+    queue.work(() => 1);
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(queue.sentEnds).toHaveLength(3);
+    expect(queue.errors).toContainEqual(expect.objectContaining({ code: "attempt-lost" }));
+  });
+
+  it("gives up one lease after the result if it is stopped", async () => {
+    const work = cutOff(Infinity).work(async () => sleep(10));
+    await vi.advanceTimersByTimeAsync(5);
+    const stopped = work.stop();
+    expect(await within(4900, stopped)).toBe("pending");
+    expect(await within(20_000, stopped)).toBeUndefined();
+  });
+});
+
+describe("[G6] a checkpoint", () => {
+  it("is sent after the idempotency key of an unanswered one is used up", async () => {
+    const queue = new Queue();
+    queue.others = () => ({ revision: 1, results: [] });
+    queue.renewals = (request, count) => (request.at < 4000 ? silent : queue.usual)(request, count);
+    queue.work(async (job) => {
+      job.progress(0.1, "first");
+      await sleep(2000);
+      job.progress(0.2, "second");
+      return forever();
+    });
+    await vi.advanceTimersByTimeAsync(7000);
+    const keyOfFirst = queue.sentRenewals[0]?.key;
+    const later = queue.server.requests.filter(({ at }) => at >= 4000);
+    expect(keyOfFirst).toEqual(expect.any(String));
+    expect(later.map(({ line, key }) => [line, key === keyOfFirst, key === null])).toEqual([
+      ["POST /txn", true, false],
+      ["POST /attempts", false, false],
+      ["POST /attempts", false, true],
+    ]);
+  });
+
+  it("is stored before a failure, also if an older one is under way", async () => {
+    const queue = new Queue();
+    queue.renewals = slow(500, queue.usual);
+    queue.work(async ({ progress }) => {
+      progress(0.1, "first");
+      await sleep(1800);
+      progress(0.2, "second");
+      throw new Error("no");
+    });
+    await vi.advanceTimersByTimeAsync(3000);
+    expect(queue.server.requests.flatMap((one) => bodyOf(one).attempts ?? [])).toMatchObject([
+      { checkpoint: "first" },
+      { checkpoint: "second" },
+      { failed: { message: "no", retry: true } },
+    ]);
+  });
+});
+
+describe("[J2] the effects of a job", () => {
+  const addEffects = ({ withResult, data }: Job): void => {
+    const job = { queue: "next", data: { from: data } };
+    withResult({ writes: [op.put("a", "1")], jobs: [job] });
+    job.data.from = "changed";
+    withResult({ writes: [{ delete: { key: "b" } }] });
+  };
+
+  it("go with its result in a request of their own", async () => {
+    const queue = new Queue(2);
+    queue.work(addEffects, { concurrency: 2 });
+    await vi.advanceTimersByTimeAsync(1);
+    const writes = [{ put: { key: "a", value: "1" } }, { delete: { key: "b" } }];
+    expect(queue.sentEnds.map((one) => bodyOf(one).attempts)).toEqual(
+      [1, 2].map((from) => [
+        { id: `q:${from}-0`, token: 7, done: null, writes, jobs: [{ queue: "next", data: { from } }] },
+      ]),
+    );
+  });
+
+  it("are dropped if the handler throws", async () => {
+    const queue = new Queue();
+    queue.work((job) => {
+      addEffects(job);
+      throw new Error("no");
+    });
+    await vi.advanceTimersByTimeAsync(1);
+    expect(queue.reported).toEqual([{ id: "q:1-0", token: 7, failed: { message: "no", retry: true } }]);
+  });
+
+  it.each([
+    [400, false],
+    [413, false],
+    [404, true],
+  ])("that are refused with %i fail the attempt with retry: %s", async (status, retry) => {
+    const queue = new Queue();
+    const refused = refuse(status, "refused");
+    queue.ends = (request, count) =>
+      (bodyOf(request).attempts?.[0]?.["writes"] === undefined ? queue.usual : refused)(request, count);
+    queue.work(addEffects);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(queue.reported.at(-1)).toMatchObject({ failed: { retry } });
+  });
+
+  it("report a follow-up job whose key another job has", async () => {
+    const queue = new Queue();
+    queue.ends = () => ({ results: [{ id: "q:1-0", status: 200, jobs: [{ status: 422, id: "next:2-0" }] }] });
+    queue.work(addEffects);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(queue.errors).toMatchObject([{ code: "job-key-reused" }]);
+  });
+});
