@@ -7,6 +7,9 @@ import { pipelineRoutes } from "./api/keys/pipeline-route.ts";
 import { transactionRoutes } from "./api/keys/txn.ts";
 import { attemptRoutes } from "./api/jobs/attempts.ts";
 import { claimRoutes } from "./api/jobs/claims.ts";
+import { jobRoutes } from "./api/jobs/jobs.ts";
+import { bulkRoutes } from "./api/jobs/queue-bulk.ts";
+import { queueJobRoutes } from "./api/jobs/queue-jobs.ts";
 import { queueRoutes } from "./api/jobs/queues.ts";
 import { runRoutes } from "./api/jobs/runs.ts";
 import { scheduleRoutes } from "./api/jobs/schedules.ts";
@@ -34,7 +37,7 @@ export const subjects: Readonly<Record<string, readonly Served[]>> = {
   leases: leaseRoutes,
   locks: lockRoutes,
   elections: electionRoutes,
-  jobs: [...queueRoutes, ...claimRoutes, ...attemptRoutes],
+  jobs: [...queueRoutes, ...queueJobRoutes, ...bulkRoutes, ...claimRoutes, ...attemptRoutes, ...jobRoutes],
   workflows: [...workflowRoutes, ...runRoutes],
   schedules: scheduleRoutes,
   history: [...compactionRoutes, ...watchRoutes],

@@ -3,6 +3,7 @@
  * array. Changes are a JSON object with any of the settings.
  */
 import { limits } from "../../support/limits.ts";
+import { sameValue } from "../../support/json-equal.ts";
 import { isList, isText, isTuple, isWhole } from "../../support/json-shape.ts";
 import { defaultSettings } from "./record.ts";
 import type { Push, QueueSettings } from "./record.ts";
@@ -55,7 +56,7 @@ function decodePush(value: unknown): Push | null {
 
 /** True if `encodeSettings` loses nothing. */
 export const fitsConfigure = (settings: QueueSettings): boolean =>
-  JSON.stringify(decodeSettings(encodeSettings(settings))) === JSON.stringify({ ...defaultSettings, ...settings });
+  sameValue(decodeSettings(encodeSettings(settings)), settings);
 
 type Check = (value: unknown) => boolean;
 

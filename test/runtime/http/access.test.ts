@@ -279,7 +279,7 @@ describe("a web page", () => {
     expect(response.status).toBe(204);
     expect(Object.fromEntries(response.headers)).toMatchObject({
       "access-control-allow-origin": "https://elsewhere.test",
-      "access-control-allow-methods": "GET, HEAD, PUT, POST, DELETE",
+      "access-control-allow-methods": "GET, HEAD, PUT, POST, PATCH, DELETE",
       "access-control-allow-headers": "authorization, if-match",
     });
     const other = await preflight({ origin: "https://unknown.test" });

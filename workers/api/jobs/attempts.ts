@@ -1,34 +1,25 @@
-/** Reports of workers at `/attempts`, and single jobs at `/jobs/{id}`. */
+/** Reports of workers at `/attempts`. */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import type { AttemptUpdate, JobCommand, Report, Reported } from "../../../src/store/jobs/commands.ts";
 import { jsonResponse } from "../../http/responses/responses.ts";
-import { jsonBody, noBody } from "../../http/bodies/bodies.ts";
+import { jsonBody } from "../../http/bodies/bodies.ts";
 import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
-import { about, fields, named, revisionField } from "../../http/bodies/schemas.ts";
+import { about, fields, named } from "../../http/bodies/schemas.ts";
 import type { Json } from "../../http/bodies/schemas.ts";
-import { wholeParameter } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
-import { Problem } from "../../http/responses/problems.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import { reportAndClaim } from "../../operations/jobs/claims.ts";
 import * as jobs from "../../operations/jobs/jobs.ts";
-import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
-import {
-  readResponseHeaders,
-  readCodes,
-  writeResponseHeaders,
-  writeCodes,
-  writeHeaders,
-} from "../../replica-client/route-parts.ts";
+import { writeResponseHeaders, writeCodes, writeHeaders } from "../../replica-client/route-parts.ts";
 import { operationSchema, transactionIn } from "../../operations/keys/transactions.ts";
 import { readsThePast } from "../../../src/store/transactions/transaction.ts";
-import { jobFields, jobIn, jobStateSchema, jsonTextOf, jobToJson, withoutRounding } from "./job-json.ts";
+import { jobIn, jsonTextOf, withoutRounding } from "./job-json.ts";
 import { claimFields, claimIn, claimResponse } from "./claims.ts";
 import { addedToJson, jobFields as newJobFields, newJob } from "./new-job.ts";
 import { addResultSchema, claimsSchema } from "./queue-schemas.ts";
-import { idIn, nameSchema } from "./requests.ts";
+import { nameSchema } from "./requests.ts";
 
 const failedSchema = v.strictObject({
   message: v.optional(v.string(), ""),
@@ -87,17 +78,6 @@ const resultsSchema = named(
     lease: v.optional(claimsSchema.entries.lease),
   }),
 );
-const jobSchema = named("Job", fields({ ...jobFields, revision: revisionField }));
-const changedSchema = named("JobChanged", fields({ id: v.string(), state: jobStateSchema }));
-
-const path = "/jobs/{id}";
-const segments = {
-  id: {
-    about: "The job's id, such as `encode:812-0`",
-    read: (text: string) => ({ id: idIn(text), ...jobIn(idIn(text)) }),
-  },
-};
-const waitParameter = wholeParameter("wait", "Seconds to wait for the end of the job", 0, limits.claimWaitSeconds);
 
 const reportRoute = route({
   id: "reportAttempts",
@@ -132,77 +112,7 @@ const reportRoute = route({
   },
 });
 
-const getRoute = route({
-  id: "getJob",
-  method: "GET",
-  path,
-  segments,
-  about: "one job with its state and its result",
-  permission: needs("path", "jobs:read"),
-  parameters: [waitParameter, ...consistencyParameters],
-  responses: { 200: { about: "The job", json: jobSchema, headers: readResponseHeaders } },
-  problems: [...readCodes, "job-not-found", "too-many-watches"],
-  example: {
-    after: ["addJobs"],
-    url: "/jobs/encode:2-0",
-    status: 200,
-    response: {
-      id: "encode:2-0",
-      queue: "encode",
-      state: "waiting",
-      key: "video-7",
-      priority: 5,
-      attempts: 0,
-      data: { src: "in/7.mp4" },
-      createdAt: 1798266730814,
-      revision: 2,
-    },
-  },
-});
-
-const cancelRoute = route({
-  id: "cancelJob",
-  method: "DELETE",
-  path,
-  segments,
-  about: "cancel a job; its worker learns it at the next report",
-  permission: needs("path", "jobs:write"),
-  headers: writeHeaders,
-  responses: { 200: { about: "The state of the job after this", json: changedSchema, headers: writeResponseHeaders } },
-  problems: [...writeCodes, "job-not-found"],
-  example: {
-    after: ["addJobs"],
-    url: "/jobs/encode:2-0",
-    status: 200,
-    response: { id: "encode:2-0", state: "cancelled" },
-  },
-});
-
-const retryRoute = route({
-  id: "retryJob",
-  method: "POST",
-  path: `${path}/retry`,
-  segments,
-  about: "run a dead or cancelled job again",
-  permission: needs("path", "jobs:write"),
-  headers: writeHeaders,
-  body: noBody,
-  responses: { 200: { about: "The state of the job after this", json: changedSchema, headers: writeResponseHeaders } },
-  problems: [...writeCodes, "job-not-found", "run-conflict"],
-  example: {
-    after: ["addJobs", "cancelJob"],
-    url: "/jobs/encode:2-0/retry",
-    status: 200,
-    response: { id: "encode:2-0", state: "waiting" },
-  },
-});
-
-export const attemptRoutes: readonly Served[] = [
-  served(reportRoute, report),
-  served(getRoute, get),
-  served(cancelRoute, async (call) => change(call, "cancel")),
-  served(retryRoute, async (call) => change(call, "retry")),
-];
+export const attemptRoutes: readonly Served[] = [served(reportRoute, report)];
 
 async function report({ request, body, context }: Call<typeof reportRoute>): Responds<typeof reportRoute> {
   const { bytes, value } = body;
@@ -286,29 +196,4 @@ function updateOf(attempt: Attempt, at: string): AttemptUpdate {
   const { message, retry, after } = failed;
   const short = message.toWellFormed().slice(0, limits.jobErrorCharacters).toWellFormed();
   return { type: "failed", message: short, retry, afterMs: after === undefined ? null : after * 1000 };
-}
-
-async function get({ params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
-  const { queue, job } = params.id;
-  const waitMs = (query.get(waitParameter) ?? 0) * 1000;
-  const found =
-    waitMs === 0
-      ? await jobs.jobNamed(context, consistencyIn(query), queue, job)
-      : await jobs.jobEnded(context, queue, job, waitMs);
-  return jsonResponse({ ...jobToJson(found.job), revision: found.revision }, 200, found.headers);
-}
-
-async function change(
-  { request, params, context }: Call<typeof cancelRoute | typeof retryRoute>,
-  type: "cancel" | "retry",
-): Responds<typeof cancelRoute> {
-  const { id, queue, job } = params.id;
-  const requested = { method: type, path: `/jobs/${id}`, condition: "always", body: new Uint8Array(0) };
-  const { answer, headers } = await jobs.change(context, request.headers, requested, { type, queue, job }, "changed");
-  if (answer.state === null)
-    throw new Problem("job-not-found", "the queue has no such job, or has deleted it", { headers });
-  if (type === "retry" && (answer.state === "dead" || answer.state === "cancelled")) {
-    throw new Problem("run-conflict", "the job belongs to a run: use POST /runs/{id}/retry", { headers });
-  }
-  return jsonResponse({ id, state: answer.state }, 200, headers);
 }

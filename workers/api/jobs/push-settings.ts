@@ -2,8 +2,6 @@
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import { isReservedHeader } from "../../../src/registry/checks/check-target.ts";
-import { settingsKey } from "../../../src/store/jobs/keys.ts";
-import { readSettings } from "../../../src/store/jobs/record.ts";
 import type { Push } from "../../../src/store/jobs/record.ts";
 import type { RequestContext } from "../../context.ts";
 import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
@@ -11,7 +9,7 @@ import { about, fields, named, seconds } from "../../http/bodies/schemas.ts";
 import type { Json } from "../../http/bodies/schemas.ts";
 import { allowedIn } from "../../operations/registry/checkers.ts";
 import { probe, pushFault } from "../../operations/jobs/push.ts";
-import { read } from "../../replica-client/reads.ts";
+import { queueNamed } from "../../operations/jobs/queues.ts";
 import { recordSchema } from "./requests.ts";
 
 const headerName = v.pipe(
@@ -25,25 +23,42 @@ export const pushSchema = named(
   "Push",
   v.strictObject({
     url: about("Gets each job as a POST", v.string()),
-    headers: v.optional(recordSchema(headerName, headerValue), {}),
-    timeout: about("In seconds", v.optional(wholeSchema(1, limits.pushSecondsMax), limits.pushSeconds)),
+    headers: v.optional(recordSchema(headerName, headerValue)),
+    headerNames: about("Stored headers that stay as they are. The URL must stay, too", v.optional(v.array(v.string()))),
+    timeout: about("In seconds", v.optional(wholeSchema(1, limits.pushSecondsMax))),
   }),
 );
 
-/** @throws {Problem} if the URL must not be called, or is new and does not answer. */
+/**
+ * @param unnamed what becomes of the stored headers and timeout if the request does not name them.
+ * @throws {Problem} if the URL must not be called, or is new and does not answer.
+ */
 export async function pushIn(
   context: RequestContext,
   queue: string,
-  { url, headers, timeout }: v.InferOutput<typeof pushSchema>,
+  sent: v.InferOutput<typeof pushSchema>,
+  unnamed: "keep" | "replace",
 ): Promise<Push> {
-  const push = { url, headers, timeoutMs: timeout * 1000 };
+  const { push: stored } = (await queueNamed(context, { type: "linearizable" }, queue)).settings;
+  // Secrets are never sent to another URL than the one they were given for.
+  const secrets = new Map(Object.entries(stored?.url === sent.url ? stored.headers : {}));
+  const keepsAll = unnamed === "keep" && sent.headers === undefined;
+  const given = new Set(Object.keys(sent.headers ?? {}).map((name) => name.toLowerCase()));
+  const names = (sent.headerNames ?? (keepsAll ? [...secrets.keys()] : [])).filter((name) => !given.has(name.toLowerCase()));
+  const kept = names.map((name): [string, string] => {
+    const found = [...secrets].find(([one]) => one.toLowerCase() === name.toLowerCase());
+    if (found !== undefined) return found;
+    throw invalid("push.headerNames", `the queue has no header ${JSON.stringify(name.slice(0, 60))} for this URL: send it under headers`);
+  });
+  const usualMs = (unnamed === "keep" ? stored?.timeoutMs : undefined) ?? limits.pushSeconds * 1000;
+  const timeoutMs = sent.timeout === undefined ? usualMs : sent.timeout * 1000;
+  const push = { url: sent.url, headers: { ...Object.fromEntries(kept), ...sent.headers }, timeoutMs };
   const fault = pushFault(push, allowedIn(context.config));
   if (fault !== null) throw invalid("push", fault);
-  const { result } = await read(context, { type: "linearizable" }, { type: "get", key: settingsKey(queue) }, "entry");
-  // A queue can be paused while its URL is down.
-  if (result.entry !== null && readSettings(result.entry.value).push?.url === url) return push;
+  // A queue can be changed while its URL is down.
+  if (stored?.url === push.url) return push;
   const silence = await probe(push);
-  if (silence !== null) throw invalid("push.url", `${new URL(url).host} is unreachable: ${silence}`);
+  if (silence !== null) throw invalid("push.url", `${new URL(push.url).host} is unreachable: ${silence}`);
   return push;
 }
 

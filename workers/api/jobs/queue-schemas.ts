@@ -10,32 +10,46 @@ import {
   revisionField,
   seconds,
 } from "../../http/bodies/schemas.ts";
-import { jobFields } from "./job-json.ts";
-import { pushResponseSchema } from "./push-settings.ts";
+import { ignoredFields } from "../../../src/store/jobs/commands.ts";
+import { jobStates } from "../../../src/store/jobs/record.ts";
+import { jobFields, jobStateSchema } from "./job-json.ts";
+import { settingsFields } from "./queue-settings.ts";
 
-const settingsFields = {
+export const configuredSchema = named("QueueConfigured", fields({ queue: v.string(), ...settingsFields, revision: revisionField }));
+
+const queueFields = {
   queue: v.string(),
-  lease: seconds,
-  attempts: integer,
-  concurrency: v.nullable(integer),
-  perGroup: v.nullable(integer),
-  startWithin: seconds,
-  push: v.optional(pushResponseSchema),
-  revision: revisionField,
+  ...settingsFields,
+  jobs: fields({ waiting: integer, running: integer, done: integer, dead: integer, cancelled: integer }),
+  bytes: about("The data of waiting, running and dead jobs", integer),
+  pending: about(
+    "Bulk changes that are not finished, in their order",
+    v.array(fields({ action: v.picklist(["retry", "delete"]), state: v.picklist([...jobStates, "all"]) })),
+  ),
 };
-
-export const configuredSchema = named("QueueConfigured", fields(settingsFields));
 
 export const queueSchema = named(
   "Queue",
   fields({
-    ...settingsFields,
-    jobs: fields({ waiting: integer, running: integer, done: integer, dead: integer, cancelled: integer }),
+    ...queueFields,
     oldestReadyAt: about("Since when the oldest ready job has waited, in ms since 1970", v.nullable(integer)),
+    revision: revisionField,
   }),
 );
 
-export const addedSchema = named("JobAdded", fields({ id: v.string() }));
+export const queuePageSchema = named(
+  "QueuePage",
+  fields({ queues: v.array(named("ListedQueue", fields(queueFields))), cursor: cursorField, revision: revisionField }),
+);
+
+const addedFields = {
+  id: v.string(),
+  replaced: about("The waiting job that was cancelled for this one", v.optional(v.string())),
+  state: about("If the queue already had this job", v.optional(jobStateSchema)),
+  ignored: about("The fields of the request that the existing job does not follow", v.optional(v.array(v.picklist(ignoredFields)))),
+};
+
+export const addedSchema = named("JobAdded", fields(addedFields));
 
 export const addResultSchema = named(
   "AddResult",
@@ -44,7 +58,7 @@ export const addResultSchema = named(
       "201: added. 200: the queue already had this job. 422: not added, because the job `id` has its key",
       v.picklist([200, 201, 422]),
     ),
-    id: v.string(),
+    ...addedFields,
     code: v.optional(v.literal("job-key-reused")),
   }),
 );

@@ -1,93 +1,49 @@
-/**
- * Job queues: `/queues/{queue}` with its settings and counts, and adding and listing jobs. Workers use `claims.ts` and
- * `attempts.ts`.
- */
-import * as v from "valibot";
-import { limits } from "../../../src/support/limits.ts";
-import { settingsKey, stateKey } from "../../../src/store/jobs/keys.ts";
-import { defaultSettings, newQueue, readQueue, readSettings } from "../../../src/store/jobs/record.ts";
+/** Job queues at `/queues`: their settings and counts, and pausing them. */
+import { fitsConfigure } from "../../../src/store/jobs/settings-codec.ts";
+import type { JobCommand } from "../../../src/store/jobs/commands.ts";
+import type { QueueView } from "../../../src/store/jobs/next-start.ts";
+import { defaultSettings } from "../../../src/store/jobs/record.ts";
 import type { QueueSettings } from "../../../src/store/jobs/record.ts";
-import { allOf } from "../../../src/store/keys/ranges.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { jsonBody, noBody } from "../../http/bodies/bodies.ts";
+import type { RequestParts } from "../../http/identity.ts";
 import { jsonResponse } from "../../http/responses/responses.ts";
-import { jsonBody } from "../../http/bodies/bodies.ts";
-import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
-import { about, named } from "../../http/bodies/schemas.ts";
-import type { Json } from "../../http/bodies/schemas.ts";
-import { choiceParameter } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
-import { Problem } from "../../http/responses/problems.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import * as jobs from "../../operations/jobs/jobs.ts";
-import type { FoundJob } from "../../operations/jobs/jobs.ts";
-import { read } from "../../replica-client/reads.ts";
+import { listQueues, queueNamed } from "../../operations/jobs/queues.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
-import {
-  readResponseHeaders,
-  readCodes,
-  writeResponseHeaders,
-  writeCodes,
-  writeHeaders,
-} from "../../replica-client/route-parts.ts";
-import { write } from "../../replica-client/writes.ts";
-import { jobToJson, withoutRounding } from "./job-json.ts";
-import { addedToJson, jobFields, jobSchema, newJob } from "./new-job.ts";
-import { pushIn, pushSchema, pushToJson } from "./push-settings.ts";
-import { addedSchema, addResultsSchema, configuredSchema, jobPageSchema, queueSchema } from "./queue-schemas.ts";
-import type { listedJobSchema } from "./queue-schemas.ts";
-import { cursorOf, nameSegment, pageIn, pageParameters } from "./requests.ts";
+import { readResponseHeaders, readCodes, writeResponseHeaders, writeCodes, writeHeaders } from "../../replica-client/route-parts.ts";
+import { pushIn } from "./push-settings.ts";
+import { configuredSchema, queuePageSchema, queueSchema } from "./queue-schemas.ts";
+import { changesIn, settingsSchema, settingsToJson } from "./queue-settings.ts";
+import { cursorOf, nameSegment, pageIn, pageParameters, requestPartsOf } from "./requests.ts";
 
-const queuePath = "/queues/{queue}";
+const path = "/queues/{queue}";
 const segments = { queue: nameSegment("a queue") };
 
-const settingsSchema = named(
-  "QueueSettings",
-  v.strictObject({
-    lease: about(
-      "Seconds for which a worker may be silent",
-      v.optional(wholeSchema(limits.jobLeaseSecondsMin, limits.jobLeaseSecondsMax), limits.jobLeaseSeconds),
-    ),
-    attempts: about(
-      "After so many failures a job is dead",
-      v.optional(wholeSchema(1, limits.jobAttemptsMax), limits.jobAttempts),
-    ),
-    concurrency: about(
-      "The jobs that may run at the same time. 0 pauses the queue",
-      v.optional(v.nullable(wholeSchema(0)), null),
-    ),
-    perGroup: about("The same for each group", v.optional(v.nullable(wholeSchema(1)), null)),
-    startWithin: about(
-      "Seconds after which a job that never started is dead",
-      v.optional(wholeSchema(1, limits.jobDelaySecondsMax), limits.startWithinSeconds),
-    ),
-    push: about("Synod sends the jobs to a URL", v.optional(v.nullable(pushSchema), null)),
-  }),
-);
+const example = { queue: "encode", ...settingsToJson(defaultSettings) };
+const counted = { ...example, jobs: { waiting: 1, running: 0, done: 0, dead: 0, cancelled: 0 }, bytes: 18, pending: [] };
 
-const most = `one request adds 1 to ${limits.jobsPerRequest} jobs`;
-const addSchema = named(
-  "AddJobsRequest",
-  v.strictObject({
-    ...jobFields,
-    jobs: about(
-      "Several jobs, instead of the other fields",
-      v.optional(v.pipe(v.array(jobSchema), v.minLength(1, most), v.maxLength(limits.jobsPerRequest, most))),
-    ),
-  }),
-);
-
-const stateParameter = choiceParameter("state", "Only jobs in this state; `waiting` by default", [
-  "waiting",
-  "running",
-  "done",
-  "dead",
-  "cancelled",
-]);
+const listRoute = route({
+  id: "listQueues",
+  method: "GET",
+  path: "/queues",
+  about: "the job queues with their settings and counts, page by page",
+  permission: needs("visible", "jobs:read"),
+  parameters: [...pageParameters, ...consistencyParameters],
+  responses: {
+    200: { about: "A page of queues, and the cursor of the next one", json: queuePageSchema, headers: readResponseHeaders },
+  },
+  problems: [...readCodes, "invalid-cursor"],
+  example: { after: ["addJobs"], url: "/queues", status: 200, response: { queues: [counted], cursor: null, revision: 2 } },
+});
 
 const showRoute = route({
   id: "getQueue",
   method: "GET",
-  path: queuePath,
+  path,
   segments,
   about: "the settings of a job queue, and its jobs by state",
   permission: needs("path", "jobs:read"),
@@ -104,201 +60,135 @@ const showRoute = route({
     after: ["addJobs"],
     url: "/queues/encode",
     status: 200,
-    response: {
-      queue: "encode",
-      lease: 30,
-      attempts: 10,
-      concurrency: null,
-      perGroup: null,
-      startWithin: 1209600,
-      jobs: { waiting: 1, running: 0, done: 0, dead: 0, cancelled: 0 },
-      oldestReadyAt: 1798266729852,
-      revision: 2,
-    },
+    response: { ...counted, oldestReadyAt: 1798266729852, revision: 2 },
   },
 });
+
+const settingParts = {
+  segments,
+  permission: needs("path", "jobs:write"),
+  headers: writeHeaders,
+  responses: { 200: { about: "All settings after this", json: configuredSchema, headers: writeResponseHeaders } },
+  problems: [...readCodes, ...writeCodes],
+} as const;
+
+const changeExample = (body: object) => ({ url: "/queues/encode", body, status: 200, response: { ...example, ...body, revision: 2 } });
 
 const setRoute = route({
+  ...settingParts,
   id: "setQueue",
   method: "PUT",
-  path: queuePath,
-  segments,
-  about: "set the lease, the attempts, the limits and the push URL of a job queue",
-  permission: needs("path", "jobs:write"),
-  headers: writeHeaders,
+  path,
+  about: "set all settings of a job queue; those that are left out get their defaults",
   body: jsonBody(settingsSchema),
-  responses: {
-    200: {
-      about: "The settings; fields that were left out have their defaults",
-      json: configuredSchema,
-      headers: writeResponseHeaders,
-    },
-  },
-  problems: [...readCodes, ...writeCodes],
-  example: {
-    url: "/queues/encode",
-    body: { lease: 60, concurrency: 4 },
-    status: 200,
-    response: {
-      queue: "encode",
-      lease: 60,
-      attempts: 10,
-      concurrency: 4,
-      perGroup: null,
-      startWithin: 1209600,
-      revision: 2,
-    },
-  },
+  example: changeExample({ lease: 60, concurrency: 4 }),
 });
 
-const addRoute = route({
-  id: "addJobs",
+const updateRoute = route({
+  ...settingParts,
+  id: "updateQueue",
+  method: "PATCH",
+  path,
+  about: "change some settings of a job queue, and keep the others",
+  body: jsonBody(settingsSchema),
+  example: changeExample({ rate: { jobs: 10, per: 60 } }),
+});
+
+const pauseRoute = route({
+  ...settingParts,
+  id: "pauseQueue",
   method: "POST",
-  path: `${queuePath}/jobs`,
-  segments,
-  about: "add one job, or up to 1,000 under `jobs`",
-  permission: needs("path", "jobs:write"),
-  headers: writeHeaders,
-  body: withoutRounding(jsonBody(addSchema, limits.operationsBodyBytes)),
-  responses: {
-    200: {
-      about: "The queue already had this job, or the result of each job",
-      json: v.union([addedSchema, addResultsSchema]),
-      headers: writeResponseHeaders,
-    },
-    201: { about: "The job was added", json: addedSchema, headers: writeResponseHeaders },
-  },
-  problems: [...writeCodes, "queue-full", "job-key-reused"],
-  example: {
-    url: "/queues/encode/jobs",
-    body: { data: { src: "in/7.mp4" }, key: "video-7" },
-    status: 201,
-    response: { id: "encode:2-0" },
-  },
+  path: `${path}/pause`,
+  about: "start no further jobs; running ones go on",
+  body: noBody,
+  example: { url: "/queues/encode/pause", status: 200, response: { ...example, paused: true, revision: 2 } },
 });
 
-const listRoute = route({
-  id: "listJobs",
-  method: "GET",
-  path: `${queuePath}/jobs`,
-  segments,
-  about: "the jobs of a queue by state, page by page",
-  permission: needs("path", "jobs:read"),
-  parameters: [stateParameter, ...pageParameters, ...consistencyParameters],
-  responses: {
-    200: { about: "A page of jobs, and the cursor of the next one", json: jobPageSchema, headers: readResponseHeaders },
-  },
-  problems: [...readCodes, "invalid-cursor"],
-  example: {
-    after: ["addJobs"],
-    url: "/queues/encode/jobs?state=waiting",
-    status: 200,
-    response: {
-      jobs: [
-        {
-          id: "encode:2-0",
-          queue: "encode",
-          state: "waiting",
-          key: "video-7",
-          priority: 5,
-          attempts: 0,
-          createdAt: 1798266730272,
-          data: { src: "in/7.mp4" },
-        },
-      ],
-      cursor: null,
-      revision: 2,
-    },
-  },
+const resumeRoute = route({
+  ...settingParts,
+  id: "resumeQueue",
+  method: "POST",
+  path: `${path}/resume`,
+  about: "start jobs again after a pause",
+  body: noBody,
+  example: { after: ["pauseQueue"], url: "/queues/encode/resume", status: 200, response: { ...example, revision: 3 } },
 });
 
 export const queueRoutes: readonly Served[] = [
+  served(listRoute, list),
   served(showRoute, show),
   served(setRoute, set),
-  served(addRoute, add),
-  served(listRoute, list),
+  served(updateRoute, update),
+  served(pauseRoute, async (call) => setPaused(call, true)),
+  served(resumeRoute, async (call) => setPaused(call, false)),
 ];
 
-const settingsToJson = ({ leaseMs, attempts, concurrency, perGroup, startWithinMs, push }: QueueSettings) => ({
-  lease: leaseMs / 1000,
-  attempts,
-  concurrency,
-  perGroup,
-  startWithin: startWithinMs / 1000,
-  ...(push === null ? {} : { push: pushToJson(push) }),
+function queueToJson({ name, settings, state }: QueueView) {
+  const { waiting, running, done, dead, cancelled, bytes, bulk } = state;
+  const pending = bulk.map(({ action, state: which }) => ({ action, state: which }));
+  return { queue: name, ...settingsToJson(settings), jobs: { waiting, running, done, dead, cancelled }, bytes, pending };
+}
+
+async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
+  const { queues, next, revision, headers } = await listQueues(context, consistencyIn(query), pageIn(query));
+  return jsonResponse({ queues: queues.map(queueToJson), cursor: cursorOf(revision, next), revision }, 200, headers);
+}
+
+async function show({ params: { queue }, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
+  const { revision, headers, ...found } = await queueNamed(context, consistencyIn(query), queue);
+  const at = { type: "session", atLeast: revision } as const;
+  const oldest = await jobs.listJobs(context, at, { queue, which: "oldest", after: null, limit: 2 });
+  const times = oldest.jobs.map(({ record }) => Math.max(record.createdAt, record.readyAt));
+  // A worker that is missing shows here first.
+  const oldestReadyAt = times.length === 0 ? null : Math.min(...times);
+  return jsonResponse({ ...queueToJson(found), oldestReadyAt, revision }, 200, headers);
+}
+
+async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
+  const { params, body, context } = call;
+  const { queue } = params;
+  const requested = requestPartsOf("PUT", `/queues/${queue}`, body.bytes);
+  const { push: sent = null, concurrency } = body.value;
+  // Version 0.2.0 pauses a queue with this body. It must not erase the URL and its secrets.
+  const isPause = concurrency === 0 && Object.keys(body.value).length === 1;
+  const base = isPause ? (await queueNamed(context, { type: "linearizable" }, queue)).settings : defaultSettings;
+  const push = sent === null ? base.push : await pushIn(context, queue, sent, "replace");
+  const { paused: _kept, ...unnamed } = base;
+  const changes = { ...unnamed, ...changesIn(body.value), push };
+  changes.concurrency ??= push === null ? null : limits.pushConcurrency;
+  const settings = { paused: false, ...changes };
+  // Replicas of version 0.2.0 know only this command.
+  const isOld = body.value.paused === undefined && fitsConfigure(settings);
+  return configured(call, requested, isOld ? { type: "configure", queue, settings } : updateOf(queue, changes));
+}
+
+async function update(call: Call<typeof updateRoute>): Responds<typeof updateRoute> {
+  const { params, body, context } = call;
+  const { queue } = params;
+  const { push: sent } = body.value;
+  const changes = changesIn(body.value);
+  const push = sent === undefined || sent === null ? sent : await pushIn(context, queue, sent, "keep");
+  const command = updateOf(queue, push === undefined ? changes : { ...changes, push });
+  return configured(call, requestPartsOf("PATCH", `/queues/${queue}`, body.bytes), command);
+}
+
+async function setPaused(call: Call<typeof pauseRoute | typeof resumeRoute>, paused: boolean): Responds<typeof pauseRoute> {
+  const { queue } = call.params;
+  return configured(call, requestPartsOf(paused ? "pause" : "resume", `/queues/${queue}`), updateOf(queue, { paused }));
+}
+
+const updateOf = (queue: string, changes: Partial<QueueSettings>): JobCommand => ({
+  type: "queue",
+  command: { type: "update", queue, changes },
 });
 
-async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
-  const { queue } = params;
-  const wanted = [settingsKey(queue), stateKey(queue)].map(
-    (key) => ({ type: "range", query: allOf({ key, end: null }) }) as const,
-  );
-  const request = { type: "transaction", transaction: { compares: [], success: wanted, failure: [] } } as const;
-  const { result, revision, headers } = await read(context, consistencyIn(query), request, "transaction");
-  const [settings, state] = result.responses.map((one) => (one.type === "range" ? one.entries[0]?.value : undefined));
-  const { waiting, running, done, dead, cancelled } = state === undefined ? newQueue : readQueue(state);
-  const at = { type: "session", atLeast: revision } as const;
-  const oldest = await jobs.listJobs(context, at, { queue, which: "oldest", after: null, limit: 1 });
-  const json = {
-    queue,
-    ...settingsToJson(settings === undefined ? defaultSettings : readSettings(settings)),
-    jobs: { waiting, running, done, dead, cancelled },
-    // A worker that is missing shows here first.
-    oldestReadyAt: oldest.jobs.map(({ record }) => Math.max(record.createdAt, record.readyAt))[0] ?? null,
-    revision,
-  };
-  return jsonResponse(json, 200, headers);
+async function configured(
+  { request, params, context }: Pick<Call<typeof setRoute>, "request" | "params" | "context">,
+  requested: RequestParts,
+  command: JobCommand,
+): Responds<typeof setRoute> {
+  const { answer, revision, headers } = await jobs.change(context, request.headers, requested, command, "configured");
+  // Before semantics 4, the result has no settings.
+  const settings = answer.settings ?? (command.type === "configure" ? command.settings : defaultSettings);
+  return jsonResponse({ queue: params.queue, ...settingsToJson(settings), revision }, 200, headers);
 }
-
-async function set({ request, params, body, context }: Call<typeof setRoute>): Responds<typeof setRoute> {
-  const { queue } = params;
-  const { bytes, value } = body;
-  const { lease, attempts, perGroup, startWithin } = value;
-  const push = value.push === null ? null : await pushIn(context, queue, value.push);
-  const concurrency = value.concurrency ?? (push === null ? null : limits.pushConcurrency);
-  const settings = {
-    ...defaultSettings,
-    leaseMs: lease * 1000,
-    attempts,
-    concurrency,
-    perGroup,
-    startWithinMs: startWithin * 1000,
-    push,
-  };
-  const requested = { method: "PUT", path: `/queues/${queue}`, condition: "always", body: bytes };
-  const operation = { type: "jobs", command: { type: "configure", queue, settings } } as const;
-  const { outcome, headers } = await write(context, request.headers, requested, operation, "jobs");
-  return jsonResponse({ queue, ...settingsToJson(settings), revision: outcome.revision }, 200, headers);
-}
-
-async function add({ request, params, body, context }: Call<typeof addRoute>): Responds<typeof addRoute> {
-  const { queue } = params;
-  const { bytes, value } = body;
-  const { jobs: several, ...one } = value;
-  const isMixed = several !== undefined && Object.keys(body.sent as object).length > 1;
-  if (isMixed) throw invalid("jobs", "takes the members of each job inside the list, not beside it");
-  const sent = (several ?? [one]).map((job, at) => newJob(job, several === undefined ? "data" : `jobs.${at}.data`));
-  const requested = { method: "POST", path: `/queues/${queue}/jobs`, condition: "always", body: bytes };
-  const command = { type: "add", queue, jobs: sent } as const;
-  const { answer, headers } = await jobs.change(context, request.headers, requested, command, "added");
-  const results = answer.jobs.map((one) => addedToJson(queue, one));
-  if (several !== undefined) return jsonResponse({ results }, 200, headers);
-  const [{ status, id } = { status: 200, id: "" } as const] = results;
-  if (status !== 422) return jsonResponse({ id }, status, headers);
-  throw new Problem("job-key-reused", `the queue has another job with this key: ${id}`, { headers, extra: { id } });
-}
-
-async function list({ params, query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
-  const { queue } = params;
-  const which = query.get(stateParameter) ?? "waiting";
-  const wanted = { queue, which, ...pageIn(query) };
-  const { jobs: found, next, revision, headers } = await jobs.listJobs(context, consistencyIn(query), wanted);
-  const cursor = cursorOf(revision, next);
-  return jsonResponse({ jobs: found.map(listedJobToJson), cursor, revision }, 200, headers);
-}
-
-/** Large data is left out of lists. `GET /jobs/{id}` has it. */
-const listedJobToJson = (job: FoundJob): Json<typeof listedJobSchema> => {
-  const { data, ...json } = jobToJson(job);
-  return job.record.data === null ? { ...json, dataBytes: job.record.dataBytes } : { ...json, data };
-};

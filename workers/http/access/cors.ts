@@ -118,7 +118,7 @@ function preflight(request: Headers, shared: Readonly<Record<string, string>>): 
     status: 204,
     headers: {
       ...shared,
-      "access-control-allow-methods": "GET, HEAD, PUT, POST, DELETE",
+      "access-control-allow-methods": "GET, HEAD, PUT, POST, PATCH, DELETE",
       // `*` does not include Authorization.
       "access-control-allow-headers": request.get("access-control-request-headers") ?? "",
       "access-control-max-age": "600",

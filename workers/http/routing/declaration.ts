@@ -45,7 +45,7 @@ export interface Example {
 export interface Declaration {
   /** The `operationId` of OpenAPI. Generated clients name a function after it, so it must not change. */
   readonly id: string;
-  readonly method: "GET" | "PUT" | "POST" | "DELETE";
+  readonly method: "GET" | "PUT" | "POST" | "PATCH" | "DELETE";
   /** As in OpenAPI. In addition, `{+name}` matches the rest of the path, slashes included. */
   readonly path: string;
   /** One for each name in the path. They are read in this order. */

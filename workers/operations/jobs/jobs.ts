@@ -1,4 +1,5 @@
 /** Operations on job queues: sends their commands, and reads jobs with their data. `claims.ts` claims them. */
+import type { Revision } from "../../../src/support/brand.ts";
 import { textOf } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
@@ -31,6 +32,7 @@ export interface FoundJob {
 
 interface Changed<Type extends JobResult["type"]> {
   readonly answer: JobResultOf<Type>;
+  readonly revision: Revision;
   readonly headers: Written<"jobs">["headers"];
 }
 
@@ -50,7 +52,7 @@ export function changed<Type extends JobResult["type"]>(
   type: Type,
 ): Changed<Type> {
   if (!isOfType(outcome.answer, type)) throw new Error(`a ${type} command was answered with ${outcome.answer.type}`);
-  return { answer: outcome.answer, headers };
+  return { answer: outcome.answer, revision: outcome.revision, headers };
 }
 
 const isOfType = <Type extends JobResult["type"]>(answer: JobResult, type: Type): answer is JobResultOf<Type> =>

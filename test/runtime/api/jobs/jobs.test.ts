@@ -53,7 +53,7 @@ describe("a job", () => {
     const ns = freshNamespace();
     const id = await add(ns, { key: "a", data: 1 });
     const again = await postJson(`${ns}/queues/encode/jobs`, { key: "a", data: 1 });
-    expect([again.status, await jsonIn(again)]).toEqual([200, { id }]);
+    expect([again.status, await jsonIn(again)]).toEqual([200, { id, state: "waiting" }]);
     const other = await postJson(`${ns}/queues/encode/jobs`, { key: "a", data: 2 });
     expect(await problem(other, 422)).toMatchObject({ code: "job-key-reused", id });
     const several = await postJson(`${ns}/queues/encode/jobs`, {
