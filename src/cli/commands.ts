@@ -6,6 +6,7 @@ import { decide } from "./coordination/decide.ts";
 import { enqueue, job } from "./coordination/jobs.ts";
 import { kv } from "./coordination/kv.ts";
 import { elect, lock } from "./coordination/locks.ts";
+import { queue } from "./coordination/queues.ts";
 import { schedule } from "./coordination/schedules.ts";
 import { services } from "./coordination/services.ts";
 import { status, time } from "./coordination/status.ts";
@@ -29,6 +30,7 @@ export const commands: readonly Command[] = [
   enqueue,
   work,
   job,
+  queue,
   schedule,
   workflow,
   run,

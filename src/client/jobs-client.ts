@@ -10,22 +10,39 @@ import { schedule } from "./jobs/schedule.ts";
 import type { Schedule } from "./jobs/schedule.ts";
 import { run, workflow } from "./jobs/workflow.ts";
 import type { Run, Workflow } from "./jobs/workflow.ts";
-import type { JobAddedJson, JobChangedJson, JobJson, SchedulePageJson, WorkflowVersionJson } from "./json-types.ts";
+import type {
+  JobAddedJson,
+  JobChangedJson,
+  JobJson,
+  QueuePageJson,
+  SchedulePageJson,
+  WorkflowVersionJson,
+} from "./json-types.ts";
 import { Store } from "./keys/store.ts";
 import type { CallOptions } from "./keys/store.ts";
+import { callRules, checkOptions, is } from "./options.ts";
 import type { Released } from "./released.ts";
 import { resource, resourceAt } from "./resource.ts";
 import type { Resource, WaitOptions } from "./resource.ts";
 import { segment } from "./transport.ts";
 import type { Fence, Transport } from "./transport.ts";
 
-export interface Added {
-  readonly id: string;
+export interface Added extends JobAddedJson {
   /** False: the queue already had this job. */
   readonly created: boolean;
 }
 
 export interface JobShown extends Released<JobJson, "id" | "state" | "attempts"> {}
+
+const enqueueRules = {
+  ...callRules,
+  key: is.string,
+  onConflict: is.oneOf("keep", "replace"),
+  group: is.string,
+  priority: is.integer(0),
+  delay: is.integer(0),
+  attempts: is.integer(1),
+};
 
 export class JobsClient extends Store {
   readonly #transport: Transport;
@@ -39,36 +56,44 @@ export class JobsClient extends Store {
   }
 
   /** Adds a job to a queue. @returns its id, also if the queue already has this job under the same `key`. */
-  async enqueue(
-    queue: string,
-    data: unknown,
-    { signal, ...options }: EnqueueOptions & CallOptions = {},
-  ): Promise<Added> {
+  async enqueue(queue: string, data: unknown, given: EnqueueOptions & CallOptions = {}): Promise<Added> {
+    checkOptions("enqueue", given, enqueueRules);
+    const { signal, ...options } = given;
     const path = `/queues/${segment(queue, "the queue's name")}/jobs`;
     const body = jsonOf({ ...options, data });
     const headers = { "content-type": "application/json" };
     const request = { method: "POST", path, headers, body, repeatable: "once", fence: this.#fence, signal } as const;
     const { status, json } = await this.#transport.send(request);
-    return { id: (json as JobAddedJson).id, created: status === 201 };
+    return { ...(json as JobAddedJson), created: status === 201 };
   }
 
   /** A job with its `state` and `result`. */
   async job(id: string, options?: WaitOptions): Promise<JobShown> {
+    checkOptions("job", options, { ...callRules, wait: is.integer(0, 60) });
     return this.#resource("job", id)("GET", "", options);
   }
 
-  /** Cancels a job. Its worker's signal aborts with the next renewal. */
-  async cancelJob(id: string, options?: CallOptions): Promise<JobChangedJson> {
-    return this.#resource("job", id)("DELETE", "", options);
+  /** Cancels a job. Its worker's signal aborts with the next renewal. `force`: the job ends without waiting for that. */
+  async cancelJob(
+    id: string,
+    options?: CallOptions & { readonly force?: boolean | undefined },
+  ): Promise<JobChangedJson> {
+    checkOptions("cancelJob", options, { ...callRules, force: is.boolean });
+    return this.#resource("job", id)("DELETE", options?.force === true ? "?force=true" : "", options);
   }
 
   /** Runs a dead or cancelled job again. */
   async retryJob(id: string, options?: CallOptions): Promise<JobChangedJson> {
+    checkOptions("retryJob", options, callRules);
     return this.#resource("job", id)("POST", "/retry", options);
   }
 
   queue(name: string): JobQueue {
     return jobQueue(this.#resource("queue", name));
+  }
+
+  queues(options?: CallOptions): AsyncGenerator<QueuePageJson["queues"][number], void> {
+    return elementsOf(resourceAt(this.#transport, "/queues"), "?", "queues", options);
   }
 
   schedules(options?: CallOptions): AsyncGenerator<SchedulePageJson["schedules"][number], void> {

@@ -5,11 +5,28 @@ export interface AddResultJson {
   /** 201: added. 200: the queue already had this job. 422: not added, because the job `id` has its key. */
   readonly status: 200 | 201 | 422;
   readonly id: string;
+  /** The waiting job that was cancelled for this one. */
+  readonly replaced?: string;
+  /** If the queue already had this job. */
+  readonly state?: JobStateJson;
+  /** The fields of the request that the existing job does not follow. */
+  readonly ignored?: readonly ("delay" | "attempts")[];
   readonly code?: "job-key-reused";
 }
 
 export interface AddResultsJson {
   readonly results: readonly AddResultJson[];
+}
+
+export interface BackoffJson {
+  /** Seconds after the first failure. */
+  readonly delay?: number;
+  /** Multiplies each pause. By default `2`. */
+  readonly factor?: number;
+  /** The longest pause, in seconds. */
+  readonly max?: number;
+  /** Each pause is shorter by up to this share. By default `0.5`. */
+  readonly jitter?: number;
 }
 
 export type BatchResultJson =
@@ -59,6 +76,14 @@ export type BatchResultJson =
 
 export interface BatchResultsJson {
   readonly results: readonly BatchResultJson[];
+}
+
+export interface BulkChangeJson {
+  readonly queue: string;
+  /** The jobs that were in the state when the request arrived. */
+  readonly jobs: number;
+  /** False: the change is listed under `pending` of the queue until it is finished. */
+  readonly finished: boolean;
 }
 
 export type ChangeJson =
@@ -253,11 +278,62 @@ export interface JobJson {
 
 export interface JobAddedJson {
   readonly id: string;
+  /** The waiting job that was cancelled for this one. */
+  readonly replaced?: string;
+  /** If the queue already had this job. */
+  readonly state?: JobStateJson;
+  /** The fields of the request that the existing job does not follow. */
+  readonly ignored?: readonly ("delay" | "attempts")[];
 }
 
 export interface JobChangedJson {
   readonly id: string;
   readonly state: JobStateJson;
+}
+
+export interface JobPageJson {
+  readonly jobs: readonly {
+    readonly id: string;
+    readonly queue: string;
+    readonly state: JobStateJson;
+    readonly key?: string;
+    readonly group?: string;
+    /** The run that added the job. */
+    readonly run?: string;
+    readonly step?: string;
+    readonly index?: number;
+    readonly priority: number;
+    /** The attempts that have begun. */
+    readonly attempts: number;
+    /** While it runs: the fencing token of the attempt. */
+    readonly token?: number;
+    readonly worker?: string | null;
+    /** Any JSON. */
+    readonly data?: unknown;
+    readonly progress?: number;
+    /** Any JSON. */
+    readonly checkpoint?: unknown;
+    /** Any JSON. */
+    readonly result?: unknown;
+    readonly errors?: readonly {
+      readonly attempt: number;
+      /** In ms since 1970. */
+      readonly at: number;
+      readonly message: string;
+    }[];
+    /** In ms since 1970. */
+    readonly createdAt: number;
+    /** In ms since 1970. */
+    readonly readyAt?: number;
+    /** In ms since 1970. */
+    readonly endedAt?: number;
+    /** Instead of large `data`: its size. */
+    readonly dataBytes?: number;
+  }[];
+  /** Continues the list. Null on the last page. */
+  readonly cursor: string | null;
+  /** The revision that was read or written. */
+  readonly revision: number;
 }
 
 export type JobStateJson = "waiting" | "running" | "cancelling" | "done" | "dead" | "cancelled";
@@ -279,6 +355,57 @@ export interface LeaderEventJson {
   /** Present if `value` is base64 instead of text. */
   readonly encoding?: "base64";
   readonly modRevision: number;
+}
+
+export interface ListedQueueJson {
+  readonly queue: string;
+  /** In seconds. */
+  readonly lease: number;
+  readonly timeout: number | null;
+  readonly attempts: number;
+  readonly backoff: {
+    /** In seconds. */
+    readonly delay: number;
+    readonly factor: number;
+    /** In seconds. */
+    readonly max: number;
+    readonly jitter: number;
+  };
+  readonly concurrency: number | null;
+  readonly perGroup: number | null;
+  readonly rate: {
+    readonly jobs: number;
+    /** In seconds. */
+    readonly per: number;
+  } | null;
+  readonly ratePerGroup: {
+    readonly jobs: number;
+    /** In seconds. */
+    readonly per: number;
+  } | null;
+  /** In seconds. */
+  readonly startWithin: number;
+  readonly push?: {
+    readonly url: string;
+    readonly headerNames: readonly string[];
+    /** In seconds. */
+    readonly timeout: number;
+  };
+  readonly paused: boolean;
+  readonly jobs: {
+    readonly waiting: number;
+    readonly running: number;
+    readonly done: number;
+    readonly dead: number;
+    readonly cancelled: number;
+  };
+  /** The data of waiting, running and dead jobs. */
+  readonly bytes: number;
+  /** Bulk changes that are not finished, in their order. */
+  readonly pending: readonly {
+    readonly action: "retry" | "delete";
+    readonly state: "waiting" | "running" | "done" | "dead" | "cancelled" | "all";
+  }[];
 }
 
 export interface LockJson {
@@ -330,6 +457,8 @@ export interface NewJobJson {
   readonly data?: unknown;
   /** Only one job or run has this key at a time. */
   readonly key?: string;
+  /** `replace`: the job takes its `key` from any other job, and cancels that job if it is waiting. */
+  readonly onConflict?: "keep" | "replace";
   /** Groups with ready jobs are served in turn. */
   readonly group?: string;
   /** The highest comes first. By default `5`. */
@@ -467,7 +596,9 @@ export interface PushJson {
   /** Gets each job as a POST. */
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** In seconds. By default `60`. */
+  /** Stored headers that stay as they are. The URL must stay, too. */
+  readonly headerNames?: readonly string[];
+  /** In seconds. */
   readonly timeout?: number;
 }
 
@@ -475,9 +606,28 @@ export interface QueueJson {
   readonly queue: string;
   /** In seconds. */
   readonly lease: number;
+  readonly timeout: number | null;
   readonly attempts: number;
+  readonly backoff: {
+    /** In seconds. */
+    readonly delay: number;
+    readonly factor: number;
+    /** In seconds. */
+    readonly max: number;
+    readonly jitter: number;
+  };
   readonly concurrency: number | null;
   readonly perGroup: number | null;
+  readonly rate: {
+    readonly jobs: number;
+    /** In seconds. */
+    readonly per: number;
+  } | null;
+  readonly ratePerGroup: {
+    readonly jobs: number;
+    /** In seconds. */
+    readonly per: number;
+  } | null;
   /** In seconds. */
   readonly startWithin: number;
   readonly push?: {
@@ -486,8 +636,7 @@ export interface QueueJson {
     /** In seconds. */
     readonly timeout: number;
   };
-  /** The revision that was read or written. */
-  readonly revision: number;
+  readonly paused: boolean;
   readonly jobs: {
     readonly waiting: number;
     readonly running: number;
@@ -495,23 +644,68 @@ export interface QueueJson {
     readonly dead: number;
     readonly cancelled: number;
   };
+  /** The data of waiting, running and dead jobs. */
+  readonly bytes: number;
+  /** Bulk changes that are not finished, in their order. */
+  readonly pending: readonly {
+    readonly action: "retry" | "delete";
+    readonly state: "waiting" | "running" | "done" | "dead" | "cancelled" | "all";
+  }[];
   /** Since when the oldest ready job has waited, in ms since 1970. */
   readonly oldestReadyAt: number | null;
+  /** The revision that was read or written. */
+  readonly revision: number;
+}
+
+export interface QueuePageJson {
+  readonly queues: readonly ListedQueueJson[];
+  /** Continues the list. Null on the last page. */
+  readonly cursor: string | null;
+  /** The revision that was read or written. */
+  readonly revision: number;
 }
 
 export interface QueueSettingsJson {
-  /** Seconds for which a worker may be silent. By default `30`. */
+  /** Seconds for which a worker may be silent. */
   readonly lease?: number;
-  /** After so many failures a job is dead. By default `10`. */
+  /** Seconds after which an attempt fails. */
+  readonly timeout?: number | null;
+  /** After so many failures a job is dead. */
   readonly attempts?: number;
-  /** The jobs that may run at the same time. 0 pauses the queue. */
+  /** The pauses between attempts. */
+  readonly backoff?: BackoffJson | null;
+  /** The jobs that may run at the same time. */
   readonly concurrency?: number | null;
   /** The same for each group. */
   readonly perGroup?: number | null;
-  /** Seconds after which a job that never started is dead. By default `1209600`. */
+  /** The attempts that may start in any period. */
+  readonly rate?: RateJson | null;
+  /** The same for each group. */
+  readonly ratePerGroup?: RateJson | null;
+  /** Seconds after which a job that never started is dead. */
   readonly startWithin?: number;
   /** Synod sends the jobs to a URL. */
   readonly push?: PushJson | null;
+  /** No job starts. Unchanged if it is left out. */
+  readonly paused?: boolean;
+  /** Ignored, so that the response of `GET` can be sent back. */
+  readonly queue?: unknown;
+  /** Ignored, so that the response of `GET` can be sent back. */
+  readonly jobs?: unknown;
+  /** Ignored, so that the response of `GET` can be sent back. */
+  readonly bytes?: unknown;
+  /** Ignored, so that the response of `GET` can be sent back. */
+  readonly pending?: unknown;
+  /** Ignored, so that the response of `GET` can be sent back. */
+  readonly oldestReadyAt?: unknown;
+  /** Ignored, so that the response of `GET` can be sent back. */
+  readonly revision?: unknown;
+}
+
+export interface RateJson {
+  readonly jobs: number;
+  /** In seconds. */
+  readonly per: number;
 }
 
 export interface RegisteredJson {

@@ -25,19 +25,20 @@ export function resourceAt(transport: Transport, path: string, fence?: Fence): R
   return async <Result>(
     method: Request["method"],
     rest: string,
-    { signal, wait = 0 }: WaitOptions = {},
+    { signal, wait }: WaitOptions = {},
     body?: unknown,
   ) => {
+    const waitMs = (wait ?? 0) * 1000;
     const { json } = await transport.send({
       method,
-      path: `${path}${rest}${wait === 0 ? "" : `?wait=${wait}`}`,
+      path: `${path}${rest}${wait === undefined ? "" : `${rest.includes("?") ? "&" : "?"}wait=${wait}`}`,
       headers: body === undefined ? {} : { "content-type": "application/json" },
       body: jsonOf(body),
       repeatable: method === "GET" ? "reads" : "once",
       fence,
       signal,
-      waitMs: wait * 1000,
-      timeoutMs: wait * 1000 + transport.timeoutMs,
+      waitMs,
+      timeoutMs: waitMs + transport.timeoutMs,
     });
     return json as Result;
   };

@@ -1,19 +1,26 @@
-/** A job queue: its settings, its counts, and adding many jobs at once. `work.ts` works on them. */
+/** A job queue: its settings, its counts, and changes of many jobs at once. `work.ts` works on them. */
 import type {
   AddResultJson,
   AddResultsJson,
+  BulkChangeJson,
+  JobPageJson,
   NewJobJson,
   PushJson,
   QueueJson,
   QueueSettingsJson,
 } from "../json-types.ts";
-import type { Resource } from "../resource.ts";
-import type { CallOptions } from "../keys/store.ts";
+import { callRules, checkArgument, checkOptions, is } from "../options.ts";
+import type { CallOptions, Rule } from "../options.ts";
+import type { Resource, WaitOptions } from "../resource.ts";
 import type { Options, Released } from "../released.ts";
+import { elementsOf, plainMethods } from "./methods.ts";
 
 export interface EnqueueOptions extends Options<Omit<NewJobJson, "data">> {}
 
-export interface QueueSettings extends QueueSettingsJson {}
+export interface QueueSettings extends Omit<
+  QueueSettingsJson,
+  "queue" | "jobs" | "bytes" | "pending" | "oldestReadyAt" | "revision"
+> {}
 
 export interface QueueShown extends QueueSettings, Released<Omit<QueueJson, keyof QueueSettings>, "jobs"> {
   /** A response has the names of the headers, but not their values. */
@@ -22,21 +29,79 @@ export interface QueueShown extends QueueSettings, Released<Omit<QueueJson, keyo
 
 export interface AddResult extends AddResultJson {}
 
+type State = keyof QueueJson["jobs"];
+type ListedJob = JobPageJson["jobs"][number];
+
 export interface JobQueue {
   get(options?: CallOptions): Promise<QueueShown>;
   /** Replaces all settings. Fields that are left out get their defaults, so a call without `push` ends push delivery. */
   put(settings: QueueSettings, options?: CallOptions): Promise<QueueSettings>;
+  /** Changes these settings, and keeps the others. */
+  update(settings: QueueSettings, options?: CallOptions): Promise<QueueSettings>;
+  /** No further job starts. Running ones go on. */
+  pause(options?: CallOptions): Promise<QueueSettings>;
+  resume(options?: CallOptions): Promise<QueueSettings>;
   /** Adds up to 1,000 jobs with one request. */
   add(
     jobs: readonly (EnqueueOptions & { readonly data?: unknown })[],
     options?: CallOptions,
   ): Promise<readonly AddResult[]>;
+  /** The job that has this key. */
+  find(key: string, options?: CallOptions): Promise<ListedJob | null>;
+  jobs(state: State, options?: CallOptions): AsyncGenerator<ListedJob, void>;
+  /**
+   * Runs all jobs of a state again. Like `clear` and `delete`, it waits up to `wait` seconds (30) for the end of the
+   * change. Synod continues one that is not `finished`.
+   */
+  retry(state?: "dead" | "cancelled", options?: WaitOptions): Promise<BulkChangeJson>;
+  /** Deletes all jobs of a state. */
+  clear(state: State, options?: WaitOptions): Promise<BulkChangeJson>;
+  /** Deletes the settings and all jobs. */
+  delete(options?: WaitOptions): Promise<BulkChangeJson>;
 }
 
-/** @internal */
-export const jobQueue = (call: Resource): JobQueue => ({
-  get: async (options) => call("GET", "", options),
-  put: async (settings, options) => call("PUT", "", options, settings),
-  add: async (jobs, options) =>
-    jobs.length === 0 ? [] : (await call<AddResultsJson>("POST", "/jobs", options, { jobs })).results,
-});
+const isState = is.oneOf("waiting", "running", "done", "dead", "cancelled");
+
+function stateQuery(state: string, rule: Rule): string {
+  checkArgument("the state", state, rule);
+  return `?state=${state}`;
+}
+
+/** @internal The server validates settings and jobs. */
+export function jobQueue(call: Resource): JobQueue {
+  const plain = plainMethods("queue", call);
+  const bulk = async (name: string, method: "POST" | "DELETE", rest: string, options?: WaitOptions) => {
+    checkOptions(`queue.${name}`, options, { ...callRules, wait: is.integer(0, 60) });
+    return call<BulkChangeJson>(method, rest, { ...options, wait: options?.wait ?? 30 });
+  };
+  return {
+    get: plain("get", "GET", ""),
+    put: async (settings, options) => plain("put", "PUT", "", settings)(options),
+    update: async (settings, options) => plain("update", "PATCH", "", settings)(options),
+    pause: plain("pause", "POST", "/pause"),
+    resume: plain("resume", "POST", "/resume"),
+    async add(jobs, options) {
+      checkArgument("the jobs", jobs, is.listOf(is.object));
+      return jobs.length === 0 ? [] : (await plain("add", "POST", "/jobs", { jobs })<AddResultsJson>(options)).results;
+    },
+    async find(key, options) {
+      checkArgument("the key", key, is.string);
+      return (
+        (
+          await plain(
+            "find",
+            "GET",
+            `/jobs?${new URLSearchParams({ key }).toString().replaceAll("+", "%20")}`,
+          )<JobPageJson>(options)
+        ).jobs[0] ?? null
+      );
+    },
+    async *jobs(state, options) {
+      yield* elementsOf<ListedJob>(call, `/jobs${stateQuery(state, isState)}&`, "jobs", options);
+    },
+    retry: async (state = "dead", options?: WaitOptions) =>
+      bulk("retry", "POST", `/retry${stateQuery(state, is.oneOf("dead", "cancelled"))}`, options),
+    clear: async (state, options) => bulk("clear", "DELETE", `/jobs${stateQuery(state, isState)}`, options),
+    delete: async (options) => bulk("delete", "DELETE", "", options),
+  };
+}

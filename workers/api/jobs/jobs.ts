@@ -12,7 +12,13 @@ import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import * as jobs from "../../operations/jobs/jobs.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
-import { readResponseHeaders, readCodes, writeResponseHeaders, writeCodes, writeHeaders } from "../../replica-client/route-parts.ts";
+import {
+  readResponseHeaders,
+  readCodes,
+  writeResponseHeaders,
+  writeCodes,
+  writeHeaders,
+} from "../../replica-client/route-parts.ts";
 import { jobFields, jobIn, jobStateSchema, jobToJson } from "./job-json.ts";
 import { idIn, requestPartsOf } from "./requests.ts";
 
@@ -116,8 +122,15 @@ async function change(
   type: "cancel" | "abort" | "retry",
 ): Responds<typeof cancelRoute> {
   const { id, queue, job } = params.id;
-  const command: JobCommand = type === "abort" ? { type: "queue", command: { type, queue, job } } : { type, queue, job };
-  const { answer, headers } = await jobs.change(context, request.headers, requestPartsOf(type, `/jobs/${id}`), command, "changed");
+  const command: JobCommand =
+    type === "abort" ? { type: "queue", command: { type, queue, job } } : { type, queue, job };
+  const { answer, headers } = await jobs.change(
+    context,
+    request.headers,
+    requestPartsOf(type, `/jobs/${id}`),
+    command,
+    "changed",
+  );
   if (answer.state === null)
     throw new Problem("job-not-found", "the queue has no such job, or has deleted it", { headers });
   if (type === "retry" && (answer.state === "dead" || answer.state === "cancelled")) {

@@ -26,9 +26,19 @@ export const jobSchema = named("NewJob", v.strictObject(jobFields));
 type SentJob = v.InferOutput<typeof jobSchema>;
 
 /** @param at the path of its field `data` in the body. */
-export function newJob({ data, key, onConflict, group = "", priority, delay, attempts = 0 }: SentJob, at: string): NewJob {
+export function newJob(
+  { data, key, onConflict, group = "", priority, delay, attempts = 0 }: SentJob,
+  at: string,
+): NewJob {
   if (onConflict === "replace" && key === undefined) throw invalid(at.replace(/data$/, "onConflict"), "needs a key");
-  const job = { data: jsonTextOf(data, at), key: key ?? null, group, priority, delayMs: delay * 1000, attemptsMax: attempts };
+  const job = {
+    data: jsonTextOf(data, at),
+    key: key ?? null,
+    group,
+    priority,
+    delayMs: delay * 1000,
+    attemptsMax: attempts,
+  };
   return onConflict === "replace" ? { ...job, replaces: true } : job;
 }
 
@@ -36,7 +46,8 @@ export function addedToJson(queue: string, added: Added): Json<typeof addResultS
   const { created, conflict, replaced, existing } = added;
   const id = jobId(queue, added.job);
   if (conflict) return { status: 422, id, code: "job-key-reused" };
-  if (created) return replaced === undefined ? { status: 201, id } : { status: 201, id, replaced: jobId(queue, replaced) };
+  if (created)
+    return replaced === undefined ? { status: 201, id } : { status: 201, id, replaced: jobId(queue, replaced) };
   if (existing === undefined) return { status: 200, id };
   const { state, ignored } = existing;
   return { status: 200, id, state, ...(ignored.length === 0 ? {} : { ignored }) };

@@ -44,11 +44,16 @@ export async function pushIn(
   const secrets = new Map(Object.entries(stored?.url === sent.url ? stored.headers : {}));
   const keepsAll = unnamed === "keep" && sent.headers === undefined;
   const given = new Set(Object.keys(sent.headers ?? {}).map((name) => name.toLowerCase()));
-  const names = (sent.headerNames ?? (keepsAll ? [...secrets.keys()] : [])).filter((name) => !given.has(name.toLowerCase()));
+  const names = (sent.headerNames ?? (keepsAll ? [...secrets.keys()] : [])).filter(
+    (name) => !given.has(name.toLowerCase()),
+  );
   const kept = names.map((name): [string, string] => {
     const found = [...secrets].find(([one]) => one.toLowerCase() === name.toLowerCase());
     if (found !== undefined) return found;
-    throw invalid("push.headerNames", `the queue has no header ${JSON.stringify(name.slice(0, 60))} for this URL: send it under headers`);
+    throw invalid(
+      "push.headerNames",
+      `the queue has no header ${JSON.stringify(name.slice(0, 60))} for this URL: send it under headers`,
+    );
   });
   const usualMs = (unnamed === "keep" ? stored?.timeoutMs : undefined) ?? limits.pushSeconds * 1000;
   const timeoutMs = sent.timeout === undefined ? usualMs : sent.timeout * 1000;

@@ -97,6 +97,7 @@ async function change(
   const requested = requestPartsOf(action, `/queues/${queue}/jobs?state=${state}`);
   const { answer, revision, headers } = await jobs.change(context, request.headers, requested, command, "bulk");
   const waitMs = (query.get(waitParameter) ?? limits.bulkWaitSeconds) * 1000;
-  const finished = answer.finished || (await bulkFinished(context, queue, revision, { waitMs, signal: request.signal }));
+  const finished =
+    answer.finished || (await bulkFinished(context, queue, revision, { waitMs, signal: request.signal }));
   return jsonResponse({ queue, jobs: answer.jobs, finished }, finished ? 200 : 202, headers);
 }

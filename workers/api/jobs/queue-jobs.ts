@@ -16,7 +16,13 @@ import * as jobs from "../../operations/jobs/jobs.ts";
 import type { FoundJob } from "../../operations/jobs/jobs.ts";
 import { jobWithKey } from "../../operations/jobs/queues.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
-import { readResponseHeaders, readCodes, writeResponseHeaders, writeCodes, writeHeaders } from "../../replica-client/route-parts.ts";
+import {
+  readResponseHeaders,
+  readCodes,
+  writeResponseHeaders,
+  writeCodes,
+  writeHeaders,
+} from "../../replica-client/route-parts.ts";
 import { jobToJson, withoutRounding } from "./job-json.ts";
 import { addedToJson, jobFields, jobSchema, newJob } from "./new-job.ts";
 import { addedSchema, addResultsSchema, jobPageSchema } from "./queue-schemas.ts";
@@ -38,7 +44,11 @@ const addSchema = named(
   }),
 );
 
-const stateParameter = choiceParameter("state", "Only jobs in this state; without `key`, `waiting` by default", jobStates);
+const stateParameter = choiceParameter(
+  "state",
+  "Only jobs in this state; without `key`, `waiting` by default",
+  jobStates,
+);
 const keyParameter = textParameter("key", "Only the job that has this key, with its data", limits.jobKeyBytes);
 
 const addRoute = route({
@@ -111,7 +121,13 @@ async function add({ request, params, body, context }: Call<typeof addRoute>): R
   if (isMixed) throw invalid("jobs", "takes the fields of each job inside the list, not beside it");
   const sent = (several ?? [one]).map((job, at) => newJob(job, several === undefined ? "data" : `jobs.${at}.data`));
   const requested = requestPartsOf("POST", `/queues/${queue}/jobs`, body.bytes);
-  const { answer, headers } = await jobs.change(context, request.headers, requested, { type: "add", queue, jobs: sent }, "added");
+  const { answer, headers } = await jobs.change(
+    context,
+    request.headers,
+    requested,
+    { type: "add", queue, jobs: sent },
+    "added",
+  );
   const results = answer.jobs.map((added) => addedToJson(queue, added));
   const [first] = results;
   if (several !== undefined || first === undefined) return jsonResponse({ results }, 200, headers);

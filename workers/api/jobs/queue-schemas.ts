@@ -15,7 +15,10 @@ import { jobStates } from "../../../src/store/jobs/record.ts";
 import { jobFields, jobStateSchema } from "./job-json.ts";
 import { settingsFields } from "./queue-settings.ts";
 
-export const configuredSchema = named("QueueConfigured", fields({ queue: v.string(), ...settingsFields, revision: revisionField }));
+export const configuredSchema = named(
+  "QueueConfigured",
+  fields({ queue: v.string(), ...settingsFields, revision: revisionField }),
+);
 
 const queueFields = {
   queue: v.string(),
@@ -46,7 +49,10 @@ const addedFields = {
   id: v.string(),
   replaced: about("The waiting job that was cancelled for this one", v.optional(v.string())),
   state: about("If the queue already had this job", v.optional(jobStateSchema)),
-  ignored: about("The fields of the request that the existing job does not follow", v.optional(v.array(v.picklist(ignoredFields)))),
+  ignored: about(
+    "The fields of the request that the existing job does not follow",
+    v.optional(v.array(v.picklist(ignoredFields))),
+  ),
 };
 
 export const addedSchema = named("JobAdded", fields(addedFields));

@@ -14,7 +14,13 @@ import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import * as jobs from "../../operations/jobs/jobs.ts";
 import { listQueues, queueNamed } from "../../operations/jobs/queues.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
-import { readResponseHeaders, readCodes, writeResponseHeaders, writeCodes, writeHeaders } from "../../replica-client/route-parts.ts";
+import {
+  readResponseHeaders,
+  readCodes,
+  writeResponseHeaders,
+  writeCodes,
+  writeHeaders,
+} from "../../replica-client/route-parts.ts";
 import { pushIn } from "./push-settings.ts";
 import { configuredSchema, queuePageSchema, queueSchema } from "./queue-schemas.ts";
 import { changesIn, settingsSchema, settingsToJson } from "./queue-settings.ts";
@@ -24,7 +30,12 @@ const path = "/queues/{queue}";
 const segments = { queue: nameSegment("a queue") };
 
 const example = { queue: "encode", ...settingsToJson(defaultSettings) };
-const counted = { ...example, jobs: { waiting: 1, running: 0, done: 0, dead: 0, cancelled: 0 }, bytes: 18, pending: [] };
+const counted = {
+  ...example,
+  jobs: { waiting: 1, running: 0, done: 0, dead: 0, cancelled: 0 },
+  bytes: 18,
+  pending: [],
+};
 
 const listRoute = route({
   id: "listQueues",
@@ -34,10 +45,19 @@ const listRoute = route({
   permission: needs("visible", "jobs:read"),
   parameters: [...pageParameters, ...consistencyParameters],
   responses: {
-    200: { about: "A page of queues, and the cursor of the next one", json: queuePageSchema, headers: readResponseHeaders },
+    200: {
+      about: "A page of queues, and the cursor of the next one",
+      json: queuePageSchema,
+      headers: readResponseHeaders,
+    },
   },
   problems: [...readCodes, "invalid-cursor"],
-  example: { after: ["addJobs"], url: "/queues", status: 200, response: { queues: [counted], cursor: null, revision: 2 } },
+  example: {
+    after: ["addJobs"],
+    url: "/queues",
+    status: 200,
+    response: { queues: [counted], cursor: null, revision: 2 },
+  },
 });
 
 const showRoute = route({
@@ -72,7 +92,12 @@ const settingParts = {
   problems: [...readCodes, ...writeCodes],
 } as const;
 
-const changeExample = (body: object) => ({ url: "/queues/encode", body, status: 200, response: { ...example, ...body, revision: 2 } });
+const changeExample = (body: object) => ({
+  url: "/queues/encode",
+  body,
+  status: 200,
+  response: { ...example, ...body, revision: 2 },
+});
 
 const setRoute = route({
   ...settingParts,
@@ -126,7 +151,13 @@ export const queueRoutes: readonly Served[] = [
 function queueToJson({ name, settings, state }: QueueView) {
   const { waiting, running, done, dead, cancelled, bytes, bulk } = state;
   const pending = bulk.map(({ action, state: which }) => ({ action, state: which }));
-  return { queue: name, ...settingsToJson(settings), jobs: { waiting, running, done, dead, cancelled }, bytes, pending };
+  return {
+    queue: name,
+    ...settingsToJson(settings),
+    jobs: { waiting, running, done, dead, cancelled },
+    bytes,
+    pending,
+  };
 }
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
@@ -172,7 +203,10 @@ async function update(call: Call<typeof updateRoute>): Responds<typeof updateRou
   return configured(call, requestPartsOf("PATCH", `/queues/${queue}`, body.bytes), command);
 }
 
-async function setPaused(call: Call<typeof pauseRoute | typeof resumeRoute>, paused: boolean): Responds<typeof pauseRoute> {
+async function setPaused(
+  call: Call<typeof pauseRoute | typeof resumeRoute>,
+  paused: boolean,
+): Responds<typeof pauseRoute> {
   const { queue } = call.params;
   return configured(call, requestPartsOf(paused ? "pause" : "resume", `/queues/${queue}`), updateOf(queue, { paused }));
 }

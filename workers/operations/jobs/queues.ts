@@ -68,7 +68,12 @@ export async function jobWithKey(
   queue: string,
   key: string,
 ): Promise<ReadAt & { readonly jobs: readonly FoundJob[] }> {
-  const { result, revision, headers } = await read(context, consistency, { type: "get", key: uniqueKey(queue, key) }, "entry");
+  const { result, revision, headers } = await read(
+    context,
+    consistency,
+    { type: "get", key: uniqueKey(queue, key) },
+    "entry",
+  );
   if (result.entry === null) return { jobs: [], revision, headers };
   return jobsNamed(context, { type: "session", atLeast: revision }, queue, [storedText(result.entry.value)]);
 }
