@@ -2,6 +2,7 @@
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import { parsePattern } from "../../../src/jobs/cron.ts";
+import type { ScheduleCommand } from "../../../src/store/schedules/commands.ts";
 import { missedPolicies, offsetOf, overlapPolicies, plannedText } from "../../../src/store/schedules/record.ts";
 import type { ScheduleRecord, ScheduleSettings, Target } from "../../../src/store/schedules/record.ts";
 import { invalid, wholeSchema } from "../../http/bodies/fields.ts";
@@ -41,9 +42,10 @@ export const scheduleSchema = named(
 type Sent = v.InferOutput<typeof scheduleSchema>;
 
 /** @param now from which a match of the pattern is searched. @throws {Problem} if the schedule could never start anything. */
-export function settingsIn(sent: Sent, now: number): ScheduleSettings {
+export function setCommandIn(schedule: string, sent: Sent, now: number): Extract<ScheduleCommand, { readonly type: "set" }> {
   const { missed, overlap, jitter } = sent;
-  return { ...timingIn(sent, now), missed, overlap, jitterMs: jitter * 1000, target: targetIn(sent) };
+  const settings = { ...timingIn(sent, now), missed, overlap, jitterMs: jitter * 1000, target: targetIn(sent) };
+  return { type: "set", schedule, settings, ...(parsePattern(settings.cron).isExtended ? { extended: true } : {}) };
 }
 
 function targetIn({ job, run }: Sent): Target {

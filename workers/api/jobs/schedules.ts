@@ -1,7 +1,6 @@
 /** Schedules at `/schedules`: setting, pausing, starting and deleting them, and their next planned times. Replicas start their jobs. */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
-import { parsePattern } from "../../../src/jobs/cron.ts";
 import { previewOf } from "../../../src/jobs/preview.ts";
 import type { ScheduleCommand } from "../../../src/store/schedules/commands.ts";
 import { scheduleCodec, scheduleKey, schedulesPrefix } from "../../../src/store/schedules/record.ts";
@@ -32,7 +31,7 @@ import {
   scheduleFields,
   scheduleSchema,
   settingsFields,
-  settingsIn,
+  setCommandIn,
   scheduleToJson,
   settingsToJson,
 } from "./schedule-json.ts";
@@ -292,9 +291,8 @@ async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
     body,
     context,
   } = call;
-  const settings = settingsIn(body.value, context.clock());
-  const extended = parsePattern(settings.cron).isExtended ? ({ extended: true } as const) : {};
-  const command = { type: "set", schedule, settings, ...extended } as const;
+  const command = setCommandIn(schedule, body.value, context.clock());
+  const { settings } = command;
   const { verdict, settledTo, state, headers } = await changeSchedule(call, command, "", body.bytes);
   await awaitMajorityApplied(context);
   const paused = state?.paused ?? false;

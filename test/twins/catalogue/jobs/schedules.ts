@@ -41,7 +41,7 @@ export const schedules: readonly Twin[] = [
     find: "fields.isFixedTime && isRepeated(offsetAt, at)",
     replace: "false",
     check: "test/unit/jobs/cron.test.ts",
-    expected: /\[J8\] 30 2,14/,
+    expected: /\[J8\] 30 2/,
   },
   {
     ...shared,

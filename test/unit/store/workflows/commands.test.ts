@@ -1,10 +1,12 @@
 /** Tests the encoding of the commands and results of runs and schedules, and the semantics that they need. */
+import * as v from "valibot";
 import { expect, test } from "vitest";
 import { jobCommandCodec, jobResultCodec, semanticsOfJobCommand } from "../../../../src/store/jobs/commands.ts";
 import type { JobCommand, JobResult } from "../../../../src/store/jobs/commands.ts";
 import { scheduleCodec } from "../../../../src/store/schedules/record.ts";
 import { isExtended } from "../../../../src/store/workflows/definition.ts";
 import type { StepDefinition } from "../../../../src/store/workflows/definition.ts";
+import { scheduleSchema, setCommandIn } from "../../../../workers/api/jobs/schedule-json.ts";
 
 const start = { type: "start", workflow: "w", input: "1", key: null, group: "", priority: 5 } as const;
 const target = { ...scheduleCodec.defaults.target, name: "q" };
@@ -46,4 +48,13 @@ test("[L10] a workflow with a condition, a step for failures or a deadline needs
     { steps: [{ ...step, condition: { path: ["input"], equals: null, isNegated: false } }], deadlineMs: null },
   ] as const;
   expect(workflows.map(isExtended)).toEqual([false, true, true, true]);
+});
+
+test.each([
+  [{ cron: "*/15 * * * *" }, 2],
+  [{ cron: "0/15 * * * *" }, 4],
+  [{ every: 90 }, 4],
+])("[L10] a schedule with %j needs semantics %d", (times, semantics) => {
+  const command = setCommandIn("s", v.parse(scheduleSchema, { ...times, zone: "UTC", job: { queue: "q" } }), 0);
+  expect(semanticsOfJobCommand({ type: "schedule", command })).toBe(semantics);
 });
