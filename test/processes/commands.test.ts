@@ -95,6 +95,7 @@ describe("synod workflow, run and schedule", () => {
     ).stdout.trim();
     await synod.run(id).cancel();
     expect(await run(["run", "wait", id])).toMatchObject({ code: 1 });
+    expect((await run(["run", "list", "release", "--state", "cancelled"])).stdout).toContain(id);
     await synod.run(id).retry({ from: "review" });
     expect(await answer(["run", "send", id, "approved", "fine"])).toMatchObject({ state: "done" });
     expect(await synod.run(id).get()).toMatchObject({

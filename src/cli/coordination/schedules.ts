@@ -3,10 +3,10 @@ import type { ScheduleSettings } from "../../client/index.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
 import { UsageError } from "../errors.ts";
-import { readNumber } from "../flags.ts";
-import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, transportOf } from "./client.ts";
+import { readInteger } from "../flags.ts";
+import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained } from "./client.ts";
 import { valueIn } from "./json-input.ts";
-import { checkForm, printResponse, printList } from "./verbs.ts";
+import { checkForm, printResponse, printEach, verbsOf } from "./verbs.ts";
 
 const forms = [
   "put NAME [CRON] --zone ZONE|--every SECONDS --queue NAME|--workflow NAME [--data DATA] [--missed HOW] [--overlap HOW] [--jitter SECONDS]",
@@ -40,7 +40,7 @@ export const schedule = command({
   name: "schedule",
   about: "start jobs or workflows at the times of a cron pattern, or at an interval",
   usage: ["put|get|pause|...", ...forms],
-  verbs: forms.map((form) => form.replace(/ .*/, "")),
+  verbs: verbsOf(forms),
   words: [1, Infinity],
   flags,
   notes: `Example: synod schedule put nightly '30 2 * * *' --zone Europe/Berlin --queue reports
@@ -52,9 +52,9 @@ ${connectionNotes}`,
       const [verb, name = "", cron] = words;
       if (verb === "put" && words.length > 3) throw new UsageError("put the cron pattern in quotes, as '30 2 * * *'");
       checkForm("schedule", forms, invocation);
-      if (verb === "list") return printList(transportOf(values), "/schedules");
+      if (verb === "list") return printEach(clientOf(values).schedules());
       const named = clientOf(values, verb === "start").schedule(name);
-      if (verb === "get") return printResponse(await named.get({ next: readNumber("--next", values.next) }));
+      if (verb === "get") return printResponse(await named.get({ next: readInteger("--next", values.next) }));
       if (verb === "pause" || verb === "resume" || verb === "start") return printResponse(await named[verb]());
       return printResponse(await (verb === "put" ? named.put(settingsOf(cron, values)) : named.delete()));
     }),
@@ -62,7 +62,7 @@ ${connectionNotes}`,
 
 function settingsOf(cron: string | undefined, values: Invocation<keyof typeof flags>["values"]): ScheduleSettings {
   const { zone, queue, workflow, missed, overlap } = values;
-  const every = readNumber("--every", values.every);
+  const every = readInteger("--every", values.every);
   if ((cron === undefined) === (every === undefined))
     throw new UsageError("either a cron pattern or --every is needed");
   if (cron !== undefined && zone === undefined && !/^\s*((CRON_)?TZ=|@every)/i.test(cron)) {
@@ -78,7 +78,7 @@ function settingsOf(cron: string | undefined, values: Invocation<keyof typeof fl
     zone,
     missed,
     overlap,
-    jitter: readNumber("--jitter", values.jitter),
+    jitter: readInteger("--jitter", values.jitter),
     ...target,
   } as ScheduleSettings;
 }

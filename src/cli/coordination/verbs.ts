@@ -1,5 +1,4 @@
 /** What commands with several verbs share: checking the arguments of a verb, and printing responses and lists. */
-import type { Transport } from "../../client/transport.ts";
 import type { Invocation } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { deliver, print } from "../output.ts";
@@ -36,15 +35,4 @@ export async function printEach<Item>(
 ): Promise<number> {
   for await (const item of items) if (!(await deliver(textOf(item)))) break;
   return 0;
-}
-
-/** Prints all pages of a list, one line for each element. The last segment of the path names the list in the response. */
-export async function printList(transport: Transport, path: string, query = new URLSearchParams()): Promise<number> {
-  for (;;) {
-    const { json } = await transport.send({ method: "GET", path: `${path}?${query.toString()}`, repeatable: "reads" });
-    const { cursor, [path.replace(/.*\//, "")]: elements } = json as Readonly<Record<string, unknown>>;
-    for (const one of elements as readonly unknown[]) print(line(one));
-    if (typeof cursor !== "string") return 0;
-    query.set("cursor", cursor);
-  }
 }

@@ -1,11 +1,11 @@
 /** `synod workflow` stores and shows workflows, and `synod run` starts and steers their runs. */
 import { segment } from "../../client/transport.ts";
 import { command } from "../command.ts";
-import { readNumber } from "../flags.ts";
+import { readChoice, readInteger } from "../flags.ts";
 import { print } from "../output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, line, transportOf } from "./client.ts";
 import { readText, valueIn } from "./json-input.ts";
-import { checkForm, printResponse, printList } from "./verbs.ts";
+import { checkForm, printResponse, printEach, verbsOf } from "./verbs.ts";
 
 const pathOf = (name: string): string => `/workflows/${segment(name, "the workflow")}`;
 const workflowForms = ["put NAME [FILE]", "get NAME", "delete NAME", "list"];
@@ -27,17 +27,18 @@ ${connectionNotes}`,
       checkForm("workflow", workflowForms, invocation);
       const { values, words } = invocation;
       const [verb, name = "", file = "-"] = words;
-      const transport = transportOf(values);
-      if (verb === "list") return printList(transport, "/workflows");
+      if (verb === "list") return printEach(clientOf(values).workflows());
       if (verb === "get" || verb === "delete") return printResponse(await clientOf(values).workflow(name)[verb]());
       // Sent as it is, so that the server names the line of a mistake.
       const body = await readText(file);
       const headers = { "content-type": "application/json" };
       return printResponse(
-        (await transport.send({ method: "PUT", path: pathOf(name), headers, body, repeatable: "once" })).json,
+        (await transportOf(values).send({ method: "PUT", path: pathOf(name), headers, body, repeatable: "once" })).json,
       );
     }),
 });
+
+const runStates = ["running", "done", "failed", "cancelled"] as const;
 
 const runForms = [
   "start WORKFLOW [INPUT] [--key TEXT] [--group TEXT] [--priority NUMBER] [--deadline SECONDS]",
@@ -54,7 +55,7 @@ export const run = command({
   name: "run",
   about: "start, show, cancel or retry a run of a workflow",
   usage: ["start|get|wait|...", ...runForms],
-  verbs: runForms.map((form) => form.replace(/ .*/, "")),
+  verbs: verbsOf(runForms),
   words: [1, 4],
   flags: {
     key: { value: "TEXT", about: "the workflow has one run with this key at a time" },
@@ -64,7 +65,7 @@ export const run = command({
     state: {
       value: "STATE",
       about: "running (default), done, failed or cancelled",
-      offers: ["running", "done", "failed", "cancelled"],
+      offers: runStates,
     },
     from: { value: "STEP", about: "repeat this step and all that depend on it" },
     json: { about: "start prints JSON, as the others always do" },
@@ -84,25 +85,20 @@ ${connectionNotes}`,
           const { id } = await synod.workflow(name).start(valueIn(second), {
             key: values.key,
             group: values.group,
-            priority: readNumber("--priority", values.priority),
-            deadline: readNumber("--deadline", values.deadline),
+            priority: readInteger("--priority", values.priority),
+            deadline: readInteger("--deadline", values.deadline),
           });
           print(switches.has("json") ? line({ id }) : `${id}\n`);
           return 0;
         }
         case "list":
-          return printList(
-            transportOf(values),
-            `${pathOf(name)}/runs`,
-            new URLSearchParams({ state: values.state ?? "running" }),
-          );
+          return printEach(synod.workflow(name).runs({ state: readChoice("--state", values.state, runStates) }));
         case "wait": {
           const ended = await synod.run(name).ended();
           return printResponse(ended, ended.state === "done");
         }
         case "parts":
-          for await (const part of synod.run(name).parts(second)) print(line(part));
-          return 0;
+          return printEach(synod.run(name).parts(second));
         case "send":
           return printResponse(await synod.run(name).send(second, valueIn(third)));
         case "cancel":

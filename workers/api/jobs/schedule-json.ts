@@ -42,7 +42,11 @@ export const scheduleSchema = named(
 type Sent = v.InferOutput<typeof scheduleSchema>;
 
 /** @param now from which a match of the pattern is searched. @throws {Problem} if the schedule could never start anything. */
-export function setCommandIn(schedule: string, sent: Sent, now: number): Extract<ScheduleCommand, { readonly type: "set" }> {
+export function setCommandIn(
+  schedule: string,
+  sent: Sent,
+  now: number,
+): Extract<ScheduleCommand, { readonly type: "set" }> {
   const { missed, overlap, jitter } = sent;
   const settings = { ...timingIn(sent, now), missed, overlap, jitterMs: jitter * 1000, target: targetIn(sent) };
   return { type: "set", schedule, settings, ...(parsePattern(settings.cron).isExtended ? { extended: true } : {}) };
