@@ -4,7 +4,7 @@ import { contextOf, turnOf } from "./arrival.ts";
 import { isConsulPath } from "./compat/consul/agent-path.ts";
 import { consulApiToken } from "./compat/consul/token.ts";
 import { etcdApiToken } from "./compat/etcd/auth.ts";
-import { isBeforeLogin } from "./compat/etcd/public-paths.ts";
+import { needsNoToken } from "./compat/etcd/public-paths.ts";
 import { isEtcdPath, isEtcdStream } from "./compat/etcd/routes.ts";
 import { authenticate } from "./http/access/auth.ts";
 import { answerPage, refuseForeignPages } from "./http/access/cors.ts";
@@ -24,7 +24,7 @@ const answer = answering((request, env, execution) => {
   const { url, headers } = request;
   refuseForeignPages({ url, headers }, env);
   const { path, namespace } = partsOf(url);
-  if (!isBeforeLogin(path, namespace)) authenticate(headers, env, () => apiTokenOf(request, path));
+  if (!needsNoToken(path, namespace)) authenticate(headers, env, () => apiTokenOf(request, path));
   return contextOf(request, env, execution);
 });
 

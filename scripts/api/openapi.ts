@@ -3,7 +3,7 @@ import { version } from "../../src/support/version.ts";
 import { problemSchema } from "../../workers/http/responses/problem-schema.ts";
 import { problemKind } from "../../workers/http/responses/problems.ts";
 import { responseHeaders } from "../../workers/http/responses/response-headers.ts";
-import { aboutHeader } from "../../workers/http/routing/request-headers.ts";
+import { meaningOf } from "../../workers/http/routing/request-headers.ts";
 import { codesOf, publicPath } from "../../workers/http/routing/declaration.ts";
 import type { DeclaredResponse, Route } from "../../workers/http/routing/declaration.ts";
 import { segmentText } from "../../workers/http/routing/segments.ts";
@@ -13,7 +13,7 @@ export type Subjects = Readonly<Record<string, readonly { readonly route: Route 
 
 const description = `Keys, locks, service discovery, jobs and time, replicated with Paxos.
 
-Responses can get new fields. \`x-events\` has the data of Server-Sent Events by their names. \`x-permission\` is the permission that an operation needs. The one API token of a deployment has all permissions. The etcd API (\`/v3\`) and the Consul API (\`/v1\`) are not described here.`;
+Responses can get new fields. \`x-events\` has the data of Server-Sent Events by their names. \`x-permission\` is the permission that an operation or a header needs, and its \`also\` what a request with that parameter or field needs in addition. The one API token of a deployment has all permissions. The etcd API (\`/v3\`) and the Consul API (\`/v1\`) are not described here.`;
 
 const servers = [
   { url: "/", description: "The namespace `default`" },
@@ -55,7 +55,7 @@ export function openApiDocument(subjects: Subjects) {
     paths,
     components: {
       securitySchemes: { apiToken: { type: "http", scheme: "bearer" } },
-      parameters: Object.fromEntries([...headers].map((name) => [name, headerParameter(name, aboutHeader(name))])),
+      parameters: Object.fromEntries([...headers].map((name) => [name, headerParameter(name, meaningOf(name))])),
       headers: mapped(responseHeaders, (about) => ({ description: about, schema: text })),
       responses: { Problem: { description: "A problem (RFC 9457)", content: problem } },
       schemas: Object.fromEntries([...schemas.components].toSorted(([a], [b]) => (a < b ? -1 : 1))),
@@ -63,11 +63,12 @@ export function openApiDocument(subjects: Subjects) {
   };
 }
 
-const headerParameter = (name: string, about: string): object => ({
+const headerParameter = (name: string, { about, permission }: { about: string; permission?: object }): object => ({
   name,
   in: "header",
   description: about,
   schema: text,
+  ...(permission === undefined ? {} : { "x-permission": permission }),
 });
 
 function parametersOf({ path, segments = {}, parameters, headers = [], responses, example }: Route): readonly object[] {
@@ -94,7 +95,7 @@ function parametersOf({ path, segments = {}, parameters, headers = [], responses
     ...inPath,
     ...inQuery,
     ...headers.map((name) => ({ $ref: `#/components/parameters/${name}` })),
-    ...(resumes ? [headerParameter("Last-Event-ID", "Continues the stream after this event")] : []),
+    ...(resumes ? [headerParameter("Last-Event-ID", { about: "Continues the stream after this event" })] : []),
   ];
 }
 

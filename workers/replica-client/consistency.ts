@@ -6,13 +6,13 @@ import { choiceParameter, wholeParameter } from "../http/routing/parameters.ts";
 import type { Parameter } from "../http/routing/parameters.ts";
 import type { Query } from "../http/routing/query.ts";
 
-const levelParameter = choiceParameter("consistency", "How fresh the answer must be; `linearizable` by default", [
+const levelParameter = choiceParameter("consistency", "How fresh the response must be; `linearizable` by default", [
   "linearizable",
   "session",
   "local",
 ]);
 
-const atLeastParameter = wholeParameter("at-least", "With `session`: a revision that the answer must include", 0);
+const atLeastParameter = wholeParameter("at-least", "With `session`: a revision that the response must include", 0);
 
 const maxAgeParameter = wholeParameter("max-age", "With `local`: how old the state may be, in milliseconds", 0);
 

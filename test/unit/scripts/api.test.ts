@@ -51,6 +51,13 @@ describe("the OpenAPI document", () => {
     for (const { schema, example } of [...inUrl, ...sent, ...received]) expect(faultsOf(schema, example)).toBeNull();
   });
 
+  it.each([
+    ["POST /txn", true],
+    ["POST /runs/{id}/retry", false],
+  ])("states whether %s requires a body", (name, required) => {
+    expect(operations.find(({ request }) => request === name)?.requestBody).toMatchObject({ required });
+  });
+
   it("lets responses get new fields, and refuses unknown fields in requests", () => {
     const named = (name: string): object => ({ $ref: `#/components/schemas/${name}` });
     expect(faultsOf(named("JobAdded"), { id: "encode:2-0", later: true })).toBeNull();

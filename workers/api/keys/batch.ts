@@ -19,7 +19,7 @@ import {
 } from "../../operations/keys/batch-json.ts";
 import type { ParsedOperation } from "../../operations/keys/batch-json.ts";
 import { invalidQuery } from "../../http/routing/parameters.ts";
-import { needs } from "../../http/routing/permissions.ts";
+import { needs, withOwnLease } from "../../http/routing/permissions.ts";
 import type { Query } from "../../http/routing/query.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
@@ -40,7 +40,7 @@ const batchRoute = route({
   method: "POST",
   path: "/batch",
   about: "up to 1,000 independent operations in one request",
-  permission: needs("body", "keys:read", "keys:write"),
+  permission: withOwnLease(needs("body", "keys:read", "keys:write")),
   parameters: consistencyParameters,
   headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
   precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers) }),

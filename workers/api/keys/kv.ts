@@ -29,7 +29,7 @@ import {
   textParameter,
   wholeParameter,
 } from "../../http/routing/parameters.ts";
-import { needs } from "../../http/routing/permissions.ts";
+import { also, needs } from "../../http/routing/permissions.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { Query } from "../../http/routing/query.ts";
 import { route, served } from "../../http/routing/routes.ts";
@@ -91,7 +91,7 @@ const putRoute = route({
   segments: keySegment,
   pathFirst: true,
   about: "write a value, also under a condition",
-  permission: needs("path", "keys:write"),
+  permission: also(needs("path", "keys:write"), { "?lease": needs("own") }),
   parameters: [leaseParameter],
   headers: ["If-Match", "If-None-Match", ...writeHeaders],
   precheck: writeCondition,

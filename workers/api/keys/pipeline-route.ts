@@ -2,7 +2,7 @@
 import { limits } from "../../../src/support/limits.ts";
 import { Pipeline } from "./pipeline.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { needs } from "../../http/routing/permissions.ts";
+import { needs, withOwnLease } from "../../http/routing/permissions.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, ResponseOf, Served } from "../../http/routing/routes.ts";
 import { answerSocket } from "../../http/streams/server-socket.ts";
@@ -12,8 +12,8 @@ const pipelineRoute = route({
   id: "openPipeline",
   method: "GET",
   path: "/pipeline",
-  about: "a WebSocket for many small operations, each answered as soon as it is done",
-  permission: needs("messages", "keys:read", "keys:write"),
+  about: "a WebSocket for many small operations, with each result as soon as it is ready",
+  permission: withOwnLease(needs("messages", "keys:read", "keys:write")),
   // The operations sent over the socket may write, and each has its own conditions.
   changesNothing: false,
   responses: { 101: { about: "The WebSocket" } },

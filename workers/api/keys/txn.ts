@@ -7,7 +7,7 @@ import { fields, named, revisionField } from "../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../http/responses/responses.ts";
 import { idempotencyKey } from "../../http/identity.ts";
 import { invalidQuery } from "../../http/routing/parameters.ts";
-import { needs } from "../../http/routing/permissions.ts";
+import { needs, withOwnLease } from "../../http/routing/permissions.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { refusedOfReads, refuseHeaders } from "../../http/routing/request-headers.ts";
 import { route, served } from "../../http/routing/routes.ts";
@@ -23,7 +23,7 @@ const transactionRoute = route({
   method: "POST",
   path: "/txn",
   about: "compare and change several keys atomically",
-  permission: needs("body", "keys:read", "keys:write"),
+  permission: withOwnLease(needs("body", "keys:read", "keys:write")),
   parameters: consistencyParameters,
   headers: writeHeaders,
   body: jsonBody(transactionBody, limits.operationsBodyBytes),

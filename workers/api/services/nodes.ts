@@ -27,7 +27,7 @@ const segments = {
   node: { about: "The node's name; `synod` for instances that were registered without a node", read: nodeIn },
 };
 const addressParameter = repeatable(textParameter("address", "Only checks of instances with this address", 255));
-const sinceParameter = wholeParameter("since", "The revision of an earlier answer: waits until the list changes", 0);
+const sinceParameter = wholeParameter("since", "The revision of an earlier response: waits until the list changes", 0);
 const waitParameter = wholeParameter(
   "wait",
   "With `since`: seconds to wait; by default 30",
@@ -146,7 +146,7 @@ function nodeIn(segment: string): NodeName {
 async function list({ request, params, query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
   const host = { node: params.node, addresses: query.all(addressParameter).map((one) => one.toLowerCase()) };
   const [since, seconds] = [query.get(sinceParameter), query.get(waitParameter)];
-  if (since === null && seconds !== null) throw invalidQuery("wait requires since, from the previous answer");
+  if (since === null && seconds !== null) throw invalidQuery("wait requires since, from the previous response");
   const waitMs = (seconds ?? limits.lookupWaitSeconds / 2) * 1000;
   const unchanged = since === null ? null : await unchangedUntil(context, host, since, waitMs, request.signal);
   if (unchanged !== null) return jsonResponse({ checks: null, revision: unchanged }, 200, noStore);

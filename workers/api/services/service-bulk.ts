@@ -16,7 +16,7 @@ import { invalid } from "../../http/bodies/fields.ts";
 import { fields, named, revisionField, seconds } from "../../http/bodies/schemas.ts";
 import type { Json } from "../../http/bodies/schemas.ts";
 import { instanceIn, serviceIn } from "../../http/routing/names.ts";
-import { needs } from "../../http/routing/permissions.ts";
+import { also, forAlias, needs } from "../../http/routing/permissions.ts";
 import { Problem, problemDocument } from "../../http/responses/problems.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
@@ -69,7 +69,7 @@ const bulkRoute = route({
   method: "POST",
   path: "/services",
   about: "register, renew and remove many instances",
-  permission: needs("body", "services:write", "services:check"),
+  permission: also(needs("body", "services:write", "services:check"), forAlias),
   headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
   precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers) }),
   body: jsonBody(bodySchema, limits.operationsBodyBytes),

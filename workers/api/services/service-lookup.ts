@@ -1,6 +1,6 @@
 /**
  * `GET /services/{service}`: looks up the instances of a service. By default these are the healthy ones, nearest first.
- * With the index of an earlier answer, the request waits until the service has changed. A client may cache a local
+ * With the index of an earlier response, the request waits until the service has changed. A client may cache a local
  * answer for a few seconds. Without a majority, local answers continue and are marked as stale.
  */
 import * as v from "valibot";
@@ -84,12 +84,12 @@ const limitParameter = wholeParameter(
   limits.instancesPerLookup,
 );
 const cursorParameter = parsedParameter(
-  textParameter("cursor", "With `order=name`: continues after the answer that returned it", limits.queryCharacters),
+  textParameter("cursor", "With `order=name`: continues after the response that returned it", limits.queryCharacters),
   decodeCursor,
 );
 const indexParameter = wholeParameter(
   "index",
-  "The index of an earlier answer: waits until the service has changed",
+  "The index of an earlier response: waits until the service has changed",
   0,
 );
 const waitParameter = wholeParameter(
@@ -139,7 +139,7 @@ const lookupRoute = route({
       headers: ["ETag", "Synod-Index", "Synod-Stale", ...readResponseHeaders],
     },
     304: {
-      about: "The client has this answer",
+      about: "The client has this response",
       headers: ["ETag", "Synod-Index", "Synod-Stale", ...readResponseHeaders],
     },
   },
@@ -239,7 +239,7 @@ function waitIn(query: Query): Wait | null {
   const index = query.get(indexParameter);
   const seconds = query.get(waitParameter);
   if (index !== null) return { index, ms: (seconds ?? limits.lookupWaitSeconds / 2) * 1000 };
-  if (seconds !== null) throw invalidQuery("wait requires index, from the previous answer");
+  if (seconds !== null) throw invalidQuery("wait requires index, from the previous response");
   return null;
 }
 

@@ -1,4 +1,4 @@
-/** The schemas of instances and checks in responses. `service-answers.ts` encodes them. */
+/** The schemas of instances and checks in responses. `service-json.ts` encodes them. */
 import * as v from "valibot";
 import { about, fields, integer, named, revisionField, seconds } from "../../http/bodies/schemas.ts";
 

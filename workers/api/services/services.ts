@@ -16,7 +16,7 @@ import { decodeCursor, encodeCursor } from "../../http/routing/cursors.ts";
 import { guardIn } from "../../http/guards.ts";
 import { identityOf } from "../../http/identity.ts";
 import { parsedParameter, textParameter, wholeParameter } from "../../http/routing/parameters.ts";
-import { needs } from "../../http/routing/permissions.ts";
+import { also, forAlias, needs } from "../../http/routing/permissions.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
@@ -137,7 +137,7 @@ const putRoute = route({
   path,
   segments,
   about: "register or renew an instance",
-  permission: needs("path", "services:write", "services:check"),
+  permission: also(needs("path", "services:write", "services:check"), forAlias),
   headers: writeHeaders,
   body: jsonBody(instanceSchema),
   responses: {

@@ -29,7 +29,7 @@ const replicaSchema = part("ReplicaStatus", {
   lag: about("Slots behind the most advanced replica", integer),
   halted: about("Why it has stopped", text),
   digest: about("With `digest=true`", text),
-  reloading: about("Why it answers no reads until it has loaded a snapshot", reasonSchema),
+  reloading: about("Why it serves no reads until it has loaded a snapshot", reasonSchema),
   lastReload: fields({ reason: reasonSchema, slot: integer, at: timestamp, keptRows: v.optional(v.boolean()) }),
   lastAlarm: about("The last alarm since the replica started", fields({ lateMs: number, agoMs: number })),
   disputed: about("These replicas differ, and no majority agrees", fields({ slot: integer, regions: v.array(text) })),

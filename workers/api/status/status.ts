@@ -5,7 +5,7 @@
 import { exchange } from "../../../src/time/exchange.ts";
 import { jsonResponse } from "../../http/responses/responses.ts";
 import { flagParameter } from "../../http/routing/parameters.ts";
-import { needs } from "../../http/routing/permissions.ts";
+import { also, needs } from "../../http/routing/permissions.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import { acceptorStatus, readClock, replicaLocation, replicaStatus } from "../../replica-client/objects.ts";
@@ -19,16 +19,17 @@ import type { RequestContext } from "../../context.ts";
 
 const digestParameter = flagParameter("digest", "`true`: add a hash of each replica's data");
 const checkersParameter = flagParameter("checkers", "`true`: add the objects that run health checks");
+const readsEverything = needs("namespace", "store:write");
 
 const statusRoute = route({
   id: "getStatus",
   method: "GET",
   path: "/status",
   about: "leader, acceptors, replicas, clocks, warnings",
-  permission: needs("namespace", "store:read"),
+  permission: also(needs("namespace", "store:read"), { "?digest": readsEverything, "?checkers": readsEverything }),
   parameters: [digestParameter, checkersParameter],
   responses: {
-    200: { about: "The answer of each object, or that it is unreachable", json: namespaceStatusSchema },
+    200: { about: "The state of each object, or that it is unreachable", json: namespaceStatusSchema },
   },
   example: { url: "/status", status: 200, response: statusExample },
 });

@@ -1,5 +1,5 @@
 /** The permissions of Consul's endpoints. They follow the handler, not the method: some endpoints write by GET. */
-import { needs } from "../../http/routing/permissions.ts";
+import { also, forAlias, needs } from "../../http/routing/permissions.ts";
 
 const own = needs("own");
 const writeKey = needs("path", "keys:write");
@@ -7,12 +7,14 @@ const listServices = needs("visible", "services:read");
 /** For the id of an instance or a check, the right applies to the service that is stored under it. */
 const readService = needs("path", "services:read");
 const writeService = needs("path", "services:write");
-/** A node and its checks need the right for all services. */
+/** A node and its checks concern all of its services. */
+const forNode = { node: needs("namespace", "services:write") };
 const register = needs("body", "services:write", "services:check");
+const writeCheck = also(writeService, forNode);
 
 export const permissions = {
-  "kv/": { GET: needs("path", "keys:read"), PUT: writeKey, DELETE: writeKey },
-  txn: { PUT: needs("body", "keys:read", "keys:write") },
+  "kv/": { GET: needs("path", "keys:read"), PUT: also(writeKey, { "?acquire": own, "?release": own }), DELETE: writeKey },
+  txn: { PUT: also(needs("body", "keys:read", "keys:write"), { Session: own }) },
   "session/create": { PUT: needs("own", "keys:write") },
   "session/destroy/": { PUT: own },
   "session/renew/": { PUT: own },
@@ -41,16 +43,16 @@ export const permissions = {
   "agent/services": { GET: listServices },
   "agent/checks": { GET: listServices },
   "sd/prometheus": { GET: listServices },
-  "catalog/register": { PUT: register },
-  "agent/service/register": { PUT: register },
-  "agent/check/register": { PUT: register },
-  "catalog/deregister": { PUT: needs("body", "services:write") },
+  "catalog/register": { PUT: also(register, forNode) },
+  "agent/service/register": { PUT: also(register, forAlias) },
+  "agent/check/register": { PUT: also(register, { ...forAlias, ...forNode }) },
+  "catalog/deregister": { PUT: also(needs("body", "services:write"), forNode) },
   "agent/service/maintenance/": { PUT: writeService },
-  "agent/check/update/": { PUT: writeService },
+  "agent/check/update/": { PUT: writeCheck },
   "agent/maintenance": { PUT: needs("namespace", "services:write") },
   "agent/service/deregister/": { PUT: writeService, GET: writeService },
-  "agent/check/deregister/": { PUT: writeService, GET: writeService },
-  "agent/check/pass/": { PUT: writeService, GET: writeService },
-  "agent/check/warn/": { PUT: writeService, GET: writeService },
-  "agent/check/fail/": { PUT: writeService, GET: writeService },
+  "agent/check/deregister/": { PUT: writeCheck, GET: writeCheck },
+  "agent/check/pass/": { PUT: writeCheck, GET: writeCheck },
+  "agent/check/warn/": { PUT: writeCheck, GET: writeCheck },
+  "agent/check/fail/": { PUT: writeCheck, GET: writeCheck },
 } as const;

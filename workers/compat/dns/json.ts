@@ -30,7 +30,7 @@ const recordParameter = parsedParameter(
   recordType,
 );
 const checkingParameter = flag("cd", "Checking disabled: echoed");
-export const formParameter = textParameter("ct", "The media type of the answer", wordCharacters);
+export const formParameter = textParameter("ct", "The media type of the response", wordCharacters);
 
 export const jsonParameters: readonly Parameter<unknown>[] = [
   nameParameter,

@@ -1,7 +1,11 @@
-/** The calls of etcd's API with their permissions. `routes.ts` can only serve a call that is listed here. */
-import { needs } from "../../http/routing/permissions.ts";
+/** The calls and probes of etcd's API with their permissions. `routes.ts` can only serve those that are listed here. */
+import { needs, withOwnLease } from "../../http/routing/permissions.ts";
 import type { Permission } from "../../http/routing/permissions.ts";
 
+export type EtcdPermission = Permission | "no-token" | "no-token-without-namespace";
+
+/** A request without an API token must not create the objects of a namespace that it names. */
+const readsStore = "no-token-without-namespace";
 const read = needs("body", "keys:read");
 const write = needs("body", "keys:write");
 /** `prev_kv`, comparisons and waiting for a lock are reads. */
@@ -11,9 +15,9 @@ const wholeStore = needs("namespace", "store:write");
 
 const unary = {
   "kv/range": read,
-  "kv/put": readWrite,
+  "kv/put": withOwnLease(readWrite),
   "kv/deleterange": readWrite,
-  "kv/txn": readWrite,
+  "kv/txn": withOwnLease(readWrite),
   "kv/compaction": wholeStore,
   "lease/grant": needs("own", "keys:write"),
   "lease/revoke": own,
@@ -22,9 +26,9 @@ const unary = {
   "kv/lease/revoke": own,
   "kv/lease/timetolive": own,
   "kv/lease/leases": own,
-  "lock/lock": readWrite,
+  "lock/lock": withOwnLease(readWrite),
   "lock/unlock": write,
-  "election/campaign": readWrite,
+  "election/campaign": withOwnLease(readWrite),
   "election/proclaim": write,
   "election/leader": read,
   "election/observe": read,
@@ -37,6 +41,7 @@ const unary = {
   "maintenance/defragment": wholeStore,
   "maintenance/snapshot": wholeStore,
   "maintenance/transfer-leadership": wholeStore,
+  // Patroni reads this before it logs in.
   "cluster/member/list": "no-token",
   "cluster/member/add": wholeStore,
   "cluster/member/remove": wholeStore,
@@ -60,15 +65,31 @@ const unary = {
   "auth/role/delete": "any-token",
   "auth/role/grant": "any-token",
   "auth/role/revoke": "any-token",
-} as const satisfies Readonly<Record<string, Permission>>;
+} as const satisfies Readonly<Record<string, EtcdPermission>>;
 
 const streaming = { watch: needs("messages", "keys:read"), "lease/keepalive": own } as const satisfies Readonly<
-  Record<string, Permission>
+  Record<string, EtcdPermission>
 >;
 
 export type UnaryName = keyof typeof unary;
 export type StreamName = keyof typeof streaming;
 
-export const callsWithoutToken: ReadonlySet<string> = new Set(
-  Object.entries({ ...unary, ...streaming }).flatMap(([name, permission]) => (permission === "no-token" ? [name] : [])),
-);
+export const calls: Readonly<Record<string, EtcdPermission>> = { ...unary, ...streaming };
+
+/** The same calls under the paths of etcd 3.2 and 3.3, which older clients use. */
+export const roots = ["/v3", "/v3beta", "/v3alpha"] as const;
+
+/** The paths outside of `roots`. */
+export const probes = {
+  "/version": "no-token",
+  "/livez": "no-token",
+  "/livez/serializable_read": "no-token",
+  "/health": readsStore,
+  "/readyz": readsStore,
+  "/readyz/linearizable_read": readsStore,
+  "/readyz/serializable_read": readsStore,
+  "/readyz/data_corruption": readsStore,
+  "/readyz/non_learner": readsStore,
+} as const satisfies Readonly<Record<string, EtcdPermission>>;
+
+export type ProbePath = keyof typeof probes;

@@ -1,17 +1,13 @@
-/** The paths of etcd's API that the gateway serves without an API token. */
-import { callsWithoutToken } from "./permissions.ts";
+/** Decides by their declared permissions which paths of etcd's API the gateway serves without an API token. */
+import { calls, probes, roots } from "./permissions.ts";
 
-/**
- * Requests that need no token: logging in, health checks, and the list of members, which Patroni reads before it logs
- * in. Those that read the store are limited to the default namespace, because a request without a token must not create
- * objects for another one.
- */
-export function isBeforeLogin(path: string, namespace: string | null): boolean {
-  if (path === "/health" || path === "/readyz" || path.startsWith("/readyz/")) return namespace === null;
-  return (
-    path === "/version" ||
-    path === "/livez" ||
-    path === "/livez/serializable_read" ||
-    callsWithoutToken.has(/^\/v3(?:alpha|beta)?\/(.*)$/.exec(path)?.[1] ?? "")
-  );
+const declared = new Map([
+  ...Object.entries(probes),
+  ...roots.flatMap((root) => Object.entries(calls).map(([name, one]) => [`${root}/${name}`, one] as const)),
+]);
+
+export function needsNoToken(path: string, namespace: string | null): boolean {
+  // An unknown check of readiness gets 404, not 401.
+  const permission = declared.get(path) ?? (path.startsWith("/readyz/") ? probes["/readyz"] : null);
+  return permission === "no-token" || (permission === "no-token-without-namespace" && namespace === null);
 }

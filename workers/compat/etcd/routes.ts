@@ -17,7 +17,8 @@ import { lock, unlock } from "./locks/lock.ts";
 import { alarm, hash, hashKeys, isHealthy, members, status, versions } from "./maintenance.ts";
 import { Message } from "./message.ts";
 import { observe } from "./locks/observe.ts";
-import type { StreamName, UnaryName } from "./permissions.ts";
+import { roots } from "./permissions.ts";
+import type { ProbePath, StreamName, UnaryName } from "./permissions.ts";
 import { answerWhenReady } from "./streams/slow-response.ts";
 import { overSocket } from "./streams/socket.ts";
 import type { Streaming } from "./streams/socket.ts";
@@ -78,18 +79,35 @@ const streaming: Readonly<Record<StreamName, Streaming>> = { watch, "lease/keepa
 /** Headers that each call must refuse. */
 const refused = new Map([...Object.keys(unary), ...Object.keys(streaming)].map((name) => [name, refusedBy(name)]));
 
-/** The same calls under the paths of etcd 3.2 and 3.3, which older clients use. */
-const roots = ["/v3", "/v3beta", "/v3alpha"] as const;
-const live = ["/livez", "/livez/serializable_read"];
-const ready = ["/readyz", "/readyz/linearizable_read"];
+type Probe = (c: RouteContext) => Promise<Response> | Response;
+
+const live: Probe = () => text(200, "ok");
+const ready: Probe = async ({ var: variables }) =>
+  (await isHealthy(variables)) ? text(200, "ok") : text(503, "[-]linearizable_read failed: no majority answered");
 /** etcd's checks of one member. They need no majority. */
-const readyLocally = ["/readyz/serializable_read", "/readyz/data_corruption", "/readyz/non_learner"];
-/** Routes that need no service. */
-const plain: readonly string[] = ["/version", "/health", ...live, ...ready, ...readyLocally];
+const readyLocally: Probe = async ({ var: variables }) => {
+  const isReady = await isHealthy(variables, { type: "local", maxAgeMs: null });
+  return isReady ? text(200, "ok") : text(503, "[-]serializable_read failed: no replica answered");
+};
+
+const probes: Readonly<Record<ProbePath, Probe>> = {
+  "/version": () => Response.json(versions),
+  "/health": async ({ var: variables }) => {
+    const healthy = await isHealthy(variables);
+    return Response.json({ health: String(healthy) }, { status: healthy ? 200 : 503 });
+  },
+  "/livez": live,
+  "/livez/serializable_read": live,
+  "/readyz": ready,
+  "/readyz/linearizable_read": ready,
+  "/readyz/serializable_read": readyLocally,
+  "/readyz/data_corruption": readyLocally,
+  "/readyz/non_learner": readyLocally,
+};
 
 /** True if errors at this path must have etcd's format. */
 export const isEtcdPath = (path: string): boolean =>
-  roots.some((root) => path === root || path.startsWith(`${root}/`)) || plain.some((one) => path === one);
+  roots.some((root) => path === root || path.startsWith(`${root}/`)) || Object.hasOwn(probes, path);
 
 const streamPaths = new Set(roots.flatMap((root) => Object.keys(streaming).map((name) => `${root}/${name}`)));
 
@@ -98,21 +116,10 @@ export const isEtcdStream = (path: string): boolean => streamPaths.has(path);
 
 export function addEtcdRoutes(app: App): void {
   for (const root of roots) app.all(`${root}/*`, async (c) => answerCall(c, c.req.path.slice(root.length + 1)));
-  app.get("/version", () => Response.json(versions));
-  app.get("/health", async ({ var: variables }) => {
-    const healthy = await isHealthy(variables);
-    return Response.json({ health: String(healthy) }, { status: healthy ? 200 : 503 });
-  });
-  app.on("GET", live, () => text(200, "ok"));
-  app.on("GET", ready, async ({ var: variables }) => {
-    const isReady = await isHealthy(variables);
-    return isReady ? text(200, "ok") : text(503, "[-]linearizable_read failed: no majority answered");
-  });
-  app.on("GET", readyLocally, async ({ var: variables }) => {
-    const isReady = await isHealthy(variables, { type: "local", maxAgeMs: null });
-    return isReady ? text(200, "ok") : text(503, "[-]serializable_read failed: no replica answered");
-  });
-  for (const path of plain) app.all(path, notAllowed);
+  for (const [path, probe] of Object.entries(probes)) {
+    app.get(path, probe);
+    app.all(path, notAllowed);
+  }
 }
 
 async function answerCall(c: RouteContext, name: string): Promise<Response> {

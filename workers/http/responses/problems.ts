@@ -102,7 +102,7 @@ const kinds = {
   },
   "lock-held": { status: 409, title: "Another client holds the lock", retryable: true },
   "not-elected": { status: 409, title: "Another candidate leads", retryable: true },
-  "result-forgotten": { status: 409, title: "The request was applied, but its answer was too large to store" },
+  "result-forgotten": { status: 409, title: "The request was applied, but its response was too large to store" },
   "revision-compacted": { status: 410, title: "The revision was compacted" },
   "job-not-found": { status: 404, title: "The job does not exist", cause: missing },
   "workflow-not-found": { status: 404, title: "The workflow does not exist", cause: missing },
@@ -139,10 +139,10 @@ const kinds = {
   },
   "too-large": {
     status: 413,
-    title: "The request or its answer is too large for one message",
+    title: "The request or its response is too large for one message",
     cause: "The request exceeds one batch of the log, or the response exceeds one message",
   },
-  "result-too-large": { status: 413, title: "The answer is too large" },
+  "result-too-large": { status: 413, title: "The response is too large" },
   "too-many-keys": { status: 413, title: "The range has too many keys for one request" },
   "unsupported-media-type": { status: 415, title: "The body must be JSON" },
   "unsupported-encoding": { status: 415, title: "The body must not be compressed" },
@@ -159,13 +159,13 @@ const kinds = {
   "checker-unavailable": {
     status: 503,
     title: "The Checker is unavailable",
-    cause: "The object that runs the instance's checks did not answer. Nothing was registered",
+    cause: "The object that runs the instance's checks did not respond. Nothing was registered",
     retryable: true,
   },
   "no-quorum": {
     status: 503,
-    title: "No majority of acceptors answered in time",
-    cause: "No majority of acceptors, or no replica, answered in time",
+    title: "No majority of acceptors responded in time",
+    cause: "No majority of acceptors, or no replica, responded in time",
     retryable: true,
   },
   overloaded: { status: 503, title: "Too many requests are waiting", retryable: true },
@@ -182,7 +182,7 @@ const kinds = {
     cause: "No replica has a state that satisfies `max-age`",
     retryable: true,
   },
-  "catching-up": { status: 503, title: "The replicas that answered are still catching up", retryable: true },
+  "catching-up": { status: 503, title: "The replicas that responded are still catching up", retryable: true },
   "deadline-passed": {
     status: 503,
     title: "The request's deadline has passed",
@@ -204,7 +204,7 @@ const kinds = {
   },
   "clock-unsynchronised": { status: 503, title: "The clock is not synchronised", retryable: true },
   "time-key-not-set": { status: 503, title: "The key that signs the time is not set" },
-  "clock-unreachable": { status: 503, title: "The region's clock did not answer", retryable: true },
+  "clock-unreachable": { status: 503, title: "The region's clock did not respond", retryable: true },
   "token-not-set": { status: 503, title: "The deployment has no token" },
 } as const satisfies Readonly<Record<string, Kind>>;
 

@@ -3,7 +3,7 @@
 export const responseHeaders = {
   ETag: "The mod revision of a key in quotes, or a weak tag of a service or a decision",
   "Synod-Revision": "The revision that was read or written",
-  "Synod-Region": "The region of the replica that answered",
+  "Synod-Region": "The region of the replica that served the request",
   "Synod-Consistency": "The consistency level of the read",
   "Synod-Age": "The age of the state that was read, in ms, or `unknown`",
   "Synod-Lease": "The key's lease, if it has one",

@@ -77,7 +77,7 @@ export function lockNameIn(segment: string): Uint8Array<ArrayBuffer> {
 export function fencingTokenIn(segment: string): Revision {
   const token = Number(segment);
   if (/^[1-9][0-9]{0,15}$/.test(segment) && Number.isSafeInteger(token)) return revision(token);
-  throw new Problem("invalid-name", "a token is the whole number in the answer that granted the lock");
+  throw new Problem("invalid-name", "a token is the integer in the response that granted the lock");
 }
 
 const largestLease = 2n ** 63n - 1n;

@@ -6,11 +6,17 @@
  */
 import { Problem } from "../responses/problems.ts";
 import type { ProblemCode } from "../responses/problems.ts";
+import { needs } from "./permissions.ts";
+import type { Need } from "./permissions.ts";
 
 interface Meaning {
   readonly about: string;
   readonly code: ProblemCode;
+  /** What a request with this header needs, besides the permission of its route. */
+  readonly permission?: Need;
 }
+
+const seesLock = needs("header", "locks:read", "locks:write");
 
 const meanings = {
   "If-Match": {
@@ -32,14 +38,17 @@ const meanings = {
   },
   "If-Lock": {
     about: "`<name>;<token>`: applied only while that lock is held with that token",
+    permission: seesLock,
     code: "invalid-header",
   },
   "If-Election": {
     about: "`<name>;<token>`: applied only while that election is led with that token",
+    permission: seesLock,
     code: "invalid-header",
   },
   "If-Attempt": {
     about: "`<job id>;<token>`: applied only while that attempt at a job is valid",
+    permission: needs("header", "jobs:read", "jobs:write"),
     code: "invalid-header",
   },
   "Idempotency-Key": {
@@ -58,7 +67,7 @@ const meanings = {
 
 export type RequestHeader = keyof typeof meanings;
 
-export const aboutHeader = (name: RequestHeader): string => meanings[name].about;
+export const meaningOf = (name: RequestHeader): Meaning => meanings[name];
 
 const all = Object.keys(meanings) as readonly RequestHeader[];
 

@@ -128,6 +128,16 @@ describe("queries", () => {
     expect(query("").has(a)).toBe(false);
   });
 
+  it("accepts 8,192 characters and no more", () => {
+    expect(query(`a=${"x".repeat(8190)}`).get(a)).toHaveLength(8190);
+    expect(codeOf(() => query(`a=${"x".repeat(8191)}`))).toBe("invalid-query");
+  });
+
+  it("checks a repeated query against the parameters of each route", () => {
+    expect(query("flag=true").get(flag)).toBe(true);
+    expect(codeOf(() => Query.of("http://h/kv?flag=true", [a]))).toBe("invalid-query");
+  });
+
   it.each([
     "c=1",
     "a=1&a=1",

@@ -1,0 +1,22 @@
+/** The facts about queries that no codec test shows. */
+import { expect, it } from "vitest";
+import { queryTable } from "../../../src/wire/query-table.ts";
+
+it("[L10] queries keep the semantics of their release", () => {
+  const since = (semantics: number): string =>
+    Object.entries(queryTable)
+      .flatMap(([type, kind]) => (kind.since === semantics ? [type] : []))
+      .toSorted()
+      .join(" ");
+  expect(since(1)).toBe(
+    "check checks get instance instances last-changes lease leases list node nodes range services transaction",
+  );
+  expect(since(2)).toBe("claimable jobs named-jobs");
+});
+
+it("gateways coalesce only the queries whose results are short", () => {
+  expect(Object.entries(queryTable).flatMap(([type, { coalesces }]) => (coalesces ? [type] : []))).toEqual([
+    "get",
+    "claimable",
+  ]);
+});
