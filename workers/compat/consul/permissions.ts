@@ -13,7 +13,11 @@ const register = needs("body", "services:write", "services:check");
 const writeCheck = also(writeService, forNode);
 
 export const permissions = {
-  "kv/": { GET: needs("path", "keys:read"), PUT: also(writeKey, { "?acquire": own, "?release": own }), DELETE: writeKey },
+  "kv/": {
+    GET: needs("path", "keys:read"),
+    PUT: also(writeKey, { "?acquire": own, "?release": own }),
+    DELETE: writeKey,
+  },
   txn: { PUT: also(needs("body", "keys:read", "keys:write"), { Session: own }) },
   "session/create": { PUT: needs("own", "keys:write") },
   "session/destroy/": { PUT: own },
