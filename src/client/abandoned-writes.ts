@@ -3,7 +3,10 @@
  * client. So before the next write, a request that changes nothing uses up the same idempotency key. After that the copy
  * has either been applied, or is refused when it arrives (SPEC X1).
  */
+import { backOff } from "./attempts.ts";
 import { SynodError } from "./error.ts";
+import { Lifetime, pause } from "./limited.ts";
+import { jsonBody } from "./request.ts";
 import type { Request } from "./request.ts";
 
 const never = Number.MAX_SAFE_INTEGER;
@@ -20,8 +23,7 @@ function emptyWrite(idempotencyKey: string, operations: number | undefined): Req
   return {
     method: "POST",
     path: operations === undefined ? "/txn" : "/batch",
-    headers: { "content-type": "application/json", "idempotency-key": idempotencyKey },
-    body: JSON.stringify(body),
+    ...jsonBody(body, { "idempotency-key": idempotencyKey }),
     repeatable: "same-effect",
     accept: ({ json }) => {
       const { results } = json as { readonly results: readonly { readonly status?: number }[] };
@@ -50,11 +52,16 @@ export class AbandonedWrites {
     this.#writes.set(idempotencyKey, operations);
   }
 
-  /** Concurrent writes share the requests. @throws {SynodError} */
-  async settle(): Promise<void> {
+  /** Concurrent writes share the requests, which may end before the deadline of the later ones. @throws {SynodError} */
+  async settle(signal: AbortSignal): Promise<void> {
+    const all = async () => Promise.all([...this.#writes].map(async (write) => this.#settle(...write)));
     while (!this.isEmpty) {
-      const all = async () => Promise.all([...this.#writes].map(async (write) => this.#settle(...write)));
-      await (this.#settling ??= all().finally(() => (this.#settling = null)));
+      try {
+        await (this.#settling ??= all().finally(() => (this.#settling = null)));
+      } catch (error) {
+        if (!(error as SynodError).retryable) throw error;
+        await pause(backOff(3), new Lifetime(), signal);
+      }
     }
   }
 

@@ -98,3 +98,11 @@ export function problem(document: Readonly<Record<string, unknown>>): SynodError
     details,
   });
 }
+
+/** For `catch`: turns the error with this code into null. */
+export const nullIf =
+  (code: ErrorCode) =>
+  (error: unknown): null => {
+    if (SynodError.is(error, code)) return null;
+    throw error;
+  };

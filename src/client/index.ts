@@ -3,19 +3,24 @@ export { SynodError } from "./error.ts";
 export type { ErrorCode, Outcome } from "./error.ts";
 export type { Interval } from "./interval.ts";
 export type { AddResult, EnqueueOptions, JobQueue, QueueSettings, QueueShown } from "./jobs/job-queue.ts";
-export type { Listing } from "./keys/listing.ts";
+export type { HistoryOptions } from "./keys/history.ts";
+export type { GetOptions, Listing, PageOptions } from "./keys/listing.ts";
 export { op } from "./keys/operation.ts";
 export type { Condition, Deleted, DeleteOptions, Operation, PutOptions, Written } from "./keys/operation.ts";
-export type { Lock, LockOptions, Seat, StandOptions } from "./locks/wait-list.ts";
+export type { Lock, Seat } from "./locks/held-lock.ts";
+export type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
+export type { Lease } from "./locks/lease.ts";
+export type { ReadOptions } from "./reads.ts";
+export type { LockOptions, StandOptions } from "./locks/wait-list.ts";
 export type { RegisterOptions, Registration, RegistrationState } from "./services/registration.ts";
 export type { WaitOptions } from "./resource.ts";
 export type { Schedule, ScheduleSettings, ScheduleShown } from "./jobs/schedule.ts";
-export type { Instance, PickOptions, Service, ServiceOptions } from "./services/service.ts";
-export type { CallOptions, OrNull, Results, Store, WriteOptions } from "./keys/store.ts";
+export type { CheckReport, Instance, PickOptions, Service, ServiceOptions } from "./services/service.ts";
+export type { CallOptions, Expiring, OrNull, PrefixDeleted, Results, Store, WriteOptions } from "./keys/store.ts";
 export type { Stream } from "./stream.ts";
 export { Synod } from "./synod.ts";
 export type { Added, JobShown } from "./jobs-client.ts";
-export type { Binding, Decision, Leader, SynodOptions } from "./synod.ts";
+export type { Binding, Decision, LeaseOptions, StatusOptions, SynodOptions } from "./synod.ts";
 export type { TxnResult } from "./keys/txn.ts";
 export type { Transaction } from "./keys/transaction.ts";
 export type { Fetch } from "./transport.ts";
@@ -24,4 +29,13 @@ export type { Bytes, Entry, Schema, Value } from "./keys/value.ts";
 export type { Effects } from "./jobs/effects.ts";
 export type { Handler, Job, Work, WorkOptions } from "./jobs/work.ts";
 export type { Part, Run, RunShown, Step, StepData, Workflow } from "./jobs/workflow.ts";
-export type { Change, DeleteChange, PutChange, ResetChange, Watched, WatchOptions } from "./keys/watch.ts";
+export type {
+  Change,
+  DeleteChange,
+  PutChange,
+  ResetChange,
+  Watch,
+  Watched,
+  WatchOptions,
+  WatchState,
+} from "./keys/watch.ts";

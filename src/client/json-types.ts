@@ -147,6 +147,174 @@ export interface CheckJson {
   readonly output: string;
 }
 
+export type CheckDefinitionJson =
+  | {
+      readonly kind: "ttl";
+      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      readonly id?: string;
+      /** A title for people; by default the id. */
+      readonly name?: string;
+      /** Text for people. */
+      readonly notes?: string;
+      /** Seconds after which a critical instance is removed. */
+      readonly deregisterAfter?: number;
+      /** The first status; by default `critical`. Not for `alias`. */
+      readonly status?: "passing" | "warning" | "critical";
+      /** The first output. */
+      readonly output?: string;
+      /** Seconds for which a reported status counts, 1 to 86,400. */
+      readonly ttl: number;
+    }
+  | {
+      readonly kind: "http";
+      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      readonly id?: string;
+      /** A title for people; by default the id. */
+      readonly name?: string;
+      /** Text for people. */
+      readonly notes?: string;
+      /** Seconds after which a critical instance is removed. */
+      readonly deregisterAfter?: number;
+      /** The first status; by default `critical`. Not for `alias`. */
+      readonly status?: "passing" | "warning" | "critical";
+      /** The first output. */
+      readonly output?: string;
+      /** 1 to 3,600 seconds. */
+      readonly interval: number;
+      /** At most 60 seconds and at most the interval; by default 10. */
+      readonly timeout?: number;
+      /** 0 to 100 results in a row. By default `0`. */
+      readonly successBeforePassing?: number;
+      /** 0 to 100 results in a row. By default `0`. */
+      readonly failuresBeforeCritical?: number;
+      /** Its status 2xx is passing, 429 is a warning. */
+      readonly url: string;
+      /** Of the request. By default `"GET"`. */
+      readonly method?: string;
+      /** Of the request. */
+      readonly headers?: Readonly<Record<string, string>>;
+      /** Of the request. */
+      readonly body?: string;
+      /** Accepts every certificate. */
+      readonly skipVerify?: boolean;
+    }
+  | {
+      readonly kind: "tcp";
+      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      readonly id?: string;
+      /** A title for people; by default the id. */
+      readonly name?: string;
+      /** Text for people. */
+      readonly notes?: string;
+      /** Seconds after which a critical instance is removed. */
+      readonly deregisterAfter?: number;
+      /** The first status; by default `critical`. Not for `alias`. */
+      readonly status?: "passing" | "warning" | "critical";
+      /** The first output. */
+      readonly output?: string;
+      /** 1 to 3,600 seconds. */
+      readonly interval: number;
+      /** At most 60 seconds and at most the interval; by default 10. */
+      readonly timeout?: number;
+      /** 0 to 100 results in a row. By default `0`. */
+      readonly successBeforePassing?: number;
+      /** 0 to 100 results in a row. By default `0`. */
+      readonly failuresBeforeCritical?: number;
+      /** An IP address or a host name. */
+      readonly host: string;
+      /** 1 to 65535. */
+      readonly port: number;
+    }
+  | {
+      readonly kind: "grpc";
+      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      readonly id?: string;
+      /** A title for people; by default the id. */
+      readonly name?: string;
+      /** Text for people. */
+      readonly notes?: string;
+      /** Seconds after which a critical instance is removed. */
+      readonly deregisterAfter?: number;
+      /** The first status; by default `critical`. Not for `alias`. */
+      readonly status?: "passing" | "warning" | "critical";
+      /** The first output. */
+      readonly output?: string;
+      /** 1 to 3,600 seconds. */
+      readonly interval: number;
+      /** At most 60 seconds and at most the interval; by default 10. */
+      readonly timeout?: number;
+      /** 0 to 100 results in a row. By default `0`. */
+      readonly successBeforePassing?: number;
+      /** 0 to 100 results in a row. By default `0`. */
+      readonly failuresBeforeCritical?: number;
+      readonly host: string;
+      readonly port: number;
+      /** By default the whole server. */
+      readonly service?: string;
+      /** By default `false`. */
+      readonly tls?: boolean;
+      readonly skipVerify?: boolean;
+    }
+  | {
+      readonly kind: "command";
+      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      readonly id?: string;
+      /** A title for people; by default the id. */
+      readonly name?: string;
+      /** Text for people. */
+      readonly notes?: string;
+      /** Seconds after which a critical instance is removed. */
+      readonly deregisterAfter?: number;
+      /** The first status; by default `critical`. Not for `alias`. */
+      readonly status?: "passing" | "warning" | "critical";
+      /** The first output. */
+      readonly output?: string;
+      /** 1 to 3,600 seconds. */
+      readonly interval: number;
+      /** At most 60 seconds and at most the interval; by default 10. */
+      readonly timeout?: number;
+      /** 0 to 100 results in a row. By default `0`. */
+      readonly successBeforePassing?: number;
+      /** 0 to 100 results in a row. By default `0`. */
+      readonly failuresBeforeCritical?: number;
+      /** The program and its arguments. */
+      readonly args: readonly string[];
+    }
+  | {
+      readonly kind: "alias";
+      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      readonly id?: string;
+      /** A title for people; by default the id. */
+      readonly name?: string;
+      /** Text for people. */
+      readonly notes?: string;
+      /** Seconds after which a critical instance is removed. */
+      readonly deregisterAfter?: number;
+      /** The first status; by default `critical`. Not for `alias`. */
+      readonly status?: "passing" | "warning" | "critical";
+      /** The first output. */
+      readonly output?: string;
+      /** The node of the target. By default `"synod"`. */
+      readonly node?: string;
+      /** The target; by default its node. */
+      readonly instance?: string | null;
+    }
+  | {
+      readonly kind: "plain";
+      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      readonly id?: string;
+      /** A title for people; by default the id. */
+      readonly name?: string;
+      /** Text for people. */
+      readonly notes?: string;
+      /** Seconds after which a critical instance is removed. */
+      readonly deregisterAfter?: number;
+      /** The first status; by default `critical`. Not for `alias`. */
+      readonly status?: "passing" | "warning" | "critical";
+      /** The first output. */
+      readonly output?: string;
+    };
+
 export type CheckStatusJson = "passing" | "warning" | "critical";
 
 export interface ClaimJson {
@@ -235,6 +403,43 @@ export interface InstanceJson {
   readonly nodeChecks?: readonly CheckJson[];
   readonly createRevision: number;
   readonly modRevision: number;
+}
+
+export type InstanceResultJson =
+  | {
+      readonly service: string;
+      readonly instance: string;
+      readonly status: 200 | 201;
+      /** The revision that was read or written. */
+      readonly revision: number;
+      readonly renewed: boolean;
+    }
+  | {
+      readonly service: string;
+      readonly instance: string;
+      readonly status: 200;
+      /** In seconds. */
+      readonly ttl: number;
+    }
+  | {
+      readonly service: string;
+      readonly instance: string;
+      readonly status: 200;
+      readonly deleted: boolean;
+      /** The revision that was read or written. */
+      readonly revision: number;
+    }
+  | {
+      readonly service: string;
+      readonly instance: string;
+      readonly status: number;
+      readonly problem: ProblemJson;
+    };
+
+export interface InstanceResultsJson {
+  readonly register: readonly InstanceResultJson[];
+  readonly renew: readonly InstanceResultJson[];
+  readonly deregister: readonly InstanceResultJson[];
 }
 
 export interface JobJson {
@@ -346,6 +551,33 @@ export interface KeyPageJson {
   readonly cursor: string | null;
 }
 
+export interface LeaderJson {
+  readonly name: string;
+  /** Present if `name` is base64 instead of text. */
+  readonly nameEncoding?: "base64";
+  /** The fencing token. It grows from one holder to the next. */
+  readonly token: number;
+  /** In seconds. */
+  readonly ttl: number;
+  readonly value: string;
+  /** Present if `value` is base64 instead of text. */
+  readonly encoding?: "base64";
+  readonly modRevision: number;
+  /** With `waiting=true`. */
+  readonly waiting?: readonly {
+    /** The fencing token. It grows from one holder to the next. */
+    readonly token: number;
+    /** In seconds. */
+    readonly ttl: number;
+    readonly value: string;
+    /** Present if `value` is base64 instead of text. */
+    readonly encoding?: "base64";
+    readonly modRevision: number;
+  }[];
+  /** The revision that was read or written. */
+  readonly revision: number;
+}
+
 export interface LeaderEventJson {
   /** The fencing token. It grows from one holder to the next. */
   readonly token: number;
@@ -355,6 +587,58 @@ export interface LeaderEventJson {
   /** Present if `value` is base64 instead of text. */
   readonly encoding?: "base64";
   readonly modRevision: number;
+}
+
+export interface LeaseJson {
+  readonly id: string;
+  /** In seconds. */
+  readonly ttl: number;
+  /** In seconds, by the acceptors' clocks. */
+  readonly remaining: number;
+  readonly keys?: readonly {
+    readonly key: string;
+    /** Present if `key` is base64 instead of text. */
+    readonly keyEncoding?: "base64";
+  }[];
+  /** The revision that was read or written. */
+  readonly revision: number;
+}
+
+export interface LeaseGrantedJson {
+  readonly id: string;
+  /** In seconds. */
+  readonly ttl: number;
+  /** The revision that was read or written. */
+  readonly revision: number;
+}
+
+export interface LeasePageJson {
+  readonly leases: readonly {
+    readonly id: string;
+    /** In seconds. */
+    readonly ttl: number;
+    /** In seconds, by the acceptors' clocks. */
+    readonly remaining: number;
+  }[];
+  /** Continues the list. Null on the last page. */
+  readonly cursor: string | null;
+  /** The revision that was read or written. */
+  readonly revision: number;
+}
+
+export interface LeaseRequestJson {
+  /** Seconds until it ends without a renewal. */
+  readonly ttl: number;
+  /** A decimal number from 1 to 2^63 - 1; by default a new one. */
+  readonly id?: string;
+}
+
+export interface LeaseRevokedJson {
+  readonly id: string;
+  readonly revoked: true;
+  readonly deletedKeys: number;
+  /** The revision that was read or written. */
+  readonly revision: number;
 }
 
 export interface ListedQueueJson {
@@ -759,6 +1043,30 @@ export interface RegisteredJson {
   readonly renewed: boolean;
 }
 
+export interface RegistrationJson {
+  /** An IP address or a host name. */
+  readonly address: string;
+  /** 0 to 65535, 0 for none. */
+  readonly port: number;
+  /** By default `"tcp"`. */
+  readonly protocol?: "tcp" | "udp";
+  /** Up to 64 different strings of 1 to 1,024 characters. */
+  readonly tags?: readonly string[];
+  /** Up to 64 strings of up to 512 characters, with names of up to 128. */
+  readonly meta?: Readonly<Record<string, string>>;
+  /** 0 to 65535 for each status: the share in weighted lookups. By default `{"passing":1,"warning":1}`. */
+  readonly weights?: {
+    readonly passing: number;
+    readonly warning: number;
+  };
+  /** Seconds until the instance ends without a renewal, 1 to 86,400, with fractions. Required without `checks`. */
+  readonly ttl?: number;
+  /** By default as registered before, or the region nearest to the gateway. */
+  readonly region?: string;
+  /** Up to 16 health checks. */
+  readonly checks?: readonly CheckDefinitionJson[];
+}
+
 export interface ReportResultsJson {
   readonly results: readonly ReportedJson[];
   /** With `claim`: the claimed jobs. */
@@ -993,6 +1301,20 @@ export interface ScheduleStartedJson {
   readonly kind: "job" | "run";
   /** Of the job or run. */
   readonly id: string;
+}
+
+export interface ServicePageJson {
+  readonly services: readonly {
+    readonly name: string;
+    readonly instances: number;
+    readonly tags: readonly string[];
+  }[];
+  /** Continues the list. Null on the last page. */
+  readonly cursor: string | null;
+  /** The revision that last changed what this response depends on. */
+  readonly index: number;
+  /** The revision that was read or written. */
+  readonly revision: number;
 }
 
 export interface StepJson {

@@ -27,10 +27,15 @@ export const is = {
   function: typed("function"),
   /** Not an array, a `Map`, a signal or another built-in class. */
   object: ["an object", (value) => kindOf(value) === "Object"] as Rule,
+  strings: [
+    "an object of strings",
+    (value) => kindOf(value) === "Object" && Object.values(value as object).every((one) => typeof one === "string"),
+  ] as Rule,
   /** For values that another function checks. */
   any: ["", () => true] as Rule,
-  /** Signals of other realms and of polyfills count. */
-  signal: ["an AbortSignal", (value) => "aborted" in Object(value) && "addEventListener" in Object(value)] as Rule,
+  bytes: ["a string or a Uint8Array", (value) => typeof value === "string" || value instanceof Uint8Array] as Rule,
+  /** Signals of other realms and of polyfills count, and `fetch` takes null for none. */
+  signal: ["an AbortSignal", (value) => value === null || "aborted" in Object(value)] as Rule,
   number,
   integer: (least: number, most = Infinity): Rule => [
     `an integer ${range(least, most)}`,
@@ -56,6 +61,9 @@ export interface CallOptions {
 
 /** The option of every call. */
 export const callRules = { signal: is.signal } as const;
+
+/** The time to live of a lease, a lock or a leadership, in seconds. */
+export const ttlRule = is.integer(1, 9e9);
 
 function describe(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value.slice(0, 40));

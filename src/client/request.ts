@@ -1,5 +1,6 @@
 /** What the methods of the library pass to the transport, and what they get back. */
 import type { ErrorCode, SynodError } from "./error.ts";
+import { jsonOf } from "./json.ts";
 import type { Lifetime, Moment } from "./limited.ts";
 
 /** What a second execution of the request does. `once`: the request gets an idempotency key. */
@@ -28,7 +29,7 @@ export interface Request {
   readonly fence?: Fence | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Until all attempts end. Default: the client's. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** How long the server may wait before it responds, in ms. */
   readonly waitMs?: number;
   /** Default: the client's. Another one lets the request outlive `close`. */
@@ -45,3 +46,8 @@ export interface ReceivedResponse {
   /** The request took effect after this moment, so a time to live counts from it. */
   readonly sent: Moment;
 }
+
+export const jsonBody = (value: unknown, headers?: Request["headers"]): Pick<Request, "headers" | "body"> => ({
+  headers: { "content-type": "application/json", ...headers },
+  body: jsonOf(value),
+});

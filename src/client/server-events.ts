@@ -16,11 +16,16 @@ export interface ServerEvent {
 /** Synod sends something at least every 10 s. */
 const silenceMs = 15_000;
 
-/** @param path is asked before each connection. @throws {SynodError} the first error that no retry solves. */
+/**
+ * @param path is asked before each connection.
+ * @param onBreak is called whenever a connection has ended.
+ * @throws {SynodError} the first error that no retry solves.
+ */
 export async function* resumedEvents(
   transport: Transport,
   signal: AbortSignal,
   path: () => string,
+  onBreak?: () => void,
 ): AsyncGenerator<ServerEvent, never> {
   for (let failures = 0; ; failures += 1) {
     let afterMs = 0;
@@ -34,6 +39,7 @@ export async function* resumedEvents(
       if (!SynodError.is(error) || !transport.mayRetry(error)) throw error;
       afterMs = 1000 * Number(error.details["retryAfter"] ?? 0);
     }
+    onBreak?.();
     await pause(Math.max(afterMs, backOff(failures)), transport.lifetime, signal);
   }
 }
@@ -59,8 +65,10 @@ async function* eventsOf(transport: Transport, signal: AbortSignal, path: string
       const read = async () => opened.read().catch((error: unknown) => Promise.reject(transport.unreachable(error)));
       const { done, value } = await limited(limits, read);
       if (done) return;
-      text += decoder.decode(value, { stream: true });
-      if (!text.includes("\n\n")) continue;
+      const chunk = decoder.decode(value, { stream: true });
+      text += chunk;
+      // Searching all of a large event again for each chunk would take quadratic time.
+      if (!chunk.includes("\n")) continue;
       const blocks = text.split("\n\n");
       text = blocks.pop() ?? "";
       for (const block of blocks) {
@@ -82,7 +90,7 @@ async function open(
   signal: AbortSignal,
   path: string,
 ): Promise<ReadableStreamDefaultReader<Uint8Array>> {
-  const response = await transport.open(path, { headers: { accept: "text/event-stream" }, signal });
+  const response = await transport.open(path, { headers: { accept: "text/event-stream; catch-up=true" }, signal });
   const isStream = response.headers.get("content-type")?.startsWith("text/event-stream") === true;
   if (response.ok && isStream && response.body !== null)
     return (response.body as ReadableStream<Uint8Array>).getReader();

@@ -1,6 +1,7 @@
 /**
  * A sequence for `for await`. Leaving the loop ends the request behind it at once, also while the next item is awaited.
- * Closing the client ends the loop without an error; aborting the signal ends it with the signal's reason.
+ * Aborting the signal ends the loop with the signal's reason. Closing the client ends an endless loop without an error. A
+ * finite one throws `closed`, because it would seem complete.
  */
 import { asyncDispose } from "./dispose.ts";
 import { SynodError } from "./error.ts";
@@ -17,10 +18,12 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
     readonly signal: AbortSignal;
     readonly end: (reason: unknown) => void;
   } | null = null;
+  readonly #isFinite: boolean;
   #isClosed = false;
 
   /** @internal Nothing starts before the first item is asked for. */
-  constructor(lifetime: Lifetime, signal: AbortSignal | undefined, generate: Generate<Item>) {
+  constructor(lifetime: Lifetime, signal: AbortSignal | undefined, generate: Generate<Item>, isFinite = false) {
+    this.#isFinite = isFinite;
     this.#lifetime = lifetime;
     this.#signal = signal;
     this.#generate = generate;
@@ -39,7 +42,7 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
       if (done !== true) return { done: false, value: value as Item };
       this.#finish();
     } catch (error) {
-      const isClosed = this.#isClosed || SynodError.is(error, "closed");
+      const isClosed = this.#isClosed || (!this.#isFinite && SynodError.is(error, "closed"));
       this.#finish();
       if (!isClosed) throw error;
     }

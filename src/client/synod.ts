@@ -2,24 +2,39 @@
  * The client of Synod: keys, locks, elections, services, decisions and the time. Uses only web standards, so it runs in
  * Node, Deno, Bun, browsers and Workers. Creating one starts nothing.
  */
-import { bytesIn, bytesFrom, Value } from "./keys/value.ts";
-import type { Bytes } from "./keys/value.ts";
 import { asyncDispose } from "./dispose.ts";
-import { invalid, SynodError } from "./error.ts";
+import { invalid, nullIf } from "./error.ts";
 import { timeOf } from "./interval.ts";
 import type { Interval } from "./interval.ts";
-import { stand, takeLock } from "./locks/wait-list.ts";
-import type { Lock, LockOptions, Seat, StandOptions } from "./locks/wait-list.ts";
-import { Registration } from "./services/registration.ts";
-import type { RegisterOptions } from "./services/registration.ts";
+import { JobsClient } from "./jobs-client.ts";
 import { Work } from "./jobs/work.ts";
 import type { Handler, WorkOptions } from "./jobs/work.ts";
-import type { DecisionJson, LeaderEventJson } from "./json-types.ts";
-import { resumedEvents } from "./server-events.ts";
+import type {
+  DecisionJson,
+  LeaseGrantedJson,
+  LeaseJson,
+  LeasePageJson,
+  LeaseRevokedJson,
+  ServicePageJson,
+} from "./json-types.ts";
+import { bytesIn, bytesFrom, Value } from "./keys/value.ts";
+import type { Bytes } from "./keys/value.ts";
+import type { Lock, Seat } from "./locks/held-lock.ts";
+import { electionInfo, leadersOf, lockInfo, removeEntry } from "./locks/inspection.ts";
+import type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
+import { grant, holdLease } from "./locks/lease.ts";
+import type { Lease } from "./locks/lease.ts";
+import { defaultTtl, pathOf, stand, takeLock } from "./locks/wait-list.ts";
+import type { LockOptions, StandOptions } from "./locks/wait-list.ts";
+import { callRules, checkArgument, checkOptions, is, ttlRule } from "./options.ts";
+import type { CallOptions } from "./options.ts";
+import { read, readPages, readRules } from "./reads.ts";
+import type { ReadOptions } from "./reads.ts";
+import { jsonBody } from "./request.ts";
+import { register } from "./services/registration.ts";
+import type { RegisterOptions, Registration } from "./services/registration.ts";
 import { Service } from "./services/service.ts";
 import type { ServiceOptions } from "./services/service.ts";
-import { JobsClient } from "./jobs-client.ts";
-import type { CallOptions } from "./keys/store.ts";
 import { Stream } from "./stream.ts";
 import { segment, Transport } from "./transport.ts";
 import type { Fetch } from "./transport.ts";
@@ -38,10 +53,20 @@ export interface SynodOptions {
   readonly timeout?: number | undefined;
   /** Replaces the platform's `fetch`. */
   readonly fetch?: Fetch | undefined;
+  /** Sent with every request, for example for a proxy. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-export interface Leader extends Value {
-  readonly token: number;
+export interface LeaseOptions extends CallOptions {
+  /** Seconds until it ends without a renewal. Default: 15. */
+  readonly ttl?: number | undefined;
+}
+
+export interface StatusOptions extends CallOptions {
+  /** Adds a hash of each replica's contents, which reads all data. */
+  readonly digest?: boolean | undefined;
+  /** Adds the objects that run health checks. */
+  readonly checkers?: boolean | undefined;
 }
 
 export interface Decision extends Value {
@@ -75,16 +100,101 @@ export class Synod extends JobsClient {
   }
 
   /** The leader of an election now, and after each change. Null: there is none. */
-  leader(name: string, { signal }: CallOptions = {}): Stream<Leader | null> {
-    const path = `/elections/${segment(name, "the election's name")}/observe`;
-    return new Stream(this.#transport.lifetime, signal, (own) => leadersOf(this.#transport, path, own));
+  leader(name: string, options: CallOptions = {}): Stream<Leader | null> {
+    checkOptions("leader", options, callRules);
+    const path = `${pathOf("election", name)}/observe`;
+    return new Stream(this.#transport.lifetime, options.signal, (own) => leadersOf(this.#transport, path, own));
+  }
+
+  /** Who holds a lock, and who waits for it. */
+  async lockInfo(name: string, options: ReadOptions = {}): Promise<LockInfo> {
+    return lockInfo(this.#transport, name, options);
+  }
+
+  /** Who leads, and who waits. */
+  async electionInfo(name: string, options: ReadOptions = {}): Promise<ElectionInfo> {
+    return electionInfo(this.#transport, name, options, true);
+  }
+
+  /**
+   * Takes a lock from its holder. Its fenced writes fail at once, but its signal aborts only with its next request.
+   * @returns the fencing token of the removed entry, or null if there was none.
+   */
+  async breakLock(name: string, options: BreakOptions = {}): Promise<number | null> {
+    return removeEntry(this.#transport, "lock", name, options);
+  }
+
+  /** Like `breakLock`, for a leader. */
+  async breakElection(name: string, options: BreakOptions = {}): Promise<number | null> {
+    return removeEntry(this.#transport, "election", name, options);
+  }
+
+  /** A lease that is renewed until it is released. */
+  async lease(options: LeaseOptions = {}): Promise<Lease> {
+    checkOptions("lease", options, { ...callRules, ttl: ttlRule });
+    return holdLease(this.#transport, options.ttl ?? defaultTtl, options.signal);
+  }
+
+  /** A lease that the caller renews. `id`: a decimal number, by default a new one. */
+  async grantLease(options: LeaseOptions & { readonly id?: string | undefined } = {}): Promise<LeaseGrantedJson> {
+    checkOptions("grantLease", options, { ...callRules, ttl: ttlRule, id: is.string });
+    const { ttl = defaultTtl, id, signal } = options;
+    return (await grant(this.#transport, { ttl, ...(id !== undefined && { id }) }, { signal })).granted;
+  }
+
+  /** @throws {SynodError} `lease-not-found` */
+  async renewLease(id: string, options: CallOptions = {}): Promise<LeaseGrantedJson> {
+    checkOptions("renewLease", options, callRules);
+    const request = { method: "PUT", path: leasePath(id), repeatable: "same-effect", signal: options.signal } as const;
+    return (await this.#transport.send(request)).json as LeaseGrantedJson;
+  }
+
+  /** Ends a lease and deletes its keys. @throws {SynodError} `lease-not-found` */
+  async revokeLease(id: string, options: CallOptions = {}): Promise<LeaseRevokedJson> {
+    checkOptions("revokeLease", options, callRules);
+    const request = { method: "DELETE", path: leasePath(id), repeatable: "once", signal: options.signal } as const;
+    return (await this.#transport.send(request)).json as LeaseRevokedJson;
+  }
+
+  /** The remaining time of a lease, and with `keys` its keys. Null if it has ended. */
+  async leaseInfo(
+    id: string,
+    options: ReadOptions & { readonly keys?: boolean | undefined } = {},
+  ): Promise<LeaseJson | null> {
+    checkOptions("leaseInfo", options, { ...readRules, keys: is.boolean });
+    return read<LeaseJson>(this.#transport, leasePath(id), options, { keys: options.keys }).catch(
+      nullIf("lease-not-found"),
+    );
+  }
+
+  /** All leases, except those of locks, elections and services. */
+  async *leases(options: ReadOptions = {}): AsyncGenerator<LeasePageJson["leases"][number], void> {
+    checkOptions("leases", options, readRules);
+    for await (const page of readPages<LeasePageJson>(this.#transport, "/leases", options)) yield* page.leases;
+  }
+
+  /** Deletes the history before a revision. @returns where the history now begins. */
+  async compact(revision: number, options: CallOptions = {}): Promise<number> {
+    checkArgument("compact: the revision", revision, is.integer(1));
+    checkOptions("compact", options, callRules);
+    const request = { method: "POST", path: "/compaction", ...jsonBody({ revision }), repeatable: "once" } as const;
+    const { json } = await this.#transport.send({ ...request, signal: options.signal });
+    return (json as { readonly compactedRevision: number }).compactedRevision;
   }
 
   /** Registers an instance of a service, and renews it until it is released. */
   async register(service: string, options: RegisterOptions): Promise<Registration> {
-    const registration = new Registration(this.#transport, service, options);
-    await registration.start(options.signal);
-    return registration;
+    return register(this.#transport, service, options);
+  }
+
+  /** The services that have instances. */
+  async *services(
+    options: ReadOptions & { readonly prefix?: string | undefined } = {},
+  ): AsyncGenerator<ServicePageJson["services"][number], void> {
+    checkOptions("services", options, { ...readRules, prefix: is.string });
+    const query = { prefix: options.prefix ? segment(options.prefix, "the prefix") : undefined };
+    for await (const page of readPages<ServicePageJson>(this.#transport, "/services", options, query))
+      yield* page.services;
   }
 
   service(name: string, options: ServiceOptions = {}): Service {
@@ -92,7 +202,9 @@ export class Synod extends JobsClient {
   }
 
   /** Proposes a value for a decision. @returns the one that was chosen, which never changes. */
-  async decide(id: string, value: Bytes, { signal }: CallOptions = {}): Promise<Decision> {
+  async decide(id: string, value: Bytes, options: CallOptions = {}): Promise<Decision> {
+    checkOptions("decide", options, callRules);
+    const { signal } = options;
     const body = bytesFrom(value, "the value");
     const path = `/decisions/${segment(id, "the decision's id")}`;
     const { json } = await this.#transport.send({ method: "PUT", path, body, repeatable: "once", signal });
@@ -100,15 +212,10 @@ export class Synod extends JobsClient {
   }
 
   /** Reads a decision. @returns null if no value was chosen yet. */
-  async decision(id: string, { signal }: CallOptions = {}): Promise<Value | null> {
+  async decision(id: string, options: CallOptions = {}): Promise<Value | null> {
+    checkOptions("decision", options, callRules);
     const path = `/decisions/${segment(id, "the decision's id")}`;
-    try {
-      const { json } = await this.#transport.send({ method: "GET", path, repeatable: "reads", signal });
-      return decisionOf(json as DecisionJson);
-    } catch (error) {
-      if (SynodError.is(error, "decision-not-found")) return null;
-      throw error;
-    }
+    return read<DecisionJson>(this.#transport, path, options).then(decisionOf, nullIf("decision-not-found"));
   }
 
   /** Works on the jobs of a queue until it is stopped. */
@@ -117,49 +224,46 @@ export class Synod extends JobsClient {
   }
 
   /** The bounds of the true time. */
-  async now({ signal }: CallOptions = {}): Promise<Interval> {
-    return timeOf(this.#transport, signal);
+  async now(options: CallOptions = {}): Promise<Interval> {
+    checkOptions("now", options, callRules);
+    return timeOf(this.#transport, options.signal);
   }
 
   /** The state of replicas, acceptors and clocks, as `GET /status` shows it. */
-  async status({ signal }: CallOptions = {}): Promise<Readonly<Record<string, unknown>>> {
-    const { json } = await this.#transport.send({ method: "GET", path: "/status", repeatable: "reads", signal });
-    return json as Readonly<Record<string, unknown>>;
+  async status(options: StatusOptions = {}): Promise<Readonly<Record<string, unknown>>> {
+    checkOptions("status", options, { ...callRules, digest: is.boolean, checkers: is.boolean });
+    return read(this.#transport, "/status", options, { digest: options.digest, checkers: options.checkers });
   }
 
-  /** Ends all calls and loops. Locks and registrations end after their ttl: release them first. */
+  /** Ends all calls and loops. Locks, leases and registrations end after their ttl: release them first. */
   close(): void {
     this.#transport.lifetime.close("the client was closed");
   }
 
+  /** Like `close`, and waits a moment until requests for locks and elections are withdrawn. */
   async [asyncDispose](): Promise<void> {
     this.close();
+    await this.#transport.idle();
   }
 }
 
+const leasePath = (id: string): string => `/leases/${segment(id, "the lease")}`;
+
 function transportTo(target: string | URL | Binding, options: SynodOptions): Transport {
+  const rules = {
+    token: is.string,
+    namespace: is.string,
+    timeout: is.number(0),
+    fetch: is.function,
+    headers: is.strings,
+  };
+  checkOptions("Synod", options, rules);
   if (target instanceof URL) return new Transport(target.href, options);
   if (typeof target === "string" || target === undefined || target === null) return new Transport(target, options);
   if (typeof target.fetch !== "function")
     throw invalid("the binding has no fetch: check its name in the configuration");
   // The binding itself must stay `this` in its method.
   return new Transport(bindingUrl, { ...options, fetch: async (url, init) => target.fetch(url, init) });
-}
-
-async function* leadersOf(
-  transport: Transport,
-  path: string,
-  signal: AbortSignal,
-): AsyncGenerator<Leader | null, void> {
-  let last: string | null = null;
-  for await (const { event, data } of resumedEvents(transport, signal, () => path)) {
-    // After a reconnection the stream tells the current leader again.
-    const text = JSON.stringify(data);
-    if (text === last) continue;
-    last = text;
-    const { value, encoding, token } = data as LeaderEventJson;
-    yield event === "leader" ? Object.assign(new Value(bytesIn(value, encoding)), { token }) : null;
-  }
 }
 
 function decisionOf({ value, encoding, yours = false }: DecisionJson): Decision {

@@ -34,6 +34,9 @@ export class Transport {
   readonly lifetime = new Lifetime();
   /** In ms. */
   readonly timeoutMs: number;
+  /** The highest revision that a response has shown. */
+  revision = 0;
+  readonly #tracked = new Set<Promise<unknown>>();
   readonly #base: string;
   readonly #prefix: string;
   readonly #headers: Readonly<Record<string, string>>;
@@ -49,8 +52,7 @@ export class Transport {
     this.#base = baseOf(url);
     this.#prefix = namespace === undefined ? "" : `/ns/${segment(namespace, "a namespace")}`;
     this.#headers = token === undefined ? headers : { ...headers, authorization: `Bearer ${apiTokenIn(token)}` };
-    if (typeof timeout !== "number" || !(timeout > 0))
-      throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
+    if (!(timeout > 0)) throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
     this.timeoutMs = timeout * 1000;
     this.#fetch = given === undefined ? async (to, init) => fetch(to, init) : async (to, init) => given(to, init);
   }
@@ -90,9 +92,23 @@ export class Transport {
     return SynodError.is(error) && error.retryable && (this.#wasReached || error.code !== "network");
   }
 
-  /** Records that Synod has responded. */
-  recognise(): void {
+  /** Records that Synod has responded. @param revision that of the response, if it has one. */
+  recognise(revision?: unknown): void {
     this.#wasRecognised = true;
+    if (Number(revision) > this.revision) this.revision = Number(revision);
+  }
+
+  /** For work that cleans up, also after `close`. The caller need not handle its error. */
+  track<Result>(work: Promise<Result>): Promise<Result> {
+    const forget = (): boolean => this.#tracked.delete(ended);
+    const ended: Promise<unknown> = work.then(forget, forget);
+    this.#tracked.add(ended);
+    return work;
+  }
+
+  /** Resolves when all tracked work has ended. */
+  async idle(): Promise<void> {
+    while (this.#tracked.size > 0) await Promise.all(this.#tracked);
   }
 
   /** @throws {SynodError} with the outcome of all attempts together, or the reason of the signal. */
@@ -114,7 +130,7 @@ export class Transport {
       const response = await limited(
         { lifetime, signal, ms: timeoutMs, late: () => this.#late(timeoutMs) },
         async (own) => {
-          if ((key !== null || repeatable === "never") && !this.#abandoned.isEmpty) await this.#abandoned.settle();
+          if ((key !== null || repeatable === "never") && !this.#abandoned.isEmpty) await this.#abandoned.settle(own);
           own.throwIfAborted();
           return attempts.run();
         },
@@ -150,7 +166,7 @@ export class Transport {
       const response = await this.open(path, init);
       const json = await this.jsonIn(response);
       if (!isResponseTo(method, path, json)) throw this.foreign(response);
-      this.recognise();
+      this.recognise(response.headers.get("synod-revision"));
       return { status: response.status, json };
     });
   }

@@ -64,6 +64,9 @@ export async function identityOf(headers: Headers, random: Random, request: Requ
 /** The identity of a write without an idempotency key, or of one that the gateway itself sends and never repeats. */
 export const freshIdentity = (random: Random): WriteIdentity => ({ id: idOf.fresh(random) });
 
+/** The identity of a write that uses up an idempotency key. No request has its fingerprint. */
+export const unmatchedIdentity = (key: string): WriteIdentity => ({ id: idOf.whole(key), fingerprint: "0".repeat(64) });
+
 /**
  * The identity of one of several operations in a request. With an idempotency key, a retry finds the outcome of each.
  */
@@ -86,10 +89,14 @@ export const idempotencyKey = (headers: Headers): string | null => nameIn(header
 
 function nameIn(headers: Headers, header: string): string | null {
   const value = headers.get(header);
-  const most = limits.idempotencyKeyCharacters;
-  if (value === null || (value.length <= most && /^[\u0021-\u007e]+$/.test(value))) return value;
-  throw new Problem("invalid-header", `${header} must have 1 to ${most} visible ASCII characters`);
+  if (value === null || isKeyText(value)) return value;
+  throw new Problem("invalid-header", `${header} must have ${keyText}`);
 }
+
+export const keyText = `1 to ${limits.idempotencyKeyCharacters} visible ASCII characters`;
+
+export const isKeyText = (text: string): boolean =>
+  text.length <= limits.idempotencyKeyCharacters && /^[\u0021-\u007e]+$/.test(text);
 
 function orderOf(headers: Headers): Order | null {
   const session = nameIn(headers, "Synod-Session");

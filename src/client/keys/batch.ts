@@ -5,6 +5,8 @@
 import { SynodError } from "../error.ts";
 import type { BatchResultJson, BatchResultsJson } from "../json-types.ts";
 import type { Fence, ReceivedResponse, Transport } from "../transport.ts";
+import { queryOf } from "../reads.ts";
+import type { Reading } from "../reads.ts";
 import type { Operation } from "./operation.ts";
 import type { CallOptions } from "../options.ts";
 
@@ -16,6 +18,8 @@ export interface WriteOptions extends CallOptions {
   readonly once?: boolean | undefined;
 }
 
+export type BatchOptions = WriteOptions & Reading;
+
 const isOpen = (result: unknown): result is SynodError => SynodError.is(result) && result.retryable;
 const isUnknown = (result: unknown): result is SynodError => SynodError.is(result) && result.outcome === "unknown";
 
@@ -24,8 +28,9 @@ export async function sendBatch(
   transport: Transport,
   fence: Fence | undefined,
   operations: readonly Operation<unknown>[],
-  { once = true, signal }: WriteOptions,
+  options: BatchOptions,
 ): Promise<readonly unknown[]> {
+  const { once = true, signal, timeoutMs } = options;
   const isWrite = operations.some((one) => one.isWrite);
   const repeatable = isWrite ? (once ? "once" : "never") : "reads";
   let results: readonly unknown[] = [];
@@ -35,7 +40,8 @@ export async function sendBatch(
     results = operations.map((one, at) =>
       at < results.length && !isOpen(results[at]) ? results[at] : one.resultOf(received[at] as BatchResultJson),
     );
-    for (const result of results) if (SynodError.is(result)) fence?.onError?.(result);
+    for (const one of received)
+      transport.recognise("problem" in one ? (one.problem.revision ?? one.problem.modRevision) : one.revision);
     // Without an idempotency key, a repetition would apply the other operations twice.
     if (repeatable === "never" && operations.length > 1) return;
     const open = results.find(isOpen);
@@ -46,13 +52,14 @@ export async function sendBatch(
   try {
     await transport.send({
       method: "POST",
-      path: "/batch",
+      path: `/batch${queryOf(transport, options)}`,
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ operations: operations.map((one) => one.body) }),
       repeatable,
       operations: operations.length,
       fence,
       signal,
+      timeoutMs,
       accept,
     });
     return results;
@@ -63,5 +70,8 @@ export async function sendBatch(
     return results.map((result, at) =>
       isOpen(result) && operations[at]?.isWrite === true ? (failure ?? result).withOutcome(error.outcome) : result,
     );
+  } finally {
+    // Not earlier, because the signal of the fence may be that of this call.
+    for (const result of results) if (SynodError.is(result)) fence?.onError?.(result);
   }
 }

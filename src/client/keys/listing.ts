@@ -1,6 +1,11 @@
 /** Reads the keys of a range page by page, all at the revision of the first page. */
-import type { EntryJson, KeyPageJson, TxnResponseJson, TxnResultJson } from "../json-types.ts";
+import { invalid } from "../error.ts";
+import type { EntryJson, KeyPageJson, TxnResultJson } from "../json-types.ts";
+import { is } from "../options.ts";
+import { queryOf, readPages, readRules } from "../reads.ts";
+import type { Reading, ReadOptions } from "../reads.ts";
 import type { Transport } from "../transport.ts";
+import { sendTxn } from "./txn.ts";
 import { Entry, keyFields, percent } from "./value.ts";
 import type { Bytes } from "./value.ts";
 
@@ -10,24 +15,40 @@ export interface Listing {
   readonly revision: number;
 }
 
+export interface GetOptions extends ReadOptions {
+  /** Reads the state at this revision. Excludes `consistency`. */
+  readonly revision?: number | undefined;
+}
+
+export interface PageOptions extends GetOptions {
+  /** The most keys in one page. Default: 1,000, which is the limit. */
+  readonly limit?: number | undefined;
+}
+
+export const pageLimit = 1_000;
+export const getRules = { ...readRules, revision: is.integer(1) } as const;
+
 /** One key, or all keys with a prefix. `""`: all keys. */
 export type Range = { readonly key: Bytes } | { readonly prefix: Bytes };
 
-const pageLimit = 1_000;
+function refuseBoth({ revision, consistency }: GetOptions): void {
+  if (revision !== undefined && consistency !== undefined) throw invalid("revision and consistency exclude each other");
+}
 
-async function* readPages(
+export async function* listPages(
   transport: Transport,
-  range: { readonly prefix: Bytes },
-  signal: AbortSignal | undefined,
-): AsyncGenerator<Listing> {
-  let cursor: string | null = null;
-  do {
-    const from: string = cursor === null ? "" : `&cursor=${encodeURIComponent(cursor)}`;
-    const path = `/kv?prefix=${percent(range.prefix, "the prefix")}&limit=${pageLimit}${from}`;
-    const page = (await transport.send({ method: "GET", path, repeatable: "reads", signal })).json as KeyPageJson;
-    yield { entries: page.keys.map((json) => new Entry(json)), revision: page.revision };
-    ({ cursor } = page);
-  } while (cursor !== null);
+  prefix: Bytes,
+  options: PageOptions & Reading,
+): AsyncGenerator<Listing, void> {
+  refuseBoth(options);
+  const query = {
+    prefix: percent(prefix, "the prefix"),
+    limit: options.limit ?? pageLimit,
+    revision: options.revision,
+  };
+  for await (const { keys, revision } of readPages<KeyPageJson>(transport, "/kv", options, query)) {
+    yield { entries: keys.map((json) => new Entry(json)), revision };
+  }
 }
 
 /** The entries that a `get` of a transaction has read. */
@@ -35,17 +56,18 @@ export const entriesIn = (result: TxnResultJson | undefined): readonly EntryJson
   result !== undefined && "get" in result ? (result.get.keys ?? []) : [];
 
 /** All keys of the range, and the revision at which they were read. */
-export async function readRange(transport: Transport, range: Range, signal: AbortSignal | undefined): Promise<Listing> {
+export async function readRange(transport: Transport, range: Range, options: GetOptions & Reading): Promise<Listing> {
   if ("key" in range) {
-    const body = JSON.stringify({ then: [{ get: keyFields(range.key) }] });
-    const headers = { "content-type": "application/json" };
-    const answer = await transport.send({ method: "POST", path: "/txn", headers, body, repeatable: "reads", signal });
-    const { revision, results } = answer.json as TxnResponseJson;
-    return { entries: entriesIn(results[0]).map((json) => new Entry(json)), revision };
+    refuseBoth(options);
+    const { signal, timeoutMs } = options;
+    const get = { ...keyFields(range.key), revision: options.revision };
+    const query = queryOf(transport, options);
+    const { revision, results } = await sendTxn(transport, { then: [{ get }] }, { signal, timeoutMs }, query);
+    return { entries: entriesIn(results?.[0]).map((json) => new Entry(json)), revision };
   }
   const entries: Entry[] = [];
   let revision = 0;
-  for await (const page of readPages(transport, range, signal)) {
+  for await (const page of listPages(transport, range.prefix, options)) {
     entries.push(...page.entries);
     ({ revision } = page);
   }

@@ -1,6 +1,8 @@
 /** Operations on single keys, alone or in a batch, and their results. Sends nothing. */
 import { problem, SynodError } from "../error.ts";
 import type { BatchResultJson } from "../json-types.ts";
+import { checkOptions, is } from "../options.ts";
+import type { Rule } from "../options.ts";
 import { Entry, keyFields, valueFields } from "./value.ts";
 import type { Bytes } from "./value.ts";
 
@@ -36,6 +38,10 @@ export interface Operation<Result> {
   readonly resultOf: (json: BatchResultJson) => Result | SynodError;
 }
 
+const revisionRule: Rule = ["{ revision }", (value) => is.integer(0)[1]((Object(value) as Partial<Entry>).revision)];
+export const deleteRules = { if: is.either(is.oneOf("absent", "present"), revisionRule) } as const;
+export const putRules = { ...deleteRules, lease: is.string } as const;
+
 const conditionIn = (condition: Condition | undefined): object =>
   condition === undefined
     ? {}
@@ -58,21 +64,20 @@ export const op = {
       return SynodError.is(result, "key-not-found") ? null : result;
     },
   }),
-  put: (key: Bytes, value: Bytes, { if: condition, lease }: PutOptions = {}): Operation<Written> => ({
-    isWrite: true,
-    body: {
-      put: {
-        ...keyFields(key),
-        ...valueFields(value),
-        ...(lease === undefined ? {} : { lease }),
-        ...conditionIn(condition),
-      },
-    },
-    resultOf: settled(({ revision, version }: ResultWith<"version">) => ({ revision, version })),
-  }),
-  delete: (key: Bytes, { if: condition }: DeleteOptions = {}): Operation<Deleted> => ({
-    isWrite: true,
-    body: { delete: { ...keyFields(key), ...conditionIn(condition) } },
-    resultOf: settled(({ deleted, revision }: ResultWith<"deleted">) => ({ deleted, revision })),
-  }),
+  put: (key: Bytes, value: Bytes, options: PutOptions = {}): Operation<Written> => {
+    checkOptions("op.put", options, putRules);
+    return {
+      isWrite: true,
+      body: { put: { ...keyFields(key), ...valueFields(value), lease: options.lease, ...conditionIn(options.if) } },
+      resultOf: settled(({ revision, version }: ResultWith<"version">) => ({ revision, version })),
+    };
+  },
+  delete: (key: Bytes, options: DeleteOptions = {}): Operation<Deleted> => {
+    checkOptions("op.delete", options, deleteRules);
+    return {
+      isWrite: true,
+      body: { delete: { ...keyFields(key), ...conditionIn(options.if) } },
+      resultOf: settled(({ deleted, revision }: ResultWith<"deleted">) => ({ deleted, revision })),
+    };
+  },
 } as const;

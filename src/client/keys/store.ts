@@ -1,24 +1,31 @@
 /**
  * Keys of one namespace: reads, conditional writes, batches, transactions and watches. `Synod` is a store, and so is a
- * lock: its writes carry the token, so the server refuses them when the lock is lost.
+ * lock: its writes carry the fencing token, so the server refuses them when the lock is lost.
  */
-import { SynodError } from "../error.ts";
-import { sendBatch } from "./batch.ts";
-import type { WriteOptions } from "./batch.ts";
-import type { CallOptions } from "../options.ts";
-import { op } from "./operation.ts";
-import type { DeleteOptions, Deleted, Operation, PutOptions, Written } from "./operation.ts";
-import { readRange } from "./listing.ts";
-import type { Listing } from "./listing.ts";
+import { invalid, nullIf, SynodError } from "../error.ts";
+import { callRules, checkArgument, checkOptions, is, ttlRule } from "../options.ts";
+import type { CallOptions, Rule } from "../options.ts";
+import { queryOf, readRules } from "../reads.ts";
+import type { ReadOptions } from "../reads.ts";
 import { Stream } from "../stream.ts";
+import type { Fence, Transport } from "../transport.ts";
+import { sendBatch } from "./batch.ts";
+import type { BatchOptions, WriteOptions } from "./batch.ts";
+import { withLease } from "./expiring.ts";
+import { history } from "./history.ts";
+import type { HistoryOptions } from "./history.ts";
+import { getRules, listPages, pageLimit, readRange } from "./listing.ts";
+import type { GetOptions, Listing, PageOptions } from "./listing.ts";
+import { deleteRules, op, putRules } from "./operation.ts";
+import type { DeleteOptions, Deleted, Operation, PutOptions, Written } from "./operation.ts";
 import { transact } from "./transaction.ts";
 import type { Transaction } from "./transaction.ts";
-import type { Fence, Transport } from "../transport.ts";
 import { sendTxn } from "./txn.ts";
 import type { TxnResult } from "./txn.ts";
+import { prefixFields } from "./value.ts";
 import type { Bytes, Entry } from "./value.ts";
-import { followed } from "./watch.ts";
-import type { Change, WatchOptions, Watched } from "./watch.ts";
+import { Watch } from "./watch.ts";
+import type { DeleteChange, PutChange, WatchOptions, Watched } from "./watch.ts";
 
 export type { CallOptions, WriteOptions };
 
@@ -27,10 +34,25 @@ export interface OrNull {
   readonly orElse: "null";
 }
 
+export interface Expiring {
+  /** Seconds after which the key is deleted, unless it is written again. Excludes `lease`. */
+  readonly ttl?: number | undefined;
+}
+
+export interface PrefixDeleted {
+  /** The number of keys. */
+  readonly deleted: number;
+  readonly revision: number;
+}
+
 /** The results of a batch, in its order. */
 export type Results<Operations extends readonly Operation<unknown>[]> = {
   [At in keyof Operations]: Operations[At] extends Operation<infer Result> ? Result | SynodError : never;
 };
+
+const writeRules = { ...callRules, once: is.boolean };
+const singleRules = { ...writeRules, orElse: is.oneOf("null") };
+const operationRule: Rule = ["made by op", (value) => "resultOf" in Object(value)];
 
 export class Store {
   readonly #transport: Transport;
@@ -43,34 +65,69 @@ export class Store {
   }
 
   /** @returns null if the key does not exist. */
-  async get(key: Bytes, options: CallOptions = {}): Promise<Entry | null> {
-    return this.#one(op.get(key), options);
+  async get(key: Bytes, options: GetOptions = {}): Promise<Entry | null> {
+    checkOptions("get", options, getRules);
+    if (options.revision === undefined) return this.#one(op.get(key), options);
+    return (await readRange(this.#transport, { key }, options)).entries[0] ?? null;
   }
 
   /** @throws {SynodError} `precondition-failed` with the key's current `revision`. */
-  put(key: Bytes, value: Bytes, options: PutOptions & WriteOptions & OrNull): Promise<Written | null>;
-  put(key: Bytes, value: Bytes, options?: PutOptions & WriteOptions): Promise<Written>;
-  async put(key: Bytes, value: Bytes, options: PutOptions & WriteOptions & Partial<OrNull> = {}) {
-    return this.#one(op.put(key, value, options), options);
+  put(key: Bytes, value: Bytes, options: PutOptions & Expiring & WriteOptions & OrNull): Promise<Written | null>;
+  put(key: Bytes, value: Bytes, options?: PutOptions & Expiring & WriteOptions): Promise<Written>;
+  async put(key: Bytes, value: Bytes, options: PutOptions & Expiring & WriteOptions & Partial<OrNull> = {}) {
+    checkOptions("put", options, { ...putRules, ttl: ttlRule, ...singleRules });
+    const { if: condition, ttl, signal } = options;
+    const under = (lease: string | undefined): Operation<Written> => op.put(key, value, { if: condition, lease });
+    // Made first, so that nothing is sent for a wrong key or value.
+    const operation = under(options.lease);
+    if (ttl === undefined) return orNull(this.#one(operation, options), options);
+    if (options.lease !== undefined) throw invalid("put: ttl and lease exclude each other");
+    const write = async (lease: string, timeoutMs: number) => this.#one(under(lease), { ...options, timeoutMs });
+    return orNull(withLease(this.#transport, ttl, { fence: this.#fence, signal }, write), options);
   }
 
   /** Succeeds also if the key does not exist. @throws {SynodError} `precondition-failed` as `put` does. */
   delete(key: Bytes, options: DeleteOptions & WriteOptions & OrNull): Promise<Deleted | null>;
   delete(key: Bytes, options?: DeleteOptions & WriteOptions): Promise<Deleted>;
   async delete(key: Bytes, options: DeleteOptions & WriteOptions & Partial<OrNull> = {}) {
-    return this.#one(op.delete(key, options), options);
+    checkOptions("delete", options, { ...deleteRules, ...singleRules });
+    return orNull(this.#one(op.delete(key, { if: options.if }), options), options);
+  }
+
+  /** Deletes all keys with a prefix at one revision. @throws {SynodError} `too-many-keys` above 10,000. */
+  async deletePrefix(prefix: Bytes, options: CallOptions = {}): Promise<PrefixDeleted> {
+    checkOptions("deletePrefix", options, callRules);
+    // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
+    const { results, revision } = await this.txn({ then: [{ delete: prefixFields(prefix) }] }, options);
+    const [result] = results ?? [];
+    return { deleted: result !== undefined && "delete" in result ? result.delete.deleted : 0, revision };
   }
 
   /** All keys with a prefix, in byte order, at one revision. */
-  async list(prefix: Bytes, options: CallOptions = {}): Promise<Listing> {
-    return readRange(this.#transport, { prefix }, options.signal);
+  async list(prefix: Bytes, options: GetOptions = {}): Promise<Listing> {
+    checkOptions("list", options, getRules);
+    return readRange(this.#transport, { prefix }, options);
+  }
+
+  /** Like `list`, but reads each page when the loop asks for it. There is at least one page. */
+  pages(prefix: Bytes, options: PageOptions = {}): Stream<Listing> {
+    checkOptions("pages", options, { ...getRules, limit: is.integer(1, pageLimit) });
+    const pages = (signal: AbortSignal) => listPages(this.#transport, prefix, { ...options, signal });
+    return new Stream(this.#transport.lifetime, options.signal, pages, true);
+  }
+
+  /** The stored changes of one key or of a prefix, from the oldest to the newest. */
+  history(watched: Watched, options: HistoryOptions = {}): Stream<PutChange | DeleteChange> {
+    return history(this.#transport, watched, options);
   }
 
   /** Independent operations in one request: up to 1,000. Each has a result or an error. */
   async batch<const Operations extends readonly Operation<unknown>[]>(
     operations: Operations,
-    options: WriteOptions = {},
+    options: WriteOptions & ReadOptions = {},
   ): Promise<Results<Operations>> {
+    checkArgument("batch: the operations", operations, is.listOf(operationRule));
+    checkOptions("batch", options, { ...writeRules, ...readRules });
     return (await sendBatch(this.#transport, this.#fence, operations, options)) as Results<Operations>;
   }
 
@@ -82,30 +139,33 @@ export class Store {
     work: (transaction: Transaction) => Promise<Result> | Result,
     options: CallOptions = {},
   ): Promise<Result> {
+    checkArgument("transact: the work", work, is.function);
+    checkOptions("transact", options, callRules);
     return transact(this.#transport, this.#fence, work, options.signal);
   }
 
-  /** One transaction in the JSON of `POST /txn`. */
-  async txn(transaction: object, options: CallOptions = {}): Promise<TxnResult> {
-    return sendTxn(this.#transport, transaction, { fence: this.#fence, signal: options.signal });
+  /** One transaction in the JSON of `POST /txn`. Only one without writes takes a consistency. */
+  async txn(transaction: object, options: ReadOptions = {}): Promise<TxnResult> {
+    checkArgument("txn: the transaction", transaction, is.object);
+    checkOptions("txn", options, readRules);
+    const limits = { fence: this.#fence, signal: options.signal };
+    return sendTxn(this.#transport, transaction, limits, queryOf(this.#transport, options));
   }
 
   /**
    * Follows one key, or all keys with a prefix. Resumes after every interruption. Ends when the loop does, or when the
    * client is closed.
    */
-  watch(watched: Watched, options: WatchOptions & CallOptions = {}): Stream<Change> {
-    const { signal } = options;
-    return new Stream(this.#transport.lifetime, signal, (own) => followed(this.#transport, watched, options, own));
+  watch(watched: Watched, options: WatchOptions & CallOptions = {}): Watch {
+    return new Watch(this.#transport, watched, options);
   }
 
-  async #one<Result>(
-    operation: Operation<Result>,
-    { orElse, ...options }: WriteOptions & Partial<OrNull>,
-  ): Promise<Result> {
-    const [result] = await this.batch([operation], options);
-    if (!SynodError.is(result)) return result;
-    if (orElse === "null" && result.code === "precondition-failed") return null as Result;
-    throw result;
+  async #one<Result>(operation: Operation<Result>, options: BatchOptions): Promise<Result> {
+    const [result] = await sendBatch(this.#transport, this.#fence, [operation], options);
+    if (SynodError.is(result)) throw result;
+    return result as Result;
   }
 }
+
+const orNull = async <Result>(writing: Promise<Result>, { orElse }: Partial<OrNull>): Promise<Result | null> =>
+  orElse === undefined ? writing : writing.catch(nullIf("precondition-failed"));

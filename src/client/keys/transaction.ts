@@ -4,10 +4,11 @@
  */
 import { invalid, SynodError } from "../error.ts";
 import { limited, pause } from "../limited.ts";
+import { checkOptions, is } from "../options.ts";
 import { backOff } from "../transport.ts";
 import type { Fence, Transport } from "../transport.ts";
 import { entriesIn } from "./listing.ts";
-import { Entry, bytesFrom, keyFields, valueFields } from "./value.ts";
+import { Entry, bytesFrom, keyFields, prefixFields, valueFields } from "./value.ts";
 import type { Bytes, StoredEntryJson } from "./value.ts";
 import { byteString } from "../../support/bytes.ts";
 import { sendTxn } from "./txn.ts";
@@ -53,8 +54,7 @@ export class Transaction {
 
   /** All keys with a prefix, in byte order. */
   async list(prefix: Bytes): Promise<readonly Entry[]> {
-    const { key, ...encoding } = keyFields(prefix);
-    const selected = { prefix: key, ...encoding };
+    const selected = prefixFields(prefix);
     const name = nameOf(prefix);
     if ([...this.#writes.keys()].some((written) => written.startsWith(name))) {
       throw invalid("list a prefix before the transaction writes one of its keys");
@@ -70,7 +70,9 @@ export class Transaction {
     return entries;
   }
 
-  put(key: Bytes, value: Bytes, { lease }: { readonly lease?: string | undefined } = {}): void {
+  put(key: Bytes, value: Bytes, options: { readonly lease?: string | undefined } = {}): void {
+    checkOptions("put of a transaction", options, { lease: is.string });
+    const { lease } = options;
     const leased = lease === undefined ? {} : { lease };
     this.#writes.set(nameOf(key), { put: { ...keyFields(key), ...valueFields(value), ...leased } });
   }

@@ -1,6 +1,7 @@
 /** Sends one `POST /txn`: comparisons, and the operations for both of their results. */
 import { SynodError } from "../error.ts";
 import type { TxnResponseJson } from "../json-types.ts";
+import { jsonBody } from "../request.ts";
 import type { Request, Transport } from "../transport.ts";
 
 export interface TxnResult extends Omit<TxnResponseJson, "results"> {
@@ -20,15 +21,14 @@ const writes = (branches: Branches): boolean =>
 export async function sendTxn(
   transport: Transport,
   body: object,
-  more: Pick<Request, "fence" | "signal">,
+  more: Pick<Request, "fence" | "signal" | "timeoutMs">,
   query = "",
 ): Promise<TxnResult> {
   try {
     const { json } = await transport.send({
       method: "POST",
       path: `/txn${query}`,
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify(body),
+      ...jsonBody(body),
       repeatable: writes(body) ? "once" : "reads",
       ...more,
     });

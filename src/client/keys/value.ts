@@ -5,6 +5,7 @@
 import { bytesOfBase64, packBytes, utf8 } from "../../support/bytes.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { EntryJson } from "../json-types.ts";
+import { checkArgument } from "../options.ts";
 
 export type Bytes = string | Uint8Array;
 
@@ -48,6 +49,7 @@ export class Value {
       throw new SynodError("invalid-value", `the value is not JSON: ${(cause as Error).message}`, { cause });
     }
     if (schema === undefined) return value as Output;
+    checkArgument("the schema", schema, ["a Standard Schema", (given) => "~standard" in Object(given)]);
     const result = schema["~standard"].validate(value);
     if (result instanceof Promise) throw invalid("the schema must not be asynchronous");
     if (result.issues === undefined) return result.value;
@@ -84,7 +86,7 @@ export const bytesIn = (text: string, encoding: string | undefined): Uint8Array 
 /** @throws {SynodError} */
 export function bytesFrom(value: Bytes, what: string): Uint8Array {
   if (value instanceof Uint8Array) return value;
-  if (typeof value !== "string") throw invalid(`${what} must be a text or a Uint8Array, not ${typeof value}`);
+  if (typeof value !== "string") throw invalid(`${what} must be a string or a Uint8Array, not ${typeof value}`);
   if (!value.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
   return utf8(value);
 }
@@ -95,6 +97,8 @@ const fields = (name: string, encoding: string, value: Bytes): Readonly<Record<s
 };
 
 export const keyFields = (key: Bytes): Readonly<Record<string, string>> => fields("key", "keyEncoding", key);
+export const prefixFields = (prefix: Bytes): Readonly<Record<string, string>> =>
+  fields("prefix", "keyEncoding", prefix);
 export const valueFields = (value: Bytes): Readonly<Record<string, string>> => fields("value", "encoding", value);
 
 /** Any bytes in a query string or path. */

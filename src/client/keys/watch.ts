@@ -2,7 +2,7 @@
  * Watches: the changes of one key or of a prefix, each once and in order, across reconnections. Throws when a change may
  * have been missed: its history was deleted, or the store was emptied.
  */
-import { SynodError } from "../error.ts";
+import { invalid, SynodError } from "../error.ts";
 import type {
   ChangeJson,
   KeyPageJson,
@@ -10,11 +10,18 @@ import type {
   WatchCompactedJson,
   WatchPositionJson,
 } from "../json-types.ts";
+import { notify } from "../listener.ts";
+import { callRules, checkOptions, is } from "../options.ts";
+import type { CallOptions, Rule } from "../options.ts";
+import { queryOf, read } from "../reads.ts";
+import type { Reading } from "../reads.ts";
+import { resumedEvents } from "../server-events.ts";
+import { Stream } from "../stream.ts";
+import type { Transport } from "../transport.ts";
 import { readRange } from "./listing.ts";
 import type { Range } from "./listing.ts";
-import { resumedEvents } from "../server-events.ts";
-import type { Transport } from "../transport.ts";
-import { bytesIn, Entry, percent } from "./value.ts";
+import { Entry, percent } from "./value.ts";
+import type { Bytes } from "./value.ts";
 
 export type Watched = Range;
 
@@ -29,6 +36,22 @@ export interface WatchOptions {
   readonly previous?: boolean | undefined;
   /** If changes may have been missed: yields `reset` and the existing keys, instead of throwing an error. */
   readonly relist?: boolean | undefined;
+  /** Only changes of this type. Existing keys are still listed. */
+  readonly only?: "put" | "delete" | undefined;
+  /**
+   * Called with each new place once the loop has handled all changes before it, also if only other keys have changed. A
+   * promise is awaited, and an error ends the watch.
+   */
+  readonly onProgress?: ((place: string) => unknown) | undefined;
+  /** Called when `connected` or `caughtUp` changes. */
+  readonly onState?: ((state: WatchState) => void) | undefined;
+}
+
+/** It changes only while the loop waits for the next change, and when the watch ends. */
+export interface WatchState {
+  readonly connected: boolean;
+  /** The loop has handled all changes that the replica had when the current connection began. */
+  readonly caughtUp: boolean;
 }
 
 interface Changed {
@@ -57,49 +80,140 @@ export type Change = PutChange | DeleteChange | ResetChange;
 /** The data of any event of a watch. */
 type EventJson = WatchPositionJson & Partial<WatchChangesJson & WatchCompactedJson>;
 
-export async function* followed(
+const placeRule: Rule = [
+  "the place of a change",
+  (value) => value === null || (typeof value === "string" && /^\d+(\.\d+)?$/.test(value)),
+];
+const watchRules = {
+  ...callRules,
+  initial: is.boolean,
+  after: is.integer(0),
+  place: placeRule,
+  previous: is.boolean,
+  relist: is.boolean,
+  only: is.oneOf("put", "delete"),
+  onProgress: is.function,
+  onState: is.function,
+};
+
+/** @throws {SynodError} `invalid-argument` */
+export function checkedRange(method: string, watched: Watched): Range {
+  const { key, prefix } = Object(watched) as { readonly key?: Bytes; readonly prefix?: Bytes };
+  if ((key === undefined) === (prefix === undefined)) throw invalid(`${method}: pass either { key } or { prefix }`);
+  checkOptions<object>(method, watched, { key: is.bytes, prefix: is.bytes });
+  return key === undefined ? { prefix: prefix ?? "" } : { key };
+}
+
+export class Watch extends Stream<Change> implements WatchState {
+  #state: WatchState = { connected: false, caughtUp: false };
+
+  /** @internal */
+  constructor(transport: Transport, watched: Watched, options: WatchOptions & CallOptions) {
+    const range = checkedRange("watch", watched);
+    checkOptions("watch", options, watchRules);
+    super(transport.lifetime, options.signal, (signal) => {
+      const setState = (connected: boolean, caughtUp: boolean): void => {
+        if (connected === this.connected && caughtUp === this.caughtUp) return;
+        this.#state = { connected, caughtUp };
+        notify(options.onState, this.#state);
+      };
+      signal.addEventListener("abort", () => setState(false, false));
+      return followed(transport, range, options, signal, setState);
+    });
+  }
+
+  get connected(): boolean {
+    return this.#state.connected;
+  }
+
+  get caughtUp(): boolean {
+    return this.#state.caughtUp;
+  }
+}
+
+async function* followed(
   transport: Transport,
   range: Range,
   options: WatchOptions,
   signal: AbortSignal,
+  setState: (connected: boolean, caughtUp: boolean) => void,
 ): AsyncGenerator<Change, void> {
-  const { initial = false, after, previous = false, relist = false } = options;
+  const { initial = false, after, relist = false, onProgress } = options;
   let position = options.place ?? (after === undefined ? null : String(after + 1));
   let lists = initial && position === null;
+  let reported: string | undefined;
+  const reach = async (place: string): Promise<void> => {
+    if (place !== reported) await onProgress?.(place);
+    reported = place;
+  };
   for (;;) {
-    if (lists) {
-      const { entries, revision } = await readRange(transport, range, signal);
-      position = String(revision + 1);
-      for (const [at, entry] of entries.entries()) {
-        yield putOf(entry, undefined, at === entries.length - 1 ? position : null);
-      }
-    }
     try {
-      const path = (): string => pathOf(range, previous, position);
-      for await (const { event, data } of resumedEvents(transport, signal, path)) {
-        const { next, events = [], revision, compactedRevision } = data as EventJson;
-        if (event === "compacted") throw compacted(compactedRevision);
-        if (event !== "changes") await refuseReset(transport, revision, position, signal);
-        for (const [at, one] of events.entries()) {
-          // Changes of one revision arrive together. Only after the last one can another watch continue.
-          yield changeOf(one, at === events.length - 1 ? next : position);
+      if (lists) {
+        const { entries, revision } = await readRange(transport, range, { signal, timeoutMs: Infinity });
+        lists = false;
+        position = String(revision + 1);
+        for (const [at, entry] of entries.entries()) {
+          yield putOf(entry, undefined, at === entries.length - 1 ? position : null);
         }
-        position = next ?? position;
+        await reach(position);
+      }
+      let head = Infinity;
+      const steps = changesFrom(transport, range, position, options, signal, () => setState(false, false));
+      for await (const { changes, next, revisionAtStart } of steps) {
+        head = revisionAtStart ?? head;
+        yield* changes;
+        await reach(next);
+        signal.throwIfAborted();
+        setState(true, Number.parseInt(next, 10) > head);
       }
     } catch (error) {
       const missed = SynodError.is(error, "revision-compacted") || SynodError.is(error, "reset");
-      if (!relist || !missed) throw error;
-      yield { type: "reset", place: null };
+      if (!missed || !(relist || lists)) throw error;
+      setState(false, false);
+      // A listing that was interrupted has yielded nothing.
+      if (!lists) yield { type: "reset", place: null };
       lists = true;
     }
   }
 }
 
-function pathOf(range: Range, previous: boolean, position: string | null): string {
-  const selected =
-    "key" in range ? `key=${percent(range.key, "the key")}` : `prefix=${percent(range.prefix, "the prefix")}`;
-  return `/watch?${selected}${previous ? "&previous=true" : ""}${position === null ? "" : `&place=${position}`}`;
+/** One event of the stream. */
+interface Step {
+  readonly changes: readonly (PutChange | DeleteChange)[];
+  /** The place after them. */
+  readonly next: string;
+  /** Only in the first step of a connection: the revision of the store. */
+  readonly revisionAtStart: number | undefined;
 }
+
+/** @param start null: now. @throws {SynodError} `revision-compacted`, `reset` */
+export async function* changesFrom(
+  transport: Transport,
+  range: Range,
+  start: string | null,
+  { previous, only }: WatchOptions,
+  signal: AbortSignal,
+  onBreak?: () => void,
+): AsyncGenerator<Step, void> {
+  let position = start;
+  const selected =
+    "key" in range ? { key: percent(range.key, "the key") } : { prefix: percent(range.prefix, "the prefix") };
+  const query = { ...selected, previous: previous === true || undefined, events: only };
+  const path = (): string => `/watch${queryOf(transport, {}, { ...query, place: position ?? undefined })}`;
+  for await (const { event, data } of resumedEvents(transport, signal, path, onBreak)) {
+    const { next, events = [], revision, compactedRevision } = data as EventJson;
+    if (event === "compacted") throw compacted(compactedRevision);
+    if (event === "ready" || event === "progress") await refuseReset(transport, revision, position, signal);
+    transport.recognise(revision);
+    // Changes of one revision arrive together. Only after the last one can another watch continue.
+    const changes = events.map((one, at) => changeOf(one, at === events.length - 1 ? next : position));
+    yield { changes, next, revisionAtStart: event === "ready" ? revision : undefined };
+    position = next;
+  }
+}
+
+export const currentRevision = async (transport: Transport, options: Reading): Promise<number> =>
+  (await read<KeyPageJson>(transport, "/kv", options, { limit: 1 })).revision;
 
 const compacted = (revision: number | undefined): SynodError =>
   new SynodError("revision-compacted", "the changes at this place were deleted: read the keys again, and watch on", {
@@ -120,19 +234,18 @@ async function refuseReset(
   const seen = position === null ? 0 : Number.parseInt(position, 10) - 1;
   if (revision >= seen) return;
   // The replica may only be behind. A linearizable read tells.
-  const answer = await transport.send({ method: "GET", path: "/kv?limit=1", repeatable: "reads", signal });
-  const { revision: current } = answer.json as KeyPageJson;
+  const current = await currentRevision(transport, { signal, timeoutMs: Infinity });
   if (current >= seen) return;
+  transport.revision = current;
   const text = `the store was emptied: it is at revision ${current}, and this watch has seen ${seen}`;
   throw new SynodError("reset", text, { details: { revision: current } });
 }
 
-function changeOf(json: ChangeJson, position: string | null): Change {
+function changeOf(json: ChangeJson, position: string | null): PutChange | DeleteChange {
   const { type, previous } = json;
   const before = previous === undefined || previous === null ? previous : new Entry(previous);
   if (type === "put") return putOf(new Entry(json), before, position);
-  const keyBytes = bytesIn(json.key, json.keyEncoding);
-  const { key } = new Entry({ ...json, version: 0 });
+  const { key, keyBytes } = new Entry({ ...json, version: 0 });
   return { type, key, keyBytes, revision: json.modRevision, previous: before, place: position };
 }
 

@@ -1,17 +1,21 @@
 /**
- * Takes a lock, or stands for an election. Each attempt has an idempotency key, so a lost answer is found again instead
- * of blocking the next attempt. The server waits at most 60 s: longer waits start again at the end of the wait list.
+ * Takes a lock, or stands for an election. A request keeps its idempotency key through an outage, so a lost response is
+ * found again instead of blocking the next request. The server waits at most 60 s: longer waits start again at the end of
+ * the wait list, and so does a client whose entry has ended.
  */
 import { randomIdentity } from "../../support/random.ts";
-import { invalid } from "../error.ts";
+import { SynodError } from "../error.ts";
 import type { ElectedJson, LockJson, LockTakenJson } from "../json-types.ts";
-import { moment, msSince, pause } from "../limited.ts";
-import { releaseMs, renewal, HeldLock } from "./held-lock.ts";
-import type { Held } from "./held-lock.ts";
-import { backOff, random, segment } from "../transport.ts";
-import type { Transport } from "../transport.ts";
 import { valueFields } from "../keys/value.ts";
 import type { Bytes } from "../keys/value.ts";
+import { Lifetime, pause } from "../limited.ts";
+import { callRules, checkOptions, is, ttlRule } from "../options.ts";
+import { jsonBody } from "../request.ts";
+import { backOff, random, segment } from "../transport.ts";
+import type { Request, Transport } from "../transport.ts";
+import { Lock, Seat } from "./held-lock.ts";
+import type { Held, Kind } from "./held-lock.ts";
+import { Hold, refreshed, releaseMs } from "./hold.ts";
 
 export interface HoldOptions {
   /** Seconds until it ends without a renewal: after the holder's death. Default: 15. */
@@ -30,87 +34,96 @@ export interface StandOptions extends HoldOptions {
 }
 
 const longestWait = 60;
-const defaultTtl = 15;
+export const defaultTtl = 15;
+const holdRules = { ...callRules, ttl: ttlRule, wait: is.number(0) };
 
-/** A lock that this client holds. */
-export class Lock extends HeldLock {}
-
-/** A leadership of this client. */
-export class Seat extends HeldLock {
-  /** Publishes a new value. @throws {SynodError} `lock-lost` */
-  async proclaim(value: Bytes, { signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    await this.renewWith(JSON.stringify(valueFields(value)), signal);
-  }
-}
+export const pathOf = (kind: Kind, name: string): string => `/${kind}s/${segment(name, `the ${kind}'s name`)}`;
 
 export async function takeLock(transport: Transport, name: string, options: LockOptions): Promise<Lock> {
-  const { owner = "synod", wait = 0 } = options;
-  const own = `${owner} ${randomIdentity(random).slice(0, 8)}`;
-  try {
-    return new Lock(transport, await acquire(transport, "lock", name, { owner: own }, { ...options, wait }));
-  } catch (error) {
-    // An entry under an idempotency key outlives a hang-up.
-    if (options.signal?.aborted === true) void leave(transport, name, own).catch(() => undefined);
-    throw error;
-  }
+  checkOptions("lock", options, { ...holdRules, owner: is.string });
+  const owner = `${options.owner ?? "synod"} ${randomIdentity(random).slice(0, 8)}`;
+  return new Lock(transport, await transport.track(acquire(transport, "lock", name, { owner }, options)));
 }
 
 export async function stand(transport: Transport, name: string, options: StandOptions): Promise<Seat> {
-  const { value, wait = Infinity } = options;
-  return new Seat(transport, await acquire(transport, "election", name, valueFields(value), { ...options, wait }));
+  checkOptions("stand", options, { ...holdRules, value: is.bytes }, "value");
+  const fields = valueFields(options.value);
+  return new Seat(transport, await transport.track(acquire(transport, "election", name, fields, options)));
 }
 
 async function acquire(
   transport: Transport,
-  kind: Held["kind"],
+  kind: Kind,
   name: string,
-  fields: object,
-  { ttl = defaultTtl, wait, signal }: HoldOptions & { readonly wait: number },
+  fields: Readonly<Record<string, string>>,
+  { ttl = defaultTtl, wait = kind === "lock" ? 0 : Infinity, signal }: HoldOptions,
 ): Promise<Held> {
-  if (!Number.isSafeInteger(ttl) || ttl < 1) throw invalid(`ttl must be a whole number of seconds from 1, not ${ttl}`);
-  if (!(wait >= 0)) throw invalid(`wait must be a number of seconds from 0, not ${wait}`);
-  const path = `/${kind}s/${segment(name, `the ${kind}'s name`)}`;
-  const until = performance.now() + wait * 1000;
+  const path = pathOf(kind, name);
+  const waitUntil = performance.now() + wait * 1000;
+  const until = waitUntil + transport.timeoutMs;
   for (;;) {
-    const seconds = Math.min(longestWait, Math.max(0, Math.ceil((until - performance.now()) / 1000)));
+    signal?.throwIfAborted();
+    const seconds = Math.min(longestWait, Math.max(0, Math.ceil((waitUntil - performance.now()) / 1000)));
+    const request = {
+      method: "POST",
+      path,
+      ...jsonBody({ ...fields, ttl, wait: seconds }),
+      repeatable: "once",
+      idempotencyKey: randomIdentity(random),
+      final: ["lock-held", "not-elected"],
+      waitMs: seconds * 1000,
+    } as const;
+    let token: number | undefined;
     try {
-      // A retry may only repeat the answer to the first attempt, where the time to live began.
-      const sent = moment();
-      const { json } = await transport.send({
-        method: "POST",
-        path,
-        headers: { "content-type": "application/json" },
-        body: JSON.stringify({ ...fields, ttl, wait: seconds }),
-        repeatable: "once",
-        final: ["lock-held", "not-elected"],
-        signal,
-        waitMs: seconds * 1000,
-        timeoutMs: transport.timeoutMs + seconds * 1000,
-      });
-      const { token } = json as LockTakenJson | ElectedJson;
-      const held = { kind, name, path, token, ttlMs: ttl * 1000, sent };
-      if (msSince(sent) < held.ttlMs / 3) return held;
-      // The time to live began at an unknown moment of the wait.
-      return { ...held, sent: (await renewal(transport, held, { signal })).sent };
+      const { json, sent } = await transport.send({ ...request, signal, timeoutMs: until - performance.now() });
+      ({ token } = json as LockTakenJson | ElectedJson);
+      const title = `the ${kind} ${name}`;
+      const grant = { title, path: `${path}/${token}`, lost: "lock-lost", ttlMs: ttl * 1000, sent } as const;
+      return { kind, name, token, hold: new Hold(transport, await refreshed(transport, grant, signal, until)) };
     } catch (error) {
-      const mayWait = transport.mayRetry(error) && performance.now() < until;
-      if (!mayWait) throw error;
+      const hasEnded = SynodError.is(error, "lock-lost") || SynodError.is(error, "lock-not-found");
+      const wasRefused = token === undefined && SynodError.is(error) && error.outcome === "not-applied";
+      const hasNoEntry = hasEnded || wasRefused || SynodError.is(error, "not-synod");
+      if (signal?.aborted === true || !hasNoEntry) withdraw(transport, request, token, fields["owner"]);
+      signal?.throwIfAborted();
+      const mayGoOn = hasEnded ? performance.now() < until : transport.mayRetry(error) && performance.now() < waitUntil;
+      if (!mayGoOn) throw error;
       // The server may refuse at once, instead of letting the client wait.
       await pause(backOff(3), transport.lifetime, signal);
     }
   }
 }
 
-async function leave(transport: Transport, name: string, own: string): Promise<void> {
-  const path = `/locks/${segment(name, "the lock's name")}`;
-  const { json } = await transport.send({ method: "GET", path, repeatable: "reads", timeoutMs: releaseMs });
-  const { holder, waiting } = json as LockJson;
-  const entry = [holder, ...waiting].find((one) => one?.owner === own);
-  if (entry === undefined || entry === null) return;
-  await transport.send({
-    method: "DELETE",
-    path: `${path}/${entry.token}`,
-    repeatable: "same-effect",
-    timeoutMs: releaseMs,
-  });
+/**
+ * Removes the entry of a request in the background, because it outlives the connection and would become the first. Goes on
+ * for a moment after the client is closed.
+ */
+function withdraw(
+  transport: Transport,
+  request: Request & { readonly idempotencyKey: string },
+  token: number | undefined,
+  owner: string | undefined,
+): void {
+  const { path, idempotencyKey } = request;
+  const leave = async (limits: Pick<Request, "lifetime" | "timeoutMs">): Promise<unknown> => {
+    const remove = async (rest: number | string): Promise<unknown> =>
+      transport.send({ method: "DELETE", path: `${path}/${rest}`, repeatable: "same-effect", ...limits });
+    try {
+      return await remove(token ?? `requests/${idempotencyKey}`);
+    } catch (error) {
+      if (!SynodError.is(error, "not-found")) throw error;
+    }
+    // Servers of 0.2.0 have no such route. They show the owners of a lock, and tell a candidate its token when it leads.
+    if (owner === undefined) {
+      const headers = { ...request.headers, "idempotency-key": idempotencyKey };
+      const again = { ...request, headers, repeatable: "same-effect", timeoutMs: (longestWait + 5) * 1000 } as const;
+      return remove(((await transport.send({ ...again, ...limits })).json as ElectedJson).token);
+    }
+    const { json } = await transport.send({ method: "GET", path, repeatable: "reads", ...limits });
+    const { holder, waiting } = json as LockJson;
+    const entry = [holder, ...waiting].find((one) => one?.owner === owner);
+    return entry && remove(entry.token);
+  };
+  const first = leave({ lifetime: new Lifetime(), timeoutMs: releaseMs });
+  void transport.track(first.catch(async (error: unknown) => transport.mayRetry(error) && leave({})));
 }

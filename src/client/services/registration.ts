@@ -1,28 +1,28 @@
 /**
- * The registration of one instance of a service. Renewing repeats the whole registration, so an instance that was
- * removed or expired in an outage is registered again. Judges by its own clock whether others may still see it.
+ * The registration of one instance of a service. An instance that was removed, or has expired in an outage, is registered
+ * again. A renewal itself never creates one, so its late copy cannot undo a release. Judges by its own clock whether others
+ * may still see the instance.
  */
 import { asyncDispose } from "../dispose.ts";
-import { SynodError } from "../error.ts";
-import type { RegisteredJson } from "../json-types.ts";
-import { msSince, stopTimer } from "../limited.ts";
-import type { Moment, Timer } from "../limited.ts";
-import { backOff, segment } from "../transport.ts";
-import type { Transport } from "../transport.ts";
+import { problem, SynodError } from "../error.ts";
+import type { InstanceResultsJson, RegisteredJson, RegistrationJson } from "../json-types.ts";
+import { notify } from "../listener.ts";
+import { releaseMs } from "../locks/hold.ts";
+import { callRules, checkOptions, is } from "../options.ts";
+import type { Options } from "../released.ts";
+import { Renewal } from "../renewal.ts";
+import { jsonBody } from "../request.ts";
+import { segment } from "../transport.ts";
+import type { ReceivedResponse, Request, Transport } from "../transport.ts";
 
-export interface RegisterOptions {
+export interface RegisterOptions
+  extends
+    Pick<RegistrationJson, "address" | "port">,
+    Options<Omit<RegistrationJson, "address" | "port" | "ttl" | "checks">> {
   /** Unique in the namespace. */
   readonly instance: string;
-  /** An IP address or a host name. */
-  readonly address: string;
-  readonly port: number;
   /** Seconds until the instance ends without a renewal. Default: 30. */
   readonly ttl?: number | undefined;
-  readonly protocol?: "tcp" | "udp" | undefined;
-  readonly tags?: readonly string[] | undefined;
-  readonly meta?: Readonly<Record<string, string>> | undefined;
-  readonly weights?: { readonly passing: number; readonly warning: number } | undefined;
-  readonly region?: string | undefined;
   /** Health checks, as the HTTP API takes them. */
   readonly checks?: readonly object[] | undefined;
   /**
@@ -35,126 +35,115 @@ export interface RegisterOptions {
 
 export type RegistrationState = "registered" | "lost";
 
-const releaseMs = 2_000;
+const registerRules = {
+  ...callRules,
+  instance: is.string,
+  address: is.string,
+  port: is.integer(0, 65_535),
+  ttl: is.number(1, 86_400),
+  protocol: is.oneOf("tcp", "udp"),
+  tags: is.listOf(is.string),
+  meta: is.strings,
+  weights: is.object,
+  region: is.string,
+  checks: is.listOf(is.object),
+  onState: is.function,
+};
+
+export const instancePath = (service: string, instance: string): string =>
+  `/services/${segment(service, "the service")}/${segment(instance, "the instance")}`;
+
+export async function register(transport: Transport, service: string, options: RegisterOptions): Promise<Registration> {
+  checkOptions("register", options, registerRules, "instance", "address", "port");
+  const { instance, ttl = 30, onState: _onState, signal, ...fields } = options;
+  const request = { method: "PUT", path: instancePath(service, instance), repeatable: "once" } as const;
+  const first = await transport.send({ ...request, ...jsonBody({ ...fields, ttl }), signal });
+  // Another gateway would choose another region.
+  const again = { ...request, ...jsonBody({ ...fields, ttl, region: (first.json as RegisteredJson).region }) };
+  return new Registration(transport, service, { ...options, ttl }, again, first);
+}
 
 export class Registration {
   readonly service: string;
   readonly instance: string;
   readonly #transport: Transport;
-  readonly #path: string;
-  readonly #body: object;
-  readonly #ttlMs: number;
+  readonly #request: Request;
   readonly #onState: RegisterOptions["onState"];
-  readonly #controller = new AbortController();
-  readonly #forget: () => void;
-  #region: string | undefined;
-  #renewed: Moment = { steady: -Infinity, wall: -Infinity };
+  readonly #renewal: Renewal;
+  #renewing: Promise<void> | undefined;
   #wasLost = false;
-  #timer: Timer | undefined;
 
   /** @internal */
-  constructor(transport: Transport, service: string, options: RegisterOptions) {
-    const { instance, ttl = 30, region, onState, signal: _signal, ...rest } = options;
+  constructor(
+    transport: Transport,
+    service: string,
+    options: RegisterOptions & { readonly ttl: number },
+    request: Request,
+    { sent }: ReceivedResponse,
+  ) {
+    const { instance, ttl, onState } = options;
     this.service = service;
     this.instance = instance;
     this.#transport = transport;
-    this.#path = `/services/${segment(service, "the service")}/${segment(instance, "the instance")}`;
-    this.#body = { ...rest, ttl };
-    this.#ttlMs = ttl * 1000;
-    this.#region = region;
+    this.#request = request;
     this.#onState = onState;
-    this.#forget = transport.lifetime.add(() => this.#end());
+    this.#renewal = new Renewal(transport.lifetime, {
+      ttlMs: ttl * 1000,
+      trustedMs: ttl * 1000,
+      sent,
+      renew: async () => (this.#renewing = this.#renew()),
+      onExpiry: () => {
+        if (this.#wasLost) return;
+        this.#wasLost = true;
+        notify(onState, "lost");
+      },
+    });
   }
 
   /** `lost`: the last renewal is older than the ttl, so lookups may not find the instance. */
   get state(): RegistrationState {
-    return !this.#controller.signal.aborted && msSince(this.#renewed) < this.#ttlMs ? "registered" : "lost";
-  }
-
-  /** @internal The first registration. */
-  async start(signal: AbortSignal | undefined): Promise<void> {
-    try {
-      await this.#register(signal);
-    } catch (error) {
-      this.#end();
-      throw error;
-    }
-    this.#timer = setTimeout(() => void this.#renew(), this.#ttlMs / 3);
+    return !this.#renewal.signal.aborted && this.#renewal.leftMs > 0 ? "registered" : "lost";
   }
 
   /** Removes the instance. Never rejects. @returns false if the server did not confirm it: then the ttl ends it. */
   async release(): Promise<boolean> {
-    if (this.#controller.signal.aborted) return false;
-    this.#end();
-    try {
-      const request = { method: "DELETE", path: this.#path, repeatable: "same-effect", timeoutMs: releaseMs } as const;
-      await this.#transport.send(request);
-      return true;
-    } catch {
-      return false;
-    }
+    if (this.#renewal.signal.aborted) return false;
+    this.#renewal.end(new SynodError("closed", `the registration of ${this.instance} was released`));
+    // The transport must learn first that a registration may be on its way.
+    await this.#renewing?.catch(() => undefined);
+    const request = { method: "DELETE", path: this.#request.path, repeatable: "once", timeoutMs: releaseMs } as const;
+    return this.#transport.send(request).then(
+      () => true,
+      () => false,
+    );
   }
 
   async [asyncDispose](): Promise<void> {
     await this.release();
   }
 
-  /** @returns whether the instance had been removed. */
-  async #register(signal: AbortSignal | undefined, timeoutMs = this.#transport.timeoutMs): Promise<boolean> {
-    const { json, sent } = await this.#transport.send({
-      method: "PUT",
-      path: this.#path,
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ ...this.#body, region: this.#region }),
-      repeatable: "same-effect",
-      timeoutMs,
-      signal,
-    });
-    const { region, renewed } = json as RegisteredJson;
-    this.#renewed = sent;
-    // Another gateway would choose another region, and the registration would change with each renewal.
-    this.#region = region;
-    return !renewed;
-  }
-
   async #renew(): Promise<void> {
-    const { signal } = this.#controller;
-    const lostIn = (): number => Math.max(0, this.#ttlMs - msSince(this.#renewed));
-    const timer = this.#wasLost ? undefined : setTimeout(() => this.#lose(), lostIn());
-    let nextMs = this.#ttlMs / 3;
-    try {
-      const isNew = await this.#register(signal);
-      if (isNew || this.#wasLost) this.#notify("registered");
-      this.#wasLost = false;
-    } catch (error) {
-      // A wrong token may be corrected, so only the owner ends a registration.
-      nextMs = Math.min(nextMs, SynodError.is(error) && error.retryable ? backOff(5) : nextMs);
-    } finally {
-      stopTimer(timer);
-    }
-    if (!signal.aborted) this.#timer = setTimeout(() => void this.#renew(), nextMs);
-  }
-
-  #lose(): void {
-    if (this.#wasLost || this.#controller.signal.aborted) return;
-    this.#wasLost = true;
-    this.#notify("lost");
-  }
-
-  #notify(state: RegistrationState): void {
-    try {
-      this.#onState?.(state);
-    } catch (error) {
-      // An error of the listener must not end the renewals.
-      queueMicrotask(() => {
-        throw error;
-      });
-    }
-  }
-
-  #end(): void {
-    stopTimer(this.#timer);
-    this.#forget();
-    this.#controller.abort(new SynodError("closed", `the registration of ${this.instance} was released`));
+    const { service, instance } = this;
+    const { signal, leftMs } = this.#renewal;
+    let isGone = false;
+    const renewed = await this.#transport.send({
+      method: "POST",
+      path: "/services",
+      ...jsonBody({ renew: [{ service, instance }] }),
+      repeatable: "same-effect",
+      timeoutMs: leftMs > 0 ? leftMs : undefined,
+      signal,
+      accept: ({ json }) => {
+        const [result] = (json as InstanceResultsJson).renew;
+        if (result === undefined || !("problem" in result)) return;
+        if (result.problem.code !== "instance-not-found") throw problem({ ...result.problem });
+        isGone = true;
+      },
+    });
+    const { sent } = isGone ? await this.#transport.send({ ...this.#request, signal }) : renewed;
+    this.#renewal.confirm(sent);
+    if (this.state === "lost") return;
+    if (isGone || this.#wasLost) notify(this.#onState, "registered");
+    this.#wasLost = false;
   }
 }

@@ -2,13 +2,19 @@
  * Lookups of one service. Keeps the last known instances, refreshes them when they are used, and goes on with them while
  * Synod cannot be reached. Has no timers and no open requests between two calls.
  */
-import { SynodError } from "../error.ts";
-import type { InstanceJson, LookupJson } from "../json-types.ts";
+import { nullIf, SynodError } from "../error.ts";
+import type { CheckStatusJson, InstanceJson, LookupJson } from "../json-types.ts";
 import { pause } from "../limited.ts";
+import { callRules, checkArgument, checkOptions, is } from "../options.ts";
+import type { CallOptions, Rule } from "../options.ts";
+import { read, readRules } from "../reads.ts";
+import type { ReadOptions } from "../reads.ts";
 import type { Released } from "../released.ts";
+import { jsonBody } from "../request.ts";
 import { Stream } from "../stream.ts";
 import { backOff, segment } from "../transport.ts";
 import type { Transport } from "../transport.ts";
+import { instancePath } from "./registration.ts";
 
 export interface Instance extends Released<
   InstanceJson,
@@ -18,6 +24,18 @@ export interface Instance extends Released<
 export interface ServiceOptions {
   /** Only instances with all of these tags. */
   readonly tags?: readonly string[] | undefined;
+  /** Only instances with none of these tags. */
+  readonly notTags?: readonly string[] | undefined;
+  /** Only instances with this metadata. */
+  readonly meta?: Readonly<Record<string, string>> | undefined;
+  /** Only instances in one of these regions. */
+  readonly regions?: readonly string[] | undefined;
+  /** Only the nearest region, or the first of these that has instances. */
+  readonly failover?: readonly string[] | undefined;
+  /** Default: `healthy`, which is passing or warning. */
+  readonly health?: "passing" | "healthy" | "any" | undefined;
+  /** `local` also responds without a majority. Default: `linearizable`. */
+  readonly consistency?: "linearizable" | "local" | undefined;
   /** The region to sort by. Default: the nearest to this client. */
   readonly near?: string | undefined;
   /** How old known instances may be before a lookup asks again, in seconds. Default: 2. */
@@ -29,6 +47,25 @@ export interface PickOptions {
   readonly not?: Pick<Instance, "instance"> | readonly Pick<Instance, "instance">[] | undefined;
   readonly signal?: AbortSignal | undefined;
 }
+
+export interface CheckReport extends CallOptions {
+  readonly status: CheckStatusJson;
+  readonly output?: string | undefined;
+}
+
+const strings = is.listOf(is.string);
+const serviceRules = {
+  tags: strings,
+  notTags: strings,
+  meta: is.strings,
+  regions: strings,
+  failover: strings,
+  health: is.oneOf("passing", "healthy", "any"),
+  consistency: is.oneOf("linearizable", "local"),
+  near: is.string,
+  maxAge: is.number(0),
+};
+const instanceRule: Rule = ["an instance", (value) => "instance" in Object(value)];
 
 /** How long a lookup waits for news if it already knows instances, in ms. */
 const refreshMs = 1_000;
@@ -44,17 +81,33 @@ export class Service {
   #askAgainAt = -Infinity;
 
   /** @internal */
-  constructor(transport: Transport, name: string, { tags = [], near, maxAge = 2 }: ServiceOptions) {
+  constructor(transport: Transport, name: string, options: ServiceOptions) {
+    checkOptions("service", options, serviceRules);
+    const { tags, notTags, meta = {}, regions, failover, health, consistency, near, maxAge = 2 } = options;
     this.name = name;
     this.#transport = transport;
-    const query = new URLSearchParams(near === undefined ? {} : { near });
-    for (const tag of tags) query.append("tag", tag);
+    const parameters = {
+      near,
+      tag: tags,
+      "not-tag": notTags,
+      meta: Object.entries(meta).map((pair) => pair.join(":")),
+      region: regions,
+      failover: failover?.join(),
+      health,
+      consistency,
+    };
+    const query = new URLSearchParams();
+    for (const [parameter, values = []] of Object.entries(parameters)) {
+      for (const value of [values].flat()) query.append(parameter, value);
+    }
     this.#path = `/services/${segment(name, "the service")}?${query.toString()}`;
     this.#maxAgeMs = maxAge * 1000;
   }
 
   /** The healthy instances, nearest first. Without a connection, those that were known last. */
-  async instances({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<readonly Instance[]> {
+  async instances(options: CallOptions = {}): Promise<readonly Instance[]> {
+    checkOptions("instances", options, callRules);
+    const { signal } = options;
     const known = this.#known;
     if (known !== null && performance.now() < this.#askAgainAt) return known.instances;
     try {
@@ -70,7 +123,9 @@ export class Service {
    * One healthy instance of the nearest region that has some, at random by weight.
    * @throws {SynodError} `instance-not-found` if there is none.
    */
-  async pick({ not = [], signal }: PickOptions = {}): Promise<Instance> {
+  async pick(options: PickOptions = {}): Promise<Instance> {
+    checkOptions("pick", options, { ...callRules, not: is.either(instanceRule, is.listOf(instanceRule)) });
+    const { not = [], signal } = options;
     const avoided = new Set((Array.isArray(not) ? not : [not]).map((one: Pick<Instance, "instance">) => one.instance));
     const left = (await this.instances({ signal })).filter(({ instance }) => !avoided.has(instance));
     const near = left.filter(({ region }) => region === left[0]?.region);
@@ -83,8 +138,46 @@ export class Service {
   }
 
   /** The healthy instances now, and after each change. */
-  changes({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Stream<readonly Instance[]> {
-    return new Stream(this.#transport.lifetime, signal, (own) => this.#changes(own));
+  changes(options: CallOptions = {}): Stream<readonly Instance[]> {
+    checkOptions("changes", options, callRules);
+    return new Stream(this.#transport.lifetime, options.signal, (own) => this.#changes(own));
+  }
+
+  /** One instance, whatever its health. Null if it is not registered. */
+  async instance(instance: string, options: ReadOptions = {}): Promise<Instance | null> {
+    checkOptions("instance", options, readRules);
+    return read<Instance>(this.#transport, instancePath(this.name, instance), options).catch(
+      nullIf("instance-not-found"),
+    );
+  }
+
+  /** Removes an instance. If its owner lives, it registers again. @returns whether the instance existed. */
+  async deregister(instance: string, options: CallOptions = {}): Promise<boolean> {
+    checkOptions("deregister", options, callRules);
+    return ((await this.#write(instance, "", options)) as { readonly deleted: boolean }).deleted;
+  }
+
+  /** Takes an instance out of the lookups. @param reason null ends the maintenance. */
+  async maintenance(instance: string, reason: string | null, options: CallOptions = {}): Promise<void> {
+    checkArgument("maintenance: the reason", reason, is.either(is.string, is.oneOf(null)));
+    checkOptions("maintenance", options, callRules);
+    await this.#write(instance, "/maintenance", options, reason === null ? undefined : { reason });
+  }
+
+  /** Sets the status of a check of the kind `ttl` or `plain`. */
+  async report(instance: string, check: string, options: CheckReport): Promise<void> {
+    const rules = { ...callRules, status: is.oneOf("passing", "warning", "critical"), output: is.string };
+    checkOptions("report", options, rules, "status");
+    const { status, output } = options;
+    await this.#write(instance, `/checks/${segment(check, "the check")}`, options, { status, output });
+  }
+
+  /** @param body without one, the request deletes. */
+  async #write(instance: string, rest: string, { signal }: CallOptions, body?: object): Promise<unknown> {
+    const path = instancePath(this.name, instance) + rest;
+    const content =
+      body === undefined ? ({ method: "DELETE" } as const) : ({ method: "PUT", ...jsonBody(body) } as const);
+    return (await this.#transport.send({ ...content, path, repeatable: "once", signal })).json;
   }
 
   async *#changes(signal: AbortSignal): AsyncGenerator<readonly Instance[], void> {

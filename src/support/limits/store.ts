@@ -58,6 +58,8 @@ export const storeSizes = {
   lockNameBytes: 512,
   /** The entries of one wait list, for a lock or an election. */
   waitListEntries: 1000,
+  /** The entries that one request reads, in bytes: limits the memory of a gateway. */
+  waitListBytes: 4096 * KiB,
   /**
    * How long one request may wait for a lock or an election, in seconds. Proxies close silent connections soon after.
    */

@@ -77,3 +77,9 @@ export async function seen(isSo: () => boolean): Promise<void> {
   while (!isSo()) await turn();
   for (let turns = 0; turns < 50; turns += 1) await turn();
 }
+
+export async function allOf<Item>(items: AsyncIterable<Item>): Promise<readonly Item[]> {
+  const all: Item[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}

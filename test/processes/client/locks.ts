@@ -127,20 +127,63 @@ describe("an election", () => {
     await expect(seat.put("config", "2")).rejects.toMatchObject({ code: "lock-lost" });
   });
 
-  it("never elects a candidate whose place was removed", async () => {
-    const { client, other, ask } = await createFixture();
+  it("lets a candidate whose entry was removed wait again, behind the leader", async () => {
+    const { client, other } = await createFixture();
+    expect(await other.electionInfo("primary")).toEqual({ leader: null, waiting: [] });
     const seat = await other.stand("primary", { value: "first" });
     const standing = client.stand("primary", { value: "second" });
-    standing.catch(() => undefined);
-    // Tokens are revisions: the second place is one of the next.
-    const remove = async (): Promise<boolean> => {
-      for (let token = seat.token + 1; token < seat.token + 4; token += 1) {
-        if ((await ask("DELETE", `/elections/primary/${token}`))["resigned"] === true) return true;
-      }
-      return false;
-    };
-    await expect.poll(remove).toBe(true);
-    await expect(standing).rejects.toMatchObject({ code: "lock-lost" });
-    expect(await ask("GET", "/elections/primary")).toMatchObject({ token: seat.token });
+    const waiting = async (): Promise<readonly number[]> =>
+      ((await other.electionInfo("primary")).waiting ?? []).map(({ token }) => token);
+    await expect.poll(waiting).toHaveLength(1);
+    const [token] = await waiting();
+    expect(await other.breakElection("primary", { token })).toBe(token);
+    await expect.poll(waiting).toHaveLength(1);
+    const { leader, waiting: candidates } = await other.electionInfo("primary");
+    expect([leader?.text(), leader?.token, candidates?.[0]?.text()]).toEqual(["first", seat.token, "second"]);
+    expect(await other.breakElection("primary")).toBe(seat.token);
+    expect((await standing).token).toBe(candidates?.[0]?.token);
+    await expect(seat.proclaim("again")).rejects.toMatchObject({ code: "lock-not-found" });
+    expect(seat.signal.reason).toMatchObject({ code: "lock-lost" });
+  });
+
+  it("[K4] has no candidate that has given up, also if its client is closed", async () => {
+    const { client, other } = await createFixture();
+    await other.stand("primary", { value: "first" });
+    const standing = client.stand("primary", { value: "second", ttl: 600 });
+    const failed = standing.catch((error: unknown) => error);
+    const waiting = async (): Promise<unknown> => (await other.electionInfo("primary")).waiting;
+    await expect.poll(waiting).toHaveLength(1);
+    await client[Symbol.asyncDispose]();
+    expect(await failed).toMatchObject({ code: "closed" });
+    await expect.poll(waiting).toEqual([]);
+  });
+});
+
+describe("a lock of another client", () => {
+  it("shows its holder, and can be broken", async () => {
+    const { client, other } = await createFixture();
+    expect(await other.breakLock("a/b")).toBeNull();
+    const lock = await client.lock("a/b", { ttl: 600, owner: "ci" });
+    expect(await other.lockInfo("a/b")).toMatchObject({ holder: { token: lock.token, ttl: 600 }, waiting: [] });
+    expect(await other.breakLock("a/b", { token: lock.token + 1 })).toBeNull();
+    expect(await other.breakLock("a/b")).toBe(lock.token);
+    expect(await lock.release()).toBe(false);
+  });
+
+  it("fences jobs and runs", async () => {
+    const { client, other } = await createFixture();
+    await other.workflow("flow").put({ one: { queue: "steps" } });
+    const lock = await client.lock("deploy", { ttl: 600 });
+    await lock.enqueue("mail", 1);
+    await lock.workflow("flow").start(1);
+    await other.breakLock("deploy");
+    const lost = { code: "lock-lost", outcome: "not-applied" };
+    await expect(lock.enqueue("mail", 2)).rejects.toMatchObject(lost);
+    expect(lock.signal.aborted).toBe(true);
+    await expect(lock.queue("mail").add([{ data: 3 }])).rejects.toMatchObject(lost);
+    await expect(lock.workflow("flow").start(2)).rejects.toMatchObject(lost);
+    await expect(lock.deletePrefix("")).rejects.toMatchObject(lost);
+    await expect(lock.put("a", "1", { ttl: 5 })).rejects.toMatchObject(lost);
+    expect((await lock.queue("mail").get()).jobs.waiting).toBe(1);
   });
 });

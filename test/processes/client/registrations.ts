@@ -1,7 +1,7 @@
 /** Registrations and lookups survive an outage, and report their state. */
 import { describe, expect, it, vi } from "vitest";
-import type { RegistrationState } from "../../../src/client/index.ts";
-import { createFixture, holdTime, passTimeUntil, seen } from "./fixture.ts";
+import type { RegistrationState, ServiceOptions } from "../../../src/client/index.ts";
+import { allOf, createFixture, holdTime, passTimeUntil, seen } from "./fixture.ts";
 
 const address = { address: "10.0.0.1", port: 80 } as const;
 
@@ -12,12 +12,12 @@ describe("a registration", () => {
     holdTime();
     await client.register("web", { instance: "web-1", ...address, ttl: 30, onState: (state) => told.push(state) });
     await ask("DELETE", "/services/web/web-1");
-    for (const renewals of [2, 3]) {
+    for (const requests of [3, 4]) {
       await vi.advanceTimersByTimeAsync(10_000);
-      await seen(() => proxy.requests[renewals - 1]?.status !== undefined);
+      await seen(() => proxy.requests[requests - 1]?.status !== undefined);
       expect(told).toEqual(["registered"]);
     }
-    expect(proxy.requests.map(({ status }) => status)).toEqual([201, 201, 200]);
+    expect(proxy.requests.map(({ status }) => status)).toEqual([201, 200, 201, 200]);
     expect(await ask("GET", "/services/web/web-1")).toMatchObject(address);
   });
 
@@ -50,6 +50,30 @@ describe("a registration", () => {
 });
 
 describe("a lookup", () => {
+  it("filters instances, and follows their maintenance, checks and removal", async () => {
+    const { client } = await createFixture();
+    const checks = [{ kind: "plain", id: "disk" }];
+    const common = { ...address, ttl: 600 };
+    await client.register("web", { instance: "web-1", ...common, tags: ["old"], meta: { zone: "a" }, checks });
+    await client.register("web", { instance: "web-2", ...common });
+    await client.register("db", { instance: "db-1", ...common });
+    expect(await allOf(client.services({ prefix: "w" }))).toMatchObject([{ name: "web" }]);
+    const names = async (options: ServiceOptions): Promise<string> =>
+      (await client.service("web", options).instances()).map(({ instance }) => instance).join();
+    expect([await names({}), await names({ health: "any" })]).toEqual(["web-2", "web-1,web-2"]);
+    const web = client.service("web");
+    await web.report("web-1", "disk", { status: "passing", output: "fine" });
+    const { region = "", checks: reported } = (await web.instance("web-1")) ?? {};
+    expect(reported).toMatchObject([{ status: "passing", output: "fine" }]);
+    expect([await names({ notTags: ["old"] }), await names({ meta: { zone: "a" } })]).toEqual(["web-2", "web-1"]);
+    expect(await names({ regions: [region], failover: [region], consistency: "linearizable" })).toBe("web-1,web-2");
+    await web.maintenance("web-2", "new disk");
+    expect(await names({})).toBe("web-1");
+    await web.maintenance("web-2", null);
+    expect([await web.deregister("web-1"), await web.deregister("web-1")]).toEqual([true, false]);
+    expect([await names({}), await web.instance("web-1")]).toEqual(["web-2", null]);
+  });
+
   it("avoids an instance that failed, follows changes, and goes on without a connection", async () => {
     const { client, other, proxy } = await createFixture();
     const web = client.service("web", { maxAge: 0 });

@@ -224,6 +224,16 @@ describe("a write whose copy may still arrive", () => {
     expect(await within(0, server.client.enqueue("mail", 2))).toMatchObject({ id: "mail:2-0" });
   });
 
+  it("leaves each later write its whole time", async () => {
+    const server = scripted(silent);
+    await within(15_000, server.client.enqueue("mail", 1));
+    await within(14_000, server.client.enqueue("mail", 2));
+    const last = server.client.enqueue("mail", 3);
+    await within(5000, last);
+    server.script = ({ line }) => (line === "POST /txn" ? { succeeded: false, results: [], revision: 2 } : added());
+    expect(await within(9000, last)).toMatchObject({ id: "mail:2-0" });
+  });
+
   it("needs no further request after a batch that has succeeded", async () => {
     const server = scripted(broken, batchOf(written));
     await within(1000, server.client.put("a", "1"));

@@ -16,6 +16,7 @@ import { jsonBody, jsonOrNull } from "../../http/bodies/bodies.ts";
 import { bytesFrom, encodingSchema, ttlSchema } from "../../http/bodies/fields.ts";
 import { about, base64Mark, fields, integer, named, revisionField, seconds } from "../../http/bodies/schemas.ts";
 import { Problem } from "../../http/responses/problems.ts";
+import { flagParameter } from "../../http/routing/parameters.ts";
 import { needs } from "../../http/routing/permissions.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
@@ -50,7 +51,11 @@ const proclaimSchema = v.strictObject(valueSchemas);
 
 const valueFields = { value: v.string(), encoding: base64Mark("value") };
 const leaderFields = { token: waitLists.tokenField, ttl: seconds, ...valueFields, modRevision: integer };
-const leaderSchema = named("Leader", fields({ ...waitLists.nameFields, ...leaderFields, revision: revisionField }));
+const waitingField = about("With `waiting=true`", v.optional(v.array(fields(leaderFields))));
+const leaderSchema = named(
+  "Leader",
+  fields({ ...waitLists.nameFields, ...leaderFields, waiting: waitingField, revision: revisionField }),
+);
 const electedSchema = named("Elected", fields({ ...waitLists.heldFields, ...valueFields }));
 const proclaimedSchema = named(
   "Proclaimed",
@@ -62,14 +67,16 @@ const events = { leader: named("LeaderEvent", fields(leaderFields)), "no-leader"
 const waitListSegments = { name: waitLists.nameSegment("election", electionPrefix) };
 const entrySegments = { ...waitListSegments, token: waitLists.fencingTokenSegment };
 
+const waitingParameter = flagParameter("waiting", "`true`: add the candidates that wait, in order");
+
 const leadRoute = route({
   id: "getLeader",
   method: "GET",
   path: "/elections/{name}",
   segments: waitListSegments,
-  about: "the current leader",
+  about: "the current leader; with `waiting=true` also the other candidates",
   permission: needs("path", "locks:read"),
-  parameters: consistencyParameters,
+  parameters: [waitingParameter, ...consistencyParameters],
   responses: { 200: { about: "The leader and its value", json: leaderSchema, headers: readResponseHeaders } },
   problems: [...readCodes, "no-leader"],
   example: {
@@ -160,6 +167,7 @@ export const electionRoutes: readonly Served[] = [
   served(observeRoute, observe),
   served(speakRoute, speak),
   served(resignRoute, resign),
+  waitLists.withdrawal("withdrawCampaign", "election", waitListSegments.name),
 ];
 
 const valueToJson = (value: Uint8Array | null) => bytesField("value", "encoding", value ?? new Uint8Array(0));
@@ -227,10 +235,17 @@ const leaderToJson = ({ token, ttlMs, value, modRevision }: WaitListEntry) => ({
 
 async function lead({ params, query, context }: Call<typeof leadRoute>): Responds<typeof leadRoute> {
   const waitList = params.name;
-  const { entries, revision, headers } = await entriesOf(context, consistencyIn(query), waitList, 1);
-  const [leader] = entries;
+  const withWaiting = query.get(waitingParameter) ?? false;
+  const most = withWaiting ? limits.waitListEntries : 1;
+  const { entries, revision, headers } = await entriesOf(context, consistencyIn(query), waitList, most);
+  const [leader, ...others] = entries;
   if (leader === undefined) throw new Problem("no-leader", "the election has no candidates", { headers });
-  return jsonResponse({ ...waitLists.nameToJson(waitList), ...leaderToJson(leader), revision }, 200, headers);
+  const waiting = withWaiting ? { waiting: others.map(leaderToJson) } : {};
+  return jsonResponse(
+    { ...waitLists.nameToJson(waitList), ...leaderToJson(leader), ...waiting, revision },
+    200,
+    headers,
+  );
 }
 
 async function observe({ request, params, context }: Call<typeof observeRoute>): Responds<typeof observeRoute> {

@@ -158,6 +158,7 @@ export const lockRoutes: readonly Served[] = [
   served(takeRoute, take),
   served(extendRoute, extend),
   served(releaseRoute, release),
+  waitLists.withdrawal("withdrawLockRequest", "lock", waitListSegments.name),
 ];
 
 async function take(call: Call<typeof takeRoute>): Responds<typeof takeRoute> {

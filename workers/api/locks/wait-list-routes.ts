@@ -4,19 +4,25 @@
  */
 import * as v from "valibot";
 import type { ByteString, Revision } from "../../../src/support/brand.ts";
+import { byteString } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { entryKey } from "../../../src/store/locks/wait-list.ts";
 import { wholeSchema } from "../../http/bodies/fields.ts";
-import { about, base64Mark, integer, seconds } from "../../http/bodies/schemas.ts";
+import { about, base64Mark, fields, integer, named, seconds } from "../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../http/responses/responses.ts";
 import { bytesField } from "../../../src/wire/bytes-field.ts";
 import { handedOver } from "../../http/responses/handover.ts";
+import { isKeyText, keyText } from "../../http/identity.ts";
 import { lockNameIn, fencingTokenIn } from "../../http/routing/names.ts";
-import type { Call } from "../../http/routing/routes.ts";
+import { pathBytes } from "../../http/routing/paths.ts";
+import { needs } from "../../http/routing/permissions.ts";
+import { route, served } from "../../http/routing/routes.ts";
+import type { Call, Served } from "../../http/routing/routes.ts";
 import type { Segment } from "../../http/routing/segments.ts";
-import type { Problem } from "../../http/responses/problems.ts";
-import { acquire } from "../../operations/locks/wait-list.ts";
+import { Problem } from "../../http/responses/problems.ts";
+import { acquire, withdraw } from "../../operations/locks/wait-list.ts";
 import type { WaitListEntry, WaitList } from "../../operations/locks/wait-list.ts";
+import { writeCodes } from "../../replica-client/route-parts.ts";
 import { write } from "../../replica-client/writes.ts";
 
 /** @param prefixOf the keys of the entries under a name. */
@@ -104,4 +110,35 @@ export async function leave({ request, context }: Call, waitList: WaitList, toke
     "deleted",
   );
   return { entry: { ...nameToJson(waitList), token }, existed: outcome.existed, headers };
+}
+
+const keySegment: Segment<string> = {
+  about: "The `Idempotency-Key` of the request",
+  escapesSlash: true,
+  read(text) {
+    const key = byteString(pathBytes(text));
+    if (isKeyText(key)) return key;
+    throw new Problem("invalid-name", `an idempotency key must have ${keyText}`);
+  },
+};
+
+const withdrawnSchema = named("Withdrawn", fields({ ...nameFields, withdrawn: v.boolean() }));
+
+/** For a client that gives up before it knows its fencing token. */
+export function withdrawal(id: string, kind: WaitList["kind"], name: Segment<WaitList>): Served {
+  const declaration = route({
+    id,
+    method: "DELETE",
+    path: `/${kind}s/{name}/requests/{key}`,
+    segments: { name, key: keySegment },
+    about: "withdraw the request with this `Idempotency-Key`, also before it arrives",
+    permission: needs("path", "locks:write"),
+    responses: { 200: { about: "Whether the request had an entry", json: withdrawnSchema } },
+    problems: writeCodes,
+    example: { url: `/${kind}s/a/requests/8f14e45f`, status: 200, response: { name: "a", withdrawn: false } },
+  });
+  return served(declaration, async ({ params, context }) => {
+    const withdrawn = await withdraw(context, params.name, params.key);
+    return jsonResponse({ ...nameToJson(params.name), withdrawn }, 200, { "cache-control": "no-store" });
+  });
 }

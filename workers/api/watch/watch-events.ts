@@ -14,11 +14,13 @@ import type { WatchFilter, EventPage } from "../../replica-client/watching/event
 /**
  * The first event states where the watch begins. Then follow changes, and a position whenever there were none for a
  * while.
+ * @param marksCatchUp a position also follows the changes that were stored at the start.
  */
 export async function* watchEvents(
   context: RequestContext,
   followed: WatchFilter,
   start: EventPosition | null,
+  marksCatchUp = false,
 ): EventSource {
   let from = start ?? (await fromNow(context, followed));
   // The history is read before the answer begins, so a compacted revision gives an ordinary error.
@@ -26,9 +28,14 @@ export async function* watchEvents(
   const ready = { revision: answer.revision, next: encodePosition(from) };
   yield [{ event: "ready", id: ready.next, data: ready }];
   if (answer.events.length > 0) yield changes(answer, followed);
+  let isBehind = marksCatchUp && from.revision <= ready.revision;
   for (from = onwards(answer); ; from = onwards(answer)) {
+    if (isBehind && from.revision > ready.revision) {
+      isBehind = false;
+      yield [progress({ ...answer, next: from })];
+    }
     try {
-      answer = await readEvents(context, followed, from, limits.watchProgressMs);
+      answer = await readEvents(context, followed, from, isBehind ? 0 : limits.watchProgressMs);
     } catch (error) {
       if (!(error instanceof Problem) || error.code !== "revision-compacted") throw error;
       yield [{ event: "compacted", data: { detail: error.message, ...error.options.extra } }];

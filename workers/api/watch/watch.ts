@@ -62,5 +62,7 @@ export const watchRoutes: readonly Served[] = [served(watchRoute, watch)];
 async function watch({ request, query, context, env }: Call<typeof watchRoute>): Responds<typeof watchRoute> {
   const { followed, start } = parseWatch(query, request.headers);
   if (wantsSocket(request.headers)) return openWatch(context, env, request, followed, start);
-  return eventStream(context, request.signal, watchEvents(context, followed, start));
+  // A parameter of the media type, because older servers ignore it and browsers need no permission for it.
+  const marksCatchUp = /;\s*catch-up=true\b/i.test(request.headers.get("accept") ?? "");
+  return eventStream(context, request.signal, watchEvents(context, followed, start, marksCatchUp));
 }

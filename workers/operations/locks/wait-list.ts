@@ -18,7 +18,14 @@ import { allOf } from "../../../src/store/keys/ranges.ts";
 import { prefixRange } from "../../../src/store/transactions/transaction.ts";
 import type { RangeQuery } from "../../../src/store/transactions/transaction.ts";
 import { guardIn } from "../../http/guards.ts";
-import { freshIdentity, hexDigest, idempotencyKey, identityOf, stepIdentity } from "../../http/identity.ts";
+import {
+  freshIdentity,
+  hexDigest,
+  idempotencyKey,
+  identityOf,
+  stepIdentity,
+  unmatchedIdentity,
+} from "../../http/identity.ts";
 import type { RequestParts, WriteIdentity } from "../../http/identity.ts";
 import { decodeEntry, encodeEntry } from "./entries.ts";
 import type { EntryValue } from "./entries.ts";
@@ -54,6 +61,12 @@ interface WaitListEntries {
   readonly headers: Readonly<Record<string, string>>;
 }
 
+/** The values of candidates can be large. */
+const atMost = {
+  bytes: limits.waitListBytes,
+  tooLarge: () => new Problem("too-large", `the values of the candidates exceed ${limits.waitListBytes} bytes`),
+};
+
 /** @param limit the greatest number of entries to read. */
 export async function entriesOf(
   context: RequestContext,
@@ -70,7 +83,7 @@ async function entriesIn(
   waitList: WaitList,
   range: RangeQuery,
 ): Promise<WaitListEntries> {
-  const { ranges, revision, headers } = await readWhole(context, consistency, [range]);
+  const { ranges, revision, headers } = await readWhole(context, consistency, [range], atMost);
   const listed = ranges.flatMap(({ entries }) => entries.map((entry) => entryIn(waitList, entry)));
   return { entries: listed.filter((one) => one !== null), revision, headers };
 }
@@ -120,10 +133,8 @@ export type Acquired =
 export async function acquire(context: RequestContext, wanted: Wanted): Promise<Acquired> {
   const until = context.now() + wanted.waitMs;
   const key = idempotencyKey(wanted.headers);
-  const lease = leaseOf(
-    wanted.waitList,
-    key === null ? randomIdentity(context.random) : `key/${await hexDigest(utf8(key))}`,
-  );
+  const lease =
+    key === null ? leaseOf(wanted.waitList, randomIdentity(context.random)) : await leaseUnder(wanted.waitList, key);
   if (wanted.waitMs === 0) {
     // A request that does not wait needs no entry if another client is first.
     const [first = null] = (await entriesOf(context, { type: "linearizable" }, wanted.waitList, 1)).entries;
@@ -150,6 +161,23 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
 }
 
 const leaseOf = ({ kind, name }: WaitList, own: string): LeaseId => leaseId(`${kind}/${byteString(name)}/${own}`);
+
+const leaseUnder = async (waitList: WaitList, key: string): Promise<LeaseId> =>
+  leaseOf(waitList, `key/${await hexDigest(utf8(key))}`);
+
+/**
+ * Removes the entry of the request with this idempotency key, whether it waits or is the first. A request that has not
+ * arrived yet gets none (SPEC K4). @returns whether there was an entry.
+ */
+export async function withdraw(context: RequestContext, waitList: WaitList, key: string): Promise<boolean> {
+  try {
+    await giveUpUnknown(context, unmatchedIdentity(key), await leaseUnder(waitList, key));
+    return true;
+  } catch (error) {
+    if (error instanceof Problem && error.code === "lease-not-found") return false;
+    throw error;
+  }
+}
 
 /** A waiting entry lives only for a short time, because the others must wait for it if its gateway stops. */
 const waitingTtl = ({ ttlMs }: EntryValue): number => Math.min(ttlMs, limits.waitingEntryMs);

@@ -123,6 +123,17 @@ export const locks: readonly Twin[] = [
     expected: /\[K2\] a successful retry keeps the lock/,
   },
   {
+    name: "withdraws-only-what-has-arrived",
+    area,
+    rule: "K4",
+    wrong: "A request that arrives after its withdrawal holds the lock for its whole TTL.",
+    file: "workers/operations/locks/wait-list.ts",
+    find: "giveUpUnknown(context, unmatchedIdentity(key),",
+    replace: "giveUpUnknown(context, freshIdentity(context.random),",
+    check: "test/unit/workers/operations/wait-list.test.ts",
+    expected: /\[K4\]/,
+  },
+  {
     name: "uses-a-key-up-by-waiting",
     area,
     rule: "K3",

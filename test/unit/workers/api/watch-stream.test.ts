@@ -29,6 +29,17 @@ function scripted(...results: readonly QueryResult[]) {
 }
 
 describe("a watch's event stream", () => {
+  it.each([
+    [5, [nothing(9), nothing(10), nothing(12)], ["5", "10", "10", "12"], [0, 0, limits.watchProgressMs]],
+    [9, [nothing(10), nothing(12)], ["9", "10", "12"], [0, limits.watchProgressMs]],
+    [10, [nothing(10), nothing(12)], ["10", "12"], [0, limits.watchProgressMs]],
+  ])("tells without waiting that a watch from revision %i has caught up", async (start, results, ids, waits) => {
+    const { context, asked } = scripted(...results);
+    const steps = watchEvents(context, followed, place(start), true);
+    for (const id of ids) expect((await steps.next()).value).toMatchObject([{ id }]);
+    expect(asked).toMatchObject(waits.map((waitMs) => ({ waitMs })));
+  });
+
   it("[N4] regularly advances the client's position while nothing changes", async () => {
     const { context, asked } = scripted(nothing(8), nothing(10), nothing(12));
     const steps = watchEvents(context, followed, place(5));

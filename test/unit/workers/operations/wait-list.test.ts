@@ -7,7 +7,7 @@ import type { ClientRequest } from "../../../../src/replica/messages.ts";
 import { leaseId, revision } from "../../../../src/support/brand.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { proclaim } from "../../../../workers/operations/locks/renewals.ts";
-import { acquire } from "../../../../workers/operations/locks/wait-list.ts";
+import { acquire, withdraw } from "../../../../workers/operations/locks/wait-list.ts";
 import type { Wanted } from "../../../../workers/operations/locks/wait-list.ts";
 import { Problem } from "../../../../workers/http/responses/problems.ts";
 import { enqueue, queue } from "../../store/driver.ts";
@@ -40,6 +40,24 @@ const isOf = (request: ClientRequest, type: string): boolean =>
 /** `join` both creates and confirms an entry. A confirmation has a guard. */
 const confirms = (request: ClientRequest): boolean =>
   isOf(request, "join") && request.type === "write" && request.guard !== undefined;
+
+describe("withdrawing a request", () => {
+  const request = wanted({ headers: { "idempotency-key": "mine" } });
+
+  it("[K4] removes its entry, and no other", async () => {
+    const store = new OneStore();
+    expect(await outcomeOf(store, request)).toBe("first");
+    expect([await withdraw(store.context, request.waitList, "other"), placesIn(store)]).toEqual([false, 1]);
+    expect([await withdraw(store.context, request.waitList, "mine"), placesIn(store)]).toEqual([true, 0]);
+    expect([await outcomeOf(store, request), placesIn(store)]).toEqual(["lock-lost", 0]);
+  });
+
+  it("[K4] keeps it from getting an entry later", async () => {
+    const store = new OneStore();
+    expect(await withdraw(store.context, request.waitList, "mine")).toBe(false);
+    expect([await outcomeOf(store, request), placesIn(store)]).toEqual(["idempotency-key-reused", 0]);
+  });
+});
 
 describe("taking a lock", () => {
   it("[K2] takes no second place when its own is gone before it is confirmed", async () => {

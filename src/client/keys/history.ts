@@ -1,0 +1,42 @@
+/** The history of keys: a watch from the past that ends at the revision that was current when it began. */
+import { SynodError } from "../error.ts";
+import { callRules, checkOptions, is } from "../options.ts";
+import type { CallOptions } from "../options.ts";
+import { Stream } from "../stream.ts";
+import type { Transport } from "../transport.ts";
+import { changesFrom, checkedRange, currentRevision } from "./watch.ts";
+import type { DeleteChange, PutChange, Watched } from "./watch.ts";
+
+export interface HistoryOptions extends CallOptions {
+  /** Begins after this revision, or throws `revision-compacted`. Default: with the oldest change that is stored. */
+  readonly after?: number | undefined;
+  /** Adds the previous entry to each change. */
+  readonly previous?: boolean | undefined;
+}
+
+export function history(
+  transport: Transport,
+  watched: Watched,
+  options: HistoryOptions,
+): Stream<PutChange | DeleteChange> {
+  const range = checkedRange("history", watched);
+  checkOptions("history", options, { ...callRules, after: is.integer(0), previous: is.boolean });
+  async function* changes(signal: AbortSignal): AsyncGenerator<PutChange | DeleteChange, void> {
+    const last = await currentRevision(transport, { signal });
+    let mustContinue = options.after !== undefined;
+    for (let first = (options.after ?? 0) + 1; first <= last;) {
+      try {
+        for await (const step of changesFrom(transport, range, String(first), options, signal)) {
+          if (step.changes.some(({ revision }) => revision > last)) return;
+          mustContinue ||= step.changes.length > 0;
+          yield* step.changes;
+          if (Number.parseInt(step.next, 10) > last) return;
+        }
+      } catch (error) {
+        if (mustContinue || !SynodError.is(error, "revision-compacted")) throw error;
+        first = Math.max(first + 1, Number(error.details["compactedRevision"]));
+      }
+    }
+  }
+  return new Stream(transport.lifetime, options.signal, changes, true);
+}

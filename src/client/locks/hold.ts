@@ -1,0 +1,123 @@
+/**
+ * A lock, a leadership or a lease that this client holds. Renews it in the background, and aborts `signal` before Synod
+ * can end it.
+ */
+import { randomIdentity } from "../../support/random.ts";
+import { SynodError } from "../error.ts";
+import { msSince } from "../limited.ts";
+import type { Moment } from "../limited.ts";
+import { Renewal } from "../renewal.ts";
+import { random } from "../transport.ts";
+import type { Request, Transport } from "../transport.ts";
+
+export interface Grant {
+  /** For messages, such as `the lock deploy`. */
+  readonly title: string;
+  /** `PUT` renews it, and `DELETE` ends it. */
+  readonly path: string;
+  /** The code of the error that tells its loss. */
+  readonly lost: "lock-lost" | "lease-not-found";
+  readonly ttlMs: number;
+  /** When the request was sent that created or renewed it. */
+  readonly sent: Moment;
+}
+
+/** How long leaving may take if the server does not respond. Everything ends by its time to live anyway. */
+export const releaseMs = 2_000;
+
+const trustedMsOf = ({ ttlMs }: Grant): number => ttlMs - Math.min(Math.max(1_000, ttlMs / 5), ttlMs / 2);
+
+/** Renews a grant whose time to live began long ago, or at an unknown moment of a wait. @throws {SynodError} */
+export async function refreshed(
+  transport: Transport,
+  grant: Grant,
+  signal: AbortSignal | undefined,
+  until: number,
+): Promise<Grant> {
+  let { sent } = grant;
+  // After the first renewal, only a very late response needs another one.
+  for (let mostMs = grant.ttlMs / 3; msSince(sent) >= mostMs; mostMs = trustedMsOf(grant)) {
+    const timeoutMs = until - performance.now();
+    ({ sent } = await transport.send({
+      method: "PUT",
+      path: grant.path,
+      repeatable: "same-effect",
+      signal,
+      timeoutMs,
+    }));
+  }
+  return { ...grant, sent };
+}
+
+export class Hold {
+  readonly #transport: Transport;
+  readonly #grant: Grant;
+  readonly #renewal: Renewal;
+  #releasing: Promise<boolean> | null = null;
+
+  constructor(transport: Transport, grant: Grant) {
+    this.#transport = transport;
+    this.#grant = grant;
+    this.#renewal = new Renewal(transport.lifetime, {
+      ...grant,
+      trustedMs: trustedMsOf(grant),
+      renew: async () => this.renew(),
+      onExpiry: () => this.#lose("it could not be renewed in time"),
+    });
+  }
+
+  get signal(): AbortSignal {
+    return this.#renewal.signal;
+  }
+
+  get deadline(): number {
+    return Date.now() + this.#renewal.leftMs;
+  }
+
+  /** Ends the hold if the error shows that Synod has ended it. */
+  readonly onError = (error: SynodError): void => {
+    if (error.code === this.#grant.lost || error.code === "lock-not-found") this.#lose(error.message, error);
+  };
+
+  /** @param more for a renewal that also writes. */
+  async renew(more: Partial<Request> = {}): Promise<void> {
+    this.signal.throwIfAborted();
+    const { sent } = await this.#transport.send({
+      method: "PUT",
+      path: this.#grant.path,
+      repeatable: "same-effect",
+      timeoutMs: this.#renewal.leftMs,
+      fence: { headers: {}, onError: this.onError },
+      ...more,
+      signal: more.signal ?? this.signal,
+    });
+    this.#renewal.confirm(sent);
+  }
+
+  async release(): Promise<boolean> {
+    this.#releasing ??= this.#release();
+    return this.#releasing;
+  }
+
+  #lose(why: string, cause?: unknown): void {
+    const { lost, title } = this.#grant;
+    this.#renewal.end(new SynodError(lost, `${title} is lost: ${why}`, { cause }));
+  }
+
+  async #release(): Promise<boolean> {
+    const { title, path } = this.#grant;
+    const wasHeld = !this.signal.aborted;
+    this.#renewal.end(new SynodError("closed", `${title} was released`));
+    if (!wasHeld) return false;
+    try {
+      // The idempotency key makes a retry tell whether the first attempt found it. A late copy is harmless.
+      const headers = { "idempotency-key": randomIdentity(random) };
+      const request = { method: "DELETE", path, headers, repeatable: "same-effect", timeoutMs: releaseMs } as const;
+      const { json } = await this.#transport.send(request);
+      const { released, resigned, revoked } = json as Readonly<Record<string, unknown>>;
+      return (released ?? resigned ?? revoked) === true;
+    } catch {
+      return false;
+    }
+  }
+}

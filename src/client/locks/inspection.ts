@@ -1,0 +1,91 @@
+/** Who holds a lock or leads, and who waits. Removes the entry of another client. */
+import { SynodError } from "../error.ts";
+import type { LeaderEventJson, LeaderJson, LockJson } from "../json-types.ts";
+import { bytesIn, Value } from "../keys/value.ts";
+import { callRules, checkOptions, is } from "../options.ts";
+import type { CallOptions } from "../options.ts";
+import { read, readRules } from "../reads.ts";
+import type { ReadOptions } from "../reads.ts";
+import { resumedEvents } from "../server-events.ts";
+import type { Transport } from "../transport.ts";
+import type { Kind } from "./held-lock.ts";
+import { pathOf } from "./wait-list.ts";
+
+export interface LockInfo extends LockJson {}
+
+/** A candidate and the value that it publishes. */
+export interface Leader extends Value {
+  readonly token: number;
+}
+
+export interface ElectionInfo {
+  readonly leader: Leader | null;
+  /** In order. Null: the server is of version 0.2.0, and does not tell. */
+  readonly waiting: readonly Leader[] | null;
+}
+
+export interface BreakOptions extends CallOptions {
+  /** The entry to remove, also one that waits. Default: the first. */
+  readonly token?: number | undefined;
+}
+
+const leaderOf = ({ value, encoding, token }: LeaderEventJson): Leader =>
+  Object.assign(new Value(bytesIn(value, encoding)), { token });
+
+export async function lockInfo(transport: Transport, name: string, options: ReadOptions): Promise<LockInfo> {
+  checkOptions("lockInfo", options, readRules);
+  return read(transport, pathOf("lock", name), options);
+}
+
+export async function electionInfo(
+  transport: Transport,
+  name: string,
+  options: ReadOptions,
+  waiting?: true,
+): Promise<ElectionInfo> {
+  checkOptions("electionInfo", options, readRules);
+  try {
+    const json: LeaderJson = await read(transport, pathOf("election", name), options, { waiting });
+    return { leader: leaderOf(json), waiting: json.waiting?.map(leaderOf) ?? null };
+  } catch (error) {
+    if (SynodError.is(error, "no-leader")) return { leader: null, waiting: [] };
+    if (waiting && SynodError.is(error, "invalid-query")) return electionInfo(transport, name, options);
+    throw error;
+  }
+}
+
+/** @returns the fencing token of the removed entry, or null if there was none. */
+export async function removeEntry(
+  transport: Transport,
+  kind: Kind,
+  name: string,
+  options: BreakOptions,
+): Promise<number | null> {
+  checkOptions(kind === "lock" ? "breakLock" : "breakElection", options, { ...callRules, token: is.integer(1) });
+  const { signal } = options;
+  const first = async () =>
+    kind === "lock"
+      ? (await lockInfo(transport, name, { signal })).holder
+      : (await electionInfo(transport, name, { signal })).leader;
+  const token = options.token ?? (await first())?.token;
+  if (token === undefined) return null;
+  const path = `${pathOf(kind, name)}/${token}`;
+  const { json } = await transport.send({ method: "DELETE", path, repeatable: "once", signal });
+  const { released, resigned } = json as Readonly<Record<string, unknown>>;
+  return (released ?? resigned) === true ? token : null;
+}
+
+export async function* leadersOf(
+  transport: Transport,
+  path: string,
+  signal: AbortSignal,
+): AsyncGenerator<Leader | null, void> {
+  let last: string | null = null;
+  for await (const { event, data } of resumedEvents(transport, signal, () => path)) {
+    // After a reconnection the stream tells the current leader again.
+    const text = JSON.stringify(data);
+    if (text === last || !event.endsWith("leader")) continue;
+    last = text;
+    yield event === "leader" ? leaderOf(data as LeaderEventJson) : null;
+  }
+}

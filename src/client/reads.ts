@@ -1,0 +1,64 @@
+/** Reads with a level of consistency, and lists in pages. */
+import { invalid } from "./error.ts";
+import { callRules, is } from "./options.ts";
+import type { CallOptions } from "./options.ts";
+import type { Request, Transport } from "./transport.ts";
+
+export interface ReadOptions extends CallOptions {
+  /**
+   * `linearizable`, the default: the newest state. `session`: a state that includes `atLeast`. `local`: the state of the
+   * nearest replica, also without a majority.
+   */
+  readonly consistency?: "linearizable" | "session" | "local" | undefined;
+  /** With `session`: a revision. Default: the highest that this client has read or written. */
+  readonly atLeast?: number | undefined;
+  /** With `local`: how old the state may be, in seconds. Default: any age. */
+  readonly maxAge?: number | undefined;
+}
+
+export const readRules = {
+  ...callRules,
+  consistency: is.oneOf("linearizable", "session", "local"),
+  atLeast: is.integer(0),
+  maxAge: is.number(0, 9e9),
+} as const;
+
+/** Values are percent-encoded already. Undefined ones are left out. */
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** @returns the query string with its question mark, or "". @throws {SynodError} for options that exclude each other. */
+export function queryOf(transport: Transport, { consistency, atLeast, maxAge }: ReadOptions, more: Query = {}): string {
+  if (atLeast !== undefined && consistency !== "session") throw invalid('atLeast needs consistency: "session"');
+  if (maxAge !== undefined && consistency !== "local") throw invalid('maxAge needs consistency: "local"');
+  const parameters = Object.entries({
+    ...more,
+    consistency,
+    "at-least": consistency === "session" ? (atLeast ?? transport.revision) : undefined,
+    "max-age": maxAge === undefined ? undefined : Math.floor(maxAge * 1000),
+  }).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`));
+  return parameters.length === 0 ? "" : `?${parameters.join("&")}`;
+}
+
+/** @internal A watch lists for as long as an outage lasts. */
+export type Reading = ReadOptions & Pick<Request, "timeoutMs">;
+
+export async function read<Json>(transport: Transport, path: string, options: Reading, query?: Query): Promise<Json> {
+  const { signal, timeoutMs } = options;
+  const request = { method: "GET", path: path + queryOf(transport, options, query), repeatable: "reads" } as const;
+  return (await transport.send({ ...request, signal, timeoutMs })).json as Json;
+}
+
+/** @param query of all pages. The cursor takes the place of its `revision`. */
+export async function* readPages<Page extends { readonly cursor: string | null }>(
+  transport: Transport,
+  path: string,
+  options: Reading,
+  query: Query = {},
+): AsyncGenerator<Page, void> {
+  for (let next = query; ;) {
+    const page: Page = await read(transport, path, options, next);
+    yield page;
+    if (page.cursor === null) return;
+    next = { ...query, revision: undefined, cursor: encodeURIComponent(page.cursor) };
+  }
+}
