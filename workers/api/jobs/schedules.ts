@@ -206,6 +206,7 @@ const pausingRoute = (verb: "pause" | "resume", purpose: string) =>
     example: {
       after: ["setSchedule"],
       url: `/schedules/yearly/${verb}`,
+      body: {},
       status: 200,
       response: { schedule: "yearly", paused: verb === "pause" },
     },
@@ -233,6 +234,7 @@ const startRoute = route({
   example: {
     after: ["setSchedule"],
     url: "/schedules/yearly/start",
+    body: {},
     status: 201,
     response: { schedule: "yearly", kind: "job", id: "reports:4-0" },
   },
