@@ -103,7 +103,7 @@ export function claimJobs(
     bytes += sizeOfJob(record);
     if (jobs.length > 0 && bytes > limits.claimedBytes) break;
     // The lease exists before its first job, which is tied to it.
-    if (jobs.length === 0) leases.renew(lease, { ttlMs: leaseMs, group: leaseGroup }, context);
+    if (jobs.length === 0) leases.grantToClaim(lease, { ttlMs: leaseMs, group: leaseGroup }, context);
     const attempts = record.attempts + 1;
     work.write(queue, job, record, { ...record, state: "running", attempts, token: work.at, worker, deadline }, lease);
     if (deadline > 0) tendBy(work, queue, deadline);

@@ -39,12 +39,18 @@ const end = "max(renewed_at + ttl_ms, coalesce(held_until, 0))";
 const nextCheckpoint = `SELECT min(renewed_at + iif(renewed_at + ttl_ms * 7 / 16 > ?, ttl_ms / 2, ttl_ms * 7 / 8)) AS at
   FROM leases WHERE held_until IS NULL AND renewed_at + ttl_ms * 13 / 16 > ?`;
 
+/** The platform allows 100 bound values per statement. */
+const rowsAtOnce = 14;
+const cachedClaims = 4096;
+
 export class Leases {
   readonly #sql: Sql;
   readonly #beforeChange: BeforeChange;
   readonly #maxSkewMs: number;
   /** Changes of the current batch that are not in the table yet. Null for a lease that has ended. */
   readonly #touched = new Map<LeaseId, Lease | null>();
+  /** The rows of the leases of recent claims, or null before their first row. A claim then reads no lease from the table. */
+  readonly #claims = new Map<LeaseId, Lease | null>();
   /** The counts of lease groups, if the current batch needed them. */
   #groups: LeaseGroups | null = null;
   /** No lease is due before this time. Null: there is no lease. Undefined: not determined yet. */
@@ -72,6 +78,8 @@ export class Leases {
 
   /** The row of a lease, without the changes of the current batch. */
   stored(id: LeaseId): Lease | null {
+    const cached = this.#claims.get(id);
+    if (cached !== undefined) return cached;
     const [row] = this.#sql.all(`${select} WHERE id = ?`, id);
     return row === undefined ? null : leaseIn(row);
   }
@@ -84,6 +92,13 @@ export class Leases {
     this.#dueFrom(now + ttlMs);
     this.#nextCheckpoint.at = Math.min(this.#nextCheckpoint.at, ...checkpointsOf({ renewedAt: now, ttlMs }));
     return before !== null && before.heldUntil !== null;
+  }
+
+  /** Grants the lease of a claim. Its id contains the revision of the claim, so it cannot exist yet. */
+  grantToClaim(id: LeaseId, changes: Renewal, batch: { readonly slot: Slot; readonly now: LogTime }): void {
+    if (this.#claims.size >= cachedClaims) this.#claims.clear();
+    this.#claims.set(id, null);
+    this.renew(id, changes, batch);
   }
 
   /** E4: renews the lease in place of its owner. */
@@ -203,26 +218,32 @@ export class Leases {
 
   /** Ends every batch. Writes one row per changed lease. */
   flush(): void {
+    const written: Lease[] = [];
+    const ended: LeaseId[] = [];
     for (const [id, lease] of this.#touched) {
       this.#beforeChange("lease", id);
-      if (lease === null) this.#sql.all("DELETE FROM leases WHERE id = ?", id);
-      else this.write(lease);
+      if (lease !== null) written.push(lease);
+      else if (this.#claims.get(id) !== null) ended.push(id);
+      if (lease === null) this.#claims.delete(id);
+      else if (this.#claims.has(id)) this.#claims.set(id, lease);
+    }
+    for (let at = 0; at < written.length; at += rowsAtOnce) this.write(...written.slice(at, at + rowsAtOnce));
+    for (let at = 0; at < ended.length; at += rowsAtOnce) {
+      const some = ended.slice(at, at + rowsAtOnce);
+      this.#sql.all(`DELETE FROM leases WHERE id IN (${some.map(() => "?").join()})`, ...some);
     }
     this.#touched.clear();
     this.#groups = null;
   }
 
-  write(lease: Lease): void {
+  write(...leases: readonly Lease[]): void {
     this.#sql.all(
       `INSERT OR REPLACE INTO leases (id, ttl_ms, renewal, renewed_at, granted, herd, held_until)
-       VALUES (?, ?, ?, ?, ?, ?, ?)`,
-      lease.id,
-      lease.ttlMs,
-      lease.renewal,
-      lease.renewedAt,
-      lease.granted ? 1 : 0,
-      lease.group,
-      storedHold(lease),
+       VALUES ${leases.map(() => "(?, ?, ?, ?, ?, ?, ?)").join()}`,
+      ...leases.flatMap((lease) => {
+        const { id, ttlMs, renewal, renewedAt, granted, group } = lease;
+        return [id, ttlMs, renewal, renewedAt, granted ? 1 : 0, group, storedHold(lease)];
+      }),
     );
   }
 

@@ -46,6 +46,10 @@ it.for([
   "UPDATE entries SET lease = 'l1' WHERE CAST(key AS TEXT) LIKE '%leased9'",
   "DELETE FROM lease_keys WHERE lease = 'l8'",
   "DELETE FROM job_order WHERE name = (SELECT max(name) FROM job_order)",
+  "UPDATE job_order SET entries = '[' WHERE list = 0",
+  "UPDATE job_order SET entries = json_remove(entries, '$[#-1]', '$[#-1]') WHERE list = 0",
+  "UPDATE job_rows SET mod = mod + 1 WHERE key = (SELECT max(key) FROM job_rows)",
+  "UPDATE job_rows SET value = '{}' WHERE key = (SELECT max(key) FROM job_rows)",
   "UPDATE sessions SET next = 7 WHERE id = 's9'",
   "UPDATE stored_outcomes SET outcome = '[\"late\"]' WHERE id = 'o9'",
 ])("[L13] some page differs after: %s", (statement) => {
