@@ -19,6 +19,7 @@ import { heldRows } from "./store/held-rows.ts";
 import { hostChecks } from "./registry/host-checks.ts";
 import { identity } from "./paxos/identity.ts";
 import { jobClusters } from "./jobs/job-clusters.ts";
+import { jobRows } from "./jobs/job-rows.ts";
 import { jobs } from "./jobs/jobs.ts";
 import { learner } from "./paxos/learner.ts";
 import { locks } from "./store/locks.ts";
@@ -68,6 +69,7 @@ export const catalogue: readonly Twin[] = [
   ...transactions,
   ...locks,
   ...jobs,
+  ...jobRows,
   ...workflows,
   ...schedules,
   ...jobClusters,

@@ -14,7 +14,9 @@ function replicasIn(name: string): readonly Jobs[] {
   const archive = readArchive("0.2.0", name);
   const directory = mkdtempSync(join(tmpdir(), "synod-logs-"));
   unpack(archive, directory);
-  const all = archive.files.filter(({ path }) => path.endsWith(".sqlite")).map(({ path }) => new NodeSql(join(directory, path)));
+  const all = archive.files
+    .filter(({ path }) => path.endsWith(".sqlite"))
+    .map(({ path }) => new NodeSql(join(directory, path)));
   onTestFinished(() => {
     for (const sql of all) sql.close();
     rmSync(directory, { recursive: true });
@@ -34,11 +36,13 @@ it.for(["jobs", "killed-workers"])("[J26] the log of %s gives the keys and outco
 
   // After the upgrade, the replica with the old tables goes on as one does that has loaded a snapshot.
   const loaded = copyOf(stored);
-  const queue = String(stored.sql.all("SELECT lease FROM lease_keys WHERE lease LIKE 'jobs/%'")[0]?.["lease"]).split("/")[1];
+  const queue = String(stored.sql.all("SELECT lease FROM lease_keys WHERE lease LIKE 'jobs/%'")[0]?.["lease"]).split(
+    "/",
+  )[1];
   const both = [stored, loaded].map((jobs) => {
     Object.assign(jobs, { queue, now: jobs.store.logTime + 2 * 86_400_000 }).upgrade();
     const claimed: string[] = [];
-    for (jobs.expire(), jobs.now += 3_600_000; jobs.state.waiting > 0; ) {
+    for (jobs.expire(), jobs.now += 3_600_000; jobs.state.waiting > 0;) {
       const { jobs: names, token } = jobs.claim(100);
       expect(names).not.toEqual([]);
       for (const job of names) jobs.report(job, token, done());

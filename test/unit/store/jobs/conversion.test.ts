@@ -102,6 +102,16 @@ describe.for(Object.entries(interruptions))("with %s after each step", ([, inter
   });
 });
 
+it("[J26] the state of a queue is converted with its first job, because a snapshot lists the job by it", () => {
+  const jobs = new Jobs().beforeUpgrade();
+  const [, ready = ""] = jobs.add({ delayMs: 5 }, { delayMs: 5 });
+  jobs.now += 5;
+  const { jobs: running, token } = jobs.claim();
+  jobs.upgrade().report(running[0] ?? "", token, progress);
+  expect([keysIn(jobs, "queue-state"), rowsIn(jobs, "queue-state")]).toEqual([0, 1]);
+  expect(copyOf(jobs).claim().jobs).toEqual([ready]);
+});
+
 it("[J26] [J1] a fence holds before and after the conversion of its job", () => {
   const { jobs, running, token } = earlier();
   const [job = ""] = running;

@@ -20,7 +20,10 @@ function bytesTouchedBy({ sql }: Jobs, work: () => unknown): number {
   const rows = all.mock.results.flatMap(({ value }) => value as readonly object[]);
   const values: unknown[] = [...all.mock.calls.flatMap(([, ...bound]) => bound), ...rows.flatMap(Object.values)];
   all.mockRestore();
-  return values.reduce<number>((sum, one) => sum + (typeof one === "string" || one instanceof Uint8Array ? one.length : 0), 0);
+  return values.reduce<number>(
+    (sum, one) => sum + (typeof one === "string" || one instanceof Uint8Array ? one.length : 0),
+    0,
+  );
 }
 
 describe("[J27] a command touches no large field", () => {
@@ -101,7 +104,13 @@ describe("a field", () => {
 
   it("is replaced by a larger and by a smaller one, and reaches the next attempt", () => {
     const { jobs, job, token } = claimed();
-    for (const [value, keys] of [["1", 0], [large, 1], [text(2000, "é"), 1], ["2", 0], [large, 1]] as const) {
+    for (const [value, keys] of [
+      ["1", 0],
+      [large, 1],
+      [text(2000, "é"), 1],
+      ["2", 0],
+      [large, 1],
+    ] as const) {
       jobs.report(job, token, checkpoint(value));
       expect([jobs.job(job).checkpoint, keysIn(jobs, "job-data")]).toEqual([value, keys]);
     }

@@ -129,10 +129,21 @@ describe("a snapshot", () => {
   });
 
   it("refuses rows and cursors that no replica writes", () => {
-    const rows = [["j", "jja\0b", 1, "{}"], ["j", "ka", 1, "{}"], ["j", "jja\0b", 0, "{}"], ["j", "jja\0b", 1, null]];
+    const rows = [
+      ["j", "jja\0b", 1, "{}"],
+      ["j", "ka", 1, "{}"],
+      ["j", "jja\0b", 0, "{}"],
+      ["j", "jja\0b", 1, null],
+    ];
     expect(rows.map((row) => decodeRows(JSON.stringify([row]))?.length)).toEqual([1, undefined, undefined, undefined]);
     const snapshot = filled().store.openSnapshot();
-    const cursors = [["j", 1, 0, "jb"], ["j", 2, 0, "jb"], ["x", 1, 0, "jb"], ["j", 1, 0, 7], ["j", 1, 1, "jb"]];
+    const cursors = [
+      ["j", 1, 0, "jb"],
+      ["j", 2, 0, "jb"],
+      ["x", 1, 0, "jb"],
+      ["j", 1, 0, 7],
+      ["j", 1, 1, "jb"],
+    ];
     const types = cursors.map((cursor) => snapshot.page(JSON.stringify(cursor)).type);
     expect(types).toEqual(["page", "malformed", "malformed", "malformed", "gone"]);
   });
