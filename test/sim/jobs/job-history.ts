@@ -3,6 +3,7 @@
  * The checkers verify it against the rules and against the responses to clients.
  */
 import { decodeBatch } from "../../../src/store/commands/batch-codec.ts";
+import { jobSemantics } from "../../../src/store/commands/command.ts";
 import { startOf } from "../../../src/store/history/events.ts";
 import { jobId, partsOf, recordKey } from "../../../src/store/jobs/keys.ts";
 import { readJob } from "../../../src/store/jobs/record.ts";
@@ -67,17 +68,21 @@ export class JobHistory {
   readonly keyed = new Map<string, readonly string[]>();
   /** When the schedule `tick` was paused and resumed, in log time. */
   readonly pauses: { readonly from: number; to: number }[] = [];
+  /** The states that jobs had when the log recorded semantics 4, of those jobs that changed afterwards. */
+  readonly converted: readonly JobRecord["state"][];
   readonly digest: string;
 
   constructor(chosen: ChosenLog, limits: Partial<StoreLimits>) {
     const sql = new NodeSql();
     const store = new Store(sql, { limits });
+    let lastOfKeys = 0;
     for (let at = 1; at <= chosen.slots; at += 1) {
       const encoded = chosen.at(at) ?? violated("L1", `slot ${at} was never chosen, but a later one was`);
       const batch = decodeBatch(encoded);
       if ("type" in batch) violated("L4", `slot ${at} cannot be read: ${batch.type}`);
       const from = startOf(store.revision + 1);
       const records = rowsWrittenBy(() => store.apply(slot(at), encoded, batch));
+      if (store.provenSemantics < jobSemantics) lastOfKeys = store.revision;
       const found = store.events({ ...everyKey, from }, unbounded);
       if (found.type !== "events") violated("N1", `the changes of slot ${at} cannot be read`);
       for (const { entry } of found.events) {
@@ -97,6 +102,8 @@ export class JobHistory {
       }
     }
     this.jobs = Map.groupBy(this.versions, ({ id }) => id);
+    const changed = [...this.jobs.keys()].filter((id) => (this.at(id)?.revision ?? 0) > lastOfKeys);
+    this.converted = changed.flatMap((id) => this.at(id, lastOfKeys)?.state ?? []);
     this.digest = store.digest();
     sql.close();
   }

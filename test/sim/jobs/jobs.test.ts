@@ -20,3 +20,9 @@ it("[J1] [J2] [J3] [J4] [J5] [J6] [J7] [J8] [J9] [J28] [J30] [J31] [J32] [J33] [
   const { missing } = await exercise([3], happened, () => ({ jobs: true }));
   expect(missing).toEqual([]);
 });
+
+it("[J26] jobs of version 0.2.0 go on while a replica is upgraded", async () => {
+  const converted = ["job-converted-while-waiting", "job-converted-while-running"];
+  const { missing } = await exercise([8], converted, () => ({ jobs: true }));
+  expect(missing).toEqual([]);
+});

@@ -63,25 +63,48 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
       if (world.now > end) violated("liveness", "a healthy cluster does not answer");
   };
 
+  let isOver = false;
+  const startQueues = async (): Promise<void> => {
+    await passDuring(async () => {
+      for (const [queue, body] of Object.entries(queues))
+        await retryUntilDone(api, "operator", { method: "PUT", path: `/queues/${queue}`, body });
+    });
+    for (const queue of Object.keys(queues).filter((name) => name !== pushQueue)) {
+      for (let at = 0; at < workersPerQueue; at += 1)
+        driver.begin(async () => work(api, `${queue}${at}`, queue, () => isOver));
+    }
+    for (const client of ["producer0", "producer1"]) driver.begin(async () => produce(api, client));
+  };
+  const failUntil = async (end: number): Promise<void> => {
+    enableFaults(cluster);
+    for (; world.now < end; injectFault(cluster)) await pass(world.between(50, 3_000));
+  };
+
   // The first planned time of the schedules is in the middle of the fault phase.
-  await pass(35_000);
+  const flowsAt = world.now + 35_000;
+  // J26: with each third seed, the queues begin beside a replica of version 0.2.0, which is upgraded while they work.
+  const hasUpgrade = options.seed % 3 === 2;
+  if (hasUpgrade) {
+    const old = world.pick([...cluster.replicas.values()]);
+    Object.assign(old.wireVersion, { previous: true, previousSemantics: 2 });
+    await startQueues();
+    await pass(8_000);
+    await failUntil(flowsAt - 12_000);
+    old.wireVersion.previous = false;
+    if (old.up) old.restart();
+    await failUntil(flowsAt - 3_000);
+    heal(cluster);
+  }
+  await pass(Math.max(0, flowsAt - world.now));
+  if (!hasUpgrade) await startQueues();
+  // Both need semantics 4: the workflows for their steps, and push delivery for its pauses (J28).
   await passDuring(async () => {
-    for (const [queue, body] of Object.entries(queues))
-      await retryUntilDone(api, "operator", { method: "PUT", path: `/queues/${queue}`, body });
-    await setPushUrl(api);
     await defineFlows(api);
+    await setPushUrl(api);
   });
   const scheduled = { from: logTimeOf(cluster), until: 0 };
-  let isOver = false;
-  for (const queue of Object.keys(queues).filter((name) => name !== pushQueue)) {
-    for (let at = 0; at < workersPerQueue; at += 1)
-      driver.begin(async () => work(api, `${queue}${at}`, queue, () => isOver));
-  }
-  for (const client of ["producer0", "producer1"]) driver.begin(async () => produce(api, client));
   driver.begin(async () => startRuns(api, "starter"));
-  enableFaults(cluster);
-  for (const end = world.now + faultPhaseMs; world.now < end; injectFault(cluster))
-    await pass(world.between(50, 3_000));
+  await failUntil(world.now + faultPhaseMs);
   heal(cluster);
   const healthyFrom = world.now + recoveryMs;
   await pass(recoveryMs + healthyMs);
@@ -106,6 +129,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   await pass(restMs);
 
   const history = new JobHistory(chosen, tuning.limits ?? {});
+  for (const state of history.converted) world.count(`job-converted-while-${state}`);
   checkQueueRules(history, world);
   target.check(history);
   checkRuns(history, api);

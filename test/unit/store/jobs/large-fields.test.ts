@@ -17,8 +17,11 @@ const failure = (message: string): AttemptUpdate => failed({ message, afterMs: 0
 function bytesTouchedBy({ sql }: Jobs, work: () => unknown): number {
   const all = vi.spyOn(sql, "all");
   work();
-  const rows = all.mock.results.flatMap(({ value }) => value as readonly object[]);
-  const values: unknown[] = [...all.mock.calls.flatMap(([, ...bound]) => bound), ...rows.flatMap(Object.values)];
+  const rows = all.mock.results.flatMap(({ value }) => value as readonly Record<string, unknown>[]);
+  const values: unknown[] = [
+    ...all.mock.calls.flatMap(([, ...bound]) => bound),
+    ...rows.flatMap((row) => Object.values(row)),
+  ];
   all.mockRestore();
   return values.reduce<number>(
     (sum, one) => sum + (typeof one === "string" || one instanceof Uint8Array ? one.length : 0),
