@@ -5,12 +5,14 @@ import { completion } from "./completion.ts";
 import { decide } from "./coordination/decide.ts";
 import { enqueue, job } from "./coordination/jobs.ts";
 import { kv } from "./coordination/kv.ts";
+import { lease, leases } from "./coordination/leases.ts";
 import { elect, lock } from "./coordination/locks.ts";
 import { queue } from "./coordination/queues.ts";
 import { schedule } from "./coordination/schedules.ts";
-import { services } from "./coordination/services.ts";
-import { status, time } from "./coordination/status.ts";
+import { instance, services } from "./coordination/services.ts";
+import { compact, status, time } from "./coordination/status.ts";
 import { txn } from "./coordination/txn.ts";
+import { elections, locks } from "./coordination/wait-lists.ts";
 import { watch } from "./coordination/watch.ts";
 import { work } from "./coordination/work.ts";
 import { run, workflow } from "./coordination/workflows.ts";
@@ -25,8 +27,13 @@ export const commands: readonly Command[] = [
   kv,
   txn,
   watch,
+  compact,
   lock,
+  locks,
   elect,
+  elections,
+  lease,
+  leases,
   enqueue,
   work,
   job,
@@ -35,6 +42,7 @@ export const commands: readonly Command[] = [
   workflow,
   run,
   services,
+  instance,
   check,
   decide,
   time,

@@ -81,6 +81,8 @@ export function readNumber(flag: string, text: string | undefined): number | und
 }
 
 /** An integer from `least`, such as a revision or a fencing token. */
+export function readInteger(flag: string, text: string, least?: number): number;
+export function readInteger(flag: string, text: string | undefined, least?: number): number | undefined;
 export function readInteger(flag: string, text: string | undefined, least = 0): number | undefined {
   if (text === undefined) return undefined;
   const value = /^\d+$/.test(text.trim()) ? Number(text) : Number.NaN;

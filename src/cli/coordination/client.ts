@@ -1,6 +1,6 @@
 /** What the commands of the client library share: flags, the client, output, and exit codes. */
 import { Synod, SynodError } from "../../client/index.ts";
-import type { Entry, Value } from "../../client/index.ts";
+import type { Change, Entry, Value, Watched } from "../../client/index.ts";
 import { Transport } from "../../client/transport.ts";
 import type { TransportOptions } from "../../client/transport.ts";
 import { base64Of, textOf } from "../../support/bytes.ts";
@@ -89,7 +89,7 @@ export function valueToJson({ bytes }: Value): object {
   return text === null ? { value: base64Of(bytes), encoding: "base64" } : { value: text };
 }
 
-export function keyToJson(bytes: Uint8Array): object {
+function keyToJson(bytes: Uint8Array): object {
   const text = textOf(bytes);
   return text === null ? { key: base64Of(bytes), keyEncoding: "base64" } : { key: text };
 }
@@ -100,5 +100,18 @@ export const entryToJson = (entry: Entry): object => ({
   revision: entry.revision,
   version: entry.version,
 });
+
+export function changeToJson(change: Change): object {
+  if (change.type === "reset") return { type: change.type };
+  const { type, keyBytes, revision } = change;
+  const previous = change.previous && entryToJson(change.previous);
+  return { type, ...(type === "put" ? entryToJson(change.entry) : { ...keyToJson(keyBytes), revision }), previous };
+}
+
+export function rangeOf(key: string | undefined, prefix: string | undefined): Watched {
+  if (key !== undefined && prefix === undefined) return { key };
+  if (key === undefined && prefix !== undefined) return { prefix };
+  throw new UsageError("give either a KEY or a --prefix");
+}
 
 export const line = (value: unknown): string => `${JSON.stringify(value)}\n`;

@@ -1,77 +1,126 @@
-/** `synod kv`: reads, writes and lists keys. Values pass through unchanged. */
-import type { Condition } from "../../client/index.ts";
+/** `synod kv`: reads, writes and lists keys, and prints their history. Values pass through unchanged. */
+import type { Condition, Entry, Listing, Synod } from "../../client/index.ts";
 import { limits } from "../../support/limits.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
+import { readInteger } from "../flags.ts";
 import { readInput } from "../input.ts";
 import { print } from "../output.ts";
-import { clientOf, connectionFlags, connectionNotes, explained, line, entryToJson } from "./client.ts";
+import {
+  changeToJson,
+  clientOf,
+  connectionFlags,
+  connectionNotes,
+  entryToJson,
+  explained,
+  line,
+  rangeOf,
+} from "./client.ts";
+import { consistencyFlags, consistencyForm, consistencyOf } from "./reads.ts";
+import { checkForm, printEach, printResponse, verbsOf } from "./verbs.ts";
+
+const forms = [
+  `get KEY [--revision N] ${consistencyForm}`,
+  "put KEY [VALUE] [--if CONDITION] [--ttl SECONDS] [--lease ID]",
+  "delete [KEY] [--if CONDITION] [--prefix PREFIX]",
+  `list [PREFIX] [--limit N] [--revision N] ${consistencyForm}`,
+  "history [KEY] [--prefix PREFIX] [--after REVISION] [--previous]",
+];
 
 const flags = {
   if: {
     value: "CONDITION",
-    about: "for put and delete: absent, present, or the revision that last changed the key",
+    about: "absent, present, or the revision that last changed the key",
     offers: ["absent", "present"],
   },
+  ttl: { value: "SECONDS", about: "delete the key after this time" },
+  lease: { value: "ID", about: "delete the key when this lease ends" },
+  prefix: { value: "PREFIX", about: "instead of KEY: all keys that begin with it" },
+  limit: { value: "N", about: "print only the first N keys" },
+  revision: { value: "N", about: "read the state at this revision" },
+  after: { value: "REVISION", about: "begin after it (with the oldest change that is stored)" },
+  previous: { about: "add the previous entry to each change" },
+  ...consistencyFlags,
   json: { about: "print JSON, with revisions" },
   ...connectionFlags,
 };
 
+/** The most keys in one page of `GET /kv`. */
+const pageKeys = 1_000;
+
 export const kv = command({
   name: "kv",
   about: "read and write keys",
-  usage: [
-    "get|put|delete|list",
-    "get KEY           prints the value as it is; exit code 1 if the key does not exist",
-    "put KEY [VALUE]   without VALUE: from standard input. Write -- before a value such as -1",
-    "delete KEY        exit code 1 if the key did not exist",
-    "list [PREFIX]     one key in each line",
-  ],
-  verbs: ["get", "put", "delete", "list"],
-  words: [1, 3],
+  usage: [verbsOf(forms).join("|"), ...forms],
+  verbs: verbsOf(forms),
+  words: [1, Infinity],
   flags,
-  notes: `Inside synod lock and synod elect, put and delete are refused when the lock is lost.\n${connectionNotes}`,
-  run,
+  notes: `get prints the value as it is, list one key in each line, and history one change as JSON.
+put without VALUE reads standard input. Write -- before a value such as -1.
+The exit code of get and delete is 1 if there was no such key.
+${connectionNotes}`,
+  run: async (invocation) =>
+    explained(async () => {
+      checkForm("kv", forms, invocation);
+      const { values, switches, words } = invocation;
+      const [verb, key] = words;
+      const synod = clientOf(values, verb === "put" || verb === "delete");
+      if (verb === "get") return get(synod, invocation);
+      if (verb === "put") return put(synod, invocation);
+      if (verb === "delete") return remove(synod, invocation);
+      if (verb === "list") return list(synod, invocation);
+      const options = { after: readInteger("--after", values.after), previous: switches.has("previous") };
+      return printEach(synod.history(rangeOf(key, values.prefix), options), (change) => line(changeToJson(change)));
+    }),
 });
 
-async function run({ values, switches, words: [verb, key, value] }: Invocation<keyof typeof flags>): Promise<number> {
-  if (verb !== "put" && value !== undefined) throw new UsageError(`"${value}" is one argument too many (see --help)`);
-  const isJson = switches.has("json");
-  const isWriting = verb === "put" || verb === "delete";
-  if (!isWriting && values.if !== undefined) throw new UsageError("--if is for put and delete");
-  if (verb !== "list" && key === undefined) throw new UsageError(`an argument is missing: synod kv ${verb} KEY`);
-  return explained(async () => {
-    const synod = clientOf(values, isWriting);
-    const condition = conditionIn(values.if);
-    switch (verb) {
-      case "get": {
-        const entry = await synod.get(key ?? "");
-        if (entry === null) throw new CommandError(`the key ${key} does not exist`);
-        if (isJson) print(line(entryToJson(entry)));
-        else print(entry.bytes);
-        return 0;
-      }
-      case "put": {
-        const written = await synod.put(key ?? "", value ?? (await readInput("-", limits.valueBytes)), {
-          if: condition,
-        });
-        if (isJson) print(line(written));
-        return 0;
-      }
-      case "delete": {
-        const deleted = await synod.delete(key ?? "", { if: condition });
-        if (isJson) print(line(deleted));
-        return deleted.deleted ? 0 : 1;
-      }
-      default: {
-        for (const entry of (await synod.list(key ?? "")).entries) {
-          print(isJson ? line(entryToJson(entry)) : `${entry.key}\n`);
-        }
-        return 0;
-      }
-    }
-  });
+type Given = Invocation<keyof typeof flags>;
+
+const readOptionsOf = (values: Given["values"]) => ({
+  ...consistencyOf(values),
+  revision: readInteger("--revision", values.revision, 1),
+});
+
+async function get(synod: Synod, { values, switches, words: [, key = ""] }: Given): Promise<number> {
+  const entry = await synod.get(key, readOptionsOf(values));
+  if (entry === null) throw new CommandError(`the key ${key} does not exist`);
+  print(switches.has("json") ? line(entryToJson(entry)) : entry.bytes);
+  return 0;
+}
+
+async function put(synod: Synod, { values, switches, words: [, key = "", value] }: Given): Promise<number> {
+  const options = { if: conditionIn(values.if), ttl: readInteger("--ttl", values.ttl, 1), lease: values.lease };
+  const written = await synod.put(key, value ?? (await readInput("-", limits.valueBytes)), options);
+  return switches.has("json") ? printResponse(written) : 0;
+}
+
+async function remove(synod: Synod, { values, switches, words: [, key] }: Given): Promise<number> {
+  const range = rangeOf(key, values.prefix);
+  if ("prefix" in range && values.if !== undefined) throw new UsageError("--if is for one KEY, not for a --prefix");
+  // A variable of the shell that is not set must not empty the store.
+  if (values.prefix === "") throw new UsageError("--prefix is empty: to delete all keys, use synod txn");
+  const result = await ("key" in range
+    ? synod.delete(range.key, { if: conditionIn(values.if) })
+    : synod.deletePrefix(range.prefix));
+  if (switches.has("json")) print(line(result));
+  return Number(result.deleted) > 0 ? 0 : 1;
+}
+
+async function list(synod: Synod, { values, switches, words: [, prefix = ""] }: Given): Promise<number> {
+  const limit = readInteger("--limit", values.limit, 1) ?? Infinity;
+  const pages = synod.pages(prefix, { ...readOptionsOf(values), limit: Math.min(limit, pageKeys) });
+  const textOf = (entry: Entry): string => (switches.has("json") ? line(entryToJson(entry)) : `${entry.key}\n`);
+  return printEach(firstEntries(pages, limit), (entries) => entries.map(textOf).join(""));
+}
+
+async function* firstEntries(pages: AsyncIterable<Listing>, limit: number): AsyncGenerator<readonly Entry[]> {
+  let left = limit;
+  for await (const { entries } of pages) {
+    yield entries.slice(0, left);
+    left -= entries.length;
+    if (left <= 0) return;
+  }
 }
 
 function conditionIn(text: string | undefined): Condition | undefined {

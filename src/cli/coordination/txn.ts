@@ -1,10 +1,12 @@
 /** `synod txn`: sends a transaction in the JSON of `POST /txn`. The server validates it, and names the place of a mistake. */
 import { SynodError } from "../../client/index.ts";
+import { queryOf } from "../../client/reads.ts";
 import { limits } from "../../support/limits.ts";
 import { command } from "../command.ts";
 import { asUtf8, readInput } from "../input.ts";
 import { log } from "../output.ts";
 import { alwaysJson, connectionFlags, connectionNotes, explained, transportOf } from "./client.ts";
+import { consistencyFlags, consistencyOf } from "./reads.ts";
 import { printResponse } from "./verbs.ts";
 
 export const txn = command({
@@ -12,21 +14,23 @@ export const txn = command({
   about: "compare and change several keys atomically",
   usage: ["[FILE]"],
   words: [0, 1],
-  flags: { ...alwaysJson, ...connectionFlags },
+  flags: { ...consistencyFlags, ...alwaysJson, ...connectionFlags },
   notes: `FILE, or standard input, has the JSON of POST /txn:
 
   {"if":[{"key":"a","value":{"equal":"1"}}],"then":[{"put":{"key":"a","value":"2"}}],"else":[{"get":{"key":"a"}}]}
 
-The exit code is 1 if a comparison failed. Inside synod lock and synod elect, writes are refused when the lock is lost.
+The exit code is 1 if a comparison failed. Only a transaction without writes takes a consistency.
 ${connectionNotes}`,
   run: async ({ values, words: [file = "-"] }) =>
     explained(async () => {
+      const consistency = consistencyOf(values);
       const body = asUtf8(await readInput(file, limits.operationsBodyBytes));
       const isWriting = !onlyReads(body);
-      const { json } = await transportOf(values, isWriting)
+      const transport = transportOf(values, isWriting);
+      const { json } = await transport
         .send({
           method: "POST",
-          path: "/txn",
+          path: `/txn${queryOf(transport, consistency)}`,
           headers: { "content-type": "application/json" },
           body,
           repeatable: isWriting ? "once" : "reads",

@@ -26,7 +26,7 @@ export const work = command({
   notes: `The command gets the job's data as JSON on its standard input, and SYNOD_JOB_ID, SYNOD_JOB_KEY and SYNOD_JOB_ATTEMPT.
 What it prints is the result: JSON, or text. After exit code 65, or output that cannot be a result, the job is dead.
 After any other code than 0 it is tried again.
-The command gets SIGTERM when its job is cancelled or lost. Its own writes with synod are refused once the job is lost.
+The command gets SIGTERM when its job is cancelled or lost. Then its own synod kv, txn, enqueue and run start cannot write.
 SIGTERM, SIGINT, SIGHUP and SIGQUIT let running commands finish. A second signal ends them, and gives their jobs back.
 Exit code 127: the command cannot be started.
 ${connectionNotes}`,

@@ -11,6 +11,8 @@ export interface Lease {
   readonly id: string;
   /** Aborts before the lease can end, or when it is released. */
   readonly signal: AbortSignal;
+  /** When `signal` aborts at the latest unless a renewal succeeds, in ms since 1970 by this machine's clock. */
+  readonly deadline: number;
   /** Ends the lease and deletes its keys. Never rejects. @returns whether Synod confirmed that it still existed. */
   release(): Promise<boolean>;
   [asyncDispose](): Promise<void>;
@@ -39,6 +41,9 @@ export async function holdLease(transport: Transport, ttl: number, signal: Abort
   return {
     id,
     signal: hold.signal,
+    get deadline() {
+      return hold.deadline;
+    },
     release: async () => hold.release(),
     [asyncDispose]: async () => void (await hold.release()),
   };

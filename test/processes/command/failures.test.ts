@@ -9,6 +9,8 @@ const { start, run, client, proxy } = commandFixture();
 it.each([
   ["lock a -- echo ran", 2],
   ["elect a --value b -- echo ran", 2],
+  ["work a -- echo ran", 2],
+  ["lease -- echo ran", 2],
   ["check --node a", 2],
   ["watch a", 2],
   ["enqueue a 1", 2],

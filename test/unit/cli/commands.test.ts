@@ -1,5 +1,5 @@
 /** The table of commands: what it refuses before a command runs, and what it offers to a shell. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { invoke } from "../../../src/cli/command.ts";
 import { commands } from "../../../src/cli/commands.ts";
 import { completionsOf } from "../../../src/cli/completion.ts";
@@ -7,7 +7,33 @@ import { completionsOf } from "../../../src/cli/completion.ts";
 it.each([
   ["kv", "an argument is missing: synod kv get|put"],
   ["kv set a", "choose from get, put, delete, list"],
-  ["kv delete a b", '"b" is one argument too many'],
+  ["kv delete a b", "the arguments are: synod kv delete"],
+  ["kv get", "the arguments are: synod kv get KEY"],
+  ["kv get a --ttl 5", "--ttl does not belong to synod kv get"],
+  ["kv put a 1 --previous", "--previous does not belong to synod kv put"],
+  ["kv put a 1 --ttl 1.5", "--ttl must be an integer from 1"],
+  ["kv put a 1 --ttl 5 --lease 7", "exclude each other"],
+  ["kv delete", "either a KEY or a --prefix"],
+  ["kv delete a --prefix b", "either a KEY or a --prefix"],
+  ["kv delete --prefix=", "--prefix is empty"],
+  ["kv delete --prefix a --if absent", "--if is for one KEY"],
+  ["kv list --limit 0", "--limit must be an integer from 1"],
+  ["kv get a --consistency fast", "--consistency must be one of"],
+  ["kv get a --consistency session", "belong together"],
+  ["kv get a --consistency local --at-least 3", "belong together"],
+  ["kv get a --at-least 3 --max-age 1", "--max-age is for --consistency local"],
+  ["kv get a --revision 3 --max-age 1", "exclude each other"],
+  ["watch a --initial --after 3", "--initial or --after, not both"],
+  ["watch a --only change", "--only must be one of put, delete"],
+  ["watch a --state=", "--state must not be empty"],
+  ["locks break a me", "TOKEN must be an integer"],
+  ["locks break a --consistency local", "does not belong"],
+  ["services --watch", "--watch needs the NAME"],
+  ["services --tags a", "--tags needs the NAME"],
+  ["services a --meta zone", "--meta must be NAME=VALUE"],
+  ["instance report a b c fine", "STATUS must be one of"],
+  ["compact 0", "REVISION must be an integer from 1"],
+  [`enqueue q {"a":1,}`, "the data is not JSON"],
   ["lock a ls -l", "write -- before the command"],
   ["lock a --", "an argument is missing: synod lock NAME -- COMMAND"],
   ["lock a --value b -- true", "Unknown option '--value'"],
@@ -24,6 +50,9 @@ it.each([
   ["receipts", "(see --help)"],
   ["receipts collect --from http://127.0.0.1:1 --rounds 0", "--rounds must be"],
 ])("synod %s is wrong usage", async (text, message) => {
+  // Nothing is sent.
+  vi.stubEnv("SYNOD_URL", "http://127.0.0.1:1");
+  onTestFinished(() => void vi.unstubAllEnvs());
   const [name, ...args] = text.split(" ");
   const ran = commands.filter((one) => one.name === name).map(async (one) => invoke(one, args));
   await expect(Promise.all(ran)).rejects.toMatchObject({
@@ -34,8 +63,8 @@ it.each([
 
 it.each([
   ["tx", ["txn"]],
-  ["help lo", ["lock"]],
-  ["kv ", ["get", "put", "delete", "list"]],
+  ["help lo", ["lock", "locks"]],
+  ["kv ", ["get", "put", "delete", "list", "history"]],
   ["kv --json p", ["put"]],
   ["kv put ", []],
   ["kv put a --if ", ["absent", "present"]],

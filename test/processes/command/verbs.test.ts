@@ -1,0 +1,207 @@
+/** What the command does with keys, watches, leases, wait lists and services. */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { op, Synod } from "../../../src/client/index.ts";
+import { commandFixture } from "./fixture.ts";
+
+const { directory, start, run, client, url, proxy } = commandFixture();
+
+const linesIn = (text: string): unknown[] => text.match(/.*\n/g)?.map((line) => JSON.parse(line) as unknown) ?? [];
+
+/** @returns the exit code, and the lines of the output as JSON. */
+async function json(line: string, options = {}): Promise<unknown[]> {
+  const { code, stdout } = await run(line.split(" "), options);
+  return [code, ...linesIn(stdout)];
+}
+
+/** Starts a command that does not end by itself. */
+function follow(line: string, options = {}) {
+  const { child, printed, ended } = start(line.split(" "), options);
+  const stop = async (): Promise<unknown> => (child.kill(), ended);
+  onTestFinished(async () => void (await stop()));
+  return { lines: () => linesIn(printed.stdout), ended, stop };
+}
+
+describe("synod kv", () => {
+  it("gives a key a ttl", async () => {
+    await run(["kv", "put", "brief", "1", "--ttl", "777"]);
+    const [, listed] = await json("leases list");
+    const { id } = listed as { readonly id: string };
+    expect(await json(`leases get ${id} --keys`)).toMatchObject([0, { ttl: 777, keys: [{ key: "brief" }] }]);
+  });
+
+  it("lists page by page up to a limit, and deletes a prefix", async () => {
+    await client().batch(Array.from({ length: 1000 }, (_, at) => op.put(`many/${1000 + at}`, "")));
+    await client().batch(["many/x", "many/y", "manz"].map((key) => op.put(key, "")));
+    const relay = await proxy();
+    expect((await run(["kv", "list", "many/", "--limit", "2"], { url: relay.url })).stdout).toBe(
+      "many/1000\nmany/1001\n",
+    );
+    expect(relay.requests.map(({ path }) => path)).toEqual([expect.stringContaining("limit=2")]);
+    expect((await run(["kv", "list", "many/", "--limit", "1001"])).stdout).toMatch(/many\/1999\nmany\/x\n$/);
+    expect((await run(["kv", "list", "many/"])).stdout.split("\n")).toHaveLength(1003);
+    expect(await json("kv delete --prefix many/ --json")).toMatchObject([0, { deleted: 1002 }]);
+    expect(await json("kv delete --prefix many/")).toEqual([1]);
+    expect(await client().get("manz")).not.toBeNull();
+  });
+
+  it("reads the past until it is compacted", async () => {
+    const old = new Synod(url(), { namespace: "past" });
+    const { revision } = await old.put("a", "1");
+    await old.put("a", "2");
+    await old.delete("a");
+    const past = async (line: string) => json(`${line} --namespace past`);
+    expect(await past(`kv get a --revision ${revision} --json`)).toMatchObject([0, { value: "1" }]);
+    expect(await past(`kv list --revision ${revision + 1} --json`)).toMatchObject([0, { value: "2" }]);
+    expect(await past("kv history a")).toMatchObject([0, { value: "1" }, { value: "2" }, { type: "delete" }]);
+    expect(await past(`kv history --prefix a --after ${revision + 1} --previous`)).toEqual([
+      0,
+      {
+        type: "delete",
+        key: "a",
+        revision: revision + 2,
+        previous: { key: "a", value: "2", revision: revision + 1, version: 2 },
+      },
+    ]);
+    expect(await past(`compact ${revision + 2}`)).toEqual([0, { compactedRevision: revision + 2 }]);
+    expect(await past(`kv get a --revision ${revision}`)).toEqual([1]);
+  });
+});
+
+it.each([
+  ["kv get a --at-least 1", "consistency=session&at-least=1"],
+  ["kv list --max-age 60.5 --limit 1", "consistency=local&max-age=60500"],
+  ["txn --consistency local", "/txn?consistency=local"],
+  ["locks get a --consistency local", "consistency=local"],
+  ["elections get a --consistency local", "consistency=local"],
+  ["leases list --consistency local", "consistency=local"],
+  ["services --consistency local", "consistency=local"],
+  ["status --digest --checkers", "digest=true&checkers=true"],
+  ["time --regions", "/time/regions"],
+])("synod %s asks for %s", async (line, query) => {
+  const relay = await proxy();
+  const { code } = await run(line.split(" "), { url: relay.url, input: "{}" });
+  expect(relay.requests[0]?.path).toContain(query);
+  expect(code).toBeLessThan(2);
+});
+
+describe("synod watch", () => {
+  const placeIn = (name: string): number =>
+    existsSync(join(directory, name)) ? Number(readFileSync(join(directory, name), "utf8")) : 0;
+
+  it("repeats the first change if its command has failed", async () => {
+    const first = follow("watch first --state first --exec false");
+    await expect.poll(() => placeIn("first")).toBeGreaterThan(0);
+    await client().put("first", "1");
+    expect(await first.ended).toMatchObject({ code: 1 });
+    await expect.poll(follow("watch first --state first --initial --exec cat").lines).toMatchObject([{ value: "1" }]);
+  });
+
+  it("continues after a compaction if only other keys have changed", async () => {
+    const quiet = new Synod(url(), { namespace: "quiet" });
+    await quiet.put("other", "0");
+    const line = "watch a --namespace quiet --state quiet --after 1";
+    const first = follow(line);
+    await expect.poll(() => placeIn("quiet")).toBeGreaterThan(0);
+    await quiet.put("other", "1");
+    const { revision } = await quiet.put("other", "2");
+    await expect.poll(() => placeIn("quiet")).toBe(revision + 1);
+    await first.stop();
+    await quiet.compact(revision);
+    await quiet.put("a", "1");
+    await expect.poll(follow(line).lines).toMatchObject([{ key: "a" }]);
+  });
+
+  it("says when it is connected and has caught up", async () => {
+    const { revision } = await client().put("status", "1");
+    await client().put("status", "2");
+    await client().delete("status");
+    const relay = await proxy();
+    const { lines } = follow(`watch status --status --after ${revision} --only delete --previous`, { url: relay.url });
+    const status = (connected: boolean, caughtUp: boolean) => ({ type: "status", connected, caughtUp });
+    const caughtUp = [status(true, false), { type: "delete", previous: { value: "2" } }, status(true, true)];
+    await expect.poll(lines).toMatchObject(caughtUp);
+    relay.faultOf = () => "refuse";
+    relay.cut();
+    await expect.poll(lines).toMatchObject([...caughtUp, status(false, false)]);
+  });
+});
+
+describe("leases", () => {
+  it("are granted, renewed and revoked", async () => {
+    expect(await json("leases grant 42 --ttl 600")).toEqual([0, 42]);
+    await run(["kv", "put", "leased", "1", "--lease", "42"]);
+    expect(await json("leases renew 42")).toMatchObject([0, { id: "42", ttl: 600 }]);
+    expect(await json("leases revoke 42")).toMatchObject([0, { deletedKeys: 1 }]);
+    expect(await json("leases get 42")).toEqual([1]);
+  });
+
+  it("keep their keys while a command runs", async () => {
+    const script = '$SYNOD kv put alive 1 --lease "$SYNOD_LEASE"; $SYNOD leases get "$SYNOD_LEASE" --keys; exit 4';
+    const { code, stdout } = await run(["lease", "--ttl", "600", "--", "sh", "-c", script]);
+    expect([code, ...linesIn(stdout)]).toMatchObject([4, { ttl: 600, keys: [{ key: "alive" }] }]);
+    expect(await client().get("alive")).toBeNull();
+  });
+});
+
+describe("wait lists", () => {
+  it("of a lock are shown and broken", async () => {
+    const { token } = await client().lock("shown", { ttl: 600 });
+    const next = follow("lock shown --owner next --wait 600 --ttl 600 -- true");
+    await expect.poll(async () => (await client().lockInfo("shown")).waiting).toHaveLength(1);
+    const waiting = [{ owner: expect.stringContaining("next") as string }];
+    expect(await json("locks get shown")).toMatchObject([0, { holder: { token }, waiting }]);
+    expect(await json(`locks break shown ${token + 1000}`)).toEqual([1]);
+    expect(await json("locks break shown")).toEqual([0, { name: "shown", token }]);
+    expect(await next.ended).toMatchObject({ code: 0 });
+    expect(await json("locks get shown")).toMatchObject([1, { holder: null }]);
+  });
+
+  it("of an election are shown and broken, and a standby whose entry has ended stands again", async () => {
+    const { token } = await client().stand("led", { value: "first", ttl: 600 });
+    const { lines } = follow("elections watch led");
+    const standby = follow("elect led --value second --ttl 600 -- true");
+    const waiting = async () => (await client().electionInfo("led")).waiting;
+    await expect.poll(waiting).toHaveLength(1);
+    await expect.poll(lines).toEqual([{ name: "led", leader: { token, value: "first" } }]);
+    const second = { token: (await waiting())?.[0]?.token, value: "second" };
+    expect(await json("elections get led")).toEqual([
+      0,
+      { name: "led", leader: { token, value: "first" }, waiting: [second] },
+    ]);
+    expect(await json(`elections break led ${second.token}`)).toEqual([0, { name: "led", token: second.token }]);
+    expect(await json("elections break led")).toEqual([0, { name: "led", token }]);
+    expect(await standby.ended).toMatchObject({ code: 0 });
+    expect(await json("elections get led")).toEqual([1, { name: "led", leader: null, waiting: [] }]);
+  });
+});
+
+it("registers, finds, changes and removes an instance", async () => {
+  const checks = [{ kind: "plain", id: "c" }];
+  const input = JSON.stringify({
+    address: "10.0.0.5",
+    port: 80,
+    tags: ["a"],
+    meta: { zone: "x=y" },
+    region: "weur",
+    checks,
+  });
+  const found = [0, { instance: "w" }];
+  expect(await json("instance put web w", { input })).toMatchObject(found);
+  expect(await json("services")).toMatchObject([0, { name: "web" }]);
+  const { lines } = follow("services web --watch");
+  await expect.poll(lines).toEqual([[]]);
+  expect(await json("services web --health any --tags a --meta zone=x=y --regions weur")).toMatchObject(found);
+  expect(await json("instance report web w c warning slow")).toEqual([0]);
+  await expect.poll(lines).toMatchObject([[], [{ status: "warning", checks: [{ output: "slow" }] }]]);
+  const others = ["--tags b", "--not-tags a", "--meta zone=x", "--regions enam", "--near wnam --failover enam"];
+  for (const flags of others) expect(await json(`services web ${flags}`), flags).toEqual([1]);
+  await json("instance disable web w upgrade");
+  expect(JSON.stringify(await json("instance get web w"))).toMatch(/"critical".*upgrade|upgrade.*"critical"/);
+  await json("instance enable web w");
+  expect(await client().service("web").instances()).toHaveLength(1);
+  expect(await json("instance delete web w", { env: { SYNOD_LOCK: "gone;5" } })).toEqual([1]);
+  expect(await json("instance delete web w")).toEqual([0]);
+  expect(await Promise.all([json("instance delete web w"), json("instance get web w")])).toEqual([[1], [1]]);
+});
