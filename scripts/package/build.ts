@@ -14,7 +14,7 @@ export async function buildPackage(dist: string): Promise<void> {
   const bundles = await Promise.all([
     bundleCommand(join(dist, "synod.js")),
     bundleKeeper(join(dist, "keeper.js")),
-    bundleClient(modules, dist),
+    ...modules.map(async (name) => bundleClient(name, dist)),
     bundleWorkerModule(join(dist, "worker.js")),
   ]);
   for (const [at, text] of declarationsOf(modules).entries()) writeFileSync(join(dist, `${modules[at]}.d.ts`), text);

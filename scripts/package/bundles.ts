@@ -50,12 +50,12 @@ export async function bundleCommand(outfile: string): Promise<Metafile> {
 export const bundleKeeper = async (outfile: string): Promise<Metafile> =>
   (await build({ ...forNode, entryPoints: ["src/launcher/keeper.ts"], outfile })).metafile;
 
-/** Modules of the client, for every platform. A module that only Node or Workers have fails the build. */
-export async function bundleClient(entryPoints: readonly string[], outdir: string): Promise<Metafile> {
-  const sources = entryPoints.map((name) => `src/client/${name}.ts`);
-  // The declarations have the comments. Names stay, so stack traces stay readable.
-  const options = { outdir, platform: "browser" as const, target: "es2022", minifyWhitespace: true };
-  return (await build({ ...shared, ...options, minifySyntax: true, entryPoints: sources })).metafile;
+/** A module of the client, for every platform. A module that only Node or Workers have fails the build. */
+export async function bundleClient(name: string, outdir: string): Promise<Metafile> {
+  const options = { outdir, platform: "browser" as const, target: "es2022", entryPoints: [`src/client/${name}.ts`] };
+  // The declarations have the comments. The main module must stay small, so its names are in a source map.
+  const names = name === "index" ? { minifyIdentifiers: true, sourcemap: true, sourcesContent: false } : {};
+  return (await build({ ...shared, ...options, minifyWhitespace: true, minifySyntax: true, ...names })).metafile;
 }
 
 /** `synod/worker`: the Durable Objects and the gateway. */

@@ -12,6 +12,8 @@ import type { Question, Step } from "../time/synchroniser.ts";
 import type { Conclusion, Reading } from "../time/estimator/estimator.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
+import { invalid } from "./error.ts";
+import { checkOptions, is } from "./options.ts";
 
 export interface SynodClockOptions {
   /** More than half of them must agree. With three, one may be wrong or unreachable. */
@@ -42,7 +44,19 @@ export class SynodClock {
   #cancelTimer: () => void = () => undefined;
 
   /** @throws {Error} when two sources have one name. */
-  constructor({ sources, platform, settings, plan, onRound }: SynodClockOptions) {
+  constructor(options: SynodClockOptions) {
+    const { object } = is;
+    const rules = {
+      sources: is.listOf(object),
+      platform: object,
+      settings: object,
+      plan: object,
+      onRound: is.function,
+    };
+    checkOptions("SynodClock", options, rules, "sources", "platform");
+    const { sources, platform, settings, plan, onRound } = options;
+    const unknown = Object.keys(settings ?? {}).find((name) => !(name in defaultSettings));
+    if (unknown !== undefined) throw invalid(`SynodClock: the setting ${unknown} is unknown`);
     this.#sources = new Map(sources.map((source) => [source.name, source]));
     if (this.#sources.size !== sources.length) throw new Error("two sources of time have the same name");
     const all = { ...defaultSettings, ownTickMs: platform.baseTickMs, ...settings };
@@ -119,8 +133,8 @@ export class SynodClock {
   #observe(): void {
     const { base, wall } = this.#platform;
     const since = base();
-    const json = wall();
-    if (this.#synchroniser.observe(base(), json, since) && this.#running) this.#wake();
+    const wallMs = wall();
+    if (this.#synchroniser.observe(base(), wallMs, since) && this.#running) this.#wake();
   }
 
   #wake(): void {

@@ -7,7 +7,7 @@ import type { ProblemCodeJson } from "./json-types.ts";
 
 /** The codes of the client itself. */
 export type ClientErrorCode =
-  /** An argument or option is missing or wrong. Nothing was sent. */
+  /** An argument or option is unknown, missing or wrong. Nothing was changed. */
   | "invalid-argument"
   /** The server cannot be reached, or the connection broke. */
   | "network"
@@ -41,6 +41,8 @@ export interface ErrorParts {
 const mark = Symbol.for("synod.error");
 
 export class SynodError extends Error {
+  /** The bundle has short names. Consoles print this one. */
+  static override readonly name = "SynodError";
   override readonly name = "SynodError";
   readonly code: ErrorCode;
   readonly status: number;

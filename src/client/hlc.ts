@@ -3,6 +3,7 @@
  * close to the time. Each stamp is greater than all stamps made or received here before. A received stamp too far ahead
  * is refused, so that one wrong clock does not affect the others. No safety rule of Synod depends on it.
  */
+import { checkOptions, is } from "./options.ts";
 
 export interface HybridStamp {
   /** Milliseconds since 1970. */
@@ -37,7 +38,10 @@ export class HybridClock {
   readonly #maxOffsetMs: number;
   #last: HybridStamp;
 
-  constructor({ physical, maxOffsetMs = defaultOffsetMs, above = 0 }: HybridClockOptions) {
+  constructor(options: HybridClockOptions) {
+    const rules = { physical: is.function, maxOffsetMs: is.number(0), above: is.number(0) };
+    checkOptions("HybridClock", options, rules, "physical");
+    const { physical, maxOffsetMs = defaultOffsetMs, above = 0 } = options;
     this.#physical = physical;
     this.#maxOffsetMs = maxOffsetMs;
     this.#last = { wall: above, logical: 0 };

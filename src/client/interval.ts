@@ -2,10 +2,9 @@
  * The time as an interval from one answer of `GET /time`: the true time lies in it. For many readings, or narrower
  * bounds, use `SynodClock`, which combines several clocks.
  */
-import { randomIdentity } from "../support/random.ts";
+import { newIdentity } from "./identity.ts";
 import { SynodError } from "./error.ts";
 import type { TimeJson } from "./json-types.ts";
-import { random } from "./transport.ts";
 import type { Transport } from "./transport.ts";
 
 /** In ms since 1970. */
@@ -15,11 +14,11 @@ export interface Interval {
 }
 
 export async function timeOf(transport: Transport, signal: AbortSignal | undefined): Promise<Interval> {
-  const nonce = randomIdentity(random);
+  const nonce = newIdentity();
   const path = `/time?t1=${nonce}`;
   const { json, sent } = await transport.send({ method: "GET", path, repeatable: "reads", signal });
   const { t1, t2, t3, tick_ms: tick, radius_ms: radius } = json as TimeJson;
-  if (t1 !== nonce) throw new SynodError("not-synod", "the time is the answer to another question: check for caches");
+  if (t1 !== nonce) throw new SynodError("not-synod", "the time is the response to another request: check for caches");
   // The server read its clock after the request was sent, and before the answer arrived.
   return { earliest: t3 - radius, latest: t2 + tick + radius + (performance.now() - sent.steady) };
 }

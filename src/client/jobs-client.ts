@@ -2,7 +2,6 @@
  * The methods for jobs, queues, schedules, workflows and runs. `Synod` has them, and so has a lock or a leadership, whose
  * writes are refused when it is lost.
  */
-import { jsonOf } from "./json.ts";
 import { jobQueue } from "./jobs/job-queue.ts";
 import type { EnqueueOptions, JobQueue } from "./jobs/job-queue.ts";
 import { elementsOf } from "./jobs/methods.ts";
@@ -22,7 +21,7 @@ import { Store } from "./keys/store.ts";
 import type { CallOptions } from "./keys/store.ts";
 import { callRules, checkOptions, is } from "./options.ts";
 import type { Released } from "./released.ts";
-import { resource, resourceAt } from "./resource.ts";
+import { exchange, resource, resourceAt } from "./resource.ts";
 import type { Resource, WaitOptions } from "./resource.ts";
 import { segment } from "./transport.ts";
 import type { Fence, Transport } from "./transport.ts";
@@ -60,10 +59,8 @@ export class JobsClient extends Store {
     checkOptions("enqueue", given, enqueueRules);
     const { signal, ...options } = given;
     const path = `/queues/${segment(queue, "the queue's name")}/jobs`;
-    const body = jsonOf({ ...options, data });
-    const headers = { "content-type": "application/json" };
-    const request = { method: "POST", path, headers, body, repeatable: "once", fence: this.#fence, signal } as const;
-    const { status, json } = await this.#transport.send(request);
+    const limits = { fence: this.#fence, signal };
+    const { status, json } = await exchange(this.#transport, "POST", path, { ...options, data }, limits);
     return { ...(json as JobAddedJson), created: status === 201 };
   }
 

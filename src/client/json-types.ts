@@ -626,13 +626,6 @@ export interface LeasePageJson {
   readonly revision: number;
 }
 
-export interface LeaseRequestJson {
-  /** Seconds until it ends without a renewal. */
-  readonly ttl: number;
-  /** A decimal number from 1 to 2^63 - 1; by default a new one. */
-  readonly id?: string;
-}
-
 export interface LeaseRevokedJson {
   readonly id: string;
   readonly revoked: true;

@@ -39,13 +39,25 @@ const longestTimerMs = 2 ** 31 - 1;
 
 /** Calls `run` after `ms`, however long that is. @returns a function that cancels the call. */
 export function after(ms: number, run: () => void): () => void {
-  let timer: Timer | undefined;
+  let cancel = (): void => undefined;
   const start = (leftMs: number): void => {
     const next = leftMs > longestTimerMs ? () => start(leftMs - longestTimerMs) : run;
-    timer = setTimeout(next, Math.max(0, Math.min(leftMs, longestTimerMs)));
+    const timer = setTimeout(next, Math.max(0, Math.min(leftMs, longestTimerMs)));
+    cancel = () => clearTimeout(timer);
   };
   if (ms !== Infinity) start(ms);
-  return () => stopTimer(timer);
+  return () => cancel();
+}
+
+/** Calls `end` when the signal aborts or the client is closed. @returns a function that stops listening. */
+export function onEnd(lifetime: Lifetime, signal: AbortSignal | undefined, end: (reason: unknown) => void): () => void {
+  const abort = (): void => end(signal?.reason);
+  const remove = lifetime.add(end);
+  signal?.addEventListener("abort", abort);
+  return () => {
+    remove();
+    signal?.removeEventListener("abort", abort);
+  };
 }
 
 /** @param work gets a signal that aborts at the first limit. Its later result is ignored. */
@@ -60,16 +72,13 @@ export async function limited<Result>(
     reject(reason);
     controller.abort(reason);
   };
-  const abort = (): void => stop(signal?.reason);
-  const remove = lifetime.add(stop);
+  const remove = onEnd(lifetime, signal, stop);
   const cancel = after(ms, () => stop(late()));
-  signal?.addEventListener("abort", abort);
   try {
     work(controller.signal).then(resolve, reject);
     return await promise;
   } finally {
     cancel();
-    signal?.removeEventListener("abort", abort);
     remove();
   }
 }
@@ -86,13 +95,6 @@ export function checkOnRead(signal: AbortSignal, check: () => void): void {
     };
     Object.defineProperty(signal, name, { get, configurable: true });
   }
-}
-
-export type Timer = ReturnType<typeof setTimeout>;
-
-/** `clearTimeout` for a timer that may not exist: platforms differ in what they take then. */
-export function stopTimer(timer: Timer | undefined): void {
-  if (timer !== undefined) clearTimeout(timer);
 }
 
 /** Resolves after `ms`. Rejects as `limited` does. */

@@ -31,8 +31,6 @@ export const is = {
     "an object of strings",
     (value) => kindOf(value) === "Object" && Object.values(value as object).every((one) => typeof one === "string"),
   ] as Rule,
-  /** For values that another function checks. */
-  any: ["", () => true] as Rule,
   bytes: ["a string or a Uint8Array", (value) => typeof value === "string" || value instanceof Uint8Array] as Rule,
   /** Signals of other realms and of polyfills count, and `fetch` takes null for none. */
   signal: ["an AbortSignal", (value) => value === null || "aborted" in Object(value)] as Rule,
@@ -67,8 +65,7 @@ export const ttlRule = is.integer(1, 9e9);
 
 function describe(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value.slice(0, 40));
-  if (typeof value === "bigint") return `${value}n`;
-  return Object(value) === value ? `a value of the type ${kindOf(value)}` : String(value);
+  return Object(value) === value || typeof value === "bigint" ? `a value of the type ${kindOf(value)}` : String(value);
 }
 
 /** @param what the argument, such as "the revision". @throws {SynodError} `invalid-argument` */

@@ -13,6 +13,8 @@ import { fail } from "./pipeline/calls.ts";
 import type { Call, PipelineAnswer } from "./pipeline/calls.ts";
 import { callCharacters, Connection } from "./pipeline/connection.ts";
 import type { PipelineSocket } from "./pipeline/connection.ts";
+import { routeAt } from "./address.ts";
+import { checkOptions, is } from "./options.ts";
 
 export { PipelineError } from "./pipeline/calls.ts";
 export type { PipelineAnswer } from "./pipeline/calls.ts";
@@ -48,6 +50,19 @@ export interface PipelineOptions {
   readonly random?: Random;
 }
 
+const pipelineRules = {
+  url: is.string,
+  namespace: is.string,
+  token: is.string,
+  resend: is.boolean,
+  window: is.number(0),
+  mostWaiting: is.number(0),
+  timeoutMs: is.number(0),
+  open: is.function,
+  random: is.object,
+};
+const conditionRule = is.either(is.oneOf("absent", "present"), is.object);
+
 const backOffMinMs = 50;
 const backOffMaxMs = 5_000;
 /** How often calls are checked for their timeout, in ms. */
@@ -70,6 +85,7 @@ export class Pipeline {
   #closed = false;
 
   constructor(options: PipelineOptions) {
+    checkOptions("Pipeline", options, pipelineRules, "url");
     this.#options = {
       url: options.url,
       resend: options.resend ?? false,
@@ -81,7 +97,7 @@ export class Pipeline {
     };
     const { url, namespace, token } = options;
     const path = namespace === undefined ? "/pipeline" : `/ns/${encodeURIComponent(namespace)}/pipeline`;
-    this.#address = new URL(path, url).href.replace(/^http/, "ws");
+    this.#address = routeAt(url, path).href.replace(/^http/, "ws");
     this.#protocols = token === undefined ? ["synod"] : ["synod", apiTokenProtocol(token)];
     this.#name = randomIdentity(this.#options.random);
   }
@@ -101,6 +117,7 @@ export class Pipeline {
     value: string | Uint8Array,
     more: { readonly if?: PipelineCondition; readonly lease?: string } = {},
   ): Promise<PipelineAnswer> {
+    checkOptions("put", more, { if: conditionRule, lease: is.string });
     const fields = { ...encodedAs("key", "keyEncoding", key), ...encodedAs("value", "encoding", value), ...more };
     return this.#call(`"put":${JSON.stringify(fields)}`, true);
   }
@@ -113,6 +130,7 @@ export class Pipeline {
 
   /** @throws {PipelineError} */
   async delete(key: string | Uint8Array, more: { readonly if?: PipelineCondition } = {}): Promise<PipelineAnswer> {
+    checkOptions("delete", more, { if: conditionRule });
     return this.#call(`"delete":${JSON.stringify({ ...encodedAs("key", "keyEncoding", key), ...more })}`, true);
   }
 

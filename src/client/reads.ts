@@ -27,7 +27,13 @@ export const readRules = {
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** @returns the query string with its question mark, or "". @throws {SynodError} for options that exclude each other. */
-export function queryOf(transport: Transport, { consistency, atLeast, maxAge }: ReadOptions, more: Query = {}): string {
+export function queryOf(
+  transport: Transport,
+  options: ReadOptions & { readonly revision?: number | undefined },
+  more: Query = {},
+): string {
+  const { consistency, atLeast, maxAge, revision } = options;
+  if (revision !== undefined && consistency !== undefined) throw invalid("revision and consistency exclude each other");
   if (atLeast !== undefined && consistency !== "session") throw invalid('atLeast needs consistency: "session"');
   if (maxAge !== undefined && consistency !== "local") throw invalid('maxAge needs consistency: "local"');
   const parameters = Object.entries({

@@ -1,8 +1,9 @@
 /** One path of the API that takes and returns JSON. Queues, schedules, workflows and runs are built on it. */
-import { jsonOf } from "./json.ts";
-import type { CallOptions } from "./keys/store.ts";
+import { SynodError } from "./error.ts";
+import type { CallOptions } from "./options.ts";
+import { jsonBody } from "./request.ts";
 import { segment } from "./transport.ts";
-import type { Fence, Request, Transport } from "./transport.ts";
+import type { Fence, ReceivedResponse, Request, Transport } from "./transport.ts";
 
 export interface WaitOptions extends CallOptions {
   /** Seconds to wait for the end, at most 60. */
@@ -21,25 +22,30 @@ export type Resource = <Result>(
 export const resource = (transport: Transport, kind: string, name: string, fence?: Fence): Resource =>
   resourceAt(transport, `/${kind}s/${segment(name, `the ${kind}`)}`, fence);
 
-export function resourceAt(transport: Transport, path: string, fence?: Fence): Resource {
-  return async <Result>(
-    method: Request["method"],
-    rest: string,
-    { signal, wait }: WaitOptions = {},
-    body?: unknown,
-  ) => {
+export const resourceAt =
+  (transport: Transport, path: string, fence?: Fence): Resource =>
+  async <Result>(method: Request["method"], rest: string, { signal, wait }: WaitOptions = {}, body?: unknown) => {
     const waitMs = (wait ?? 0) * 1000;
-    const { json } = await transport.send({
-      method,
-      path: `${path}${rest}${wait === undefined ? "" : `${rest.includes("?") ? "&" : "?"}wait=${wait}`}`,
-      headers: body === undefined ? {} : { "content-type": "application/json" },
-      body: jsonOf(body),
-      repeatable: method === "GET" ? "reads" : "once",
-      fence,
-      signal,
-      waitMs,
-      timeoutMs: waitMs + transport.timeoutMs,
-    });
-    return json as Result;
+    const query = wait === undefined ? "" : `${rest.includes("?") ? "&" : "?"}wait=${wait}`;
+    const limits = { fence, signal, waitMs, timeoutMs: waitMs + transport.timeoutMs };
+    return (await exchange(transport, method, path + rest + query, body, limits)).json as Result;
   };
+
+/**
+ * A request whose body comes from the caller's arguments. The server validates their nested fields.
+ * @throws {SynodError} `invalid-argument` with the server's message if it refuses the body.
+ */
+export async function exchange(
+  transport: Transport,
+  method: Request["method"],
+  path: string,
+  body: unknown,
+  more: Partial<Request>,
+): Promise<ReceivedResponse> {
+  const repeatable = method === "GET" ? "reads" : "once";
+  try {
+    return await transport.send({ method, path, repeatable, ...(body !== undefined && jsonBody(body)), ...more });
+  } catch (error) {
+    throw SynodError.is(error, "invalid-body") ? new SynodError("invalid-argument", error.message, error) : error;
+  }
 }

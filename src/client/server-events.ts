@@ -74,7 +74,7 @@ async function* eventsOf(transport: Transport, signal: AbortSignal, path: string
       for (const block of blocks) {
         const event = eventIn(block);
         if (event === null) continue;
-        if (!isKnown(event)) throw transport.foreign({ status: 200, headers: new Headers() });
+        if (!isKnown(event)) throw transport.foreign({ status: 200 });
         transport.recognise();
         yield event;
       }

@@ -5,6 +5,7 @@
  */
 import { asyncDispose } from "./dispose.ts";
 import { SynodError } from "./error.ts";
+import { onEnd } from "./limited.ts";
 import type { Lifetime } from "./limited.ts";
 
 type Generate<Item> = (signal: AbortSignal) => AsyncGenerator<Item, void>;
@@ -63,12 +64,9 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
     if (this.#running !== null) return this.#running;
     this.#signal?.throwIfAborted();
     const controller = new AbortController();
-    const abort = (): void => controller.abort(this.#signal?.reason);
-    const remove = this.#lifetime.add((reason) => controller.abort(reason));
-    this.#signal?.addEventListener("abort", abort);
+    const remove = onEnd(this.#lifetime, this.#signal, (reason) => controller.abort(reason));
     const end = (reason: unknown): void => {
       remove();
-      this.#signal?.removeEventListener("abort", abort);
       controller.abort(reason);
     };
     this.#running = { items: this.#generate(controller.signal), signal: controller.signal, end };

@@ -22,7 +22,7 @@ import type { Bytes } from "./keys/value.ts";
 import type { Lock, Seat } from "./locks/held-lock.ts";
 import { electionInfo, leadersOf, lockInfo, removeEntry } from "./locks/inspection.ts";
 import type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
-import { grant, holdLease } from "./locks/lease.ts";
+import { holdLease } from "./locks/lease.ts";
 import type { Lease } from "./locks/lease.ts";
 import { defaultTtl, pathOf, stand, takeLock } from "./locks/wait-list.ts";
 import type { LockOptions, StandOptions } from "./locks/wait-list.ts";
@@ -30,7 +30,7 @@ import { callRules, checkArgument, checkOptions, is, ttlRule } from "./options.t
 import type { CallOptions } from "./options.ts";
 import { read, readPages, readRules } from "./reads.ts";
 import type { ReadOptions } from "./reads.ts";
-import { jsonBody } from "./request.ts";
+import { exchange, resource, resourceAt } from "./resource.ts";
 import { register } from "./services/registration.ts";
 import type { RegisterOptions, Registration } from "./services/registration.ts";
 import { Service } from "./services/service.ts";
@@ -138,22 +138,21 @@ export class Synod extends JobsClient {
   /** A lease that the caller renews. `id`: a decimal number, by default a new one. */
   async grantLease(options: LeaseOptions & { readonly id?: string | undefined } = {}): Promise<LeaseGrantedJson> {
     checkOptions("grantLease", options, { ...callRules, ttl: ttlRule, id: is.string });
-    const { ttl = defaultTtl, id, signal } = options;
-    return (await grant(this.#transport, { ttl, ...(id !== undefined && { id }) }, { signal })).granted;
+    const { ttl = defaultTtl, id } = options;
+    return resourceAt(this.#transport, "/leases")("POST", "", options, { ttl, id });
   }
 
   /** @throws {SynodError} `lease-not-found` */
   async renewLease(id: string, options: CallOptions = {}): Promise<LeaseGrantedJson> {
     checkOptions("renewLease", options, callRules);
-    const request = { method: "PUT", path: leasePath(id), repeatable: "same-effect", signal: options.signal } as const;
-    return (await this.#transport.send(request)).json as LeaseGrantedJson;
+    const limits = { repeatable: "same-effect", signal: options.signal } as const;
+    return (await exchange(this.#transport, "PUT", leasePath(id), undefined, limits)).json as LeaseGrantedJson;
   }
 
   /** Ends a lease and deletes its keys. @throws {SynodError} `lease-not-found` */
   async revokeLease(id: string, options: CallOptions = {}): Promise<LeaseRevokedJson> {
     checkOptions("revokeLease", options, callRules);
-    const request = { method: "DELETE", path: leasePath(id), repeatable: "once", signal: options.signal } as const;
-    return (await this.#transport.send(request)).json as LeaseRevokedJson;
+    return resource(this.#transport, "lease", id)("DELETE", "", options);
   }
 
   /** The remaining time of a lease, and with `keys` its keys. Null if it has ended. */
@@ -177,9 +176,8 @@ export class Synod extends JobsClient {
   async compact(revision: number, options: CallOptions = {}): Promise<number> {
     checkArgument("compact: the revision", revision, is.integer(1));
     checkOptions("compact", options, callRules);
-    const request = { method: "POST", path: "/compaction", ...jsonBody({ revision }), repeatable: "once" } as const;
-    const { json } = await this.#transport.send({ ...request, signal: options.signal });
-    return (json as { readonly compactedRevision: number }).compactedRevision;
+    const call = resourceAt(this.#transport, "/compaction");
+    return (await call<{ readonly compactedRevision: number }>("POST", "", options, { revision })).compactedRevision;
   }
 
   /** Registers an instance of a service, and renews it until it is released. */
@@ -259,7 +257,7 @@ function transportTo(target: string | URL | Binding, options: SynodOptions): Tra
   };
   checkOptions("Synod", options, rules);
   if (target instanceof URL) return new Transport(target.href, options);
-  if (typeof target === "string" || target === undefined || target === null) return new Transport(target, options);
+  if (typeof target === "string" || !target) return new Transport(target, options);
   if (typeof target.fetch !== "function")
     throw invalid("the binding has no fetch: check its name in the configuration");
   // The binding itself must stay `this` in its method.

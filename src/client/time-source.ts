@@ -7,6 +7,8 @@ import { randomIdentity } from "../support/random.ts";
 import type { Random } from "../support/random.ts";
 import type { Answer, Failure } from "../time/answer.ts";
 import { leapUnsynchronised } from "../time/leap.ts";
+import { routeAt } from "./address.ts";
+import { checkOptions, is } from "./options.ts";
 
 export type PollResult = { readonly type: "answer"; readonly answer: Answer } | Failure;
 
@@ -56,13 +58,16 @@ export interface HttpTimeSourceOptions {
   readonly random: Random;
 }
 
-export function httpTimeSource({ url, region, fetch, random }: HttpTimeSourceOptions): TimeSource {
+export function httpTimeSource(options: HttpTimeSourceOptions): TimeSource {
+  const rules = { url: is.string, region: is.string, fetch: is.function, random: is.object };
+  checkOptions("httpTimeSource", options, rules, "url", "fetch", "random");
+  const { url, region, fetch, random } = options;
   return {
     name: region ?? url,
     ask: async (base, signal) => {
       // A random text instead of our time: it reveals nothing, and only a server that received it can answer.
       const nonce = randomIdentity(random);
-      const address = new URL("/time", url);
+      const address = routeAt(url, "/time");
       address.searchParams.set("t1", nonce);
       if (region !== undefined) address.searchParams.set("region", region);
       try {
@@ -109,7 +114,7 @@ async function failureOf(response: Awaited<ReturnType<Fetch>>): Promise<Failure>
 
 /** The regions whose clocks can be asked. @throws {Error} when the answer is invalid. */
 export async function regionsAt(url: string, fetch: Fetch, signal: AbortSignal): Promise<readonly string[]> {
-  const response = await fetch(new URL("/time/regions", url).href, { signal });
+  const response = await fetch(routeAt(url, "/time/regions").href, { signal });
   const reply = v.safeParse(regionsSchema, await response.json());
   if (!reply.success) throw new Error(`${url} does not say which regions it has`);
   return reply.output.regions.map(({ region }) => region);

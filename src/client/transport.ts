@@ -3,7 +3,7 @@
  * a second execution is harmless: it reads, has an idempotency key, or has the same effect when repeated. Calls `fetch`
  * as a plain function, because platforms refuse it as a method of another object.
  */
-import { randomIdentity } from "../support/random.ts";
+import { newIdentity } from "./identity.ts";
 import { AbandonedWrites } from "./abandoned-writes.ts";
 import { Attempts } from "./attempts.ts";
 import { invalid, problem, SynodError } from "./error.ts";
@@ -26,9 +26,6 @@ export interface TransportOptions {
 
 /** Synod responds within 5 s. */
 const attemptMs = 6_000;
-
-/** For idempotency keys. `Math.random` repeats itself in processes that start from one snapshot. */
-export const random = { next: (): number => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) / 2 ** 32 };
 
 export class Transport {
   readonly lifetime = new Lifetime();
@@ -54,7 +51,7 @@ export class Transport {
     this.#headers = token === undefined ? headers : { ...headers, authorization: `Bearer ${apiTokenIn(token)}` };
     if (!(timeout > 0)) throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
     this.timeoutMs = timeout * 1000;
-    this.#fetch = given === undefined ? async (to, init) => fetch(to, init) : async (to, init) => given(to, init);
+    this.#fetch = async (to, init) => (given ?? fetch)(to, init);
   }
 
   /** Sends one request without retries. @throws {SynodError} `network`, or the reason of `signal`. */
@@ -115,7 +112,7 @@ export class Transport {
   async send(request: Request): Promise<ReceivedResponse> {
     const { repeatable, signal, fence, operations, timeoutMs = this.timeoutMs, lifetime = this.lifetime } = request;
     const isWrite = repeatable !== "reads";
-    const key = repeatable === "once" ? (request.idempotencyKey ?? randomIdentity(random)) : null;
+    const key = repeatable === "once" ? (request.idempotencyKey ?? newIdentity()) : null;
     const headers = {
       ...request.headers,
       ...(isWrite && fence?.headers),
@@ -192,7 +189,7 @@ export class Transport {
   }
 
   /** The error for a response that is not Synod's. */
-  foreign(response: Pick<Response, "status" | "headers">): SynodError {
+  foreign(response: Response | { readonly status: number; readonly headers?: undefined }): SynodError {
     const { status } = response;
     // Proxies respond like this while Synod is away. A request that is too large for them stays so.
     const isAway =
@@ -206,7 +203,8 @@ export class Transport {
   }
 }
 
-const retryAfterOf = ({ headers }: Pick<Response, "headers">): number => Number(headers.get("retry-after")) || 0;
+const retryAfterOf = ({ headers }: { readonly headers?: Headers | undefined }): number =>
+  Number(headers?.get("retry-after")) || 0;
 
 /** Failures to connect as Node, Deno and Bun name them, with advice. Browsers and Workers hide the cause. */
 const wrongAddress: readonly (readonly [RegExp, string])[] = [
@@ -235,19 +233,18 @@ export function segment(name: string, what: string): string {
 }
 
 function baseOf(text: string): string {
-  const example = 'the address of a deployment, such as "https://synod.example"';
-  if (typeof text !== "string" || text === "") throw invalid(`the url is missing: pass ${example}`);
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
-    throw invalid(`the url "${text}" is wrong: pass ${example}, with http:// or https://`);
+    const fault = text ? `"${text}" is wrong` : "is missing";
+    throw invalid(`the url ${fault}: pass an address with http:// or https://, such as "https://synod.example"`);
   }
   // The message does not quote them, because they may contain a secret.
-  if (url.search !== "" || url.hash !== "") throw invalid(`the url must have no query or fragment: pass ${example}`);
-  if (url.username !== "" || url.password !== "") throw invalid("the url must hold no password: pass the option token");
+  if (url.search || url.hash) throw invalid("the url must have no query or fragment");
+  if (url.username || url.password) throw invalid("the url must hold no password: pass the option token");
   return url.href.replace(/\/+$/, "");
 }
 
 function apiTokenIn(token: string): string {
-  if (typeof token === "string" && /^[\u0021-\u007e]+$/.test(token)) return token;
+  if (/^[!-~]+$/.test(token)) return token;
   throw invalid("the token must have only visible ASCII characters, and at least one");
 }

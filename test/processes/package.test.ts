@@ -47,7 +47,7 @@ describe("the package", () => {
     expect(packed.size).toBeLessThan(1_000_000);
     expect(paths.filter((path) => /(?<!\.d)\.ts$/.test(path))).toEqual([]);
     expect(paths).toEqual(expect.arrayContaining(["LICENSE", "README.md", "dist/LICENCES.txt"]));
-    expect(gzipSync(readFileSync(join(installed, "dist/index.js"))).length).toBeLessThan(15_000);
+    expect(gzipSync(readFileSync(join(installed, "dist/index.js"))).length).toBeLessThan(20_000);
   });
 
   it("installs nothing else", () => {

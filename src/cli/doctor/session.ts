@@ -1,11 +1,12 @@
 /** The requests of one run of `synod doctor`: their deadline, their number, and the requests that undo them. */
+import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as v from "valibot";
 import { SynodError } from "../../client/error.ts";
-import { random, Transport } from "../../client/transport.ts";
+import { newIdentity } from "../../client/identity.ts";
+import { Transport } from "../../client/transport.ts";
 import type { Request } from "../../client/transport.ts";
 import { doctorNamespace } from "../../support/doctor-namespace.ts";
-import { randomIdentity } from "../../support/random.ts";
 import { statusSchema } from "./status.ts";
 import type { Status } from "./status.ts";
 
@@ -26,9 +27,7 @@ type Options = Partial<Pick<Request, "headers" | "repeatable" | "waitMs" | "time
 
 export class Session {
   /** Part of the names of keys, locks and instances, so that a run ignores what an earlier one left. */
-  readonly id: string = randomIdentity(random)
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9]/g, "");
+  readonly id: string = newIdentity();
   transport: Transport;
   generation = 1;
   readonly #connect: () => Transport;
@@ -123,7 +122,7 @@ export class Session {
 
   /** Grants a lease that the clean-up revokes. @returns its id. */
   async grant(ttl: number): Promise<string> {
-    const id = String(1 + Math.floor(random.next() * 2 ** 32) * 2 ** 20 + Math.floor(random.next() * 2 ** 20));
+    const id = String(randomInt(1, 2 ** 48));
     if (ttl === leftoverTtl) this.undoWith("DELETE", `/leases/${id}`);
     await this.send("POST", "/leases", { id, ttl }, { repeatable: "once" });
     return id;

@@ -7,7 +7,7 @@ import type { Outcome, Owner } from "./attempt.ts";
 import type { Effects } from "./effects.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { ClaimedJobJson } from "../json-types.ts";
-import { after, pause } from "../limited.ts";
+import { after, onEnd, pause } from "../limited.ts";
 import { checkOptions, is } from "../options.ts";
 import { isRefusal } from "./reports.ts";
 import { onSigterm } from "./sigterm.ts";
@@ -109,13 +109,10 @@ export class Work {
       stopping: this.#stopping.signal,
       pause: async (ms) => pause(ms, transport.lifetime, undefined),
     };
-    const abort = (): void => this.#abort(signal?.reason);
-    const removals = [transport.lifetime.add((reason) => this.#abort(reason))];
+    const removals = [onEnd(transport.lifetime, signal, (reason) => this.#abort(reason))];
     if (sigterm) removals.push(onSigterm(() => this.#stopping.abort()));
-    signal?.addEventListener("abort", abort);
-    if (signal?.aborted === true) abort();
+    if (signal?.aborted === true) this.#abort(signal.reason);
     this.finished = this.#run().finally(() => {
-      signal?.removeEventListener("abort", abort);
       for (const remove of removals) remove();
     });
   }

@@ -100,7 +100,7 @@ export class WorkerRequests {
       body: `{"attempts":[${reports.map(({ text }) => text).join()}]${more}}`,
       accept: ({ json: received, status }) => {
         if ((received as ReportResultsJson).results.length === reports.length) return;
-        throw this.#transport.foreign({ status, headers: new Headers() });
+        throw this.#transport.foreign({ status });
       },
     });
     const response = json as ReportResultsJson;

@@ -7,6 +7,7 @@ import type { BatchResultJson, BatchResultsJson } from "../json-types.ts";
 import type { Fence, ReceivedResponse, Transport } from "../transport.ts";
 import { queryOf } from "../reads.ts";
 import type { Reading } from "../reads.ts";
+import { jsonBody } from "../request.ts";
 import type { Operation } from "./operation.ts";
 import type { CallOptions } from "../options.ts";
 
@@ -36,7 +37,7 @@ export async function sendBatch(
   let results: readonly unknown[] = [];
   const accept = ({ json, status }: ReceivedResponse): void => {
     const received = (json as BatchResultsJson).results;
-    if (received.length !== operations.length) throw transport.foreign({ status, headers: new Headers() });
+    if (received.length !== operations.length) throw transport.foreign({ status });
     results = operations.map((one, at) =>
       at < results.length && !isOpen(results[at]) ? results[at] : one.resultOf(received[at] as BatchResultJson),
     );
@@ -53,8 +54,7 @@ export async function sendBatch(
     await transport.send({
       method: "POST",
       path: `/batch${queryOf(transport, options)}`,
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ operations: operations.map((one) => one.body) }),
+      ...jsonBody({ operations: operations.map((one) => one.body) }),
       repeatable,
       operations: operations.length,
       fence,

@@ -1,7 +1,8 @@
 /** Writes a key that expires. It gets a lease of its own, which nobody renews. */
 import { SynodError } from "../error.ts";
+import type { LeaseGrantedJson } from "../json-types.ts";
 import { releaseMs } from "../locks/hold.ts";
-import { grant } from "../locks/lease.ts";
+import { exchange } from "../resource.ts";
 import type { Request, Transport } from "../transport.ts";
 
 /** @param write writes the key under the lease, within the time that is left. */
@@ -13,19 +14,28 @@ export async function withLease<Result>(
 ): Promise<Result> {
   const until = performance.now() + transport.timeoutMs;
   for (;;) {
-    const { granted } = await grant(transport, { ttl }, { ...limits, timeoutMs: until - performance.now() }).catch(
-      (error: unknown) => {
-        throw SynodError.is(error) && error !== limits.signal?.reason ? error.withOutcome("not-applied") : error;
-      },
-    );
+    let id: string | undefined;
     try {
-      return await write(granted.id, until - performance.now());
+      const granted = await exchange(
+        transport,
+        "POST",
+        "/leases",
+        { ttl },
+        { ...limits, timeoutMs: until - performance.now() },
+      );
+      ({ id } = granted.json as LeaseGrantedJson);
+      return await write(id, until - performance.now());
     } catch (error) {
-      if (!SynodError.is(error) || error.outcome !== "not-applied") throw error;
+      if (!SynodError.is(error) || error === limits.signal?.reason) throw error;
+      if (id === undefined) throw error.withOutcome("not-applied");
       // The lease has ended during an outage.
       if (error.code === "lease-not-found" && performance.now() < until) continue;
-      const path = `/leases/${granted.id}`;
-      void transport.track(transport.send({ method: "DELETE", path, repeatable: "same-effect", timeoutMs: releaseMs }));
+      if (error.outcome === "not-applied") {
+        const path = `/leases/${id}`;
+        void transport.track(
+          transport.send({ method: "DELETE", path, repeatable: "same-effect", timeoutMs: releaseMs }),
+        );
+      }
       throw error;
     }
   }

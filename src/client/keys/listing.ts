@@ -1,5 +1,4 @@
 /** Reads the keys of a range page by page, all at the revision of the first page. */
-import { invalid } from "../error.ts";
 import type { EntryJson, KeyPageJson, TxnResultJson } from "../json-types.ts";
 import { is } from "../options.ts";
 import { queryOf, readPages, readRules } from "../reads.ts";
@@ -31,16 +30,11 @@ export const getRules = { ...readRules, revision: is.integer(1) } as const;
 /** One key, or all keys with a prefix. `""`: all keys. */
 export type Range = { readonly key: Bytes } | { readonly prefix: Bytes };
 
-function refuseBoth({ revision, consistency }: GetOptions): void {
-  if (revision !== undefined && consistency !== undefined) throw invalid("revision and consistency exclude each other");
-}
-
 export async function* listPages(
   transport: Transport,
   prefix: Bytes,
   options: PageOptions & Reading,
 ): AsyncGenerator<Listing, void> {
-  refuseBoth(options);
   const query = {
     prefix: percent(prefix, "the prefix"),
     limit: options.limit ?? pageLimit,
@@ -58,7 +52,6 @@ export const entriesIn = (result: TxnResultJson | undefined): readonly EntryJson
 /** All keys of the range, and the revision at which they were read. */
 export async function readRange(transport: Transport, range: Range, options: GetOptions & Reading): Promise<Listing> {
   if ("key" in range) {
-    refuseBoth(options);
     const { signal, timeoutMs } = options;
     const get = { ...keyFields(range.key), revision: options.revision };
     const query = queryOf(transport, options);

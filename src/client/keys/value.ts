@@ -2,10 +2,10 @@
  * Keys and values: bytes, and their forms in JSON. Guesses nothing: a value is bytes until the caller asks for text or
  * JSON. Every byte survives.
  */
-import { bytesOfBase64, packBytes, utf8 } from "../../support/bytes.ts";
+import { base64Of, bytesOf } from "../../support/bytes.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { EntryJson } from "../json-types.ts";
-import { checkArgument } from "../options.ts";
+import { checkArgument, is } from "../options.ts";
 
 export type Bytes = string | Uint8Array;
 
@@ -19,7 +19,8 @@ export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly { readonly message: string }[] };
 
-const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
+const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** A value for writes: `put("config", json({ colour: "blue" }))`. */
 export function json(value: unknown): string {
@@ -81,19 +82,22 @@ export class Entry extends Value {
 export type StoredEntryJson = Pick<EntryJson, "key" | "keyEncoding" | "value" | "encoding" | "modRevision" | "version">;
 
 export const bytesIn = (text: string, encoding: string | undefined): Uint8Array =>
-  encoding === undefined ? utf8(text) : (bytesOfBase64(text) ?? new Uint8Array());
+  encoding === undefined ? encoder.encode(text) : bytesOf(atob(text));
 
 /** @throws {SynodError} */
 export function bytesFrom(value: Bytes, what: string): Uint8Array {
-  if (value instanceof Uint8Array) return value;
-  if (typeof value !== "string") throw invalid(`${what} must be a string or a Uint8Array, not ${typeof value}`);
+  checkArgument(what, value, is.bytes);
+  if (typeof value !== "string") return value;
   if (!value.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair: pass bytes`);
-  return utf8(value);
+  return encoder.encode(value);
 }
 
 const fields = (name: string, encoding: string, value: Bytes): Readonly<Record<string, string>> => {
-  const packed = packBytes(bytesFrom(value, `the ${name}`));
-  return packed.startsWith("t") ? { [name]: packed.slice(1) } : { [name]: packed.slice(1), [encoding]: "base64" };
+  const bytes = bytesFrom(value, `the ${name}`);
+  const text = decoder.decode(bytes);
+  // The decoder replaces what is not UTF-8. Text with many escapes is longer than base64.
+  const isText = !text.includes("\uFFFD") && JSON.stringify(text).length - 2 <= text.length + bytes.length / 3;
+  return isText ? { [name]: text } : { [name]: base64Of(bytes), [encoding]: "base64" };
 };
 
 export const keyFields = (key: Bytes): Readonly<Record<string, string>> => fields("key", "keyEncoding", key);

@@ -2,12 +2,11 @@
  * A lock, a leadership or a lease that this client holds. Renews it in the background, and aborts `signal` before Synod
  * can end it.
  */
-import { randomIdentity } from "../../support/random.ts";
+import { newIdentity } from "../identity.ts";
 import { SynodError } from "../error.ts";
 import { msSince } from "../limited.ts";
 import type { Moment } from "../limited.ts";
 import { Renewal } from "../renewal.ts";
-import { random } from "../transport.ts";
 import type { Request, Transport } from "../transport.ts";
 
 export interface Grant {
@@ -111,7 +110,7 @@ export class Hold {
     if (!wasHeld) return false;
     try {
       // The idempotency key makes a retry tell whether the first attempt found it. A late copy is harmless.
-      const headers = { "idempotency-key": randomIdentity(random) };
+      const headers = { "idempotency-key": newIdentity() };
       const request = { method: "DELETE", path, headers, repeatable: "same-effect", timeoutMs: releaseMs } as const;
       const { json } = await this.#transport.send(request);
       const { released, resigned, revoked } = json as Readonly<Record<string, unknown>>;

@@ -6,6 +6,7 @@ import { callRules, checkOptions, is } from "../options.ts";
 import type { CallOptions } from "../options.ts";
 import { read, readRules } from "../reads.ts";
 import type { ReadOptions } from "../reads.ts";
+import { resource } from "../resource.ts";
 import { resumedEvents } from "../server-events.ts";
 import type { Transport } from "../transport.ts";
 import type { Kind } from "./held-lock.ts";
@@ -69,9 +70,8 @@ export async function removeEntry(
       : (await electionInfo(transport, name, { signal })).leader;
   const token = options.token ?? (await first())?.token;
   if (token === undefined) return null;
-  const path = `${pathOf(kind, name)}/${token}`;
-  const { json } = await transport.send({ method: "DELETE", path, repeatable: "once", signal });
-  const { released, resigned } = json as Readonly<Record<string, unknown>>;
+  const call = resource(transport, kind, name);
+  const { released, resigned } = await call<Readonly<Record<string, unknown>>>("DELETE", `/${token}`, options);
   return (released ?? resigned) === true ? token : null;
 }
 

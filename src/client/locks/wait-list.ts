@@ -3,7 +3,7 @@
  * found again instead of blocking the next request. The server waits at most 60 s: longer waits start again at the end of
  * the wait list, and so does a client whose entry has ended.
  */
-import { randomIdentity } from "../../support/random.ts";
+import { newIdentity } from "../identity.ts";
 import { SynodError } from "../error.ts";
 import type { ElectedJson, LockJson, LockTakenJson } from "../json-types.ts";
 import { valueFields } from "../keys/value.ts";
@@ -11,7 +11,7 @@ import type { Bytes } from "../keys/value.ts";
 import { Lifetime, pause } from "../limited.ts";
 import { callRules, checkOptions, is, ttlRule } from "../options.ts";
 import { jsonBody } from "../request.ts";
-import { backOff, random, segment } from "../transport.ts";
+import { backOff, segment } from "../transport.ts";
 import type { Request, Transport } from "../transport.ts";
 import { Lock, Seat } from "./held-lock.ts";
 import type { Held, Kind } from "./held-lock.ts";
@@ -41,7 +41,7 @@ export const pathOf = (kind: Kind, name: string): string => `/${kind}s/${segment
 
 export async function takeLock(transport: Transport, name: string, options: LockOptions): Promise<Lock> {
   checkOptions("lock", options, { ...holdRules, owner: is.string });
-  const owner = `${options.owner ?? "synod"} ${randomIdentity(random).slice(0, 8)}`;
+  const owner = `${options.owner ?? "synod"} ${newIdentity().slice(-8)}`;
   return new Lock(transport, await transport.track(acquire(transport, "lock", name, { owner }, options)));
 }
 
@@ -69,7 +69,7 @@ async function acquire(
       path,
       ...jsonBody({ ...fields, ttl, wait: seconds }),
       repeatable: "once",
-      idempotencyKey: randomIdentity(random),
+      idempotencyKey: newIdentity(),
       final: ["lock-held", "not-elected"],
       waitMs: seconds * 1000,
     } as const;
@@ -84,7 +84,8 @@ async function acquire(
       const hasEnded = SynodError.is(error, "lock-lost") || SynodError.is(error, "lock-not-found");
       const wasRefused = token === undefined && SynodError.is(error) && error.outcome === "not-applied";
       const hasNoEntry = hasEnded || wasRefused || SynodError.is(error, "not-synod");
-      if (signal?.aborted === true || !hasNoEntry) withdraw(transport, request, token, fields["owner"]);
+      if (signal?.aborted === true || !hasNoEntry)
+        withdraw(transport, path, token ?? `requests/${request.idempotencyKey}`, fields["owner"]);
       signal?.throwIfAborted();
       const mayGoOn = hasEnded ? performance.now() < until : transport.mayRetry(error) && performance.now() < waitUntil;
       if (!mayGoOn) throw error;
@@ -96,29 +97,18 @@ async function acquire(
 
 /**
  * Removes the entry of a request in the background, because it outlives the connection and would become the first. Goes on
- * for a moment after the client is closed.
+ * for a moment after the client is closed. @param own the fencing token, or the path of the request.
  */
-function withdraw(
-  transport: Transport,
-  request: Request & { readonly idempotencyKey: string },
-  token: number | undefined,
-  owner: string | undefined,
-): void {
-  const { path, idempotencyKey } = request;
+function withdraw(transport: Transport, path: string, own: number | string, owner: string | undefined): void {
   const leave = async (limits: Pick<Request, "lifetime" | "timeoutMs">): Promise<unknown> => {
     const remove = async (rest: number | string): Promise<unknown> =>
       transport.send({ method: "DELETE", path: `${path}/${rest}`, repeatable: "same-effect", ...limits });
     try {
-      return await remove(token ?? `requests/${idempotencyKey}`);
+      return await remove(own);
     } catch (error) {
-      if (!SynodError.is(error, "not-found")) throw error;
+      if (owner === undefined || !SynodError.is(error, "not-found")) throw error;
     }
-    // Servers of 0.2.0 have no such route. They show the owners of a lock, and tell a candidate its token when it leads.
-    if (owner === undefined) {
-      const headers = { ...request.headers, "idempotency-key": idempotencyKey };
-      const again = { ...request, headers, repeatable: "same-effect", timeoutMs: (longestWait + 5) * 1000 } as const;
-      return remove(((await transport.send({ ...again, ...limits })).json as ElectedJson).token);
-    }
+    // Servers of 0.2.0 have no such route, but they show the owners of a lock.
     const { json } = await transport.send({ method: "GET", path, repeatable: "reads", ...limits });
     const { holder, waiting } = json as LockJson;
     const entry = [holder, ...waiting].find((one) => one?.owner === owner);

@@ -6,14 +6,15 @@
 import { asyncDispose } from "../dispose.ts";
 import { problem, SynodError } from "../error.ts";
 import type { InstanceResultsJson, RegisteredJson, RegistrationJson } from "../json-types.ts";
+import type { Moment } from "../limited.ts";
 import { notify } from "../listener.ts";
 import { releaseMs } from "../locks/hold.ts";
 import { callRules, checkOptions, is } from "../options.ts";
 import type { Options } from "../released.ts";
 import { Renewal } from "../renewal.ts";
-import { jsonBody } from "../request.ts";
+import { exchange } from "../resource.ts";
 import { segment } from "../transport.ts";
-import type { ReceivedResponse, Request, Transport } from "../transport.ts";
+import type { Transport } from "../transport.ts";
 
 export interface RegisterOptions
   extends
@@ -56,18 +57,21 @@ export const instancePath = (service: string, instance: string): string =>
 export async function register(transport: Transport, service: string, options: RegisterOptions): Promise<Registration> {
   checkOptions("register", options, registerRules, "instance", "address", "port");
   const { instance, ttl = 30, onState: _onState, signal, ...fields } = options;
-  const request = { method: "PUT", path: instancePath(service, instance), repeatable: "once" } as const;
-  const first = await transport.send({ ...request, ...jsonBody({ ...fields, ttl }), signal });
-  // Another gateway would choose another region.
-  const again = { ...request, ...jsonBody({ ...fields, ttl, region: (first.json as RegisteredJson).region }) };
-  return new Registration(transport, service, { ...options, ttl }, again, first);
+  const path = instancePath(service, instance);
+  const put = async (until: AbortSignal | undefined): Promise<Moment> => {
+    const { json, sent } = await exchange(transport, "PUT", path, { ...fields, ttl }, { signal: until });
+    // Another gateway would choose another region.
+    fields.region = (json as RegisteredJson).region;
+    return sent;
+  };
+  return new Registration(transport, service, { ...options, ttl }, put, await put(signal));
 }
 
 export class Registration {
   readonly service: string;
   readonly instance: string;
   readonly #transport: Transport;
-  readonly #request: Request;
+  readonly #put: (signal: AbortSignal) => Promise<Moment>;
   readonly #onState: RegisterOptions["onState"];
   readonly #renewal: Renewal;
   #renewing: Promise<void> | undefined;
@@ -78,14 +82,14 @@ export class Registration {
     transport: Transport,
     service: string,
     options: RegisterOptions & { readonly ttl: number },
-    request: Request,
-    { sent }: ReceivedResponse,
+    put: (signal: AbortSignal) => Promise<Moment>,
+    sent: Moment,
   ) {
     const { instance, ttl, onState } = options;
     this.service = service;
     this.instance = instance;
     this.#transport = transport;
-    this.#request = request;
+    this.#put = put;
     this.#onState = onState;
     this.#renewal = new Renewal(transport.lifetime, {
       ttlMs: ttl * 1000,
@@ -111,8 +115,8 @@ export class Registration {
     this.#renewal.end(new SynodError("closed", `the registration of ${this.instance} was released`));
     // The transport must learn first that a registration may be on its way.
     await this.#renewing?.catch(() => undefined);
-    const request = { method: "DELETE", path: this.#request.path, repeatable: "once", timeoutMs: releaseMs } as const;
-    return this.#transport.send(request).then(
+    const path = instancePath(this.service, this.instance);
+    return exchange(this.#transport, "DELETE", path, undefined, { timeoutMs: releaseMs }).then(
       () => true,
       () => false,
     );
@@ -126,22 +130,24 @@ export class Registration {
     const { service, instance } = this;
     const { signal, leftMs } = this.#renewal;
     let isGone = false;
-    const renewed = await this.#transport.send({
-      method: "POST",
-      path: "/services",
-      ...jsonBody({ renew: [{ service, instance }] }),
-      repeatable: "same-effect",
-      timeoutMs: leftMs > 0 ? leftMs : undefined,
-      signal,
-      accept: ({ json }) => {
-        const [result] = (json as InstanceResultsJson).renew;
-        if (result === undefined || !("problem" in result)) return;
-        if (result.problem.code !== "instance-not-found") throw problem({ ...result.problem });
-        isGone = true;
+    const renewed = await exchange(
+      this.#transport,
+      "POST",
+      "/services",
+      { renew: [{ service, instance }] },
+      {
+        repeatable: "same-effect",
+        timeoutMs: leftMs > 0 ? leftMs : undefined,
+        signal,
+        accept: ({ json }) => {
+          const [result] = (json as InstanceResultsJson).renew;
+          if (result === undefined || !("problem" in result)) return;
+          if (result.problem.code !== "instance-not-found") throw problem({ ...result.problem });
+          isGone = true;
+        },
       },
-    });
-    const { sent } = isGone ? await this.#transport.send({ ...this.#request, signal }) : renewed;
-    this.#renewal.confirm(sent);
+    );
+    this.#renewal.confirm(isGone ? await this.#put(signal) : renewed.sent);
     if (this.state === "lost") return;
     if (isGone || this.#wasLost) notify(this.#onState, "registered");
     this.#wasLost = false;

@@ -10,7 +10,7 @@ import type { CallOptions, Rule } from "../options.ts";
 import { read, readRules } from "../reads.ts";
 import type { ReadOptions } from "../reads.ts";
 import type { Released } from "../released.ts";
-import { jsonBody } from "../request.ts";
+import { resourceAt } from "../resource.ts";
 import { Stream } from "../stream.ts";
 import { backOff, segment } from "../transport.ts";
 import type { Transport } from "../transport.ts";
@@ -173,11 +173,9 @@ export class Service {
   }
 
   /** @param body without one, the request deletes. */
-  async #write(instance: string, rest: string, { signal }: CallOptions, body?: object): Promise<unknown> {
-    const path = instancePath(this.name, instance) + rest;
-    const content =
-      body === undefined ? ({ method: "DELETE" } as const) : ({ method: "PUT", ...jsonBody(body) } as const);
-    return (await this.#transport.send({ ...content, path, repeatable: "once", signal })).json;
+  async #write(instance: string, rest: string, options: CallOptions, body?: object): Promise<unknown> {
+    const call = resourceAt(this.#transport, instancePath(this.name, instance));
+    return call(body === undefined ? "DELETE" : "PUT", rest, options, body);
   }
 
   async *#changes(signal: AbortSignal): AsyncGenerator<readonly Instance[], void> {
