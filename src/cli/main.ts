@@ -28,6 +28,10 @@ async function main([name, ...args]: readonly string[]): Promise<number> {
   if (name === watchdogArgument) return runWatchdog().then(() => 0);
   enableWatchdog(fileURLToPath(import.meta.url));
   const found = commands.find((one) => one.name === name);
+  const plural = commands.find((one) => one.name === `${name}s` && one.verbs?.includes(args[0] ?? ""));
+  if (plural !== undefined && found?.programAfter === "--" && !args.includes("--")) {
+    throw new UsageError(`synod ${name} runs a command: did you mean "synod ${plural.name} ${args[0]}"? (see --help)`);
+  }
   if (found !== undefined) return invoke(found, args);
   throw new UsageError(`"${name}" is no command${adviceFor(name)} (see --help)`);
 }

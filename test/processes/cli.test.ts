@@ -157,12 +157,16 @@ async function deploymentOf(ahead: Readonly<Record<string, number>>, token?: str
     const nonce = url.searchParams.get("nonce") ?? "";
     const statement = { kid, nonce, previous, region, dataCentre: "local", t2, t3: t2, radiusMs: 28 };
     const signature = sign(null, statementBytes(statement), privateKey).toString("base64");
-    return { receipt: receiptJson({ ...statement, signature }) };
+    return { radius_ms: 28, receipt: receiptJson({ ...statement, signature }) };
   };
   const server = createServer(({ url = "", headers }, response) => {
     const known = token === undefined || headers.authorization === `Bearer ${token}`;
     response.writeHead(known ? 200 : 401, { "content-type": "application/json" });
-    response.end(JSON.stringify(known ? answer(new URL(url, "http://x")) : { code: "unauthorized", detail: "no" }));
+    response.end(
+      JSON.stringify(
+        known ? answer(new URL(url, "http://x")) : { code: "unauthorized", detail: "no", retryable: false },
+      ),
+    );
   });
   return served(server);
 }

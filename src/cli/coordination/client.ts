@@ -16,7 +16,7 @@ export const connectionFlags = {
 type ClientValues = Readonly<Partial<Record<keyof typeof connectionFlags, string>>>;
 
 export const connectionNotes = `SYNOD_TOKEN in the environment is the API token.
-Exit codes: 0 yes, 1 no, 2 wrong usage or token, 3 Synod cannot be reached or has no majority.`;
+Exit codes: 0 yes, 1 no, 2 wrong usage or token, 3 Synod cannot be reached or has no majority, or a write is in doubt.`;
 
 /** For commands without another format, so that a script can pass `--json` to all. */
 export const alwaysJson = { json: { about: "print JSON, which this command always does" } } as const;
@@ -75,7 +75,9 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
     const doubt = outcome === "unknown" ? "; the write may have been applied" : "";
     const text = `${message.replace("option `token`", "set SYNOD_TOKEN")} (${code}${doubt})`;
     // Exit code 1 would read as "the key does not exist".
-    const isWrong = ["invalid-argument", "unauthorized", "not-synod", "not-found"].includes(code) || status === 400;
+    const isWrong =
+      ["invalid-argument", "unauthorized", "not-synod", "not-found", "method-not-allowed"].includes(code) ||
+      status === 400;
     if (isWrong) throw new UsageError(text);
     const isAway = code === "network" || code === "deadline" || status >= 500 || (retryable && status === 429);
     // Exit code 1 would also read as "nothing was written".

@@ -60,7 +60,7 @@ export async function runHolding<Kind extends Held>(
     const { signal } = acquired;
     const reportLoss = (): void => log(`synod: ${(signal.reason as Error).message}`);
     signal.addEventListener("abort", reportLoss);
-    const { code } = await runChild(program, {
+    const { code, isOverdue } = await runChild(program, {
       env: { ...environmentOf(values), ...variables(acquired) },
       isForeground: true,
       signal,
@@ -69,7 +69,8 @@ export async function runHolding<Kind extends Held>(
       leftoverGraceMs,
       deadline: () => acquired.deadline,
     }).finally(() => signal.removeEventListener("abort", reportLoss));
-    return signal.aborted ? lostCode : code;
+    if (isOverdue && !signal.aborted) log("synod: this process was stopped for too long, so it counts as lost");
+    return signal.aborted || isOverdue ? lostCode : code;
   } catch (error) {
     if (waiting.signal.aborted) return exitCodeOf(waiting.signal.reason as NodeJS.Signals);
     const isLost = held?.signal.aborted === true && error === held.signal.reason;
@@ -78,7 +79,10 @@ export async function runHolding<Kind extends Held>(
     log(`synod: ${message}`);
     return SynodError.is(cause, "lock-held") || SynodError.is(cause, "not-elected") ? notAcquiredCode : lostCode;
   } finally {
-    await held?.release();
+    const wasHeld = held?.signal.aborted === false;
+    // A holder learns only with its next request that another client has broken its lock.
+    if ((await held?.release()) === false && wasHeld)
+      log("synod: the release failed: it was lost already, or ends after its ttl");
     stopListening();
   }
 }

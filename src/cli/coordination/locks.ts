@@ -4,7 +4,7 @@ import { UsageError } from "../errors.ts";
 import { readNumber } from "../flags.ts";
 import { holdingFlags, holdingNotes, runHolding } from "./holding.ts";
 
-const notes = `After a loss, the command's own synod kv, txn, enqueue and run start cannot write any more.\n${holdingNotes}`;
+const notes = `The command's own synod kv, txn, enqueue and run start can write only until a loss.\n${holdingNotes}`;
 
 /** The value of `If-Lock` and `If-Election`. */
 const guardOf = (name: string, token: number): string => `${encodeURIComponent(name)};${token}`;

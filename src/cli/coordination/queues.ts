@@ -43,7 +43,7 @@ type Values = Invocation<keyof typeof flags>["values"];
 export const queue = command({
   name: "queue",
   about: "show, change, pause or repair a job queue",
-  usage: [verbsOf(forms).join("|"), ...forms],
+  usage: ["list|get|set|pause|...", ...forms],
   verbs: verbsOf(forms),
   words: [1, Infinity],
   flags,

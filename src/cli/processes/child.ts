@@ -40,6 +40,8 @@ export interface Exit {
   readonly code: number;
   /** The signal that ended the program. */
   readonly endedBy: NodeJS.Signals | null;
+  /** The `deadline` has passed while `synod` was stopped, so the watchdog may have ended the program. */
+  readonly isOverdue: boolean;
 }
 
 export const defaultGraceMs = 5_000;
@@ -65,7 +67,10 @@ export class CannotStart extends CommandError {
   readonly isPermanent: boolean;
 
   constructor(file: string, { code = "", message }: NodeJS.ErrnoException) {
-    const reason = permanentFailures[code];
+    const isScript = code === "ENOENT" && file.includes(" ");
+    const reason = isScript
+      ? "it does not exist; for a line of a shell, write sh -c before it"
+      : permanentFailures[code];
     super(`the command ${file} cannot be started: ${reason === undefined ? message : `${reason} (${code})`}`);
     this.exitCode = code === "ENOENT" ? 127 : 126;
     this.isPermanent = reason !== undefined;
@@ -128,11 +133,16 @@ async function follow(
   const stopPassing = isForeground === true ? onEndingSignals(pass) : undefined;
   let aborting: Promise<void> | undefined;
   const abort = (): void => {
-    aborting = tree.end(abortGraceMs);
+    aborting ??= tree.end(abortGraceMs);
   };
   signal?.addEventListener("abort", abort, { once: true });
-  report(root, options);
-  const reporting = deadline && setInterval(() => report(root, options), Math.min(abortGraceMs / 2, 1_000));
+  let killAt = report(root, options);
+  const extend = (): void => {
+    // The watchdog acts on the last report, also if a renewal has succeeded since.
+    if (monotonicMs() >= killAt) abort();
+    else killAt = report(root, options);
+  };
+  const reporting = deadline && setInterval(extend, Math.min(abortGraceMs / 2, 1_000));
 
   const [own, endedBy] = await new Promise<[number | null, NodeJS.Signals | null]>((resolve) => {
     // A signal that cannot be sent is an error of the child.
@@ -143,14 +153,17 @@ async function follow(
     await tree.end(leftoverGraceMs);
   }
   signal?.removeEventListener("abort", abort);
-  await aborting;
   clearInterval(reporting);
+  await aborting;
   stopPassing?.();
-  return { code: own ?? exitCodeOf(endedBy ?? "SIGKILL"), endedBy };
+  return { code: own ?? exitCodeOf(endedBy ?? "SIGKILL"), endedBy, isOverdue: monotonicMs() >= killAt };
 }
 
-function report(root: TreeRoot, { deadline, abortGraceMs: graceMs = defaultGraceMs }: ChildOptions): void {
-  supervise({ root, graceMs, ...(deadline && { killAt: monotonicMs() + deadline() - Date.now() + graceMs }) });
+/** Tells the watchdog about the program. @returns when the watchdog kills it without another report. */
+function report(root: TreeRoot, { deadline, abortGraceMs: graceMs = defaultGraceMs }: ChildOptions): number {
+  const killAt = deadline && monotonicMs() + deadline() - Date.now() + graceMs;
+  supervise({ root, graceMs, killAt });
+  return killAt ?? Infinity;
 }
 
 async function drain(child: ChildProcess, closed: Promise<unknown>): Promise<void> {

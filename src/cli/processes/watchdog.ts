@@ -20,7 +20,7 @@ export interface Supervised {
   /** From SIGTERM to SIGKILL. */
   readonly graceMs: number;
   /** When the tree gets SIGKILL unless another message arrives, by `monotonicMs`. */
-  readonly killAt?: number;
+  readonly killAt: number | undefined;
 }
 
 type Message = Supervised | { readonly ended: string };

@@ -61,6 +61,7 @@ export function commandFixture() {
 
   return {
     directory,
+    command,
     startProgram,
     start,
     run: async (args: readonly string[], options?: StartOptions) => start(args, options).ended,

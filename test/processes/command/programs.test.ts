@@ -65,11 +65,11 @@ describe("synod lock", () => {
     const pid = await pidIn(() => holder.printed.stdout);
     await expect.poll(() => relay.to("/stopped/").length > 2 || holder.printed.stderr !== "").toBe(true);
     // A slow machine may lose the lock.
-    await expect.poll(() => isRunning(pid) || holder.printed.stderr.includes("is lost")).toBe(true);
+    await expect.poll(() => isRunning(pid) || holder.printed.stderr.includes("lost")).toBe(true);
     holder.child.kill("SIGSTOP");
     await expect.poll(() => isRunning(pid), { interval: 300 }).toBe(false);
     holder.child.kill("SIGCONT");
-    expect(await holder.ended).toMatchObject({ code: 125, stderr: expect.stringContaining("is lost") as string });
+    expect(await holder.ended).toMatchObject({ code: 125, stderr: expect.stringContaining("lost") as string });
   });
 
   it("starts nothing after a signal while it waits", async () => {

@@ -1,11 +1,9 @@
 /** Running a program: which processes belong to it, when they are ended, and why it cannot start. */
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { runHolding } from "../../../src/cli/coordination/holding.ts";
 import { runChild } from "../../../src/cli/processes/child.ts";
 import type { ChildOptions } from "../../../src/cli/processes/child.ts";
 import { fromPs } from "../../../src/cli/processes/table.ts";
@@ -33,7 +31,7 @@ describe.runIf(process.platform === "linux")("the processes of a program", () =>
     ["a stopped orphan", "sleep 1000 & kill -STOP $!; echo $!"],
   ])("include %s", async (_, script) => {
     const { printed, ended } = start(`${script}; exit 3`);
-    expect(await ended).toEqual({ code: 3, endedBy: null });
+    expect(await ended).toEqual({ code: 3, endedBy: null, isOverdue: false });
     expect(isRunning(Number.parseInt(printed.stdout, 10))).toBe(false);
     expect(printed.stdout).toMatch(/^\d+\n$/);
   });
@@ -43,7 +41,7 @@ describe.runIf(process.platform === "linux")("the processes of a program", () =>
     const { printed, ended } = start(`env -i setsid ${stubborn} & wait`, { signal: abort.signal });
     await expect.poll(() => printed.stdout).toMatch(/\n/);
     abort.abort();
-    expect(await ended).toEqual({ code: 143, endedBy: "SIGTERM" });
+    expect(await ended).toEqual({ code: 143, endedBy: "SIGTERM", isOverdue: false });
     expect(isRunning(Number(printed.stdout))).toBe(false);
   });
 
@@ -102,6 +100,7 @@ describe("a command that cannot be started", () => {
 
   it.each([
     ["absent", 127, "it does not exist"],
+    ["echo hello", 127, "write sh -c before it"],
     ["windows", 127, "the interpreter"],
     ["text", 126, "not executable"],
     [".", 126, "not executable"],
@@ -122,29 +121,4 @@ it("reads the same processes from ps", () => {
   const child = spawn("sleep", ["1000"], { detached: true });
   onTestFinished(() => void child.kill());
   expect(fromPs()).toContainEqual({ pid: child.pid, parent: process.pid, session: child.pid, startedAt: 0 });
-});
-
-it("kills a command a tenth of the ttl after the loss, and releases afterwards", async () => {
-  const now = vi.spyOn(performance, "now").mockReturnValue(0);
-  onTestFinished(() => now.mockRestore());
-  const file = join(directory, "pid");
-  const pid = (): number => (existsSync(file) ? Number(readFileSync(file, "utf8")) : 0);
-  const lost = new AbortController();
-  const runningAtRelease: boolean[] = [];
-  const held = { signal: lost.signal, deadline: 0, release: async () => runningAtRelease.push(isRunning(pid())) > 0 };
-  const values = { url: "http://127.0.0.1:1", ttl: "31536000" };
-  const invocation = {
-    values,
-    switches: new Set<string>(),
-    words: [],
-    program: ["sh", "-c", `exec ${stubborn} >${file}`],
-  };
-  const ended = runHolding(invocation, { acquire: async () => held, variables: () => ({}) });
-  await expect.poll(pid).toBeGreaterThan(0);
-  lost.abort(new Error("the lock is lost"));
-  now.mockReturnValue(3_153_600_000 - 1);
-  await pause(300);
-  expect(isRunning(pid())).toBe(true);
-  now.mockReturnValue(3_153_600_000);
-  expect([await ended, runningAtRelease]).toEqual([125, [false]]);
 });

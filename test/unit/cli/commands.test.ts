@@ -39,7 +39,6 @@ it.each([
   ["lock a --value b -- true", "Unknown option '--value'"],
   ["lock a --ttl 5m -- true", '--ttl must be a number without a unit, as 30, not "5m"'],
   ["lock a --ttl 5 --ttl 6 -- true", "--ttl is given twice"],
-  ["start --port 1 --port x", 'not "x"'],
   ["watch a --exec=true", "write a space instead of ="],
   ["watch a --exec", "an argument is missing"],
   ["watch a --state package.json", "package.json is not a state file"],

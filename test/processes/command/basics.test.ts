@@ -1,49 +1,10 @@
 /** The commands of coordination, as a shell uses them: output, exit codes and signals. */
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { bundleCommand } from "../../scripts/package/bundles.ts";
-import { Synod } from "../../src/client/index.ts";
-import { servedSynod } from "../support/served.ts";
-import type { Served } from "../support/served.ts";
-import { FaultyProxy } from "./support/faulty-proxy.ts";
+import { describe, expect, it } from "vitest";
+import { commandFixture } from "./fixture.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "synod-commands-"));
-const children = new Set<ChildProcess>();
-let server: Served;
-let synod: Synod;
-
-/** The built command starts faster than the sources. */
-const command = join(directory, "synod.mjs");
-
-beforeAll(async () => {
-  await bundleCommand(command);
-  server = await servedSynod();
-  synod = new Synod(server.url);
-});
-afterAll(async () => {
-  for (const child of children) child.kill("SIGKILL");
-  await server.stop();
-  rmSync(directory, { recursive: true, force: true });
-});
-
-function start(args: readonly string[], { url = server.url, input = "", env = {} } = {}) {
-  const child = spawn(process.execPath, [command, ...args], {
-    env: { ...process.env, SYNOD_URL: url, SYNOD_TOKEN: "", SYNOD_NAMESPACE: "", NODE_OPTIONS: "", ...env },
-  });
-  children.add(child);
-  const printed = { stdout: "", stderr: "" };
-  child.stdout.on("data", (bytes: Buffer) => (printed.stdout += bytes.toString()));
-  child.stderr.on("data", (bytes: Buffer) => (printed.stderr += bytes.toString()));
-  child.stdin.end(input);
-  const ended = once(child, "close").then(([code]) => ({ code: code as number | null, ...printed }));
-  return { child, printed, ended };
-}
-const run = async (args: readonly string[], more = {}) => start(args, more).ended;
+const { directory, command, start, run, client, url, proxy: startProxy } = commandFixture();
 const node = (program: string): readonly string[] => ["--", process.execPath, "--eval", program];
 
 describe("synod work", () => {
@@ -58,24 +19,24 @@ describe("synod work", () => {
       console.log(JSON.stringify({ n: data.n + 1, id: process.env.SYNOD_JOB_ID }));`;
     const worker = start(["work", "q", "--concurrency", "2", ...node(program)], { env: { COMMAND: command } });
     const id = stdout.trim();
-    expect(await synod.job(id, { wait: 20 })).toMatchObject({ state: "done", result: { n: 21, id } });
-    expect((await synod.get("out"))?.text()).toBe("20");
-    await expect.poll(async () => (await synod.job(text.stdout.trim())).errors?.[0]?.message).toContain("no number");
+    expect(await client().job(id, { wait: 20 })).toMatchObject({ state: "done", result: { n: 21, id } });
+    expect((await client().get("out"))?.text()).toBe("20");
+    await expect.poll(async () => (await client().job(text.stdout.trim())).errors?.[0]?.message).toContain("no number");
     worker.child.kill("SIGTERM");
     expect(await worker.ended).toMatchObject({ code: 0 });
   });
 
   it("ends the command of a job that was cancelled", async () => {
     const { stdout } = await run(["enqueue", "r", "1"]);
-    await fetch(`${server.url}/queues/r`, {
+    await fetch(`${url()}/queues/r`, {
       method: "PUT",
       headers: { "content-type": "application/json" },
       body: '{"lease":5}',
     });
     const worker = start(["work", "r", ...node("setInterval(() => undefined, 1000)")]);
-    await expect.poll(async () => (await synod.job(stdout.trim())).state).toBe("running");
-    await fetch(`${server.url}/jobs/${stdout.trim()}`, { method: "DELETE" });
-    expect(await synod.job(stdout.trim(), { wait: 20 })).toMatchObject({ state: "cancelled" });
+    await expect.poll(async () => (await client().job(stdout.trim())).state).toBe("running");
+    await fetch(`${url()}/jobs/${stdout.trim()}`, { method: "DELETE" });
+    expect(await client().job(stdout.trim(), { wait: 20 })).toMatchObject({ state: "cancelled" });
     worker.child.kill("SIGTERM");
     expect(await worker.ended).toMatchObject({ code: 0 });
   });
@@ -93,12 +54,12 @@ describe("synod workflow, run and schedule", () => {
     const id = (
       await run(["run", "start", "release", '{"n":1}', "--deadline", "900", "--group", "g", "--priority", "7"])
     ).stdout.trim();
-    await synod.run(id).cancel();
+    await client().run(id).cancel();
     expect(await run(["run", "wait", id])).toMatchObject({ code: 1 });
     expect((await run(["run", "list", "release", "--state", "cancelled"])).stdout).toContain(id);
-    await synod.run(id).retry({ from: "review" });
+    await client().run(id).retry({ from: "review" });
     expect(await answer(["run", "send", id, "approved", "fine"])).toMatchObject({ state: "done" });
-    expect(await synod.run(id).get()).toMatchObject({
+    expect(await client().run(id).get()).toMatchObject({
       input: { n: 1 },
       group: "g",
       priority: 7,
@@ -109,7 +70,7 @@ describe("synod workflow, run and schedule", () => {
 
   it("sets and lists schedules", async () => {
     await answer(["schedule", "put", "yearly", "@yearly", "--zone", "Asia/Tokyo", "--queue", "y", "--data", "[1]"]);
-    const shown = await synod.schedule("yearly").get({ next: 1 });
+    const shown = await client().schedule("yearly").get({ next: 1 });
     expect(shown).toMatchObject({
       job: { data: [1] },
       next: [{ at: expect.stringContaining("12-31T15:00") as string }],
@@ -119,8 +80,8 @@ describe("synod workflow, run and schedule", () => {
     expect(await answer(["schedule", "put", "yearly", "--every", "90", "--queue", "y"])).toMatchObject({ every: 90 });
     expect(await answer(["schedule", "start", "yearly"])).toMatchObject({ kind: "job" });
     expect(await answer(["schedule", "resume", "yearly"])).toMatchObject({ paused: false });
-    await synod.schedule("yearly").delete();
-    await expect(synod.schedule("yearly").get()).rejects.toMatchObject({ code: "schedule-not-found" });
+    await client().schedule("yearly").delete();
+    await expect(client().schedule("yearly").get()).rejects.toMatchObject({ code: "schedule-not-found" });
   });
 });
 
@@ -141,10 +102,9 @@ describe("synod kv", () => {
   });
 
   it("says with exit code 3 that Synod cannot be reached", async () => {
-    const proxy = await FaultyProxy.start(server.url);
+    const proxy = await startProxy();
     proxy.faultOf = () => "refuse";
     const { code, stderr } = await run(["kv", "get", "a", "--timeout", "0.5"], { url: proxy.url });
-    proxy.close();
     expect(code).toBe(3);
     expect(stderr).toMatch(/^synod: .* (cannot be reached|did not answer).*\n$/);
   });
@@ -154,10 +114,9 @@ describe("synod txn", () => {
   const swap = '{"if":[{"key":"t","version":{"equal":0}}],"then":[{"put":{"key":"t","value":"1"}}]}';
 
   it("commits once if the answer is lost, and says with exit code 1 that a comparison failed", async () => {
-    const proxy = await FaultyProxy.start(server.url);
+    const proxy = await startProxy();
     proxy.faultOf = () => (proxy.requests.length === 1 ? "lose" : undefined);
     const first = await run(["txn"], { input: `\ufeff${swap}`, url: proxy.url });
-    proxy.close();
     expect([first.code, JSON.parse(first.stdout)]).toMatchObject([0, { succeeded: true }]);
     const second = await run(["txn", "--json"], { input: Buffer.from(`\ufeff${swap}`, "utf16le") });
     expect([second.code, JSON.parse(second.stdout)]).toMatchObject([1, { succeeded: false }]);
@@ -178,7 +137,7 @@ describe("synod txn", () => {
 
 describe("synod lock", () => {
   it("returns the command's own exit code, and 124 while another client has the lock", async () => {
-    const lock = await synod.lock("busy");
+    const lock = await client().lock("busy");
     const codes = await Promise.all([
       run(["lock", "free", ...node("process.exit(7)")]),
       run(["lock", "absent", "--", join(directory, "no-such-command")]),
@@ -194,9 +153,9 @@ describe("synod lock", () => {
     const holder = start(["lock", "deploy", "--ttl", "6", "--", "sh", "-c", wait]);
     await expect.poll(() => holder.printed.stdout).toMatch(/^deploy;\d+\n$/);
     const held = holder.printed.stdout.trim();
-    await fetch(`${server.url}/locks/deploy/${held.split(";")[1]}`, { method: "DELETE" });
+    await fetch(`${url()}/locks/deploy/${held.split(";")[1]}`, { method: "DELETE" });
     expect(await run(["kv", "put", "guarded", "1"], { env: { SYNOD_LOCK: held } })).toMatchObject({ code: 1 });
-    expect(await synod.get("guarded")).toBeNull();
+    expect(await client().get("guarded")).toBeNull();
     // The pipes close only when all descendants have ended.
     expect(await holder.ended).toMatchObject({ code: 125 });
   });
@@ -212,14 +171,14 @@ describe("synod lock", () => {
 
 describe("synod watch", () => {
   it("ends with the reader of its output", async () => {
-    await synod.put("piped", "1");
+    await client().put("piped", "1");
     const { child, ended } = start(["watch", "piped", "--initial"]);
     child.stdout.destroy();
     expect(await ended).toMatchObject({ code: 0, stderr: "" });
   });
 
   it("runs a command for each change, and continues there after a restart", async () => {
-    await synod.put("jobs/1", "first");
+    await client().put("jobs/1", "first");
     const state = join(directory, "state");
     const seen = join(directory, "seen");
     const handler = `
@@ -236,7 +195,7 @@ describe("synod watch", () => {
         .map((line) => (JSON.parse(line) as { readonly value: string }).value);
     const first = start(args);
     await expect.poll(() => readable(state)).not.toBe("");
-    await synod.put("jobs/2", "bad");
+    await client().put("jobs/2", "bad");
     expect(await first.ended).toMatchObject({ code: 1 });
     expect(values()).toEqual(["first", "bad"]);
     // The change that was not handled comes again.
@@ -245,9 +204,19 @@ describe("synod watch", () => {
   });
 });
 
+it.each([
+  ["get a", 'did you mean "synod kv get"'],
+  ["Lock", 'did you mean "synod lock"?'],
+  ["lease grant", 'did you mean "synod leases grant"?'],
+  ["kv get a --url URL/kv", "method-not-allowed"],
+])("explains `synod %s`", async (line, text) => {
+  const { code, stderr } = await run(line.replace("URL", url()).split(" "));
+  expect([code, stderr]).toEqual([2, expect.stringContaining(text)]);
+});
+
 describe("single requests", () => {
   it("print the answer and nothing else", async () => {
-    await synod.register("web", { instance: "web-1", address: "10.0.0.1", port: 80 });
+    await client().register("web", { instance: "web-1", address: "10.0.0.1", port: 80 });
     const [decided, time, services, status] = await Promise.all([
       run(["decide", "who", "alice"]),
       run(["time"]),
@@ -258,7 +227,6 @@ describe("single requests", () => {
     expect(JSON.parse(time.stdout)).toMatchObject({ earliest: expect.any(Number) as number });
     expect(JSON.parse(services.stdout)).toMatchObject({ instance: "web-1", port: 80 });
     expect(JSON.parse(status.stdout)).toHaveProperty("replicas");
-    synod.close();
   });
 });
 
