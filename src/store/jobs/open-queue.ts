@@ -17,6 +17,7 @@ export interface OpenQueue {
 export interface QueueWork {
   readonly now: number;
   readonly isCurrent: boolean;
+  readonly hasChanges: boolean;
   readonly order: JobOrder;
   readonly limits: StoreLimits;
   group(queue: OpenQueue, name: string): GroupState;

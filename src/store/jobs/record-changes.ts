@@ -52,6 +52,10 @@ export class RecordChanges {
     return value;
   }
 
+  get hasChanges(): boolean {
+    return this.#changed.size > 0;
+  }
+
   has(key: ByteString): boolean {
     return this.#changed.has(key);
   }

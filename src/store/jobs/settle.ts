@@ -10,5 +10,6 @@ export function settleQueue(work: QueueWork, queue: OpenQueue): void {
   // Only reports finish jobs, and they delete the surplus themselves. Many commands cancel jobs.
   const surplus = cancelled - work.limits.endedJobs;
   if (surplus > 0) work.forgetOld(queue, Math.min(surplus, limits.jobsMovedPerClaim));
-  if (done + dead + cancelled > 0) tendBy(work, queue, work.now + limits.endedJobsMs + limits.cleanUpDelayMs);
+  // A queue of version 0.2.0 has no timer yet. A command that changes nothing makes no revision for it.
+  if (done + dead + cancelled > 0 && work.hasChanges) tendBy(work, queue, work.now + limits.endedJobsMs + limits.cleanUpDelayMs);
 }

@@ -76,6 +76,11 @@ export class JobWork {
     return this.#budget.isSpent;
   }
 
+  /** True if the command has changed a record so far. */
+  get hasChanges(): boolean {
+    return this.#records.hasChanges;
+  }
+
   /** The name of the next job or run that this command creates. */
   nextName(): JobName {
     this.#names += 1;
@@ -295,9 +300,13 @@ export class JobWork {
     this.#records.put(key, value);
   }
 
-  /** A record that has only default values is not created. A snapshot relies on the conversion (`restore.ts`). */
+  /**
+   * A record that has only default values is not created. A command that changes a job also converts the state of its
+   * queue, because a snapshot relies on that (`restore.ts`).
+   */
   #putIfChanged(key: ByteString, value: string): void {
-    if ((this.#parsed(key, storedText) ?? "{}") === value && !this.#records.isUnconverted(key)) return;
+    const isConverting = this.hasChanges && this.#records.isUnconverted(key);
+    if ((this.#parsed(key, storedText) ?? "{}") === value && !isConverting) return;
     if (this.isCurrent && value === "{}") this.delete(key);
     else this.put(key, value);
   }

@@ -46,7 +46,7 @@ export const jobRows: readonly Twin[] = [
     rule: "J26",
     wrong: "A replica that loads a snapshot lists a ready job as delayed.",
     file: "src/store/jobs/work.ts",
-    find: "=== value && !this.#records.isUnconverted(key)",
+    find: "=== value && !isConverting",
     replace: "=== value",
     check: conversion,
     expected: /\[J26\] the state of a queue is converted with its first job/,

@@ -1,6 +1,6 @@
 /** Jobs that version 0.2.0 stored as keys become rows, each with its next change. */
 import { describe, expect, it, vi } from "vitest";
-import { leaseOfClaim, partsOf, recordKey } from "../../../../src/store/jobs/keys.ts";
+import { leaseOfClaim, partsOf, recordKey, stateKey } from "../../../../src/store/jobs/keys.ts";
 import { RecordChanges } from "../../../../src/store/jobs/record-changes.ts";
 import type { JobState } from "../../../../src/store/jobs/record.ts";
 import { jobPrefixes } from "../../../../src/store/key-space.ts";
@@ -56,7 +56,8 @@ describe.for(Object.entries(interruptions))("with %s after each step", ([, inter
     const waiting = listed(before, "waiting");
     let jobs = interrupt(before.upgrade());
     expect([counts(jobs), listed(jobs, "waiting")]).toEqual([[6, 0], waiting]);
-    expect(jobs.add({ key: "k", group: "g", priority: 1 })).toEqual([names[3]]);
+    const last = jobs.store.revision;
+    expect([jobs.add({ key: "k", group: "g", priority: 1 }), jobs.store.revision]).toEqual([[names[3]], last]);
     const [added] = jobs.add({ priority: 1 });
     jobs = interrupt(jobs);
     expect(jobs.report(running[1] ?? "", token, progress)).toBe("ok");
@@ -110,6 +111,16 @@ it("[J26] the state of a queue is converted with its first job, because a snapsh
   jobs.upgrade().report(running[0] ?? "", token, progress);
   expect([keysIn(jobs, "queue-state"), rowsIn(jobs, "queue-state")]).toEqual([0, 1]);
   expect(copyOf(jobs).claim().jobs).toEqual([ready]);
+});
+
+it("[J26] [V1] a queue with ended jobs gets its timer with its first change, and not before", () => {
+  const { jobs, names } = earlier();
+  jobs.change("cancel", names[4] ?? "");
+  const last = jobs.upgrade().store.revision;
+  jobs.add({ key: "k", group: "g", priority: 1 });
+  expect([jobs.store.revision, jobs.state.tendAt]).toEqual([last, null]);
+  jobs.add({});
+  expect(jobs.state.tendAt).toBeGreaterThan(jobs.now);
 });
 
 it("[J26] [J1] a fence holds before and after the conversion of its job", () => {
@@ -173,19 +184,17 @@ it("[J26] lists keys and rows as one, and deletes both in bulk", () => {
 });
 
 it("[J26] [L7] a snapshot has the order of jobs although their old keys are compacted while it is read", () => {
-  for (let pages = 0, last = 0; pages <= last; pages += 1) {
-    const { jobs, running, token } = earlier();
-    jobs.upgrade().add({ group: "g", priority: 1 });
-    jobs.report(running[0] ?? "", token, done());
-    jobs.claim();
-    jobs.one(put("a", "1"));
-    copyOf(jobs, (page) => {
-      last = page;
-      if (page !== pages) return;
-      jobs.one(compact(jobs.store.revision));
-      for (let sweeps = 0; sweeps < 2; sweeps += 1) jobs.apply();
-    });
-  }
+  const jobs = new Jobs({ limits: { ...smallLimits, snapshotPageRows: 1 } }).beforeUpgrade();
+  const [job] = jobs.add({});
+  jobs.upgrade().add({});
+  jobs.one(put("a", "1"));
+  // The key of the queue's state is sent. Then it is compacted, together with its deletion, which would come next.
+  const first = jobs.store.openSnapshot();
+  let [pages, page] = [0, first.page(null)];
+  for (; page.type === "page" && !page.rows.startsWith('[["k","ja'); pages += 1) page = first.page(page.next);
+  const copy = copyOf(jobs, (at) => (at === pages ? jobs.one(compact(jobs.store.revision)) : undefined));
+  expect(jobs.sql.all("SELECT mod FROM entries WHERE key = CAST(? AS BLOB)", stateKey(queue))).toEqual([]);
+  expect(copy.claim().jobs).toEqual([job]);
 });
 
 it.for([backToFormat3, backToFormat5])("[J26] a store of an earlier format keeps its order (%#)", (back) => {
