@@ -119,7 +119,10 @@ describe("how such a command travels", () => {
 
   test("refuses other kinds of parts, and an empty list", () => {
     const entry = operationCodec.pack(enqueue("q", "L"));
-    expect(operationCodec.read(["a", [entry], []])).toEqual({ type: "malformed", reason: "not to be together" });
+    expect(operationCodec.read(["a", [entry], []])).toEqual({
+      type: "malformed",
+      reason: "not a part of an atomic operation",
+    });
     expect(decoded(together([], [put("a", "1")]))).toMatchObject({ type: "malformed" });
   });
 
