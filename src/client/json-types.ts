@@ -678,6 +678,11 @@ export interface ListedQueueJson {
   };
   /** The data of waiting, running and dead jobs. */
   readonly bytes: number;
+  /** While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal. */
+  readonly pushBackoff?: {
+    readonly until: number;
+    readonly message: string;
+  };
   /** Bulk changes that are not finished, in their order. */
   readonly pending: readonly {
     readonly action: "retry" | "delete";
@@ -923,6 +928,11 @@ export interface QueueJson {
   };
   /** The data of waiting, running and dead jobs. */
   readonly bytes: number;
+  /** While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal. */
+  readonly pushBackoff?: {
+    readonly until: number;
+    readonly message: string;
+  };
   /** Bulk changes that are not finished, in their order. */
   readonly pending: readonly {
     readonly action: "retry" | "delete";
@@ -975,6 +985,8 @@ export interface QueueSettingsJson {
   readonly pending?: unknown;
   /** Ignored, so that the response of `GET` can be sent back. */
   readonly oldestReadyAt?: unknown;
+  /** Ignored, so that the response of `GET` can be sent back. */
+  readonly pushBackoff?: unknown;
   /** Ignored, so that the response of `GET` can be sent back. */
   readonly revision?: unknown;
 }

@@ -15,7 +15,7 @@ export const hasSameCheck = (
 ): RecordMatch => ({
   key: instanceKey(ref),
   // A heartbeat is valid for the process that sent it. At another address there is another process.
-  members: check.kind === "ttl" ? { address: record.address } : {},
+  fields: check.kind === "ttl" ? { address: record.address } : {},
   list: "checks",
   element: subjectOf(check),
 });

@@ -1,6 +1,6 @@
 /**
  * The envelope of every message between objects: JSON text with a version and a body. The body is decoded strictly,
- * member by member, so the code behind a decoder never sees unvalidated data. Upholds W1.
+ * field by field, so the code behind a decoder never sees unvalidated data. Upholds W1.
  */
 import * as v from "valibot";
 import { limits } from "../support/limits.ts";
@@ -41,7 +41,7 @@ export type Decoded<T> =
  * @param region a hint that no decision depends on: in a gateway's request its own region, in an answer the leader's.
  * @param semantics in a replica's answer, the newest semantics that it can apply (SPEC L10). Version 1 sends none.
  * @param clock in answers, the acceptor's clock or the log time, in ms; in requests, the sender's clock. It is not in the body, because older versions
- * reject a body with unknown members.
+ * reject a body with unknown fields.
  */
 export function envelope(
   body: string,

@@ -40,7 +40,7 @@ function answered(what: string, status: string, message: string): Finding {
 }
 
 export async function checkPush(session: Session, { url, headers }: Target): Promise<Finding> {
-  // A queue cannot be deleted, so all runs use one.
+  // Version 0.2.0 cannot delete a queue, so all runs use one.
   const queue = "/queues/doctor";
   session.undoWith("PUT", queue, {});
   try {

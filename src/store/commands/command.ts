@@ -156,10 +156,10 @@ export interface Fallback {
   readonly part: Extract<Part, { readonly type: "put" | "delete" }>;
 }
 
-/** Holds if the key's value is a JSON object with `members`, and its field `list` has an object with those of `element`. */
+/** Holds if the key's value is a JSON object with these `fields`, and its field `list` has an object with those of `element`. */
 export interface RecordMatch {
   readonly key: ByteString;
-  readonly members: Fields;
+  readonly fields: Fields;
   readonly list: string;
   readonly element: Fields;
 }

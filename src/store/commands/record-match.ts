@@ -16,7 +16,7 @@ const has = (record: unknown, fields: Fields): record is Fields =>
   isFields(record) &&
   Object.entries(fields).every(([name, value]) => JSON.stringify(fieldOf(record, name)) === JSON.stringify(value));
 
-function matches(record: unknown, { members: fields, list, element }: RecordMatch): boolean {
+function matches(record: unknown, { fields, list, element }: RecordMatch): boolean {
   const elements = has(record, fields) ? fieldOf(record, list) : null;
   return isList(elements) && elements.some((one) => has(one, element));
 }
@@ -45,7 +45,7 @@ export function withFallbacks({ required, optional }: Parts, due: readonly Fallb
   };
 }
 
-export const packMatch = ({ key, members: fields, list, element }: RecordMatch): readonly unknown[] => [
+export const packMatch = ({ key, fields, list, element }: RecordMatch): readonly unknown[] => [
   key,
   fields,
   list,
@@ -56,6 +56,6 @@ export function readMatch(value: unknown): RecordMatch | null {
   if (!isTuple(value, 4)) return null;
   const [key, fields, list, element] = value;
   return isStoredKey(key) && isFields(fields) && isName(list) && isFields(element)
-    ? { key, members: fields, list, element }
+    ? { key, fields, list, element }
     : null;
 }

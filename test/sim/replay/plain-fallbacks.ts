@@ -15,7 +15,7 @@ export function partsOf(
     const value = valueOf(unless.key);
     const record = (value === undefined ? {} : JSON.parse(new TextDecoder().decode(value))) as Fields;
     const list = (record[unless.list] ?? []) as readonly Fields[];
-    if (includes(record, unless.members) && list.some((one) => includes(one, unless.element))) continue;
+    if (includes(record, unless.fields) && list.some((one) => includes(one, unless.element))) continue;
     required = [...required, part];
     optional = optional.filter((other) => other.type === "txn" || other.key !== part.key);
   }

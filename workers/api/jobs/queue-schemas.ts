@@ -25,6 +25,10 @@ const queueFields = {
   ...settingsFields,
   jobs: fields({ waiting: integer, running: integer, done: integer, dead: integer, cancelled: integer }),
   bytes: about("The data of waiting, running and dead jobs", integer),
+  pushBackoff: about(
+    "While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal",
+    v.optional(fields({ until: integer, message: v.string() })),
+  ),
   pending: about(
     "Bulk changes that are not finished, in their order",
     v.array(fields({ action: v.picklist(["retry", "delete"]), state: v.picklist([...jobStates, "all"]) })),

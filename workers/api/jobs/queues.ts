@@ -149,13 +149,14 @@ export const queueRoutes: readonly Served[] = [
 ];
 
 function queueToJson({ name, settings, state }: QueueView) {
-  const { waiting, running, done, dead, cancelled, bytes, bulk } = state;
+  const { waiting, running, done, dead, cancelled, bytes, bulk, pushBackoff } = state;
   const pending = bulk.map(({ action, state: which }) => ({ action, state: which }));
   return {
     queue: name,
     ...settingsToJson(settings),
     jobs: { waiting, running, done, dead, cancelled },
     bytes,
+    ...(pushBackoff === null ? {} : { pushBackoff: { until: pushBackoff.until, message: pushBackoff.message } }),
     pending,
   };
 }

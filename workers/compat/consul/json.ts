@@ -68,8 +68,7 @@ export class Fields {
     }
     this.#source = sources.get(value);
     for (const [name, field] of Object.entries(value)) {
-      if (this.#values.has(folded(name)))
-        throw failing(`the member ${JSON.stringify(name.slice(0, 80))} appears twice`);
+      if (this.#values.has(folded(name))) throw failing(`the field ${JSON.stringify(name.slice(0, 80))} appears twice`);
       this.#values.set(folded(name), { name, value: field });
     }
   }

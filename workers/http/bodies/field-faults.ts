@@ -87,12 +87,12 @@ function faultOf(issue: Issue, schema: unknown, value: unknown): FieldFault {
   const others = isObject(object) ? Object.keys(object).filter((one) => !known.includes(one)) : [];
   const meant = others.find((one) => suggestion(one, [name]) !== "");
   if (meant !== undefined) return { path: [...parent, meant], message: unknownField(meant, [name]) };
-  return { path: parent, message: `the member ${name} is missing` };
+  return { path: parent, message: `the field ${name} is missing` };
 }
 
 function unknownField(name: string, known: readonly string[]): string {
   const hint = suggestion(name, known) || (known.length === 0 ? "" : `; known are ${known.join(", ")}`);
-  return `this member is not known here${hint}`;
+  return `this field is not known here${hint}`;
 }
 
 export type Read<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly fault: FieldFault };

@@ -138,8 +138,7 @@ class Walk {
       this.#refuseQuotes();
       if (!this.#is('"')) {
         const word = this.#match(bareWords);
-        const explanation =
-          word === null ? "a member's name should stand here" : `the name needs double quotes: "${word}"`;
+        const explanation = word === null ? "expected the name of a field" : `the name needs double quotes: "${word}"`;
         throw new Fault(start, explanation);
       }
       const name = JSON.parse(this.#string()) as unknown;

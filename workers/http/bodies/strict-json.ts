@@ -43,7 +43,7 @@ export function strictJson(text: string): StrictJson {
       const names = open.at(-1);
       // The same name may be written with different escapes.
       const name = last.includes("\\") ? parseJson(last) : last.slice(1, -1);
-      if (names?.has(name) === true) return refused(`the member ${JSON.stringify(name).slice(0, 80)} appears twice`);
+      if (names?.has(name) === true) return refused(`the field ${JSON.stringify(name).slice(0, 80)} appears twice`);
       names?.add(name);
     }
     last = lexeme;

@@ -44,6 +44,20 @@ describe("a queue with a URL", () => {
     expect(await seen()).toHaveLength(3);
   });
 
+  it("[J28] shows that its URL refuses the secret, and keeps the job", async () => {
+    const path = `${freshNamespace()}/queues/mail`;
+    const { url } = await target({ status: 401, body: "who?" });
+    await putJson(path, { attempts: 1, push: { url } });
+    await postJson(`${path}/jobs`, {});
+    const queue = await until("a refusal", async () =>
+      get(path)
+        .then(jsonIn)
+        .then((one) => ("pushBackoff" in one ? one : null)),
+    );
+    expect(queue).toMatchObject({ pushBackoff: { message: "push: HTTP 401 who?" }, jobs: { dead: 0 } });
+    expect((await putJson(path, { ...queue, paused: true })).status).toBe(200);
+  });
+
   it("is refused if the URL gives no answer, and keeps its settings", async () => {
     const path = `${freshNamespace()}/queues/mail`;
     // This listener closes every connection.

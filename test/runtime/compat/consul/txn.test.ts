@@ -167,7 +167,7 @@ describe("a transaction", () => {
       [body({ ...set, Index: "7" }), 400, "Failed to parse body: "],
       [body({ ...set, Colour: "red" }), 400, 'unknown field "0.KV.Colour"'],
       ['[{"KV":{"Verb":"set","Key":"a"},"X":1}]', 400, "unknown field"],
-      ["[{}]", 400, "an operation has a member KV"],
+      ["[{}]", 400, "an operation has a field KV"],
       ['[{"Node":{"Verb":"get"}}]', 501, "takes KV operations only"],
       [body({ ...set, Key: "k".repeat(1025) }), 400, "at most 1024 bytes"],
     ];

@@ -148,7 +148,7 @@ describe("how such a command travels", () => {
 describe("a fallback", () => {
   const unless = {
     key: key("record"),
-    members: { a: 1 },
+    fields: { a: 1 },
     list: "all",
     element: { id: "x", tags: ["p"], absent: null },
   };

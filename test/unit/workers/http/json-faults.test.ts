@@ -107,17 +107,17 @@ describe("a body that the schema refuses", () => {
   };
 
   it.each([
-    ['{"TTL":30}', "TTL: this member is not known here; did you mean ttl? (line 1, column 2)"],
-    ['{"ttl":30,"ownr":"me"}', "ownr: this member is not known here; did you mean owner? (line 1, column 11)"],
+    ['{"TTL":30}', "TTL: this field is not known here; did you mean ttl? (line 1, column 2)"],
+    ['{"ttl":30,"ownr":"me"}', "ownr: this field is not known here; did you mean owner? (line 1, column 11)"],
     [
       '{"ttl":30,"priority":1}',
-      "priority: this member is not known here; known are ttl, owner, fair, of (line 1, column 11)",
+      "priority: this field is not known here; known are ttl, owner, fair, of (line 1, column 11)",
     ],
-    ["{}", "the body: the member ttl is missing (line 1, column 1)"],
+    ["{}", "the body: the field ttl is missing (line 1, column 1)"],
     ['{"ttl":"30"}', "write 30 without quotes (line 1, column 2)"],
     ['{"ttl":30,"owner":7}', "owner: must be text, in double quotes"],
     ['{"ttl":30,"fair":"true"}', "fair: must be true or false: write true without quotes"],
-    ['{"ttl":30,"of":[{"kind":"a","Size":1}]}', "of.0.Size: this member is not known here; did you mean size?"],
+    ['{"ttl":30,"of":[{"kind":"a","Size":1}]}', "of.0.Size: this field is not known here; did you mean size?"],
     ["7", "the body: must be an object"],
   ])("%s: %s", async (body, said) => {
     expect(await messageFor(body)).toContain(said);
@@ -125,9 +125,7 @@ describe("a body that the schema refuses", () => {
 
   it("names members of nested transactions", async () => {
     const nested = '{"then":[{"txn":{"then":[{"put":{"key":"a","Value":"1"}}]}}]}';
-    expect(await messageFor(nested, transactionBody)).toContain(
-      "then.0.txn.then.0.put.Value: this member is not known",
-    );
+    expect(await messageFor(nested, transactionBody)).toContain("then.0.txn.then.0.put.Value: this field is not known");
   });
 
   it("reads a text with a byte-order mark, and names UTF-16", async () => {

@@ -78,7 +78,7 @@ function stepsIn(body: unknown): readonly Step[] {
     if (other !== undefined) throw new ConsulError(501, `Synod's /v1/txn takes KV operations only, not ${other}`);
     const pair = fields.object("KV");
     fields.end();
-    if (pair === undefined) throw failing(`${at}: an operation has a member KV`);
+    if (pair === undefined) throw failing(`${at}: an operation has a field KV`);
     const step = stepIn(pair);
     pair.end();
     return step;
