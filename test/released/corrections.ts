@@ -86,4 +86,9 @@ export const corrections: readonly AnyCorrection[] = [
     now: { "headers.cache-control": "no-cache" },
     reason: "a browser answered from its cache for a year, also after the local data was deleted",
   })),
+  {
+    request: "jobs: the job is pushed",
+    now: { "headers.synod-consistency": "~string" },
+    reason: "the header says whether the request had to wait, and the push may be over before it arrives",
+  },
 ];
