@@ -2,11 +2,23 @@
  * The package as its users get it: packed, and installed into an empty folder, with nothing of this repository around. The
  * examples run there.
  */
-import { spawn, spawnSync, type ChildProcess } from "node:child_process";
+import { execFile, spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { extname, join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -215,10 +227,12 @@ describe("the examples", () => {
   const has = (program: string): boolean => spawnSync(program, ["--version"]).status === 0;
 
   /** Runs an example beside the installed package. */
-  function example(name: string, ...args: readonly string[]) {
-    cpSync(join(root, "examples", name), join(project, name));
+  const example = (name: string, ...args: readonly string[]) => exampleIn(project, name, ...args);
+
+  function exampleIn(folder: string, name: string, ...args: readonly string[]) {
+    cpSync(join(root, "examples", name), join(folder, name));
     const child = spawn(interpreters[extname(name)] ?? process.execPath, [name, ...args], {
-      cwd: project,
+      cwd: folder,
       env: { ...process.env, NODE_OPTIONS: "", SYNOD_URL: `${url}/synod`, SYNOD_TOKEN: "secret" },
     });
     children.add(child);
@@ -282,4 +296,27 @@ describe("the examples", () => {
     await synod.put("config/colour", "red");
     await expect.poll(reader.printed).toContain('{"config/colour":"red"}\n');
   });
+
+  // npm installs the development dependencies of the last commit to build it. Its cache has them after `npm ci`.
+  it.skipIf(!existsSync(join(root, ".git")))(
+    "run after an installation from a git URL",
+    { timeout: 900_000 },
+    async () => {
+      const folder = join(directory, "from-git");
+      mkdirSync(folder);
+      writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
+      const commit = run("git", "-C", root, "rev-parse", "HEAD").trim();
+      const install = ["install", `git+${pathToFileURL(root).href}#${commit}`, "--prefer-offline", "--no-audit"];
+      const env = { ...process.env, npm_config_allow_git: "root", npm_config_prefer_offline: "true" };
+      await promisify(execFile)("npm", install, { cwd: folder, env });
+      expect(readdirSync(join(folder, "node_modules")).filter((name) => !name.startsWith("."))).toEqual(["synod"]);
+      expect(await exampleIn(folder, "nightly.ts").ended).toMatch(/^cleaned up|done already/);
+      const leader = exampleIn(folder, "leader.ts", "git");
+      await expect.poll(leader.printed).toBe("git leads\n");
+      leader.child.kill("SIGTERM");
+      expect(await leader.ended).toBe("git leads\ngit ends\n");
+      await new Synod(`${url}/synod`, { token: "secret" }).put("config/source", "git");
+      await expect.poll(exampleIn(folder, "configuration.ts").printed).toContain('"config/source":"git"');
+    },
+  );
 });

@@ -82,6 +82,7 @@ export function jobQueue(call: Resource): JobQueue {
     resume: plain("resume", "POST", "/resume"),
     async add(jobs, options) {
       checkArgument("the jobs", jobs, is.listOf(is.object));
+      checkOptions("queue.add", options, callRules);
       return jobs.length === 0 ? [] : (await plain("add", "POST", "/jobs", { jobs })<AddResultsJson>(options)).results;
     },
     async find(key, options) {

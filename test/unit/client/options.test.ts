@@ -1,0 +1,167 @@
+/** Unknown and mistyped arguments, as JavaScript can pass them. */
+import { describe, expect, it } from "vitest";
+import { routeAt } from "../../../src/client/address.ts";
+import { op, Synod } from "../../../src/client/index.ts";
+import { Pipeline } from "../../../src/client/pipeline.ts";
+import { httpTimeSource, HybridClock, SynodClock, usualPlatform } from "../../../src/client/time.ts";
+import { broken, refuse, scripted, useVirtualTime, within } from "./scripted-server.ts";
+
+useVirtualTime();
+
+/** Calls a method by its path, such as `queue.put`. Each method before the last one gets a name. */
+async function call(target: unknown, path: string, args: readonly unknown[]): Promise<unknown> {
+  const [name = "", ...rest] = path.split(".");
+  const method = (target as Readonly<Record<string, (...given: readonly unknown[]) => unknown>>)[name];
+  const result: unknown = await method?.apply(target, rest.length === 0 ? [...args] : ["a"]);
+  if (rest.length > 0) return call(result, rest.join("."), args);
+  return Symbol.asyncIterator in Object(result) ? (result as AsyncIterator<unknown>).next() : result;
+}
+
+async function expectRefusal(path: string, args: readonly unknown[], cause: string): Promise<void> {
+  const server = scripted(refuse(401, "unauthorized"));
+  const refusal = {
+    code: "invalid-argument",
+    outcome: "not-applied",
+    message: expect.stringContaining(cause) as unknown,
+  };
+  await expect(call(server.client, path, args), path).rejects.toMatchObject(refusal);
+  expect(server.requests).toEqual([]);
+}
+
+/** The arguments before the options, and the methods that take them. */
+const signatures: readonly (readonly [readonly unknown[], string])[] = [
+  [[], "lease grantLease leases services now status queues schedules workflows"],
+  [["a"], "get delete deletePrefix list pages lock stand leader lockInfo electionInfo breakLock breakElection"],
+  [["a"], "renewLease revokeLease leaseInfo register service decision job cancelJob retryJob"],
+  [["a", "1"], "put decide enqueue run.send service.maintenance service.report"],
+  [[{ key: "a" }], "watch history"],
+  [[[op.get("a")]], "batch"],
+  [[() => 1], "transact"],
+  [[2], "compact"],
+  [[{}], "txn queue.put queue.update schedule.put workflow.put workflow.start"],
+  [[[{}]], "queue.add"],
+  [[[]], "queue.add"],
+  [[], "service.instances service.pick service.changes queue.get queue.pause queue.resume queue.delete"],
+  [[], "schedule.get schedule.delete schedule.pause schedule.resume schedule.start"],
+  [[], "workflow.get workflow.delete workflow.runs run.get run.ended run.cancel run.retry"],
+  [["dead"], "service.instance service.deregister queue.find queue.jobs queue.retry queue.clear run.parts"],
+];
+const methods = signatures.flatMap(([args, names]) => names.split(" ").map((path) => ({ path, args })));
+
+describe("every method", () => {
+  it("is in this test", () => {
+    const { client } = scripted(broken);
+    const namesOf = (object: object): readonly string[] =>
+      object === Object.prototype
+        ? []
+        : [...Object.getOwnPropertyNames(object), ...namesOf(Object.getPrototypeOf(object) as object)];
+    const kinds = ["queue", "schedule", "workflow", "run", "service"] as const;
+    const paths = [
+      ...namesOf(client),
+      ...kinds.flatMap((kind) => namesOf(client[kind]("a")).map((name) => `${kind}.${name}`)),
+    ];
+    const others = /^(close|work|queue|schedule|workflow|run|run\.id|service\.name)$|constructor/;
+    expect(methods.map(({ path }) => path)).toEqual(expect.arrayContaining(paths.filter((path) => !others.test(path))));
+  });
+
+  it.each([
+    [{ tll: 5 }, "the option tll is unknown"],
+    [{ signal: new AbortController() }, "signal"],
+    [new AbortController().signal, "must be an object, not a value of the type AbortSignal"],
+    [5, "must be an object, not 5"],
+    [null, "must be an object, not null"],
+  ])("refuses the options %j", async (options, cause) => {
+    for (const { path, args } of methods) await expectRefusal(path, [...args, options], cause);
+    await expectRefusal("work", ["a", options, () => 1], cause);
+  });
+});
+
+it.each<[string, readonly unknown[], string]>([
+  ["watch", ["config/"], "pass either { key } or { prefix }"],
+  ["watch", [{ key: "a", prefix: "a" }], "pass either"],
+  ["watch", [{ prefix: "a", initial: true }], "initial is unknown"],
+  ["watch", [{ key: "a" }, { after: "3" }], 'watch: after must be an integer from 0, not "3"'],
+  ["watch", [{ key: "a" }, { place: "3&key=b" }], "the place of a change"],
+  ["put", ["a", 1], "the value must be a string or a Uint8Array, not 1"],
+  ["put", ["a", "1", { ttl: "5" }], 'ttl must be an integer from 1 to 9000000000, not "5"'],
+  ["put", ["a", "1", { ttl: 0 }], "not 0"],
+  ["put", ["a", "1", { ttl: 1.5 }], "not 1.5"],
+  ["put", ["a", "1", { ttl: 9e9 + 1 }], "not 9000000001"],
+  ["put", ["a", 1, { ttl: 5 }], "the value"],
+  ["put", ["a", "1", { ttl: 5, lease: "7" }], "exclude each other"],
+  ["put", ["a", "1", { if: 3 }], 'if must be "absent" or "present" or { revision }'],
+  ["put", ["a", "1", { if: { modRevision: 3 } }], "if must be"],
+  ["put", ["a", "1", { orElse: null }], 'orElse must be "null", not null'],
+  ["put", ["a", "1", { once: "false" }], "a boolean"],
+  ["deletePrefix", [], "the prefix"],
+  ["get", ["a", { consistency: "eventual" }], '"local", not "eventual"'],
+  ["get", ["a", { atLeast: 3 }], "atLeast needs"],
+  ["get", ["a", { consistency: "session", maxAge: 3 }], "maxAge needs"],
+  ["get", ["a", { consistency: "local", revision: 3 }], "exclude each other"],
+  ["list", ["a", { consistency: "local", revision: 3 }], "exclude each other"],
+  ["pages", ["a", { limit: 1001 }], "from 1 to 1000"],
+  ["batch", [[{ put: { key: "a" } }]], "made by op"],
+  ["transact", [], "a function"],
+  ["txn", ["{}"], "an object"],
+  ["lock", ["a", { wait: Number.NaN }], "not NaN"],
+  ["lock", [3], "the lock's name"],
+  ["stand", ["a"], "value must be"],
+  ["register", ["a", { instance: "a", address: "a" }], "port must be"],
+  ["register", ["a", { instance: "a", address: "a", port: 1, meta: { zone: 1 } }], "an object of strings"],
+  ["service", ["a", { tags: "blue" }], "an array"],
+  ["service.pick", [{ not: "web-1" }], "an instance"],
+  ["service.maintenance", ["a", false], "the reason"],
+  ["compact", ["3"], "an integer"],
+])("%s refuses %j", expectRefusal);
+
+it("options that are undefined are left out, and fetch's null stands for no signal", async () => {
+  const { client } = scripted(refuse(401, "unauthorized"));
+  const options = { ttl: undefined, other: undefined, signal: null };
+  await expect(call(client, "put", ["a", "1", options])).rejects.toMatchObject({ code: "unauthorized" });
+});
+
+it.each<[string, readonly unknown[]]>([
+  ["queue.put", [{ leas: 5 }]],
+  ["queue.add", [[{ dely: 5 }]]],
+  ["schedule.put", [{ corn: "" }]],
+  ["register", ["a", { instance: "a", address: "a", port: 1, checks: [{ knd: "" }] }]],
+])("%s reports the field that the server has refused", async (path, args) => {
+  const { client } = scripted(refuse(400, "invalid-body", { detail: "not known here" }));
+  const refusal = { code: "invalid-argument", message: "not known here", outcome: "not-applied", status: 400 };
+  await expect(call(client, path, args)).rejects.toMatchObject(refusal);
+});
+
+it("queue.add keeps its idempotency key", async () => {
+  const server = scripted(broken, () => ({ results: [{ status: 201, id: "a:2-0" }] }));
+  await within(1000, server.client.queue("a").add([{ data: 1 }]));
+  expect(server.requests[1]?.key).toBe(server.requests[0]?.key ?? "a key");
+});
+
+it("constructors and operations refuse unknown options", async () => {
+  const url = "http://synod.test";
+  const unknown = { tll: 5 } as object;
+  const platform = usualPlatform();
+  for (const make of [
+    () => new Synod(url, unknown),
+    () => op.put("a", "1", unknown),
+    () => op.delete("a", unknown),
+    () => new Pipeline({ url, ...unknown }),
+    () => new HybridClock({ physical: () => 0, ...unknown }),
+    () => new SynodClock({ sources: [], platform, ...unknown }),
+    () => new SynodClock({ sources: [], platform, settings: unknown }),
+    () => httpTimeSource({ url, fetch, random: platform.random, ...unknown }),
+  ]) {
+    expect(make).toThrow("tll is unknown");
+  }
+  await expect(new Pipeline({ url }).put("a", "1", unknown)).rejects.toThrow("tll is unknown");
+  await expect(new Pipeline({ url }).delete("a", unknown)).rejects.toThrow("tll is unknown");
+  await expect(new Synod(url).transact((changes) => changes.put("a", "1", unknown))).rejects.toThrow("tll is unknown");
+});
+
+it.each([
+  ["http://a", "http://a/time"],
+  ["http://a/time", "http://a/time"],
+  ["http://a/synod/", "http://a/synod/time"],
+])("clocks and pipelines keep the path of %s", (url, address) => {
+  expect(routeAt(url, "/time").href).toBe(address);
+});

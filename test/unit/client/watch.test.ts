@@ -1,0 +1,109 @@
+/** Watches, history and pages: outages, the state of a watch, and the end of finite loops. */
+import { describe, expect, it, vi } from "vitest";
+import type { WatchState } from "../../../src/client/index.ts";
+import { broken, events, eventText, refuse, scripted, useVirtualTime, within } from "./scripted-server.ts";
+import type { Script } from "./scripted-server.ts";
+
+useVirtualTime();
+
+const all = { prefix: "" };
+const entry = (revision: number): object => ({ key: "a", value: "1", modRevision: revision, version: 1 });
+const ready = (revision: number, next: number): string => eventText("ready", { revision, next: String(next) });
+const progress = (revision: number): string => eventText("progress", { revision, next: String(revision + 1) });
+const changed = (revision: number): string =>
+  eventText("changes", { revision, next: String(revision + 1), events: [{ type: "put", ...entry(revision) }] });
+const page =
+  (revision: number, cursor: string | null = null): Script =>
+  () => ({ keys: [entry(revision)], revision, cursor });
+
+describe("a watch", () => {
+  it("has caught up when the loop has handled all earlier changes, and not while it reconnects", async () => {
+    const server = scripted(events(ready(5, 2), changed(4), progress(5)), broken, events(ready(6, 6), changed(6)));
+    const states: WatchState[] = [];
+    const places: string[] = [];
+    const watch = server.client.watch(all, {
+      after: 1,
+      onState: (state) => states.push(state),
+      onProgress: (place) => places.push(place),
+    });
+    expect([watch.connected, watch.caughtUp]).toEqual([false, false]);
+    await watch.next();
+    expect([watch.connected, watch.caughtUp, places]).toEqual([true, false, ["2"]]);
+    const next = watch.next();
+    await within(0, next);
+    expect([watch.connected, watch.caughtUp, places]).toEqual([true, true, ["2", "5", "6"]]);
+    await within(16_000, next);
+    expect([watch.connected, watch.caughtUp, server.lines.at(-1)]).toEqual([true, false, "GET /watch?prefix=&place=6"]);
+    await within(0, watch.next());
+    await watch.return();
+    const texts = states.map(({ connected, caughtUp }) => (caughtUp ? "caught up" : connected ? "connected" : "off"));
+    expect(texts).toEqual(["connected", "caught up", "off", "connected", "caught up", "off"]);
+    expect(places).toEqual(["2", "5", "6", "7"]);
+  });
+
+  it("passes its options on, and waits for onProgress", async () => {
+    const server = scripted(events(ready(1, 2), changed(2)));
+    const onProgress = async (): Promise<void> => Promise.reject(new Error("disk full"));
+    await expect(server.client.watch({ key: "a" }, { only: "put", previous: true, onProgress }).next()).rejects.toThrow(
+      "disk full",
+    );
+    expect(server.lines).toEqual(["GET /watch?key=a&previous=true&events=put"]);
+    expect(server.requests[0]?.headers.get("accept")).toBe("text/event-stream; catch-up=true");
+  });
+
+  it("lists again through a long outage, and after a compaction between two pages", async () => {
+    const server = scripted(refuse(410, "revision-compacted"), broken);
+    const watch = server.client.watch(all, { after: 1, relist: true });
+    expect((await watch.next()).value).toEqual({ type: "reset", place: null });
+    const next = watch.next();
+    expect(await within(600_000, next)).toBe("pending");
+    server.inTurn(page(8, "more"), refuse(410, "revision-compacted"), page(9));
+    expect(await within(2000, next)).toMatchObject({ value: { type: "put", revision: 9, place: "10" } });
+  });
+
+  it("waits through an outage for the read that tells a late replica from an emptied store", async () => {
+    const server = scripted(events(ready(3, 8), changed(8)), broken);
+    const next = server.client.watch(all, { after: 7 }).next();
+    expect(await within(60_000, next)).toBe("pending");
+    server.script = page(7);
+    expect(await within(2000, next)).toMatchObject({ value: { revision: 8 } });
+  });
+
+  it("raises the revision of session reads", async () => {
+    const server = scripted(events(ready(1, 2), changed(7)), page(7));
+    await server.client.watch(all).next();
+    await server.client.list("", { consistency: "session" });
+    expect(server.lines[1]).toContain("at-least=7");
+  });
+});
+
+describe("the history", () => {
+  it.each([
+    ["its last revision", changed(5)],
+    ["a later position", changed(5) + progress(9)],
+    ["a later change", changed(5) + changed(10)],
+  ])("ends with %s", async (end, text) => {
+    const history = scripted(page(end === "its last revision" ? 5 : 9), events(ready(9, 1), text)).client.history(all);
+    expect([await history.next(), await within(0, history.next())]).toMatchObject([
+      { value: { revision: 5 } },
+      { done: true },
+    ]);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it("does not skip changes that were deleted while it was read", async () => {
+    const compacted = eventText("compacted", { compactedRevision: 7 });
+    const history = scripted(page(9), events(ready(9, 1), changed(2), compacted)).client.history(all);
+    await history.next();
+    await expect(history.next()).rejects.toMatchObject({ code: "revision-compacted" });
+  });
+});
+
+it("pages are read on demand, and do not seem complete when the client is closed", async () => {
+  const server = scripted(page(2, "more"));
+  const pages = server.client.pages("");
+  await pages.next();
+  server.client.close();
+  await expect(pages.next()).rejects.toMatchObject({ code: "closed" });
+  expect(server.requests).toHaveLength(1);
+});
