@@ -188,7 +188,7 @@ describe("a candidate", () => {
 describe("with a server of 0.2.0", () => {
   it("a waiter that gives up finds its entry by its owner", async () => {
     const entries: Script = () => {
-      const { owner } = server.requests[0]?.body as { readonly owner: string };
+      const { owner } = Object(server.requests[0]?.body) as { readonly owner: string };
       return { name: "a", holder: { token: 2, owner: "other" }, waiting: [{ token: 3, owner }], revision: 3 };
     };
     const server = scripted(silent, refuse(404, "not-found"), entries, released(true));
