@@ -178,7 +178,7 @@ async function* followed(
 }
 
 /** One event of the stream. */
-interface Step {
+interface WatchStep {
   readonly changes: readonly (PutChange | DeleteChange)[];
   /** The place after them. */
   readonly next: string;
@@ -194,7 +194,7 @@ export async function* changesFrom(
   { previous, only }: WatchOptions,
   signal: AbortSignal,
   onBreak?: () => void,
-): AsyncGenerator<Step, void> {
+): AsyncGenerator<WatchStep, void> {
   let position = start;
   const selected =
     "key" in range ? { key: percent(range.key, "the key") } : { prefix: percent(range.prefix, "the prefix") };
