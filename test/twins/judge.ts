@@ -1,6 +1,7 @@
 /** Runs a twin against its check, and reports whether the check failed in the expected way. */
 import { runSimulation } from "./run-simulation.ts";
 import { runTests } from "./run-tests.ts";
+import { sourceOf } from "./sources.ts";
 import { simulations } from "./twin.ts";
 import type { Twin } from "./twin.ts";
 import type { Verdict } from "./verdict.ts";
@@ -23,14 +24,18 @@ const mostOtherFailures = 20;
 
 export async function judge(twin: Twin, budget: Budget): Promise<Judgement> {
   const began = performance.now();
-  const { check, name } = twin;
-  const verdict = isSimulation(check)
-    ? await simulate(twin, check, budget)
-    : await runTests(name, check, budget.timeoutMs);
+  const { check } = twin;
+  const verdict = isSimulation(check) ? await simulate(twin, check, budget) : await test(twin, budget);
   const seconds = (performance.now() - began) / 1000;
   if (verdict.type === "passed") return { twin, verdict, type: "survived", seconds };
   const fits = verdict.type === "failed" && twin.expected.test(verdict.message);
   return { twin, verdict, type: fits ? "caught" : "misfit", seconds };
+}
+
+/** Most twins name the test that catches them. Running only that one saves most of the time. */
+async function test({ name, check, expected }: Twin, { timeoutMs }: Budget): Promise<Verdict> {
+  const named = expected.test(sourceOf(check)) ? await runTests(name, check, timeoutMs, expected) : null;
+  return named?.type === "failed" ? named : runTests(name, check, timeoutMs);
 }
 
 /** A run ends at its first violation, which may be that of another rule. Then later seeds must show the expected one. */

@@ -18,16 +18,27 @@ const report = v.object({
   ),
 });
 
-export async function runTests(twin: string, file: string, timeoutMs: number): Promise<Verdict> {
+/** @param titles runs only the tests whose titles match. */
+export async function runTests(twin: string, file: string, timeoutMs: number, titles?: RegExp): Promise<Verdict> {
   const folder = mkdtempSync(join(tmpdir(), "synod-twin-"));
   try {
-    return await runReporting(twin, file, timeoutMs, join(folder, "report.json"));
+    return await runReporting(
+      twin,
+      titles === undefined ? [file] : [file, "-t", titles.source],
+      timeoutMs,
+      join(folder, "report.json"),
+    );
   } finally {
     rmSync(folder, { recursive: true });
   }
 }
 
-async function runReporting(twin: string, file: string, timeoutMs: number, reportFile: string): Promise<Verdict> {
+async function runReporting(
+  twin: string,
+  selection: readonly string[],
+  timeoutMs: number,
+  reportFile: string,
+): Promise<Verdict> {
   const options = [
     "--config",
     "test/twins/vitest.config.ts",
@@ -35,7 +46,7 @@ async function runReporting(twin: string, file: string, timeoutMs: number, repor
     "--reporter=json",
     `--outputFile=${reportFile}`,
   ];
-  const ended = await runNode(["node_modules/vitest/vitest.mjs", "run", ...options, file], twin, timeoutMs);
+  const ended = await runNode(["node_modules/vitest/vitest.mjs", "run", ...options, ...selection], twin, timeoutMs);
   if (ended.code === null)
     return { type: "hung", by: "time limit", message: `no end within ${timeoutMs} ms`, tried: "" };
   const broken = (message: string): Verdict => ({ type: "broken", by: "", message, tried: "" });
