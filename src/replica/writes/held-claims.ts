@@ -31,6 +31,8 @@ interface Waiters {
 
 type Queues = Pick<Store, "claimable" | "takeChangedQueues" | "revision" | "loading">;
 
+const loading = "this replica is loading a snapshot from a peer";
+
 export class HeldClaims {
   readonly #store: Queues;
   /** By the id of the command. */
@@ -60,6 +62,7 @@ export class HeldClaims {
     const { queue, max } = write.operation.command.claim;
     const claim = { handle, request: write, from, queue, max, until: step.now + waitMs };
     if (waitMs === 0) this.#end(step, claim);
+    else if (this.#store.loading) step.reply(handle, failed("catching-up", "not-applied", loading));
     else if (this.#claims.size >= limits.heldClaims) {
       const detail = `this replica has ${limits.heldClaims} waiting claims, its limit`;
       step.reply(handle, failed("too-many-watches", "not-applied", detail));
@@ -67,9 +70,10 @@ export class HeldClaims {
       const waiters = this.#queues.get(queue) ?? { claims: new Set(), examineAt: 0, after: 0, burst: 1 };
       waiters.claims.add(claim);
       waiters.after = Math.max(waiters.after, after);
-      waiters.examineAt = this.#nextAt = 0;
       this.#queues.set(queue, waiters);
       this.#claims.set(write.id, claim);
+      this.#nextAt = Math.min(this.#nextAt, claim.until);
+      this.#examine(step, queue, false);
       return ageMs === null || ageMs > limits.watchConfirmMs || after > this.#store.revision;
     }
     return false;
@@ -94,7 +98,7 @@ export class HeldClaims {
   /** Called after every event. @returns the claims that must be written now. */
   take(step: Step): readonly Held[] {
     const changed = this.#store.takeChangedQueues();
-    if (this.#store.loading) this.failAll(step, "catching-up", "this replica is loading a snapshot from a peer");
+    if (this.#store.loading) this.failAll(step, "catching-up", loading);
     if (this.#claims.size > 0) {
       for (const queue of changed ?? this.#queues.keys()) this.#examine(step, queue, true);
       if (this.#nextAt <= step.now) this.#handleDue(step);
@@ -129,9 +133,12 @@ export class HeldClaims {
     // A released claim changes the queue, and so causes the next examination.
     waiters.examineAt = inMs === null || inMs === 0 ? Infinity : step.now + inMs;
     this.#nextAt = Math.min(this.#nextAt, waiters.examineAt);
-    const count = inMs !== 0 ? 0 : hasChanged ? waiters.burst : 1;
+    let count = inMs !== 0 ? 0 : hasChanged ? waiters.burst : 1;
     if (hasChanged) waiters.burst = Math.min(Math.max(1, 2 * count), limits.heldClaims);
-    if (count > 0) for (const claim of [...waiters.claims].slice(0, count)) this.#release(claim);
+    for (const claim of waiters.claims) {
+      if ((count -= 1) < 0) break;
+      this.#release(claim);
+    }
   }
 
   #release(claim: HeldClaim): void {

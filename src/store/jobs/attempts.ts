@@ -4,9 +4,11 @@
  * depends on the log only (SPEC L3).
  */
 import type { LeaseId } from "../../support/brand.ts";
+import { Hash } from "../../support/hash.ts";
 import { limits } from "../../support/limits.ts";
 import type { BatchContext } from "../keys/key-changes.ts";
 import type { Leases } from "../leases/leases.ts";
+import { jobCommandCodec } from "./commands.ts";
 import type { ChangedState, JobResult, JobCommand, Report, Reported, AttemptUpdate } from "./commands.ts";
 import { endHold, holdGroup } from "./groups.ts";
 import { jobId, leaseOfClaim } from "./keys.ts";
@@ -20,11 +22,20 @@ import type { JobWork, OpenQueue } from "./work.ts";
 
 type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
 
-export function report(work: JobWork, { reports }: Of<"report">, leases: Leases, context: BatchContext): JobResult {
-  const answers = reports.map((one) => reportOne(work, one, leases, context));
+export function report(work: JobWork, command: Of<"report">, leases: Leases, context: BatchContext): JobResult {
+  const { reports } = command;
+  const effects = work.isCurrent ? hashOfEffects(command) : "";
+  const answers = reports.map((one) => reportOne(work, one, effects, leases, context));
   const queues = new Map(reports.map(({ queue }) => [queue, work.queue(queue)]));
   for (const queue of queues.values()) work.forgetOld(queue, 2 * reports.length);
   return { type: "reported", reports: answers };
+}
+
+function hashOfEffects(command: Of<"report">): string {
+  if (command.writes === undefined && command.adds === undefined) return "";
+  const hash = new Hash();
+  hash.add(JSON.stringify(jobCommandCodec.pack({ ...command, reports: [] })));
+  return hash.hex();
 }
 
 /** The attempt is the last one, and has not ended. */
@@ -36,11 +47,14 @@ export function isValid(work: JobWork, { queue, job, token }: Report): boolean {
 function reportOne(
   work: JobWork,
   { queue: name, job, token, update }: Report,
+  effects: string,
   leases: Leases,
   context: BatchContext,
 ): Reported {
   const record = work.job(name, job);
   if (record === null || record.token !== token) return "lost";
+  // J2: a result that has other effects is not a repetition, and its effects are not applied.
+  if (record.state !== "running" && effects !== "" && effects !== record.effects) return "lost";
   if (record.state !== "running") return isRepeated(record, update) ? "ok" : "lost";
   const queue = work.queue(name);
   const lease = leaseOfClaim(name, revision(token));
@@ -57,7 +71,14 @@ function reportOne(
       keepProgress(work, queue, job, record, update, lease);
       return record.cancelling ? "cancel" : "ok";
     case "done":
-      end(work, queue, job, { ...record, state: "done", result: update.result, endedAt: work.now, cancelling: false });
+      end(work, queue, job, {
+        ...record,
+        state: "done",
+        result: update.result,
+        effects,
+        endedAt: work.now,
+        cancelling: false,
+      });
       return "ok";
     case "failed":
       failed(work, queue, job, record, update);

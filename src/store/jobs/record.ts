@@ -69,6 +69,8 @@ export interface JobRecord {
   readonly cancelling: boolean;
   /** The log time at which the running attempt ends even if its worker reports. 0: there is none. */
   readonly deadline: number;
+  /** A hash of the writes and follow-up jobs that were applied with the result. Empty if there were none. */
+  readonly effects: string;
   readonly part: PartOfRun | null;
 }
 
@@ -94,6 +96,7 @@ const newJob: JobRecord = {
   errors: [],
   cancelling: false,
   deadline: 0,
+  effects: "",
   part: null,
 };
 

@@ -1,5 +1,5 @@
 /**
- * Counts the leases of each lease group, and how many of them are missing (SPEC H1). The table is counted once for a
+ * Counts the leases of each lease group, and how many of them are missing (SPEC H1, J18). The table is counted once for a
  * batch that needs it, and the counts are updated while the batch is applied. Log time does not change within a batch,
  * so no lease becomes missing in between. Used by `leases.ts`.
  */

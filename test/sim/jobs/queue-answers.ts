@@ -27,7 +27,8 @@ export class QueueAnswers {
     if (path.endsWith("/jobs")) this.#added(call);
     if (path === "/kv/guarded" && call.status === 412) this.#api.driver.world.count("job-write-fenced");
     if (call.status !== 200) return;
-    if (path.endsWith("/claims")) this.#claimed(call);
+    if (path.endsWith("/claims") || path === "/attempts") this.#claimed(call);
+    if (path === "/attempts" && claimedIn(call.body).length > 0) this.#api.driver.world.count("job-claimed-by-report");
     if (path === "/queues/open/claims") this.#missedNothing(call);
     if (path === "/attempts") this.#reported(call);
   }
@@ -84,8 +85,10 @@ export class QueueAnswers {
     const results = listOf(json(call.body)["results"]).map(json);
     for (const [at, report] of listOf(json(call.sent.body)["attempts"]).map(json).entries()) {
       const [id, token, isTaken] = [String(report["id"]), Number(report["token"]), results[at]?.["status"] === 200];
-      const job = this.#history.at(id, revision);
-      const isValid = this.#history.isValid(id, token, revision);
+      // The revision is that of the claim, by which a job that has failed may run again.
+      const ended = isTaken && "claim" in json(call.sent.body) ? this.#lastOfAttempt(id, token, revision) : revision;
+      const job = this.#history.at(id, ended);
+      const isValid = this.#history.isValid(id, token, ended);
       const told = `${JSON.stringify(report)} was answered with ${JSON.stringify(results[at])} at revision ${revision}`;
       this.#api.driver.world.count(isTaken ? "job-report-taken" : "job-report-lost");
       if (isTaken ? job?.token !== token : isValid) violated("J1", told);
@@ -93,6 +96,10 @@ export class QueueAnswers {
       if (isTaken && isValid !== "checkpoint" in report) violated("J1", told);
       if (isTaken && "checkpoint" in report) this.#renewed(id, revision);
     }
+  }
+
+  #lastOfAttempt(id: string, token: number, atMost: number): number {
+    return this.#history.jobs.get(id)?.findLast((one) => one.token === token && one.revision <= atMost)?.revision ?? 0;
   }
 
   /** A renewal that was confirmed keeps the attempt for a whole lease. Each one here changes the checkpoint. */

@@ -72,20 +72,27 @@ export async function produce(api: ApiDriver, client: string): Promise<void> {
 
 export async function work(api: ApiDriver, worker: string, queue: string, isOver: () => boolean): Promise<void> {
   const { rng } = api;
-  while (!isOver()) {
-    const body = { max: rng.whole(1, 4), wait: rng.pick([0, 4, 4]), worker };
-    const call = await api.call(worker, { method: "POST", path: `/queues/${queue}/claims`, body });
-    const jobs = claimedIn(call.body);
+  for (let next: readonly Claimed[] = []; !isOver();) {
+    const body = { max: rng.whole(1, 4), wait: rng.pick([0, 4, 4, 12]), worker };
+    const claim = async () => api.call(worker, { method: "POST", path: `/queues/${queue}/claims`, body });
+    const jobs = next.length > 0 ? next : claimedIn((await claim()).body);
+    next = [];
     if (jobs.length === 0) await api.pause(rng.between(10, 1_000));
     else if (api.running && rng.chance(0.05)) api.driver.world.count("worker-crashed", worker);
-    else await workOn(api, worker, jobs);
+    else next = await workOn(api, { ...body, queue }, jobs);
   }
 }
 
-async function workOn(api: ApiDriver, worker: string, jobs: readonly Claimed[]): Promise<void> {
+/** @returns the jobs that the last report has claimed. */
+async function workOn(
+  api: ApiDriver,
+  claim: { readonly worker: string; readonly queue: string },
+  jobs: readonly Claimed[],
+): Promise<readonly Claimed[]> {
   const { rng } = api;
-  const report = async (attempts: readonly object[]): Promise<unknown> =>
-    api.call(worker, { method: "POST", path: "/attempts", body: { attempts } });
+  const { worker } = claim;
+  const report = async (attempts: readonly object[], more: object = {}) =>
+    api.call(worker, { method: "POST", path: "/attempts", body: { attempts, ...more } });
   for (let beats = api.running ? rng.pick([0, 0, 0, 0, 0, 1, 1, 6]) : 0; beats > 0; beats -= 1) {
     await api.pause(rng.between(200, 1_600));
     await report(jobs.map(({ id, token }) => ({ id, token, checkpoint: [token, beats] })));
@@ -100,10 +107,14 @@ async function workOn(api: ApiDriver, worker: string, jobs: readonly Claimed[]):
   const name = attemptName(rng.pick(known));
   await api.call(worker, { method: "PUT", path: "/kv/guarded", headers: { "if-attempt": name }, body: name });
   const ends = jobs.map((job) => ({ id: job.id, token: job.token, ...endOf(api, job) }));
-  const requests = Map.groupBy(ends, (end) => ("writes" in end ? end.id : "")).values();
+  const requests = [...Map.groupBy(ends, (end) => ("writes" in end ? end.id : "")).values()];
+  const last = rng.chance(0.6) ? requests.pop() : undefined;
   for (const attempts of requests) {
     for (let copies = rng.whole(1, 2); copies > 0; copies -= 1) await report(attempts);
   }
+  if (last === undefined) return [];
+  if (rng.chance(0.3)) await report(last);
+  return claimedIn((await report(last, { claim })).body);
 }
 
 function endOf({ rng, running }: ApiDriver, job: Claimed): object {
@@ -114,6 +125,8 @@ function endOf({ rng, running }: ApiDriver, job: Claimed): object {
   }
   const by = attemptName(job);
   const parts = Array.from({ length: rng.whole(0, 5) }, (_, at) => `${job.token}.${at}`);
-  const done = { by, parts, wrote: rng.chance(0.3) };
-  return done.wrote ? { done, writes: [{ put: { key: `results/${job.id}`, value: by } }] } : { done };
+  const wrote = rng.chance(0.3);
+  const done = { by, parts, wrote, followed: wrote && running && rng.chance(0.4) };
+  const jobs = done.followed ? { jobs: [{ queue: "open", group: `after ${job.id}` }] } : {};
+  return wrote ? { done, writes: [{ put: { key: `results/${job.id}`, value: by } }], ...jobs } : { done };
 }

@@ -49,6 +49,8 @@ function checkClaim(before: Version, { id, queue, group, logTime }: Version, all
 }
 
 function checkWrites(history: JobHistory, world: World): void {
+  const created = [...history.jobs.values()].flatMap((versions) => versions.slice(0, 1));
+  const followUpsByGroup = Map.groupBy(created, ({ group }) => group);
   for (const id of history.jobs.keys()) {
     const last = history.at(id);
     const expected = last !== undefined && resultOf(last)["wrote"] === true ? [last.revision] : [];
@@ -56,6 +58,10 @@ function checkWrites(history: JobHistory, world: World): void {
     if (written.length > 0) world.count("job-result-with-writes");
     if (written.join() !== expected.join())
       violated("J2", `the writes of ${id} have the revisions [${written.join()}], not [${expected.join()}]`);
+    const followUps = followUpsByGroup.get(`after ${id}`)?.map(({ revision }) => revision) ?? [];
+    if (followUps.length > 0) world.count("job-result-with-follow-up");
+    if (followUps.join() !== (last !== undefined && resultOf(last)["followed"] === true ? expected.join() : ""))
+      violated("J2", `the follow-up jobs of ${id} have the revisions [${followUps.join()}]`);
   }
   for (const { value, revision } of history.writes) {
     const [id = "", token] = value.split(";");

@@ -18,6 +18,7 @@ import { healthChecks } from "./registry/health-checks.ts";
 import { heldRows } from "./store/held-rows.ts";
 import { hostChecks } from "./registry/host-checks.ts";
 import { identity } from "./paxos/identity.ts";
+import { claims } from "./jobs/claims.ts";
 import { jobClusters } from "./jobs/job-clusters.ts";
 import { jobRows } from "./jobs/job-rows.ts";
 import { jobs } from "./jobs/jobs.ts";
@@ -70,6 +71,7 @@ export const catalogue: readonly Twin[] = [
   ...locks,
   ...jobs,
   ...jobRows,
+  ...claims,
   ...workflows,
   ...schedules,
   ...jobClusters,

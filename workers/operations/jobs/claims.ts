@@ -151,7 +151,7 @@ function operationOf(
   const plain = { type: "claim", queue, max, worker, leaseGroup: `${region}/workers` } as const;
   const owner = new Hash();
   owner.add(worker ?? client);
-  // H1: the claims of one worker fail together, so they count as one.
+  // J18: the claims of one worker fail together, so they count as one.
   const owned = { ...plain, leaseGroup: `${plain.leaseGroup}${ownerMark}${owner.hex()}` };
   return {
     type: "jobs",
