@@ -20,7 +20,8 @@ import {
   workerRequestsIn,
 } from "./cost/counts.ts";
 import type { Counts } from "./cost/counts.ts";
-import { dollarsAwakeMonth, dollarsPerMillion, prices } from "./cost/prices.ts";
+import { dollarsAwakeMonth, dollarsPerMillion, dollarsPerMillionMessages, prices } from "./cost/prices.ts";
+import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { reads, renewals, writes } from "./cost/operations.ts";
 import type { Operation } from "./cost/operations.ts";
 import { pause } from "../test/processes/support/gateway.ts";
@@ -53,7 +54,9 @@ async function countAll(synod: Counted, operations: readonly Operation[], first:
   return counted;
 }
 
-function printCounted(counted: readonly (readonly [Operation, Counts])[]): void {
+type Counting = Pick<Operation, "title" | "times">;
+
+function printCounted(counted: readonly (readonly [Counting, Counts])[]): void {
   printTable([
     ["for each", "slots", "requests to objects", "rows written", "rows read", "$ for a million"],
     ...counted.map(([{ title, times }, counts]) => [
@@ -79,7 +82,7 @@ function printExtras(counted: readonly (readonly [Operation, Counts])[]): void {
   ]);
 }
 
-function printParts(counted: readonly (readonly [Operation, Counts])[]): void {
+function printParts(counted: readonly (readonly [Counting, Counts])[]): void {
   printTable([
     ["for each", "rows written, by table", "requests, by what was asked"],
     ...counted.map(([{ title, times }, counts]) => [
@@ -190,6 +193,14 @@ try {
     ]);
   }
   printTable([["", "rows before", "rows cleared later", "rows in all", "$ for a million in all"], ...cleared]);
+  print("The life of a job with 300 bytes, with its deletion and that of the history. Adds have no idempotency key:\n");
+  const steady = new SteadyNamespace(synod);
+  await steady.fill();
+  const lives: (readonly [Counting, Counts])[] = [];
+  for (const load of jobLives) lives.push([{ ...load, times: load.calls * load.batch }, await steady.countLives(load)]);
+  printCounted(lives);
+  printParts(lives);
+  print(`A million messages of Cloudflare Queues cost $${dollarsPerMillionMessages.toFixed(2)}.\n`);
   print(
     `Not in these figures: the time that objects are awake ($${prices.awakeGbSeconds} for a million GB-s: $${dollarsAwakeMonth.toFixed(2)} a month for one that never sleeps), and $${prices.storedGbMonth} a month for a GB stored.`,
   );

@@ -1,123 +1,199 @@
-/** `npm run bench:jobs`: Synod's job queues next to BullMQ on Redis, in turns within one run. Prints the goals that are missed. */
+/** `npm run bench:jobs`: Synod's job queues against its own puts and against BullMQ, in turns within one run. */
 import { explain, UsageError } from "../src/cli/errors.ts";
 import { readFlags } from "../src/cli/flags.ts";
+import { startCluster } from "../src/launcher/cluster.ts";
 import { limits } from "../src/support/limits.ts";
+import { urlOf } from "../test/processes/support/gateway.ts";
 import { syncs } from "./compare/disk.ts";
 import { Resources } from "./compare/resources.ts";
-import { startSynodSingle } from "./compare/synod.ts";
+import { startCounted } from "./cost/counted.ts";
+import type { Counted } from "./cost/counted.ts";
+import { rowsByTable } from "./cost/counts.ts";
+import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { measureBacklog, smallBacklog } from "./jobs/backlog.ts";
 import { startBullMq } from "./jobs/bullmq.ts";
+import { data } from "./jobs/contender.ts";
 import type { Contender } from "./jobs/contender.ts";
-import { synodAt } from "./jobs/synod.ts";
-import { phases, ratesOf, startTimesOf } from "./jobs/turns.ts";
-import type { Load, Rates } from "./jobs/turns.ts";
+import { startTimes } from "./jobs/starts.ts";
+import type { Placement } from "./jobs/starts.ts";
+import { ratesOf, requestRate } from "./jobs/turns.ts";
+import type { Load, Rate } from "./jobs/turns.ts";
 import { median, print, printHead, printTable } from "./report.ts";
+import { wanTable } from "./wan/matrix.ts";
 
-const help = `Job queues: Synod next to BullMQ. Needs redis-server and the npm registry.
+const help = `Job queues: Synod against its own puts and against BullMQ. Needs redis-server and the npm registry.
 
   npm run bench:jobs -- [flags]
 
+  --short       one round with fewer loads, in about two minutes
   --rounds N    turns of each system under each load (3)
+  --only PART   adds, rates, starts or rows
   --backlog N   instead: counts the rows that a claim reads while N jobs wait
 `;
 
-const clientCounts = [1, 8, 64];
-const loads: readonly Load[] = [
-  ...clientCounts.map((clients) => ({ clients, batch: 1, calls: clients === 1 ? 128 : 256 })),
-  ...clientCounts.map((clients) => ({ clients, batch: 100, calls: Math.max(24, clients) })),
-];
-const warmUps: readonly Load[] = [
-  { clients: 16, batch: 1, calls: 800 },
-  { clients: 4, batch: 100, calls: 16 },
-];
-const startGoalMs = 10;
-const startSamples = 40;
+const parts = ["rows", "adds", "rates", "starts"] as const;
+const replicas = 3;
 
-/** @param contenders Synod first, then the one that it should beat. @returns the missed goals. */
-async function compareRates(contenders: readonly Contender[], rounds: number): Promise<readonly string[]> {
-  const missed: string[] = [];
-  const rows = [
-    [
-      "jobs per second",
-      "batch",
-      "workers",
-      ...contenders.map(({ name }) => name),
-      "ratio to synced",
-      "server µs per job",
-    ],
+interface Run {
+  readonly resources: Resources;
+  readonly synod: Counted;
+  readonly steady: SteadyNamespace;
+  readonly bullMq: Contender;
+  readonly rounds: number;
+  readonly isShort: boolean;
+}
+
+/** One line of the result. A goal is the least ratio, or with `atMost` the greatest. */
+interface Line {
+  readonly title: string;
+  readonly own: string;
+  readonly other: string;
+  readonly ratio: number;
+  readonly goal: number | { readonly atMost: number } | null;
+  readonly note: string;
+}
+
+/** @param turns Synod's rate and the other one, for each round. */
+function rateLine(title: string, goal: number | null, turns: readonly (readonly [Rate, Rate])[]): Line {
+  const both = (field: keyof Rate) =>
+    [0, 1].map((at) => median(turns.map((turn) => turn[at]?.[field] ?? 0)).toFixed(0));
+  const [own = "", other = ""] = both("perSecond");
+  const ratio = median(turns.map(([first, second]) => first.perSecond / second.perSecond));
+  return { title, own, other, ratio, goal, note: `server µs for each: ${both("cpuUs").join(" / ")}` };
+}
+
+async function adds({ synod, steady, rounds, isShort }: Run): Promise<readonly Line[]> {
+  const load = { clients: 64, calls: isShort ? 3200 : 6400 };
+  const body = JSON.stringify(data);
+  const put = (at: number) => ({ method: "PUT", url: `${synod.url}/ns/${steady.name}/kv/${at}`, body }) as const;
+  const turns: (readonly [Rate, Rate])[] = [];
+  // The first round lets the runtime compile the code of puts.
+  for (let round = 0; round <= rounds; round += 1) {
+    await steady.age();
+    const puts = await requestRate(synod.single.pid, load, put);
+    if (round === 0) continue;
+    const request = steady.add(1);
+    turns.push([await requestRate(synod.single.pid, load, () => request), puts]);
+    await steady.drain(load.calls);
+  }
+  return [rateLine("single adds a second from 64 clients / puts", 0.8, turns)];
+}
+
+async function rates({ steady, bullMq, rounds, isShort }: Run): Promise<readonly Line[]> {
+  const loads: readonly Load[] = [
+    { clients: 64, batch: 1, calls: isShort ? 1920 : 3840 },
+    ...(isShort ? [8] : [1, 8, 64]).map((clients) => ({ clients, batch: 100, calls: isShort ? 64 : 128 })),
   ];
+  await ratesOf(bullMq, { clients: 8, batch: 100, calls: limits.endedJobs / 100 });
+  const lines: Line[] = [];
   for (const load of loads) {
-    process.stderr.write(`measuring: batch ${load.batch}, workers ${load.clients}\n`);
-    const turns = contenders.map((): Rates[] => []);
-    for (let round = 0; round < rounds; round += 1)
-      for (const [at, contender] of contenders.entries()) turns[at]?.push(await ratesOf(contender, load));
-    for (const phase of phases) {
-      const rates = turns.map((own) => own.map((turn) => turn[phase].perSecond));
-      const ratio = median(rates[0]?.map((rate, round) => rate / (rates[1]?.[round] ?? Number.NaN)) ?? []);
-      const cpu = turns.map((own) => median(own.map((turn) => turn[phase].cpuUs)).toFixed(0)).join(" / ");
-      rows.push([
-        phase,
-        String(load.batch),
-        String(load.clients),
-        ...rates.map((own) => median(own).toFixed(0)),
-        ratio.toFixed(2),
-        cpu,
-      ]);
-      if (load.batch > 1 && !(ratio > 1))
-        missed.push(`${phase} in batches, workers: ${load.clients}: ${ratio.toFixed(2)} of synced BullMQ`);
+    const turns: Record<"added" | "worked", (readonly [Rate, Rate])[]> = { added: [], worked: [] };
+    for (let round = 0; round < rounds; round += 1) {
+      await steady.age();
+      const [own, other] = [await ratesOf(steady.contender, load), await ratesOf(bullMq, load)];
+      turns.added.push([own.added, other.added]);
+      turns.worked.push([own.worked, other.worked]);
     }
+    const { batch, clients } = load;
+    const what = batch === 1 ? "single jobs" : `jobs in batches of ${batch}`;
+    lines.push(
+      rateLine(`${what} added a second, clients: ${clients} / BullMQ`, batch === 1 ? null : 1, turns.added),
+      rateLine(`${what} worked a second, workers: ${clients} / BullMQ`, batch === 1 ? 0.5 : 1, turns.worked),
+    );
   }
-  printTable(rows);
-  return missed;
+  return lines;
 }
 
-async function compareStarts(contenders: readonly Contender[]): Promise<readonly string[]> {
-  const missed: string[] = [];
-  const rows = [["median ms from enqueue to start, by waiting workers", ...contenders.map(({ name }) => name)]];
-  for (const workers of clientCounts) {
-    const medians: number[] = [];
-    for (const contender of contenders) medians.push(median(await startTimesOf(contender, workers, startSamples)));
-    rows.push([String(workers), ...medians.map((ms) => ms.toFixed(1))]);
-    const [own = Infinity] = medians;
-    if (own >= startGoalMs)
-      missed.push(`enqueue to start, workers: ${workers}: ${own.toFixed(1)} ms, not below ${startGoalMs}`);
+async function starts({ resources, synod, steady, isShort }: Run): Promise<readonly Line[]> {
+  const line = async (where: string, placement: Placement, samples: number): Promise<Line> => {
+    const { startMs, putMs } = await startTimes(placement, isShort ? samples : 3 * samples);
+    const title = `ms from add to start, ${where} / one put`;
+    const goal = { atMost: 2 };
+    return { title, own: startMs.toFixed(1), other: putMs.toFixed(1), ratio: startMs / putMs, goal, note: "" };
+  };
+  const local = { producer: synod.url, consumer: synod.url, namespace: steady.name };
+  const lines = [
+    await line("on loopback, 1 worker", { ...local, workers: 1 }, 15),
+    await line("on loopback, 64 workers", { ...local, workers: 64 }, 15),
+  ];
+  const regions = ["enam", "weur", "wnam"];
+  const isUsed = ([pair]: readonly [string, unknown]): boolean => pair.split("-").every((one) => regions.includes(one));
+  const rtt = Object.fromEntries(Object.entries(wanTable).filter(isUsed));
+  const cluster = await startCluster({ regions, rtt, dataDir: resources.subdirectory("cluster") });
+  resources.add(async () => cluster.stop());
+  for (const [region, where] of [
+    ["enam", "the leader's region"],
+    ["weur", "another region"],
+  ] as const) {
+    const placement = { producer: urlOf(cluster, "enam"), consumer: urlOf(cluster, region), namespace: region };
+    lines.push(await line(`three distant regions, the worker in ${where}`, { ...placement, workers: 1 }, 7));
   }
-  printTable(rows);
-  return missed;
+  return lines;
 }
 
-async function compare(resources: Resources, rounds: number): Promise<void> {
-  const bullMq = await startBullMq(resources);
-  const { gateways, roots } = await startSynodSingle(resources);
-  const launcher = roots.find(({ role }) => role === "launcher");
-  const contenders = [synodAt(gateways[0] ?? "", launcher?.pid ?? 0), ...bullMq.contenders];
+async function rows({ steady }: Run): Promise<readonly Line[]> {
+  const lines: Line[] = [];
+  for (const load of jobLives) {
+    const tables = rowsByTable(await steady.countLives(load))
+      .filter(([table]) => table.startsWith("replica: "))
+      .map(([table, count]) => [table.slice("replica: ".length), count / replicas / load.calls / load.batch] as const);
+    const sum = tables.reduce((total, [, count]) => total + count, 0);
+    const note = tables.flatMap(([table, count]) => (count < 0.01 ? [] : [`${table} ${count.toFixed(2)}`])).join(", ");
+    const title = `rows at each replica: ${load.title}`;
+    lines.push({ title, own: sum.toFixed(2), other: "", ratio: sum, goal: { atMost: 5 }, note });
+  }
+  return lines;
+}
+
+function cellsOf({ title, own, other, ratio, goal, note }: Line): readonly string[] {
+  const cells = [title, own, other, other === "" ? "" : ratio.toFixed(2)];
+  if (goal === null) return [...cells, "", note];
+  const [text, isMet] =
+    typeof goal === "number" ? [`≥ ${goal}`, ratio >= goal] : [`≤ ${goal.atMost}`, ratio <= goal.atMost];
+  return [...cells, `${text}: ${isMet ? "met" : "MISSED"}`, note];
+}
+
+async function compare(resources: Resources, rounds: number, isShort: boolean, only: string | undefined) {
+  const { contender: bullMq, versions } = await startBullMq(resources);
+  const synod = await startCounted(resources.subdirectory("single"), 600);
+  resources.add(async () => synod.single.stop());
   printHead(
-    "npm run bench:jobs",
-    `Synod as \`npm start\` runs it: three copies in one process. ${bullMq.versions}: one copy. All clients share one process.
+    ["npm run bench:jobs --", ...process.argv.slice(2)].join(" "),
+    `Synod: three copies in one process, with counters. ${versions} with appendfsync always: one copy. All clients share one process.
+Jobs have ${JSON.stringify(data).length} bytes. Both queues keep ${limits.endedJobs} ended jobs, and delete one for each new one. Synod also deletes its history.
 Medians of ${rounds} rounds. One sync of the disk takes ${syncs(resources, 1).p50Ms.toFixed(2)} ms.`,
   );
-  for (const contender of contenders) for (const load of warmUps) await ratesOf(contender, load);
-  const missed = [...(await compareRates(contenders, rounds)), ...(await compareStarts(contenders))];
-  print(missed.length === 0 ? "All goals are met." : missed.map((goal) => `MISSED: ${goal}`).join("\n"));
+  const steady = new SteadyNamespace(synod);
+  await steady.fill();
+  const lines: Line[] = [];
+  for (const part of parts.filter((one) => only === undefined || one === only)) {
+    process.stderr.write(`measuring: ${part}\n`);
+    lines.push(...(await { adds, rates, starts, rows }[part]({ resources, synod, steady, bullMq, rounds, isShort })));
+  }
+  printTable([["", "Synod", "compared with", "ratio", "goal", ""], ...lines.map(cellsOf)]);
 }
 
-function whole(flag: string, text: string, least: number, most: number): number {
+function integerIn(flag: string, text: string, least: number, most: number): number {
   if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
-  throw new UsageError(`${flag} must be a whole number from ${least} to ${most}, not "${text}"`);
+  throw new UsageError(`${flag} must be an integer from ${least} to ${most}, not "${text}"`);
 }
 
 async function main(): Promise<void> {
-  const { help: wanted, values } = readFlags(["rounds", "backlog"], process.argv.slice(2));
-  if (wanted) return print(help);
+  const flags = readFlags(["rounds", "only", "backlog"], process.argv.slice(2), 0, ["short"]);
+  if (flags.help) return print(help);
+  const isShort = flags.switches.has("short");
+  const { rounds = isShort ? "1" : "3", only, backlog } = flags.values;
+  if (only !== undefined && !parts.some((one) => one === only))
+    throw new UsageError(`--only takes ${parts.join(", ")}`);
   const resources = await Resources.open();
   try {
-    if (values.backlog === undefined) return await compare(resources, whole("--rounds", values.rounds ?? "3", 1, 100));
-    const backlog = whole("--backlog", values.backlog, smallBacklog, limits.waitingJobs);
+    if (backlog === undefined) return await compare(resources, integerIn("--rounds", rounds, 1, 100), isShort, only);
+    const waiting = integerIn("--backlog", backlog, smallBacklog, limits.waitingJobs);
     printHead(
-      `npm run bench:jobs -- --backlog ${backlog}`,
+      `npm run bench:jobs -- --backlog ${waiting}`,
       "Rows of all replicas and acceptors; medians of three requests.",
     );
-    if (!(await measureBacklog(resources, backlog))) process.exitCode = 1;
+    if (!(await measureBacklog(resources, waiting))) process.exitCode = 1;
   } finally {
     await resources.end();
   }

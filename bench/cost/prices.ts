@@ -3,6 +3,7 @@
  * Paid plan, US dollars, November 2026:
  * https://developers.cloudflare.com/durable-objects/platform/pricing/ (objects)
  * https://developers.cloudflare.com/workers/platform/pricing/ (requests to the Worker)
+ * https://developers.cloudflare.com/queues/platform/pricing/ (Queues, as quoted in github.com/api-evangelist/cloudflare-queues)
  */
 import { requestsIn, rowsReadIn, rowsWrittenIn, workerRequestsIn } from "./counts.ts";
 import type { Counts } from "./counts.ts";
@@ -19,6 +20,8 @@ export const prices = {
     processorMs: 0.02,
     /** With `invocation_logs`, each call of the Worker or of an object is one event. */
     logEvents: 0.6,
+    /** Cloudflare Queues: each write, read or deletion of up to 64 KB. */
+    queueOperations: 0.4,
   },
   /** A GB kept for a month. */
   storedGbMonth: 0.2,
@@ -38,6 +41,9 @@ export function dollarsPerMillion(counts: Counts, times: number): number {
     rowsReadIn(counts) * rowsRead;
   return total / times;
 }
+
+/** Dollars for a million messages of Cloudflare Queues, each written, read and deleted once. */
+export const dollarsPerMillionMessages = 3 * prices.perMillion.queueOperations;
 
 /** Dollars a month for one object that never sleeps. */
 export const dollarsAwakeMonth = (30 * 86_400 * 0.128 * prices.awakeGbSeconds) / 1e6;

@@ -3,13 +3,12 @@ export interface Contender {
   readonly name: string;
   /** The server's first process, for its processor time. */
   readonly pid: number;
-  open(queue: string, clients: number): Promise<OpenQueue>;
+  /** Opens the one queue that all measurements use. */
+  open(clients: number): Promise<OpenQueue>;
 }
 
 export interface OpenQueue {
   enqueue(jobs: number): Promise<unknown>;
-  /** @returns a function that completes the claimed jobs. @throws if there are fewer. */
-  claim(client: number, jobs: number): Promise<() => Promise<unknown>>;
   /** Starts the library's own worker for each client. @returns a function that lets them finish. */
   work(concurrency: number, started: () => void): () => Promise<unknown>;
   /** The jobs that wait or run. */
@@ -17,8 +16,23 @@ export interface OpenQueue {
   close(): Promise<unknown>;
 }
 
-/** The data of every job. */
-export const data = { source: "in/0123456789.mp4", preset: "fast" };
+export const queueName = "bench";
+
+/** The data of every job: 300 bytes of JSON. */
+export const data = { source: "in/0123456789.mp4", preset: "fast", note: "x".repeat(244) };
 
 export const times = <One>(count: number, make: (at: number) => One): One[] =>
   Array.from({ length: count }, (_, at) => make(at));
+
+/** Makes `calls` calls, of which `clients` are open at a time. */
+export async function byClients(
+  clients: number,
+  calls: number,
+  call: (client: number, at: number) => Promise<unknown>,
+): Promise<void> {
+  await Promise.all(
+    times(clients, async (client) => {
+      for (let at = client; at < calls; at += clients) await call(client, at);
+    }),
+  );
+}

@@ -1,15 +1,16 @@
-/** The measurements of `npm run bench:jobs`. Each uses a new queue, and ends only when all its jobs are done. */
+/** The rates of `npm run bench:jobs`. Each measurement of a queue ends only when all its jobs are done. */
 import { pause } from "../../test/processes/support/gateway.ts";
 import { treesOf } from "../compare/usage.ts";
-import { times } from "./contender.ts";
-import type { Contender } from "./contender.ts";
-
-export const phases = ["enqueue", "claim", "complete", "work"] as const;
+import { Probe } from "../wan/probe.ts";
+import type { Question } from "../wan/probe.ts";
+import { byClients, times } from "./contender.ts";
+import type { Contender, OpenQueue } from "./contender.ts";
 
 export interface Load {
   readonly clients: number;
+  /** The jobs of one add, and the concurrency of one worker. */
   readonly batch: number;
-  /** The calls of all clients in one phase. */
+  /** The adds of all clients. */
   readonly calls: number;
 }
 
@@ -19,68 +20,60 @@ export interface Rate {
   readonly cpuUs: number;
 }
 
-export type Rates = Readonly<Record<(typeof phases)[number], Rate>>;
-
-let queues = 0;
-
-/** `work` is claiming and completing by the library's own workers, each with `batch` jobs at a time. */
-export async function ratesOf(contender: Contender, { clients, batch, calls }: Load): Promise<Rates> {
-  const queue = await contender.open(`bench-${(queues += 1)}`, clients);
-  const jobs = calls * batch;
-  const cpuMs = (): number => treesOf([contender.pid]).reduce((sum, one) => sum + one.cpuMs, 0);
-  const timed = async (task: () => Promise<unknown>): Promise<Rate> => {
-    await settled(cpuMs);
-    const [cpuBefore, began] = [cpuMs(), performance.now()];
-    await task();
-    const perSecond = (jobs * 1000) / (performance.now() - began);
-    await settled(cpuMs);
-    return { perSecond, cpuUs: ((cpuMs() - cpuBefore) * 1000) / jobs };
-  };
-  const byAll = (call: (client: number, at: number) => Promise<unknown>) => async (): Promise<unknown> =>
-    Promise.all(
-      times(clients, async (client) => {
-        for (let at = client; at < calls; at += clients) await call(client, at);
-      }),
-    );
-  const fill = byAll(async () => queue.enqueue(batch));
-  const completions: (() => Promise<unknown>)[] = [];
-  const enqueue = await timed(fill);
-  const claim = await timed(byAll(async (client, at) => (completions[at] = await queue.claim(client, batch))));
-  const complete = await timed(byAll(async (_, at) => completions[at]?.()));
-  if ((await queue.unfinished()) > 0) throw new Error(`${contender.name} has not completed all jobs`);
-  await fill();
-  let stop = async (): Promise<unknown> => undefined;
-  const work = await timed(async () => {
-    let started = 0;
-    await new Promise<void>(
-      (resolve) => (stop = queue.work(batch, () => ((started += 1) === jobs ? resolve() : undefined))),
-    );
-    while ((await queue.unfinished()) > 0) await pause(1);
-  });
-  await stop();
-  await queue.close();
-  return { enqueue, claim, complete, work };
+async function timed(pid: number, count: number, task: () => Promise<unknown>): Promise<Rate> {
+  const cpuMs = (): number => treesOf([pid]).reduce((sum, one) => sum + one.cpuMs, 0);
+  await settled(cpuMs);
+  const [cpuBefore, began] = [cpuMs(), performance.now()];
+  await task();
+  const perSecond = (count * 1000) / (performance.now() - began);
+  await settled(cpuMs);
+  return { perSecond, cpuUs: ((cpuMs() - cpuBefore) * 1000) / count };
 }
 
-/** Waits until the server is idle. Followers apply the log after the answers, which belongs to the phase's cost. */
+/** Waits until the server is idle. Followers apply the log after the responses, which belongs to the cost. */
 async function settled(cpuMs: () => number): Promise<void> {
-  for (let before = -1, now = cpuMs(); now !== before; [before, now] = [now, cpuMs()]) await pause(30);
+  for (let before = -1, now = cpuMs(); now !== before; [before, now] = [now, cpuMs()]) await pause(60);
 }
 
-/** The times from the call of `enqueue` to the start of a handler, while all workers wait, in ms. */
-export async function startTimesOf(contender: Contender, workers: number, samples: number): Promise<readonly number[]> {
-  const queue = await contender.open(`bench-${(queues += 1)}`, workers);
-  let started = Promise.withResolvers<number>();
-  const stop = queue.work(1, () => started.resolve(performance.now()));
-  const took: number[] = [];
-  while (took.length < samples) {
-    await pause(40);
-    started = Promise.withResolvers();
-    const began = performance.now();
-    await queue.enqueue(1);
-    took.push((await started.promise) - began);
-  }
+/** Adds jobs, and then works on them with the library's own workers. */
+export async function ratesOf(
+  contender: Contender,
+  { clients, batch, calls }: Load,
+): Promise<{ readonly added: Rate; readonly worked: Rate }> {
+  const queue = await contender.open(clients);
+  const jobs = calls * batch;
+  const added = await timed(contender.pid, jobs, async () =>
+    byClients(clients, calls, async () => queue.enqueue(batch)),
+  );
+  let stop = async (): Promise<unknown> => undefined;
+  const worked = await timed(contender.pid, jobs, async () => (stop = await workOff(queue, batch, jobs)));
   await stop();
   await queue.close();
-  return took;
+  return { added, worked };
+}
+
+/** Resolves when so many jobs are done, and no other one is left. @returns a function that stops the workers. */
+export async function workOff(queue: OpenQueue, concurrency: number, jobs: number): Promise<() => Promise<unknown>> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let started = 0;
+  const stop = queue.work(concurrency, () => ((started += 1) === jobs ? resolve() : undefined));
+  await promise;
+  while ((await queue.unfinished()) > 0) await pause(1);
+  return stop;
+}
+
+/** Plain HTTP requests on connections that stay open. The clients need far less processor time than with `fetch`. */
+export async function requestRate(
+  pid: number,
+  { clients, calls }: Omit<Load, "batch">,
+  request: (at: number) => Question,
+): Promise<Rate> {
+  const probes = times(clients, () => new Probe());
+  try {
+    return await timed(pid, calls, async () =>
+      byClients(clients, calls, async (client, at) => probes[client]?.time(request(at))),
+    );
+  } finally {
+    for (const probe of probes) probe.close();
+  }
 }

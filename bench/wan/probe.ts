@@ -1,6 +1,6 @@
 /**
  * Times sequential requests over one persistent connection. Only one is in flight, so the times include no queueing.
- * Used by `npm run bench:wan`.
+ * Used by `npm run bench:wan` and `npm run bench:jobs`.
  */
 import { once } from "node:events";
 import { Agent, request } from "node:http";
@@ -10,6 +10,7 @@ export interface Question {
   readonly method: "GET" | "PUT" | "POST";
   readonly url: string;
   readonly body?: string;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** Longer than the timeouts of both servers. */
@@ -19,9 +20,9 @@ export class Probe {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
 
   /** @returns the ms from the request to the last byte of its answer. Fails unless the request succeeds. */
-  async time({ method, url, body }: Question): Promise<number> {
+  async time({ method, url, body, headers }: Question): Promise<number> {
     const begin = performance.now();
-    const outgoing = request(url, { method, agent: this.#agent, signal: AbortSignal.timeout(timeLimitMs) });
+    const outgoing = request(url, { method, headers, agent: this.#agent, signal: AbortSignal.timeout(timeLimitMs) });
     outgoing.end(body);
     const [response] = (await once(outgoing, "response")) as [NodeJS.ReadableStream & { readonly statusCode: number }];
     const said = await text(response);
