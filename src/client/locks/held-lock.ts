@@ -19,7 +19,7 @@ export interface Held {
   readonly hold: Hold;
 }
 
-export class HeldLock extends JobsClient {
+class HeldLock extends JobsClient {
   readonly name: string;
   /** Grows from one holder to the next. Other systems can refuse lower ones. */
   readonly token: number;

@@ -36,6 +36,7 @@ export interface RegisterOptions
 
 export type RegistrationState = "registered" | "lost";
 
+const defaultTtl = 30;
 const registerRules = {
   ...callRules,
   instance: is.string,
@@ -56,7 +57,7 @@ export const instancePath = (service: string, instance: string): string =>
 
 export async function register(transport: Transport, service: string, options: RegisterOptions): Promise<Registration> {
   checkOptions("register", options, registerRules, "instance", "address", "port");
-  const { instance, ttl = 30, onState: _onState, signal, ...fields } = options;
+  const { instance, ttl = defaultTtl, onState: _onState, signal, ...fields } = options;
   const path = instancePath(service, instance);
   const put = async (until: AbortSignal | undefined): Promise<Moment> => {
     const { json, sent } = await exchange(transport, "PUT", path, { ...fields, ttl }, { signal: until });
@@ -64,7 +65,7 @@ export async function register(transport: Transport, service: string, options: R
     fields.region = (json as RegisteredJson).region;
     return sent;
   };
-  return new Registration(transport, service, { ...options, ttl }, put, await put(signal));
+  return new Registration(transport, service, options, put, await put(signal));
 }
 
 export class Registration {
@@ -81,11 +82,11 @@ export class Registration {
   constructor(
     transport: Transport,
     service: string,
-    options: RegisterOptions & { readonly ttl: number },
+    options: RegisterOptions,
     put: (signal: AbortSignal) => Promise<Moment>,
     sent: Moment,
   ) {
-    const { instance, ttl, onState } = options;
+    const { instance, ttl = defaultTtl, onState } = options;
     this.service = service;
     this.instance = instance;
     this.#transport = transport;
