@@ -1,6 +1,6 @@
 /**
- * Finds the numbers in a JSON text that `JSON.parse` and `JSON.stringify` would change. The gateway and the command refuse
- * them in the data of jobs, so every stored number can be parsed and written again without loss. Pure.
+ * Finds the numbers in a JSON text that lose something in `JSON.parse` and `JSON.stringify`. The gateway and the command
+ * refuse them in the data of jobs. A double loses nothing, however many digits its program has printed. Pure.
  */
 
 export interface RoundedNumber {
@@ -23,7 +23,31 @@ function isExact(number: string): boolean {
   if (!longNumber.test(number)) return true;
   const value = Number(number);
   if (integer.test(number)) return String(value) === number && BigInt(value) === BigInt(number);
-  return Number.isFinite(value) && significantDigits(String(value)) === significantDigits(number);
+  return Number.isFinite(value) && isPrintOf(value, significantDigits(number));
+}
+
+/** So many digits tell any two doubles apart. */
+const doubleDigits = 17;
+/** From here on, a double's last digits may be the cents of an amount. */
+const largeAmount = 1e12;
+
+/** True if a program may print the double with these digits. C's `%.17g` prints 0.1 as 0.10000000000000001. */
+function isPrintOf(value: number, digits: string): boolean {
+  const shortest = significantDigits(String(value));
+  if (digits === shortest) return true;
+  if (digits.length > doubleDigits) return !Number.isInteger(value) && isRoundedFrom(value, digits);
+  // If a double needs all its digits, fast printers do not always choose the nearest last one.
+  return (shortest.length >= doubleDigits - 1 && Math.abs(value) < largeAmount) || isRoundedFrom(value, digits);
+}
+
+/** Compares with the first 101 digits of the double. A tie may be rounded either way. */
+function isRoundedFrom(value: number, digits: string): boolean {
+  // oxlint-disable-next-line oxc/number-arg-out-of-range -- ES2018 allows 100.
+  const exact = Math.abs(value).toExponential(100).replace(".", "").slice(0, 101);
+  if (digits.length > exact.length) return false;
+  const unit = 10n ** BigInt(exact.length - digits.length);
+  const error = 2n * (BigInt(digits) * unit - BigInt(exact));
+  return -unit <= error && error <= unit;
 }
 
 /**

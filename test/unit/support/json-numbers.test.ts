@@ -6,7 +6,8 @@ import { roundedNumberIn } from "../../../src/support/json-numbers.ts";
 test.each([
   ...["1970670598291980288", "-1970670598291980288", "1970670598291980300", "9007199254740993"],
   ...["1000000000000000000000", "9007199254740993.0", "9007199254740993e0", "12345678901234567.89"],
-  ...["0.10000000000000001", "9.000000000000001234", "1e400", "-1E+400", "1e-400", "1.7976931348623159e308", "3e-324"],
+  ...["1970670598291980288.0", "1.0000000000000001", "0.99999999999999999", "0.10000000000000002001"],
+  ...["0.10000000000000000556", "0.123456789012345678", "123456789012345.01", "9.000000000000001234", "1e400", "-1E+400", "1e-400", "1.7976931348623159e308", "3e-324"],
 ])("%s would change", (number) => {
   expect(roundedNumberIn(`[${number}]`)).toEqual({ number, path: [0] });
 });
@@ -19,9 +20,24 @@ test.each([
   expect(roundedNumberIn(text)).toBeNull();
 });
 
-test("every double that a program writes with an exponent keeps its value", () => {
+test.each([
+  ["%.17g of 0.1", "-0.10000000000000001"],
+  ["%.17g of 1e23", "9.9999999999999992e+22"],
+  ["%.17g with a tie, which C rounds to the even digit", "900719925474099.12"],
+  ["%.20f of 0.1", "0.10000000000000000555"],
+  ["%.18e of 0.1", "1.000000000000000056e-01"],
+  ["all digits of 0.1", "0.1000000000000000055511151231257827021181583404541015625"],
+  ["the smallest double with two digits", "4.9E-324"],
+  ["a last digit that is not the nearest", "0.12345678901234567"],
+])("a double is accepted as %s", (_, text) => {
+  expect(roundedNumberIn(text)).toBeNull();
+});
+
+test("every double is accepted with its shortest digits, and with 17", () => {
   const doubles = fc.double({ noNaN: true, noDefaultInfinity: true });
-  fc.assert(fc.property(doubles, (value) => roundedNumberIn(value.toExponential()) === null));
+  const isAccepted = (value: number): boolean =>
+    roundedNumberIn(`[${value.toExponential()},${value.toExponential(16)}]`) === null;
+  fc.assert(fc.property(doubles, isAccepted));
 });
 
 test("the path names the first number that matters", () => {

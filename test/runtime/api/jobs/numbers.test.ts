@@ -29,3 +29,9 @@ it("progress may be rounded", async () => {
   const body = `{"attempts":[{${report},"progress":0.33333333333333333333}]}`;
   expect((await sendJson("POST", `${freshNamespace()}/attempts`, body)).status).toBe(200);
 });
+
+it("a double that is printed with 17 digits reaches the worker as the same double", async () => {
+  const queue = `${freshNamespace()}/queues/q`;
+  expect((await sendJson("POST", `${queue}/jobs`, '{"data":0.10000000000000001}')).status).toBe(201);
+  expect(await (await sendJson("POST", `${queue}/claims`, "{}")).json()).toMatchObject({ jobs: [{ data: 0.1 }] });
+});
