@@ -43,6 +43,8 @@ const weekdayField: Field = {
 };
 
 const fault = ({ name }: Field, detail: string): PatternError => new PatternError(`${name}: ${detail}`);
+/** Sunday is 0 or 7. */
+const highestOf = (field: Field): number => (field === weekdayField ? 7 : field.last);
 const isAny = (text: string): boolean => text === "*" || text === "?";
 
 /** @param pattern with single spaces between its fields. @throws {PatternError} */
@@ -59,7 +61,7 @@ export function parseFields(pattern: string): CronFields {
   const parser = new Parser();
   const minutes = parser.list(minuteField, minute);
   const hours = parser.list(hourField, hour);
-  const dates = date.split(",").map((item) => parser.date(item));
+  const dates = date.split(",").map((item) => parser.date(item, item !== date));
   const months = parser.list(monthField, month);
   const weekdays = weekday.split(",").map((item) => parser.weekday(item));
   const needsBoth = weekday !== signedWeekday || isAny(date) || isAny(weekday);
@@ -85,7 +87,7 @@ class Parser {
   }
 
   /** Also `L` and `L-2` for the end of the month, and `W` after a day for the nearest weekday. */
-  date(item: string): CronFields["hasDay"] {
+  date(item: string, isInList: boolean): CronFields["hasDay"] {
     const [, fromEnd, before, date, nearest] = /^(?:(L)(?:-(\d+))?|(\d+))(W)?$/i.exec(item) ?? [];
     if (fromEnd === undefined && nearest === undefined) {
       const dates = this.#range(dateField, item);
@@ -93,7 +95,7 @@ class Parser {
     }
     if (Number(before) > 30) throw fault(dateField, `${item} is before the first day of every month`);
     // Version 0.2.0 refuses LW in a list.
-    this.isExtended ||= before !== undefined || (date === undefined && nearest !== undefined);
+    this.isExtended ||= before !== undefined || (isInList && date === undefined && nearest !== undefined);
     const fixed = date === undefined ? null : this.#value(dateField, date);
     return (day) => {
       const named = fixed ?? day.daysInMonth - Number(before ?? 0);
@@ -128,18 +130,25 @@ class Parser {
     const from = fromText === undefined ? field.first : this.#value(field, fromText);
     const isOpen = toText === undefined && (any !== undefined || stepText !== undefined);
     let to = isOpen ? Math.max(from, field.last) : from;
-    // Sunday ends a range as 7.
-    if (toText !== undefined) to = /^sun/i.test(toText) ? this.#value(field, toText) + 7 : this.#value(field, toText);
+    if (toText !== undefined) to = this.#end(field, toText, from, step);
     this.isExtended ||= to < from || (isOpen && !isAny(any ?? ""));
     if (to < from) to += size;
     const count = Math.floor((to - from) / step) + 1;
     return Array.from({ length: count }, (_, n) => field.first + ((from - field.first + n * step) % size));
   }
 
-  /** A number, or a name of at least three letters. Sunday is 0 or 7. */
+  /** The end of a range, where Sunday is 7. It may be beyond the field if no step gets there, as in the minutes `5-60/10`. */
+  #end(field: Field, text: string, from: number, step: number): number {
+    const last = highestOf(field);
+    const firstBeyond = last + step - ((last - from) % step);
+    if (/^\d+$/.test(text) && Number(text) > last && Number(text) < firstBeyond) return last;
+    return this.#value(field, text) + (/^sun/i.test(text) ? 7 : 0);
+  }
+
+  /** A number, or a name of at least three letters. */
   #value(field: Field, text: string): number {
     const { first, names = [] } = field;
-    const last = field === weekdayField ? 7 : field.last;
+    const last = highestOf(field);
     const named = text.length < 3 ? -1 : names.findIndex((name) => name.startsWith(text.toLowerCase()));
     this.isExtended ||= named >= 0 && text.length > 3;
     if (named >= 0) return first + named;

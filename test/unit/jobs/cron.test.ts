@@ -64,6 +64,10 @@ test("the preview says what a change of the clocks does", () => {
 test.each([
   ["0 0 L feb *", "02-28"],
   ["0 0 15W 5 *", "05-14"],
+  ["0 0 1W 5 *", "05-03"],
+  ["0 0 31W 1 *", "01-29"],
+  ["0 0 LW * *", "01-29"],
+  ["0 0 2-32/7 2 *", "02-02"],
   ["0 0 * * MON#2", "01-11"],
   ["0 0 * * fri#l", "01-29"],
   ["0 0 13 * FRI", "01-08"],
@@ -96,6 +100,16 @@ test.each([
   const { next } = previewOf(cron, "UTC", at("01-01T00:00"), null, expected.length);
   expect([next.map(({ local }) => local), parsePattern(cron).isExtended]).toEqual([expected, true]);
 });
+
+test.each(["5-60/10 * * * *", "0 1-24/2 * * *", "0 0 1-32/3 * *", "0 0 1 2-13/5 *", "0 0 * * 1-8/2"])(
+  "[J8] %s, whose step passes over the end of its range, has the times of version 0.2.0",
+  (cron) => {
+    const from = at("01-01T00:00");
+    const expected = new Cron(cron, { timezone: "UTC" }).nextRuns(14, new Date(from)).map((one) => one.getTime());
+    const times = previewOf(cron, "UTC", from, null, 14).next.map((one) => Date.parse(one.at));
+    expect([times, parsePattern(cron).isExtended]).toEqual([expected, false]);
+  },
+);
 
 test("[J8] a pattern that is not extended has the times of croner, which version 0.2.0 uses", () => {
   const field = (first: number, last: number, ...special: string[]) => {
@@ -160,6 +174,7 @@ test.each([
   ["* 24 * * *", "hour: 24 "],
   ["* * 0 * *", "day of month: 0 "],
   ["* * 1-32 * *", "day of month: 32 "],
+  ["0-61/15 * * * *", "minute: 61 "],
   ["* * 32W * *", "day of month: 32 "],
   ["* * L-31 * *", "L-31 is before"],
   ["* * * 13 *", "month: 13 is not a number from 1 to 12, or a name"],
