@@ -7,6 +7,8 @@ import type { OpenQueue } from "./open-queue.ts";
 
 /** @param afterMs the URL's `Retry-After`, or null. */
 export function backOff(queue: OpenQueue, now: number, afterMs: number | null, message: string): void {
+  // The queue has lost its URL since the request was sent.
+  if (queue.settings.push === null) return;
   const { until = 0, pauseMs: lastMs = 0 } = queue.state.pushBackoff ?? {};
   // Requests that were sent before the pause began do not double it.
   const isOpen = until <= now;

@@ -62,6 +62,7 @@ function beginBulk(work: JobWork, queue: OpenQueue, { action, state }: Of<"bulk"
   queue.state = { ...queue.state, bulk: [...queue.state.bulk, change] };
   if (state === "all") {
     queue.settings = defaultSettings;
+    queue.state = { ...queue.state, pushBackoff: null };
     work.delete(settingsKey(queue.name));
   }
   tendQueue(work, queue);

@@ -210,6 +210,31 @@ test("[J28] a job that is refused alone dies, an ordinary failure ends the backo
   expect([end(failed()), jobs.state.pushBackoff]).toEqual([["ok"], null]);
 });
 
+test("[J28] the late refusal of an earlier request does not prolong the pause", () => {
+  const jobs = pushed();
+  const [first = "", second = ""] = jobs.add({}, {});
+  const { token } = jobs.claim(2);
+  jobs.report(first, token, refused(false));
+  jobs.now += 600;
+  jobs.report(second, token, refused(false));
+  expect(jobs.claimableIn).toBe(limits.pushPauseFirstMs - 600);
+});
+
+test.each([
+  ["deleted", (jobs: Jobs) => void jobs.bulk("delete", "all")],
+  ["given to workers", (jobs: Jobs) => jobs.set({})],
+])("[J28] no refusal holds a queue that was %s", (_, change) => {
+  const jobs = pushed();
+  const [first = "", second = ""] = jobs.add({}, {});
+  const { token } = jobs.claim(2);
+  jobs.report(first, token, refused(true, 60_000));
+  // One command cannot delete so many.
+  jobs.add(...Array.from({ length: limits.bulkJobsPerStep }, () => ({})));
+  change(jobs);
+  jobs.report(second, token, refused(true, 60_000));
+  expect(jobs.state.pushBackoff).toBeNull();
+});
+
 test("[L10] a refusal is an ordinary failure while a replica may be older", async () => {
   const jobs = new Jobs().beforeUpgrade();
   jobs.set({ push });
