@@ -31,6 +31,8 @@ import { partSchema, runChangedSchema, runFields, partToJson, runToJson, stepToJ
 
 const path = "/runs/{id}";
 const segments = { id: { about: "The run's id, such as `video:812-0`", read: runIn } };
+/** Reads check their query before the id, so their handlers parse it. */
+const idAsSent = { ...segments.id, read: (text: string): string => text };
 const waitParameter = wholeParameter("wait", "Seconds to wait for the end of the run", 0, limits.claimWaitSeconds);
 const stateAfter = { about: "The state of the run after this", json: runChangedSchema, headers: writeResponseHeaders };
 
@@ -52,7 +54,7 @@ const showRoute = route({
   id: "getRun",
   method: "GET",
   path,
-  segments,
+  segments: { id: idAsSent },
   about: "one run with the states and results of its steps",
   permission: needs("path", "jobs:read"),
   parameters: [waitParameter, ...consistencyParameters],
@@ -80,7 +82,7 @@ const stepRoute = route({
   id: "getStep",
   method: "GET",
   path: `${path}/steps/{step}`,
-  segments: { step: nameSegment("a step"), ...segments },
+  segments: { step: nameSegment("a step"), id: idAsSent },
   about: "the jobs and results of one step in the order of its list, page by page",
   permission: needs("path", "jobs:read"),
   parameters: [...pageParameters, ...consistencyParameters],
@@ -181,12 +183,12 @@ export const runRoutes: readonly Served[] = [
 
 function runIn(sent: string): RunName {
   const name = runOfId(idIn(sent));
-  if (name === null) throw new Problem("invalid-name", "a run's id looks like video:812-0, as the answer gave it");
+  if (name === null) throw new Problem("invalid-name", "a run's id looks like video:812-0, as the response gave it");
   return name;
 }
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
-  const found = await runNamed(context, consistencyIn(query), params.id);
+  const found = await runNamed(context, consistencyIn(query), runIn(params.id));
   const run = await runEnded(context, found, (query.get(waitParameter) ?? 0) * 1000);
   const results = await resultsOf(context, run, run.steps);
   const steps = Object.fromEntries(
@@ -198,7 +200,7 @@ async function show({ params, query, context }: Call<typeof showRoute>): Respond
 
 async function showStep({ params, query, context }: Call<typeof stepRoute>): Responds<typeof stepRoute> {
   const [name, wanted] = [params.step, pageIn(query)];
-  const run = await runNamed(context, consistencyIn(query), params.id);
+  const run = await runNamed(context, consistencyIn(query), runIn(params.id));
   const { revision, headers } = run;
   const step = run.steps.find(({ definition }) => definition.name === name);
   if (step === undefined) {

@@ -1,10 +1,8 @@
 /** Workflows at `/workflows`: their steps, and starting and listing their runs. Single runs are in `runs.ts`. */
 import * as v from "valibot";
-import { assert } from "../../../src/support/assert.ts";
-import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { partsOf } from "../../../src/store/jobs/keys.ts";
-import { isExtended, readWorkflow, workflowText } from "../../../src/store/workflows/definition.ts";
+import { readWorkflow } from "../../../src/store/workflows/definition.ts";
 import { runCountsKey, runId, workflowKey, workflowsPrefix } from "../../../src/store/workflows/keys.ts";
 import { countsForm, runForm, runStates } from "../../../src/store/workflows/record.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
@@ -17,6 +15,7 @@ import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
 import { readPage, readRecords } from "../../operations/jobs/job-records.ts";
 import { change } from "../../operations/jobs/jobs.ts";
+import { defineWorkflow } from "../../operations/jobs/workflows.ts";
 import { read } from "../../replica-client/reads.ts";
 import { consistencyIn, consistencyParameters } from "../../replica-client/consistency.ts";
 import {
@@ -244,29 +243,11 @@ async function show({ params, query, context }: Call<typeof showRoute>): Respond
   return jsonResponse({ workflow, version: stored.version, ...definition, runs, revision }, 200, headers);
 }
 
-async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
-  const { version, isNew, headers } = await store(call);
-  return jsonResponse({ workflow: call.params.workflow, version }, version === 1 && isNew ? 201 : 200, headers);
-}
-
-async function store({ request, params: { workflow }, body, context }: Call<typeof setRoute>) {
-  const definition = workflowIn(body.value);
-  const [text, parts] = [workflowText(definition), requestPartsOf("PUT", `/workflows/${workflow}`, body.bytes)];
-  if (isExtended(definition)) {
-    const command = { type: "run", command: { type: "define", workflow, text } } as const;
-    const { answer, headers } = await change(context, request.headers, parts, command, "run");
-    assert(answer.defined !== undefined, "J6 a definition has a version");
-    return { ...answer.defined, headers };
-  }
-  const put = {
-    type: "put",
-    key: workflowKey(workflow),
-    value: utf8(text),
-    condition: { type: "always" },
-    keepIfEqual: true,
-  } as const;
-  const { outcome, headers } = await write(context, request.headers, parts, put, "put");
-  return { version: outcome.version, isNew: !outcome.renewedOnly, headers };
+async function set({ request, params, body, context }: Call<typeof setRoute>): Responds<typeof setRoute> {
+  const { workflow } = params;
+  const [definition, parts] = [workflowIn(body.value), requestPartsOf("PUT", `/workflows/${workflow}`, body.bytes)];
+  const { version, isNew, headers } = await defineWorkflow(context, request.headers, parts, workflow, definition);
+  return jsonResponse({ workflow, version }, version === 1 && isNew ? 201 : 200, headers);
 }
 
 async function remove({ request, params, context }: Call<typeof deleteRoute>): Responds<typeof deleteRoute> {

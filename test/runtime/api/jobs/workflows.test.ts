@@ -81,7 +81,10 @@ describe("a run", () => {
     await expectProblem(await postJson(`${run}/retry`, { from: "other" }), 404, "step-not-found", "not-applied");
     await expectProblem(await get(`${run}/steps/other`), 404, "step-not-found");
     await expectProblem(await get(`${ns}/runs/video:99-0`), 404, "run-not-found");
-    await expectProblem(await get(`${ns}/runs/%E0`), 400, "invalid-name");
+    for (const path of [`${ns}/runs/%E0`, `${ns}/runs/%E0/steps/encode`]) {
+      await expectProblem(await get(path), 400, "invalid-name");
+      await expectProblem(await get(`${path}?consistency=session`), 400, "invalid-query");
+    }
     expect(await jsonIn(await send("POST", `${run}/retry`))).toEqual({ id, state: "running" });
     expect(await jsonIn(await send("DELETE", run))).toEqual({ id, state: "cancelled" });
   });

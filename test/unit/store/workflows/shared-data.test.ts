@@ -4,7 +4,7 @@ import { dataKey } from "../../../../src/store/jobs/keys.ts";
 import { storedText } from "../../../../src/store/jobs/record.ts";
 import { utf8Length } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { done, failed } from "../jobs/driver.ts";
+import { done, failed, released } from "../jobs/driver.ts";
 import { Flows, queue } from "./driver.ts";
 
 const large = "ü\n".repeat(15_000);
@@ -73,4 +73,16 @@ test("[L3] before the upgrade is recorded, each job has its own copy", () => {
   const flows = new Flows().beforeUpgrade().define({ only: { queue, each: "input.parts" } });
   flows.start({ large, parts: 3 });
   expect(copiesIn(flows)).toBe(4);
+});
+
+test("[J35] no job of a deleted run reaches a worker", () => {
+  const flows = new Flows().define({ only: { queue, each: "input.parts" } });
+  const run = flows.start({ large, parts: 3 });
+  const [dead, running] = flows.tasks(2);
+  flows.end(dead, failed({ retry: false }));
+  flows.end(running, released);
+  flows.now += limits.deadJobsMs;
+  flows.define({ only: { event: "never" } }).send({ type: "cancel", ...flows.start() });
+  for (const state of ["dead", "cancelled"] as const) flows.bulk("retry", state);
+  expect([flows.run(run), flows.tasks()]).toEqual([null, []]);
 });

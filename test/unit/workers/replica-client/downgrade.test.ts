@@ -1,4 +1,5 @@
 /** L10: gateways and replicas of different versions, while a deployment is upgraded. */
+import * as v from "valibot";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { ClientReply, ClientRequest, Query, ReadRequest, WriteRequest } from "../../../../src/replica/messages.ts";
 import type { Operation, Outcome } from "../../../../src/store/commands/command.ts";
@@ -6,6 +7,9 @@ import { operationTable, semanticsOf } from "../../../../src/store/commands/oper
 import { logTime, requestId, revision } from "../../../../src/support/brand.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../src/wire/client-codec.ts";
 import { queryTable } from "../../../../src/wire/query-table.ts";
+import { requestPartsOf } from "../../../../workers/api/jobs/requests.ts";
+import { workflowIn, workflowSchema } from "../../../../workers/api/jobs/workflow-json.ts";
+import { defineWorkflow } from "../../../../workers/operations/jobs/workflows.ts";
 import { askInKnownForm } from "../../../../workers/replica-client/downgrade.ts";
 import { key, put, together } from "../../store/driver.ts";
 import { contextWith } from "../context.ts";
@@ -234,5 +238,31 @@ describe("three versions", () => {
     state.isDown = false;
     await ask(withOlder);
     expect(state.received).toEqual(["compact", "atomic"]);
+  });
+});
+
+describe("a workflow", () => {
+  const only = { queue: "q" };
+
+  /** Sends it to replicas of an older version. @returns the result or problem, and their writes. */
+  async function defined(sent: object) {
+    const { asked, context } = replica(true, each(outcome(told(2), 2)));
+    const [parts, definition] = [requestPartsOf("PUT", "/workflows/w"), workflowIn(v.parse(workflowSchema, sent))];
+    const result = await defineWorkflow(context, new Headers(), parts, "w", definition).catch(
+      (error: unknown) => error,
+    );
+    return [result, asked.flatMap((one) => (one.type === "write" ? one.operation.type : []))];
+  }
+
+  it("[L10] without new fields goes to an older replica", async () => {
+    expect(await defined({ steps: { only } })).toMatchObject([{ version: 1 }, ["put"]]);
+  });
+
+  it.each([
+    { steps: { only }, deadline: 60 },
+    { steps: { only: { ...only, unless: "input" } } },
+    { steps: { only, clean: { ...only, onFailure: true } } },
+  ])("[L10] such as %j does not go to an older replica, which would ignore a field", async (sent) => {
+    expect(await defined(sent)).toMatchObject([{ code: "unknown-semantics" }, []]);
   });
 });
