@@ -6,6 +6,7 @@
 import { assert } from "../../support/assert.ts";
 import { requestId } from "../../support/brand.ts";
 import type { LogTime, RequestId } from "../../support/brand.ts";
+import { isAscii } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { numberIn, textIn } from "../../support/sql.ts";
 import type { Sql, SqlRow } from "../../support/sql.ts";
@@ -67,6 +68,8 @@ export class Outcomes {
   #forgetAt = 0;
   /** False while the table is empty. Then a lookup needs no statement. */
   #durable: boolean;
+  /** By the first characters of an id, which show its form: whether such an id may have a row. Only saves statements. */
+  readonly #forms = new Map<string, boolean>();
 
   constructor(sql: Sql, limits: StoreLimits, exists: boolean, beforeChange: BeforeChange) {
     this.#sql = sql;
@@ -80,10 +83,22 @@ export class Outcomes {
 
   find(id: RequestId, now: LogTime): Remembered | null {
     const brief = this.#brief.get(id);
-    const row = this.#durable ? this.stored(id) : null;
+    const row = this.#mayHaveRow(id) ? this.stored(id) : null;
     // Both exist if the outcome was prolonged. They are equal, and the later deadline counts.
     const lasting = brief === undefined || (row !== null && row.deadline > brief.deadline) ? row : withoutKey(brief);
     return lasting === null || lasting.deadline < now ? null : lasting;
+  }
+
+  /** Most commands have no idempotency key, and need no statement because others have one. */
+  #mayHaveRow(id: RequestId): boolean {
+    const form = formOf(id);
+    if (!this.#durable || !isAscii(form)) return this.#durable;
+    const known = this.#forms.get(form);
+    if (known !== undefined) return known;
+    const [next] = this.#sql.all("SELECT id FROM stored_outcomes WHERE id >= ? ORDER BY id LIMIT 1", form);
+    const hasRow = next !== undefined && textIn(next, "id").startsWith(form);
+    this.#forms.set(form, hasRow);
+    return hasRow;
   }
 
   remember({ id, deadline, fingerprint }: Command, outcome: Outcome, now: LogTime): void {
@@ -149,6 +164,7 @@ export class Outcomes {
       encodeOutcome(durable.outcome),
     );
     this.#durable = true;
+    this.#forms.set(formOf(durable.id), true);
   }
 
   /** Ends every batch. @returns the outcomes for its row, or null. */
@@ -191,6 +207,8 @@ export class Outcomes {
     return row === undefined ? null : durableIn(row);
   }
 }
+
+const formOf = (id: RequestId): string => id.slice(0, 2);
 
 const withoutKey = (brief: BriefOutcome): DurableOutcome => ({ ...brief, fingerprint: null });
 
