@@ -21,6 +21,7 @@ export const simulations = {
   "crowd simulation": ["--crowds"],
   "API simulation": ["--api"],
   "job simulation": ["--jobs"],
+  "library simulation": ["--library"],
   "platform simulation": ["--platform"],
   "clock simulation": ["--clocks", "wrong"],
 } as const;

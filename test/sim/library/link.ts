@@ -109,7 +109,9 @@ export class Link {
     if (this.#lasting !== null && now < this.#lasting.until) return this.#lasting.fault;
     if (!rng.chance(chance)) return null;
     const fault = rng.pick(faults);
-    if (rng.chance(lasting)) this.failFor(fault, rng.pick([2_000, 7_000, 17_000]));
+    // A refusal after an attempt in doubt tempts the library to report `not-applied`.
+    if (rng.chance(lasting))
+      this.failFor(rng.pick([fault, fault, "request-overloaded"]), rng.pick([2_000, 7_000, 17_000]));
     this.#process.troubles.addFailure(0);
     return fault;
   }

@@ -22,12 +22,21 @@ import { Stage } from "./stage.ts";
 import type { Workload } from "./stage.ts";
 import { jobs } from "./workloads/jobs.ts";
 import { keys } from "./workloads/keys.ts";
+import { leases } from "./workloads/leases.ts";
 import { elections, locks } from "./workloads/locks.ts";
 import { registrations } from "./workloads/registrations.ts";
 import { watches } from "./workloads/watches.ts";
 
 /** A seed runs one of them, which keeps it cheap. */
-const workloads: readonly ((stage: Stage) => Workload)[] = [elections, keys, locks, jobs, watches, registrations];
+const workloads: readonly ((stage: Stage) => Workload)[] = [
+  elections,
+  keys,
+  locks,
+  jobs,
+  watches,
+  registrations,
+  leases,
+];
 
 const quietMs = 1_000;
 const faultPhaseMs = 45_000;
@@ -43,7 +52,7 @@ export async function simulateLibrary(options: RunOptions, tuning: Tuning): Prom
   const cluster = new Cluster(world, swarm, tuning, {
     onAcceptorStep: (turn) => {
       chosen.watch(turn);
-      if (stage.truth.advance()) stage.signals.check();
+      stage.truth.advance();
     },
     onReplicaStep: assertNoAlarm,
   });
@@ -79,6 +88,8 @@ function drawCluster(world: World, { clocks }: RunOptions): Swarm {
 }
 
 function drawLinks(world: World): LinkConditions {
+  // Single requests without a response test G3.
+  if (world.chance(0.15)) return { faults: ["request-lost", "response-lost"], chance: 0, lasting: 0, doubled: [] };
   const share = world.pick([0.15, 0.5, 1]);
   const faults = [world.pick(linkFaults), ...linkFaults.filter(() => world.chance(share))];
   return { faults, chance: 0, lasting: world.pick([0, 0.1, 0.3]), doubled: [] };

@@ -5,6 +5,7 @@
 import { violated } from "../violated.ts";
 import type { World } from "../world.ts";
 import type { ClientProcess } from "./client-process.ts";
+import { longestDelayMs } from "./link.ts";
 
 export interface Right {
   readonly process: ClientProcess;
@@ -15,7 +16,7 @@ export interface Right {
   /** Whether it has truly ended. */
   readonly hasEnded: () => boolean;
   /** Whether another client has ended it on purpose, which its holder cannot know at once. */
-  readonly isBroken: () => boolean;
+  readonly isBroken?: () => boolean;
 }
 
 export class Signals {
@@ -31,16 +32,14 @@ export class Signals {
   follow(right: Right): () => void {
     const { process, name, signal, ttlMs } = right;
     const world = this.#world;
-    const givenAt = world.now;
+    // A late response to the request for it may have used up most of its first time to live.
+    const excusedUntil = process.troubles.since(world.now - longestDelayMs) > 0 ? world.now + ttlMs : 0;
     let isWanted = true;
     world.count("right-given", `${process.name} ${name}`);
     const onAbort = (): void => {
-      if (!this.#open.delete(right) || !isWanted || right.isBroken()) return;
+      if (!this.#open.delete(right) || !isWanted || right.isBroken?.() === true) return;
       world.count("right-lost", `${process.name} ${name}`);
-      // A late response to the first request may have used up most of the time.
-      const isExcused =
-        process.troubles.since(world.now - ttlMs) > 1 ||
-        (world.now - givenAt < ttlMs && process.troubles.since(givenAt - 25_000) > 0);
+      const isExcused = process.troubles.since(world.now - ttlMs) > 1 || world.now < excusedUntil;
       if (!isExcused) world.fail(new Error(`[G3] ${process.name} lost ${name} after at most one failed request`));
     };
     this.#open.add(right);
@@ -60,7 +59,7 @@ export class Signals {
   check(): void {
     for (const right of this.#open) {
       const { process, name, signal, ttlMs } = right;
-      if (!process.isRunning || right.isBroken() || !right.hasEnded()) continue;
+      if (!process.isRunning || right.isBroken?.() === true || !right.hasEnded()) continue;
       // The timers of a process that has paused may be late. Then reading the signal must reveal the loss.
       const hasPaused = process.pausedUntil > this.#world.now - ttlMs;
       if (hasPaused && process.enter(() => signal.aborted)) this.#world.count("signal-read-after-pause", process.name);

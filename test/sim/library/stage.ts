@@ -20,7 +20,7 @@ export interface Workload {
   end?(): void;
 }
 
-export const address = "http://synod";
+const address = "http://synod";
 
 /** The library gives up if its next pause would end after the timeout. */
 const longestBackOffMs = 2_100;
@@ -32,12 +32,14 @@ export class Program {
   readonly synod: Synod;
   readonly link: Link;
   readonly #world: World;
+  readonly #writes: Writes;
   readonly #timeoutMs: number;
   #marks = 0;
 
   constructor(stage: Stage, name: string) {
     const stream = (): RandomStream => new RandomStream(stage.rng.whole(1, 2 ** 31));
     this.#world = stage.world;
+    this.#writes = stage.writes;
     this.rng = stream();
     this.process = new ClientProcess(stage.world, name, stream());
     this.link = new Link(stage.cluster, this.process, stage.conditions, stream());
@@ -45,10 +47,12 @@ export class Program {
     this.synod = new Synod(address, { fetch: this.link.fetch, timeout: this.#timeoutMs / 1000 });
   }
 
-  /** A unique text for one write. */
+  /** A unique text for a write that begins now. */
   mark(): string {
     this.#marks += 1;
-    return `#${this.process.name}.${this.#marks}#`;
+    const mark = `#${this.process.name}.${this.#marks}#`;
+    this.#writes.begin(this.process.name, mark);
+    return mark;
   }
 
   async sleep(fromMs: number, toMs: number, signal?: AbortSignal): Promise<void> {
@@ -106,6 +110,7 @@ export class Stage {
     this.truth = new Truth(chosen, limits);
     this.writes = new Writes(this.world, this.truth, conditions.doubled);
     this.signals = new Signals(this.world);
+    this.truth.invariants.push(() => this.signals.check());
   }
 
   get hasFaults(): boolean {

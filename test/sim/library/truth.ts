@@ -8,7 +8,7 @@ import { jobOfId, recordKey } from "../../../src/store/jobs/keys.ts";
 import { readJob } from "../../../src/store/jobs/record.ts";
 import type { StoreLimits } from "../../../src/store/store-limits.ts";
 import { Store } from "../../../src/store/store.ts";
-import { slot } from "../../../src/support/brand.ts";
+import { leaseId, slot } from "../../../src/support/brand.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
 import { textOf } from "../../../src/support/bytes.ts";
 import { NodeSql } from "../../support/node-sql.ts";
@@ -42,6 +42,8 @@ export class Truth {
   readonly changes: TrueChange[] = [];
   /** Each is called with every change, after the whole slot was applied. */
   readonly listeners: ((change: TrueChange) => void)[] = [];
+  /** Each is called after every slot. */
+  readonly invariants: (() => void)[] = [];
   readonly #current = new Map<string, TrueChange>();
   readonly #sql = new NodeSql();
   readonly #store: Store;
@@ -67,6 +69,10 @@ export class Truth {
     return found.toSorted((a, b) => (a.key < b.key ? -1 : 1));
   }
 
+  hasLease(id: string): boolean {
+    return this.#store.lease(leaseId(id)) !== null;
+  }
+
   /** Whether this attempt at the job is the valid one now. */
   isRunning(id: string, token: number): boolean {
     const found = jobOfId(id);
@@ -75,16 +81,15 @@ export class Truth {
     return record?.state === "running" && record.token === token;
   }
 
-  /** Applies the slots that were chosen since the last call. @returns whether there were any. */
-  advance(): boolean {
-    const before = this.#applied;
+  /** Applies the slots that were chosen since the last call. */
+  advance(): void {
     for (let encoded; (encoded = this.#chosen.at(this.#applied + 1)) !== null;) {
       this.#applied += 1;
       const added = this.#apply(encoded);
       this.changes.push(...added);
       for (const change of added) for (const listener of this.listeners) listener(change);
+      for (const check of this.invariants) check();
     }
-    return this.#applied > before;
   }
 
   close(): void {

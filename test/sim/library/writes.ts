@@ -10,12 +10,16 @@ interface Report {
   /** The store's revision when the call ended. */
   readonly revision: number;
   readonly text: string;
+  /** How many writes had begun by then. */
+  readonly begun: number;
 }
 
 export class Writes {
   readonly #world: World;
   readonly #truth: Truth;
   readonly #doubled: readonly string[];
+  /** In the order of their calls. */
+  readonly #begun: { readonly process: string; readonly mark: string }[] = [];
   readonly #reports = new Map<string, Report>();
   /** The revisions at which each mark took effect. */
   readonly #effects = new Map<string, number[]>();
@@ -35,11 +39,16 @@ export class Writes {
     return isHidden ? "unknown" : (result.outcome ?? "unknown");
   }
 
+  /** A call begins. */
+  begin(process: string, mark: string): void {
+    this.#begun.push({ process, mark });
+  }
+
   /** A call has ended. @param result what it returned or threw. */
   report(mark: string, result: unknown, outcome = this.outcomeOf(result, mark)): void {
     const text = SynodError.is(result) ? `${result.code}, ${outcome}` : outcome;
     this.#world.count(`write-${result instanceof Error ? outcome : "succeeded"}`, `${mark} ${text}`);
-    this.#reports.set(mark, { outcome, revision: this.#truth.revision, text });
+    this.#reports.set(mark, { outcome, revision: this.#truth.revision, text, begun: this.#begun.length });
   }
 
   addEffect(mark: string, revision: number): void {
@@ -62,5 +71,14 @@ export class Writes {
         violated("G7", `${mark} was reported as ${text}, but had not taken effect`);
       if (outcome === "unknown") this.#world.count(at === undefined ? "unknown-without-effect" : "unknown-with-effect");
     }
+    for (const { process, mark } of this.#begun) this.#checkOrder(process, mark);
+  }
+
+  /** No write takes effect after one that its process began when the first had ended, whatever its outcome. */
+  #checkOrder(process: string, mark: string): void {
+    const [at = 0] = this.effectsOf(mark);
+    const later = this.#begun.slice(this.#reports.get(mark)?.begun ?? Infinity);
+    const undone = later.find((one) => one.process === process && this.effectsOf(one.mark).some((other) => other < at));
+    if (undone !== undefined) violated("G6", `${mark} took effect at revision ${at}, after the later ${undone.mark}`);
   }
 }

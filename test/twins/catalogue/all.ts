@@ -23,6 +23,7 @@ import { jobClusters } from "./jobs/job-clusters.ts";
 import { jobRows } from "./jobs/job-rows.ts";
 import { jobs } from "./jobs/jobs.ts";
 import { learner } from "./paxos/learner.ts";
+import { library } from "./library.ts";
 import { locks } from "./store/locks.ts";
 import { log } from "./paxos/log.ts";
 import { manySockets } from "./replica/many-sockets.ts";
@@ -102,6 +103,7 @@ export const catalogue: readonly Twin[] = [
   ...executors,
   ...api,
   ...pages,
+  ...library,
 ];
 
 /** Changes no behaviour. It must survive, which shows that the runner does not report every twin as caught. */

@@ -1,14 +1,21 @@
 /** A producer and two workers of one queue. They check G1 to G3, G6 and G7. */
-import { SynodError } from "../../../../src/client/index.ts";
+import { op, SynodError } from "../../../../src/client/index.ts";
 import type { Job } from "../../../../src/client/index.ts";
 import { JobHistory } from "../../jobs/job-history.ts";
 import { violated } from "../../violated.ts";
 import type { Program, Stage, Workload } from "../stage.ts";
-import { put, recordKeyEffects } from "./keys.ts";
+import { keyPrefix, put, recordKeyEffects } from "./keys.ts";
 
 const queue = "mail";
 
 export const jobs = (stage: Stage): Workload => new Jobs(stage);
+
+/** Records the creation of each job as the effect of the mark in its group. @returns the states of all jobs. */
+export function recordJobEffects({ chosen, limits, writes }: Stage): JobHistory["jobs"] {
+  const { jobs: all } = new JobHistory(chosen, limits);
+  for (const [first] of all.values()) if (first !== undefined) writes.addEffect(first.group, first.revision);
+  return all;
+}
 
 class Jobs implements Workload {
   readonly #stage: Stage;
@@ -34,10 +41,8 @@ class Jobs implements Workload {
   }
 
   end(): void {
-    const { chosen, limits, writes, world } = this.#stage;
-    for (const [id, versions] of new JobHistory(chosen, limits).jobs) {
-      const [first] = versions;
-      if (first !== undefined) writes.addEffect(first.group, first.revision);
+    const { world } = this.#stage;
+    for (const [id, versions] of recordJobEffects(this.#stage)) {
       // Each attempt counts on from the checkpoint that it got.
       const steps = versions.map(({ checkpoint }) => Number(checkpoint));
       const back = steps.findIndex((step, at) => step < (steps[at - 1] ?? 0));
@@ -64,10 +69,15 @@ class Jobs implements Workload {
   async #work(program: Program): Promise<void> {
     while (!this.#hasQueue) await program.sleep(100, 200);
     const options = { concurrency: program.rng.whole(1, 3), sigterm: false };
-    const work = program.synod.work(queue, options, async (job) =>
+    const work = program.synod.work(queue, options, async (job) => {
       // The library would report a violation as the job's failure.
-      this.#handle(program, job).catch((error: unknown) => this.#stage.world.fail(error)),
-    );
+      await this.#handle(program, job).catch((error: unknown) => this.#stage.world.fail(error));
+      if (this.#stage.hasFaults && program.rng.chance(0.2)) throw Object.assign(new Error("again"), { after: 0 });
+      if (!job.signal.aborted) this.#finished.add(job.id);
+      // The same in all attempts, so it takes effect once for the job.
+      const mark = `#result.${job.id.replace(/\W/g, ".")}#`;
+      if (program.rng.chance(0.3)) job.withResult({ writes: [op.put(`${keyPrefix}result`, mark)] });
+    });
     const ended = await program.attempt("work", async () => work.finished);
     violated("G8", `${program.process.name} stopped working: ${ended?.message ?? "without an error"}`);
   }
@@ -77,7 +87,7 @@ class Jobs implements Workload {
     const { process, rng } = program;
     const name = `the job ${id} with token ${token}`;
     const hasEnded = (): boolean => !stage.truth.isRunning(id, token);
-    stage.signals.follow({ process, name, signal, ttlMs: this.#lease * 1000, hasEnded, isBroken: () => false });
+    stage.signals.follow({ process, name, signal, ttlMs: this.#lease * 1000, hasEnded });
     const steps = stage.hasFaults ? rng.pick([0, 2, 8]) : 0;
     let isAborted = false;
     for (let step = 1; step <= steps && !isAborted; step += 1) {
@@ -88,7 +98,6 @@ class Jobs implements Workload {
         violated("G2", `${process.name} has a live signal after a write was refused for ${name}`);
       isAborted = isRefused || (rng.chance(0.5) && signal.aborted);
     }
-    if (!signal.aborted) this.#finished.add(id);
     stage.signals.forget(signal);
   }
 }

@@ -13,8 +13,8 @@ const deletionOf = (key: string): string => `the deletion of ${key}`;
 
 /** Records the effects on the keys below `keyPrefix`. */
 export function recordKeyEffects({ truth, writes }: Stage): void {
-  truth.listeners.push(({ key, mark, revision }) => {
-    if (key.startsWith(`k${keyPrefix}`)) writes.addEffect(mark ?? deletionOf(key.slice(1)), revision);
+  truth.listeners.push(({ key, mark, revision, isExpiry }) => {
+    if (key.startsWith(`k${keyPrefix}`) && !isExpiry) writes.addEffect(mark ?? deletionOf(key.slice(1)), revision);
   });
 }
 
@@ -80,17 +80,24 @@ async function conditionalPut({ writes }: Stage, program: Program): Promise<void
 export async function replace(stage: Stage, program: Program): Promise<void> {
   const key = `${keyPrefix}${program.mark().slice(1, -1)}`;
   await put(stage, program, program.synod, key);
+  stage.writes.begin(program.process.name, deletionOf(key));
   const result = await program.call("delete", async () => program.synod.delete(key));
   const isVoid = !(result instanceof Error) && !result.deleted;
   stage.writes.report(deletionOf(key), result, isVoid ? "not-applied" : stage.writes.outcomeOf(result, key));
   await put(stage, program, program.synod, key);
 }
 
+/** Sometimes the next request takes effect, with or without a response, and all its retries are refused. */
+function mayRefuseRetries({ world }: Stage, { link, rng }: Program): void {
+  if (!rng.chance(0.2)) return;
+  if (rng.chance(0.5)) link.failFor("response-reset", 1);
+  world.after(1, () => link.failFor("request-overloaded", 16_000));
+}
+
 async function batch(stage: Stage, program: Program): Promise<void> {
   const { rng } = program;
   const puts = sharedKeys.slice(rng.whole(0, 4)).map((key) => ({ key, mark: program.mark() }));
-  // The first request passes, and its retries are refused.
-  if (rng.chance(0.15)) stage.world.after(1, () => program.link.failFor("request-overloaded", 16_000));
+  mayRefuseRetries(stage, program);
   const results = await program.call("batch", async () =>
     program.synod.batch(puts.map(({ key, mark }) => op.put(key, mark))),
   );

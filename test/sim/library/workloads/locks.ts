@@ -5,10 +5,10 @@
 import { SynodError } from "../../../../src/client/index.ts";
 import type { Lock, LockOptions, Outcome, Seat } from "../../../../src/client/index.ts";
 import { violated } from "../../violated.ts";
-import { address } from "../stage.ts";
 import type { Program, Stage, Workload } from "../stage.ts";
 import type { TrueChange } from "../truth.ts";
-import { put, recordKeyEffects } from "./keys.ts";
+import { recordJobEffects } from "./jobs.ts";
+import { keyPrefix, recordKeyEffects } from "./keys.ts";
 
 export const locks = (stage: Stage): Workload => new Contest(stage, "lock");
 export const elections = (stage: Stage): Workload => new Contest(stage, "election");
@@ -27,6 +27,8 @@ class Contest implements Workload {
   readonly #broken = new Set<number>();
   /** The outcomes of the calls that have ended, by the mark of their entries. */
   readonly #ended = new Map<string, Outcome>();
+  /** The tokens of the writes under a fence, by their marks. */
+  readonly #fenced = new Map<string, number>();
   #lastHeldAt = -Infinity;
 
   constructor(stage: Stage, kind: "lock" | "election") {
@@ -44,6 +46,18 @@ class Contest implements Workload {
 
   awaited(): readonly [string, string] | null {
     return this.#lastHeldAt > this.#stage.healedAt ? null : ["G4", `nobody has the ${this.#kind}`];
+  }
+
+  end(): void {
+    const { truth, writes, world } = this.#stage;
+    if (recordJobEffects(this.#stage).size > 0) world.count("fenced-job-checked");
+    for (const [mark, token] of this.#fenced) {
+      for (const revision of writes.effectsOf(mark)) {
+        const [first] = truth.keys(this.#prefix, revision);
+        if (first === undefined || tokenOf(first) !== token)
+          violated("K1", `${mark} took effect at revision ${revision}, when its token ${token} was no longer valid`);
+      }
+    }
   }
 
   get #entries(): readonly TrueChange[] {
@@ -110,7 +124,7 @@ class Contest implements Workload {
 
   async #hold(program: Program, held: Lock | Seat, ttl: number, ms: number): Promise<void> {
     const stage = this.#stage;
-    const { world, signals, writes } = stage;
+    const { world, signals } = stage;
     const { process, rng } = program;
     const { signal, token } = held;
     const what = `the ${this.#kind} with token ${token}`;
@@ -130,12 +144,7 @@ class Contest implements Workload {
       await program.sleep(100, 5_000, signal);
       // A careless program writes without a look at the signal.
       if (rng.chance(0.5) && signal.aborted) break;
-      let result: unknown;
-      if ("proclaim" in held && rng.chance(0.6)) {
-        const mark = program.mark();
-        result = await program.attempt("proclamation", async () => held.proclaim(mark));
-        writes.report(mark, result);
-      } else result = await put(stage, program, held);
+      const result = await this.#write(program, held);
       wasRefused = SynodError.is(result, "lock-lost") || SynodError.is(result, "lock-not-found");
     }
     if (wasRefused) world.count(isBroken() ? "write-refused-after-break" : "write-refused-after-loss");
@@ -147,13 +156,31 @@ class Contest implements Workload {
     if (wasHeld && isFirst()) violated("G7", `${process.name} was told that it has released ${what}`);
   }
 
+  /** @returns the result or the error of one write under the fence. */
+  async #write(program: Program, held: Lock | Seat): Promise<unknown> {
+    const mark = program.mark();
+    const { rng } = program;
+    let result: unknown;
+    if ("proclaim" in held && rng.chance(0.5))
+      result = await program.attempt("proclamation", async () => held.proclaim(mark));
+    else if (rng.chance(0.3))
+      result = await program.call("enqueue", async () => held.enqueue("mail", null, { group: mark }));
+    else result = await program.call("put", async () => held.put(`${keyPrefix}fenced`, mark));
+    this.#stage.writes.report(mark, result);
+    this.#fenced.set(mark, held.token);
+    return result;
+  }
+
   async #break(program: Program): Promise<void> {
     for (await program.sleep(0, 15_000); this.#stage.hasFaults; await program.sleep(5_000, 20_000)) {
       const [first] = this.#entries;
       if (first === undefined) continue;
       this.#broken.add(tokenOf(first));
-      const init = { method: "DELETE", signal: program.process.abortAfter(3_000) };
-      await program.link.fetch(`${address}/${this.#kind}s/${name}/${tokenOf(first)}`, init).catch(() => null);
+      const { synod } = program;
+      const options = { token: tokenOf(first) };
+      await program.call("break", async () =>
+        this.#kind === "lock" ? synod.breakLock(name, options) : synod.breakElection(name, options),
+      );
     }
   }
 

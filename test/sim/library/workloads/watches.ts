@@ -1,6 +1,6 @@
 /** Programs that watch the keys of two writers, and compare every change with the log. They check G5. */
 import { SynodError } from "../../../../src/client/index.ts";
-import type { WatchOptions } from "../../../../src/client/index.ts";
+import type { WatchOptions, WatchState } from "../../../../src/client/index.ts";
 import { violated } from "../../violated.ts";
 import { gaveUp } from "../client-process.ts";
 import type { Program, Stage, Workload } from "../stage.ts";
@@ -45,10 +45,16 @@ class Received {
   }
 }
 
+interface Watchers {
+  readonly received: Map<Program, Received>;
+  /** The programs whose watch says that it has caught up. */
+  readonly caughtUp: Set<Program>;
+}
+
 export function watches(stage: Stage): Workload {
   recordKeyEffects(stage);
   const writing = startWriters(stage, [put, replace, transact]);
-  const watchers = new Map<Program, Received>();
+  const watchers: Watchers = { received: new Map(), caughtUp: new Set() };
   for (const name of ["watcher0", "watcher1"]) {
     stage.start(name, async (program) => {
       for (;;) await follow(stage, program, watchers);
@@ -57,21 +63,24 @@ export function watches(stage: Stage): Workload {
   return {
     awaited: () => {
       if (writing()) return ["liveness", "a call has not ended"];
-      for (const [{ process }, received] of watchers)
-        if (received.check(process.name) > 0 && process.isAlive) return ["G5", `${process.name} has not caught up`];
+      for (const [program, received] of watchers.received) {
+        const { name, isAlive } = program.process;
+        const isBehind = received.check(name) > 0 || !watchers.caughtUp.has(program);
+        if (isBehind && isAlive) return ["G5", `${name} has not caught up`];
+      }
       return null;
     },
   };
 }
 
 /** Watches until the history is gone. A fast reader also ends its watch now and then, and continues at its place. */
-async function follow({ truth, world }: Stage, program: Program, watchers: Map<Program, Received>): Promise<void> {
+async function follow({ truth, world }: Stage, program: Program, watchers: Watchers): Promise<void> {
   const { rng, synod, process } = program;
   const [initial, relist, isSlow] = [rng.chance(0.5), rng.chance(0.7), rng.chance(0.3)];
   const begin = (isListed: boolean, from: number): Received => {
-    watchers.get(program)?.check(process.name);
+    watchers.received.get(program)?.check(process.name);
     const next = new Received(truth, from, isListed);
-    watchers.set(program, next);
+    watchers.received.set(program, next);
     return next;
   };
   let received = begin(initial, truth.revision);
@@ -79,7 +88,10 @@ async function follow({ truth, world }: Stage, program: Program, watchers: Map<P
   let start: WatchOptions | null = initial ? { initial } : { after: seen };
   while (start !== null) {
     const signal = isSlow ? undefined : process.abortAfter(rng.between(5_000, 60_000));
-    const options = { ...start, relist, signal };
+    const onProgress = (place: string): void => void (start = { place });
+    const onState = ({ caughtUp }: WatchState): void =>
+      void (caughtUp ? watchers.caughtUp.add(program) : watchers.caughtUp.delete(program));
+    const options = { ...start, relist, signal, onProgress, onState };
     const ended = await program.attempt("watch", async () => {
       for await (const change of synod.watch({ prefix: keyPrefix }, options)) {
         world.count(`watch-${change.type}`, process.name);
@@ -97,7 +109,7 @@ async function follow({ truth, world }: Stage, program: Program, watchers: Map<P
     });
     if (!relist && SynodError.is(ended, "revision-compacted")) return world.count("watch-compacted");
     if (ended !== gaveUp) violated("G5", `the watch of ${process.name} ended: ${ended?.message ?? "without an error"}`);
-    // An empty listing has no place.
+    // The listing has not come yet.
     if (start?.initial === true) return;
     world.count("watch-continued");
   }

@@ -1,0 +1,43 @@
+/** The real client library against a simulated cluster. `npm run sim -- --library` runs more seeds. */
+import { expect, it } from "vitest";
+import { exercise, runSeed } from "../exercise.ts";
+import { linkFaults } from "./link.ts";
+
+/** What must have happened at least once in all runs together. */
+const happened = [
+  ...linkFaults,
+  ...["elections", "keys", "locks", "jobs", "watches", "registrations", "leases"].map((name) => `workload-${name}`),
+  "stream-reset",
+  "stream-closed",
+  "stream-silent",
+  "process-stopped",
+  "process-asleep",
+  "process-died",
+  "process-clock-set",
+  "majority-down",
+  "right-lost",
+  "signal-read-after-pause",
+  "write-refused-after-break",
+  "write-not-applied",
+  "unknown-with-effect",
+  "unknown-without-effect",
+  "candidate-left",
+  "leader-observed",
+  "batch-partly-applied",
+  "watch-continued",
+  "watch-reset",
+  "registration-lost",
+  "lease-state-confirmed",
+  "checkpoints-checked",
+  "fenced-job-checked",
+];
+
+it("[G1] [G2] [G3] [G4] [G5] [G6] [G7] [G8] hold while links, proxies, processes and regions fail", async () => {
+  const { missing } = await exercise([1, 2, 3, 4, 5, 6, 7], happened, () => ({ library: true }));
+  expect(missing).toEqual([]);
+});
+
+it("the same seed gives the same run, to the last response", async () => {
+  for (const seed of [3, 7])
+    expect(await runSeed(seed, { library: true })).toEqual(await runSeed(seed, { library: true }));
+});
