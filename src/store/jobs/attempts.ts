@@ -53,13 +53,14 @@ function reportOne(
 ): Reported {
   const record = work.job(name, job);
   if (record === null || record.token !== token) return "lost";
+  const lease = leaseOfClaim(name, revision(token));
+  // Any report renews the other jobs of the claim, which have the same lease.
+  const renews = work.isCurrent ? leases.get(lease) !== null : record.state === "running" && update.type === "beat";
+  if (renews) leases.renew(lease, {}, context);
   // J2: a result that has other effects is not a repetition, and its effects are not applied.
   if (record.state !== "running" && effects !== "" && effects !== record.effects) return "lost";
   if (record.state !== "running") return isRepeated(record, update) ? "ok" : "lost";
   const queue = work.queue(name);
-  const lease = leaseOfClaim(name, revision(token));
-  // The other jobs of the claim have the same lease.
-  if (work.isCurrent || update.type === "beat") leases.renew(lease, {}, context);
   if (update.type === "done" || update.type === "failed") endBackoff(queue, work.now);
   switch (update.type) {
     case "beat":
