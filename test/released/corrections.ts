@@ -7,6 +7,7 @@ import { gone } from "./correct.ts";
 import type { AnyCorrection } from "./correct.ts";
 
 const atOnce = "others could see an instance without its checks, and a failure between the two left it so";
+const emptyClaim = "a claim that found only busy groups changed the store";
 
 /**
  * - `request` is the group, a colon and the request's name, such as "locks: release again".
@@ -90,5 +91,18 @@ export const corrections: readonly AnyCorrection[] = [
     request: "jobs: the job is pushed",
     now: { "headers.synod-consistency": "~string" },
     reason: "the header says whether the request had to wait, and the push may be over before it arrives",
+  },
+  { version: "0.2.0", group: "order of jobs", joined: [7], reason: emptyClaim },
+  { request: "order of jobs: next job of the group", now: { "body.jobs.0.token": 8 }, reason: emptyClaim },
+  {
+    request: "jobs: method that a queue does not take",
+    now: {
+      status: 200,
+      "headers.content-type": "application/json",
+      "headers.allow": gone,
+      "headers.x-content-type-options": gone,
+      body: "~object",
+    },
+    reason: "a queue could not be deleted",
   },
 ];

@@ -103,7 +103,7 @@ function placeWhile(
 
 /**
  * The oldest ready job of the groups that are next in each priority, and of further groups.
- * @param others finds the oldest of all groups if it has the first of the list `oldest`, and "".
+ * @param others with "" and the first group of the list `oldest`, the result is the oldest job of all listed groups.
  */
 export function oldestOf(
   order: JobOrder,

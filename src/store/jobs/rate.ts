@@ -4,13 +4,9 @@
 import { limits } from "../../support/limits.ts";
 import type { Rate, Starts } from "./record.ts";
 
-/** The starts that still count at `now`. */
-export const recentStarts = (starts: Starts, { perMs }: Rate, now: number): Starts =>
-  starts.filter(([at]) => at + perMs > now);
-
 /** A high rate counts the starts of one slice of its period at the time of the last one, so the list stays short. */
 export function withStart(starts: Starts, rate: Rate, now: number): Starts {
-  const recent = recentStarts(starts, rate, now);
+  const recent = starts.filter(([at]) => at + rate.perMs > now);
   const sliceMs = rate.jobs <= limits.rateSlices ? 1 : rate.perMs / limits.rateSlices;
   const last = recent.at(-1);
   const isSameSlice = last !== undefined && Math.floor(last[0] / sliceMs) === Math.floor(now / sliceMs);

@@ -5,8 +5,8 @@
 import { decodeBatch } from "../../../src/store/commands/batch-codec.ts";
 import { jobSemantics } from "../../../src/store/commands/command.ts";
 import { startOf } from "../../../src/store/history/events.ts";
-import { jobId, partsOf, recordKey } from "../../../src/store/jobs/keys.ts";
-import { readJob } from "../../../src/store/jobs/record.ts";
+import { jobId, partsOf, recordKey, settingsKey } from "../../../src/store/jobs/keys.ts";
+import { readJob, readSettings } from "../../../src/store/jobs/record.ts";
 import type { JobRecord } from "../../../src/store/jobs/record.ts";
 import { JobRows } from "../../../src/store/jobs/rows.ts";
 import type { JobRow } from "../../../src/store/jobs/rows.ts";
@@ -30,6 +30,8 @@ export interface Version extends JobRecord {
   readonly logTime: number;
   /** The true time at which the change was chosen. */
   readonly chosenAt: number;
+  /** The queue `limited` had its `laterLimits` before the batch of this change. */
+  readonly hasLaterLimits: boolean;
 }
 
 const everyKey = {
@@ -81,6 +83,8 @@ export class JobHistory {
       const batch = decodeBatch(encoded);
       if ("type" in batch) violated("L4", `slot ${at} cannot be read: ${batch.type}`);
       const from = startOf(store.revision + 1);
+      const settings = store.get(settingsKey("limited"));
+      const hasLaterLimits = settings !== null && readSettings(settings.value).rate !== null;
       const records = rowsWrittenBy(() => store.apply(slot(at), encoded, batch));
       if (store.provenSemantics < jobSemantics) lastOfKeys = store.revision;
       const found = store.events({ ...everyKey, from }, unbounded);
@@ -97,7 +101,7 @@ export class JobHistory {
       for (const { key, mod: revision, value } of records) {
         const { queue = "", rest = "" } = partsOf(key) ?? {};
         if (key !== recordKey(queue, rest)) continue;
-        const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at) };
+        const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at), hasLaterLimits };
         this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when });
       }
     }

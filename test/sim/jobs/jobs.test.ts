@@ -6,6 +6,7 @@ import { exercise } from "../exercise.ts";
 const happened = [
   "job-added-200",
   "job-report-lost",
+  "job-timed-out",
   "job-write-fenced",
   "job-result-with-writes",
   "job-result-with-follow-up",

@@ -26,6 +26,7 @@ export class QueueAnswers {
     const { path } = call.sent;
     if (path.endsWith("/jobs")) this.#added(call);
     if (path === "/kv/guarded" && call.status === 412) this.#api.driver.world.count("job-write-fenced");
+    if (/^\/queues\/.*\/retry$/.test(path) && (call.status === 200 || call.status === 202)) this.#retried(call);
     if (call.status !== 200) return;
     if (path.endsWith("/claims") || path === "/attempts") this.#claimed(call);
     if (path === "/attempts" && claimedIn(call.body).length > 0) this.#api.driver.world.count("job-claimed-by-report");
@@ -43,6 +44,15 @@ export class QueueAnswers {
         violated("J3", `${String(id)} was answered with ${String(status)}, and is not the job that was sent`);
       if (Math.max(0, first.readyAt - first.logTime) !== Number(sent[at]?.["delay"]) * 1000)
         violated("J4", `the delay of ${first.id} does not follow log time`);
+    }
+  }
+
+  #retried({ sent, requestedAt }: ApiCall): void {
+    this.#api.driver.world.count("jobs-retried-in-bulk");
+    for (const versions of this.#history.jobs.values()) {
+      const since = versions[versions.findLastIndex(({ state }) => state !== "dead") + 1];
+      if (since !== undefined && sent.path === `/queues/${since.queue}/retry` && since.chosenAt < requestedAt)
+        violated("J13", `${since.id} stayed dead after a bulk retry`);
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * Clients of job queues in the simulator. Producers add, cancel and retry jobs. Workers renew, fail, release and finish
+ * Clients of job queues in the simulator. Producers add, replace, cancel and retry jobs. Workers renew, fail, release and finish
  * them; some crash, and some pause for longer than their lease and then go on. All use the public API.
  */
 import { json, listOf } from "../actors/api/answers.ts";
@@ -22,6 +22,9 @@ export const queues: Readonly<Record<string, Settings>> = {
   // The jobs of runs and schedules.
   steps: { lease: 5, attempts: 2 },
 };
+
+/** The queue `limited` gets these once all replicas know them. */
+export const laterLimits = { rate: { jobs: 4, per: 2 }, timeout: 4 } as const;
 
 export interface Claimed {
   readonly id: string;
@@ -59,11 +62,13 @@ export async function produce(api: ApiDriver, client: string): Promise<void> {
       return { key, delay, data, priority: rng.pick([1, 5, 9]), group: rng.pick([null, "a", "b", "ü"]) ?? undefined };
     });
     for (let copies = rng.whole(1, 2); copies > 0; copies -= 1) {
-      const { body } = await api.call(client, { method: "POST", path, body: { jobs }, ...api.named(client) });
+      const sent = rng.chance(0.2) ? jobs.map((job) => ({ ...job, onConflict: "replace" })) : jobs;
+      const { body } = await api.call(client, { method: "POST", path, body: { jobs: sent }, ...api.named(client) });
       ids.push(...listOf(json(body)["results"]).map((one) => String(json(one)["id"])));
     }
     if (ids.length > 0 && rng.chance(0.3))
-      await api.call(client, { method: "DELETE", path: `/jobs/${rng.pick(ids.slice(-6))}` });
+      await api.call(client, { method: "DELETE", path: `/jobs/${rng.pick(ids.slice(-6))}?force=${rng.chance(0.5)}` });
+    if (rng.chance(0.2)) await api.call(client, { method: "POST", path: path.replace(/jobs$/, "retry") });
     if (ids.length > 0 && rng.chance(0.4))
       await api.call(client, { method: "POST", path: `/jobs/${rng.pick(ids)}/retry` });
     await api.pause(rng.between(500, 14_000));

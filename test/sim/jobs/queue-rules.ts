@@ -1,9 +1,10 @@
-/** J1 to J4 in the history of all jobs: which state may follow which, the limits of queues, and the writes of attempts. */
+/** J1 to J4 and J10 to J14 in the history of all jobs: which state may follow which, the limits of queues, and the writes of attempts. */
+import { isDeepStrictEqual } from "node:util";
 import { json } from "../actors/api/answers.ts";
 import { violated } from "../violated.ts";
 import type { World } from "../world.ts";
 import type { JobHistory, Version } from "./job-history.ts";
-import { attemptName, queues } from "./queue-clients.ts";
+import { attemptName, laterLimits, queues } from "./queue-clients.ts";
 
 export function checkQueueRules(history: JobHistory, world: World): void {
   const latest = new Map<string, Version>();
@@ -16,6 +17,7 @@ export function checkQueueRules(history: JobHistory, world: World): void {
     if (before.state !== "running" && after.state === "running") checkClaim(before, after, [...latest.values()]);
   }
   checkWrites(history, world);
+  checkTimes(history, world);
   const keys = new Set<string>();
   for (const { id, state, queue, key } of latest.values()) {
     if (state === "waiting" || state === "running") violated("J3", `${id} is still ${state} at the end`);
@@ -26,6 +28,10 @@ export function checkQueueRules(history: JobHistory, world: World): void {
 
 function checkChange(before: Version, after: Version): void {
   const { id, revision, state, token } = after;
+  if (before.key !== after.key && after.key !== null) violated("J14", `${id} got the key ${after.key}`);
+  const times = { revision, logTime: after.logTime, chosenAt: after.chosenAt, hasLaterLimits: after.hasLaterLimits };
+  // Another job has taken the key, and nothing else has changed.
+  if (before.key !== null && isDeepStrictEqual({ ...before, ...times, key: null }, after)) return;
   if (before.state === "done") violated("J2", `${id} was done, and changed at revision ${revision}`);
   const isClaim = before.state === "waiting" && state === "running";
   if (state === "running" && token !== (isClaim ? revision : before.token))
@@ -46,13 +52,38 @@ function checkClaim(before: Version, { id, queue, group, logTime }: Version, all
   const running = all.filter((one) => one.queue === queue && one.state === "running");
   if (running.length > concurrency || running.filter((one) => one.group === group).length > perGroup)
     violated("J4", `${id} was claimed beyond a limit: ${running.map((one) => one.id).join(", ")} run`);
+  const held = all.find((one) => one.queue === queue && one.group === group && awaitsRetry(one, logTime));
+  if (perGroup === 1 && held !== undefined) violated("J11", `${id} was claimed while ${held.id} waited for its retry`);
+}
+
+const awaitsRetry = ({ state, attempts, readyAt, hasLaterLimits }: Version, now: number): boolean =>
+  hasLaterLimits && state === "waiting" && attempts > 0 && readyAt > now;
+
+/** Rates, and the timeouts of attempts. Each renewal here changes the checkpoint. */
+function checkTimes(history: JobHistory, world: World): void {
+  const { rate, timeout } = laterLimits;
+  const limited = history.versions.filter(({ queue, hasLaterLimits }) => queue === "limited" && hasLaterLimits);
+  const claims = limited.filter(({ state, token, revision }) => state === "running" && token === revision);
+  for (const [at, { id, token, logTime }] of claims.entries()) {
+    const earlier = claims[at - rate.jobs]?.logTime ?? -Infinity;
+    if (logTime - earlier < rate.per * 1000) violated("J10", `${id} was claimed beyond the rate`);
+    const deadline = logTime + timeout * 1000;
+    const versions = history.jobs.get(id)?.filter(({ revision }) => revision >= token) ?? [];
+    const end = versions.findIndex(({ state }) => state !== "running");
+    const renewals = versions.slice(1, end).filter((one, before) => one.checkpoint !== versions[before]?.checkpoint);
+    if (renewals.some((one) => one.logTime >= deadline)) violated("J12", `${id} was renewed after its timeout`);
+    const error = versions[end]?.errors.at(-1);
+    if (error?.message.startsWith("timeout") !== true || error.at <= logTime) continue;
+    world.count("job-timed-out");
+    if (error.at < deadline) violated("J12", `${id} timed out ${deadline - error.at} ms early`);
+  }
 }
 
 function checkWrites(history: JobHistory, world: World): void {
   const created = [...history.jobs.values()].flatMap((versions) => versions.slice(0, 1));
   const followUpsByGroup = Map.groupBy(created, ({ group }) => group);
   for (const id of history.jobs.keys()) {
-    const last = history.at(id);
+    const last = history.jobs.get(id)?.find(({ state }) => state === "done");
     const expected = last !== undefined && resultOf(last)["wrote"] === true ? [last.revision] : [];
     const written = history.writes.filter(({ key }) => key === `results/${id}`).map(({ revision }) => revision);
     if (written.length > 0) world.count("job-result-with-writes");

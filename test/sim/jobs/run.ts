@@ -20,7 +20,7 @@ import { checkRuns, checkSchedules } from "./flow-rules.ts";
 import { JobHistory } from "./job-history.ts";
 import { setPushUrl, SimulatedTarget } from "./push-target.ts";
 import { QueueAnswers } from "./queue-answers.ts";
-import { retryUntilDone, produce, pushQueue, queues, work } from "./queue-clients.ts";
+import { laterLimits, retryUntilDone, produce, pushQueue, queues, work } from "./queue-clients.ts";
 import { checkQueueRules } from "./queue-rules.ts";
 
 const faultPhaseMs = 70_000;
@@ -97,10 +97,11 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   }
   await pass(Math.max(0, flowsAt - world.now));
   if (!hasUpgrade) await startQueues();
-  // Both need semantics 4: the workflows for their steps, and push delivery for its pauses (J28).
+  // All need semantics 4: the workflows for their steps, push delivery for its pauses (J28), and the limits.
   await passDuring(async () => {
     await defineFlows(api);
     await setPushUrl(api);
+    await retryUntilDone(api, "operator", { method: "PATCH", path: "/queues/limited", body: laterLimits });
   });
   const scheduled = { from: logTimeOf(cluster), until: 0 };
   driver.begin(async () => startRuns(api, "starter"));

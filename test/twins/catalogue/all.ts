@@ -40,6 +40,7 @@ import { reads } from "./replica/reads.ts";
 import { registering } from "./registry/registering.ts";
 import { registry } from "./registry/registry.ts";
 import { remembered } from "./store/remembered.ts";
+import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
 import { serviceDiscovery } from "./registry/service-discovery.ts";
 import { snapshot } from "./store/snapshot.ts";
@@ -71,6 +72,7 @@ export const catalogue: readonly Twin[] = [
   ...transactions,
   ...locks,
   ...jobs,
+  ...queues,
   ...jobRows,
   ...claims,
   ...workflows,

@@ -21,7 +21,7 @@ export const keyNames: readonly string[] = Array.from(
 );
 
 export interface Sent {
-  readonly method: "GET" | "PUT" | "POST" | "DELETE";
+  readonly method: "GET" | "PUT" | "POST" | "PATCH" | "DELETE";
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   /** A string is sent unchanged. Other values are sent as JSON. */

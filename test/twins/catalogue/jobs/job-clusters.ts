@@ -1,6 +1,7 @@
 /** Twins for the simulation of jobs: mistakes of waiting claims, and mistakes of the store that whole clusters must notice. */
 import type { Twin } from "../../twin.ts";
 import { jobs } from "./jobs.ts";
+import { queues } from "./queues.ts";
 import { schedules } from "./schedules.ts";
 import { workflows } from "./workflows.ts";
 
@@ -8,7 +9,7 @@ const area = "jobs in clusters";
 const check = "job simulation";
 
 function inCluster(name: string): Twin {
-  const twin = [...jobs, ...workflows, ...schedules].find((one) => one.name === name);
+  const twin = [...jobs, ...queues, ...workflows, ...schedules].find((one) => one.name === name);
   if (twin === undefined) throw new Error(`no twin is called ${name}`);
   return { ...twin, name: `${name}-in-a-cluster`, area, check, expected: new RegExp(`\\[${twin.rule}\\]`) };
 }
@@ -19,6 +20,7 @@ export const jobClusters: readonly Twin[] = [
   inCluster("writes-again-with-a-repeated-result"),
   inCluster("forgets-the-jobs-of-a-dead-worker"),
   inCluster("starts-a-delayed-job-early"),
+  inCluster("lets-a-job-overtake-a-retry"),
   inCluster("takes-a-failed-attempt-for-a-failed-part"),
   inCluster("follows-the-newest-workflow"),
   inCluster("hides-a-lost-worker-from-its-run"),

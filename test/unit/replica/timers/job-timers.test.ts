@@ -4,6 +4,7 @@ import { slot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { Schedules } from "../../jobs/driver.ts";
+import { Jobs } from "../../store/jobs/driver.ts";
 import { queue } from "../../store/workflows/driver.ts";
 import { ReplicaHarness, members, read, write } from "../harness.ts";
 
@@ -58,6 +59,17 @@ test("[J8] a time without a majority starts its job when the majority is back", 
   expect(waiting(harness)).toBe(0);
   runAlone(harness, due + 90_000, true);
   expect(waiting(harness)).toBe(1);
+});
+
+test("[J13] a follower finishes the bulk change of a leader that has failed, and then sets no alarm", () => {
+  const harness = new ReplicaHarness(seededRandom(1), members);
+  const leader = Object.assign(new Jobs(), { now: harness.now });
+  for (const length of [1000, 1000, 1]) leader.add(...Array.from({ length }, () => ({})));
+  leader.bulk("delete", "waiting");
+  const batches = leader.store.batchesFrom(slot(1), 1_000_000, 10);
+  harness.learn(...(batches === "gone" ? [] : batches.map(({ value }) => value)));
+  expect(waiting(harness)).toBe(9);
+  expect([runAlone(harness, harness.now + 60_000, true), waiting(harness)]).toEqual([null, 0]);
 });
 
 test("a plain put and get read no timer", () => {

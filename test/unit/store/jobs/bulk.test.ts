@@ -4,6 +4,7 @@ import { jobCommandCodec, semanticsOfJobCommand } from "../../../../src/store/jo
 import { dataKey, settingsKey, stateKey, uniqueKey } from "../../../../src/store/jobs/keys.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { loadFrom } from "../driver.ts";
+import { Flows, queue as stepQueue } from "../workflows/driver.ts";
 import { done, failed, Jobs, newJob } from "./driver.ts";
 
 /** A command has room for a few jobs. */
@@ -77,7 +78,11 @@ describe("a bulk deletion", () => {
     jobs.bulk("delete", "running");
     const [spared = ""] = jobs.claim().jobs;
     jobs.tend();
-    expect([jobs.report(lost, token, done()), jobs.job(spared).state, jobs.state.running]).toEqual(["lost", "running", 1]);
+    expect([jobs.report(lost, token, done()), jobs.job(spared).state, jobs.state.running]).toEqual([
+      "lost",
+      "running",
+      1,
+    ]);
   });
 
   test.each([1000, 2001])("looks at a bounded number of %i jobs in each command", (count) => {
@@ -140,6 +145,22 @@ describe("deleting a queue", () => {
     jobs.tend();
     expect([jobs.claim(9).jobs, jobs.state.waiting]).toEqual([later.slice(0, 1), 1]);
   });
+});
+
+test.each(["waiting", "running", "all"] as const)("[J7] a run fails if its jobs are deleted as %s", (state) => {
+  const flows = new Flows().define({ one: { queue: stepQueue } });
+  const run = flows.start();
+  if (state === "running") flows.tasks();
+  flows.bulk("delete", state);
+  expect([flows.run(run)?.state, flows.state.cancelled]).toEqual(["failed", 0]);
+});
+
+test("a bulk retry leaves the jobs of runs to their runs", () => {
+  const flows = new Flows().define({ one: { queue: stepQueue } });
+  flows.start();
+  flows.add({});
+  kill(flows, 2);
+  expect([flows.bulk("retry", "dead").finished, flows.state]).toMatchObject([true, { waiting: 1, dead: 1 }]);
 });
 
 describe("the commands of queues", () => {

@@ -29,14 +29,17 @@ describe("a job under a known key", () => {
     expect(add(jobs)).toEqual({ job: old, created: false, conflict: false, existing: { state, ignored: [] } });
   });
 
-  test.each(["dead", "cancelled", "cancelling"])("[J14] is added if the other one is %s, and keeps the key", (state) => {
-    const { jobs, old } = withJob(state);
-    const added = add(jobs, { data: 2 });
-    expect(added).toEqual({ job: added?.job, created: true, conflict: false });
-    jobs.bulk("delete", jobs.job(old).state);
-    expect(add(jobs, { data: 2 })).toMatchObject({ job: added?.job, created: false });
-    expect(jobs.claim(9).jobs).toEqual([added?.job]);
-  });
+  test.each(["dead", "cancelled", "cancelling"])(
+    "[J14] is added if the other one is %s, and keeps the key",
+    (state) => {
+      const { jobs, old } = withJob(state);
+      const added = add(jobs, { data: 2 });
+      expect(added).toEqual({ job: added?.job, created: true, conflict: false });
+      jobs.bulk("delete", jobs.job(old).state);
+      expect(add(jobs, { data: 2 })).toMatchObject({ job: added?.job, created: false });
+      expect(jobs.claim(9).jobs).toEqual([added?.job]);
+    },
+  );
 
   test("[J14] is added once a done job has expired, even if the timer is late", () => {
     const { jobs } = withJob("done");

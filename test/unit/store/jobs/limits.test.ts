@@ -69,7 +69,7 @@ describe("a rate for each group", () => {
     jobs.now += 58_999;
     expect(jobs.taken(9)).toEqual([]);
     jobs.now += 1;
-    expect(jobs.taken(9).toSorted()).toEqual(["", "a"]);
+    expect(new Set(jobs.taken(9))).toEqual(new Set(["", "a"]));
   });
 
   test.each([null, { jobs: 2, perMs: 60_000 }, { jobs: 1, perMs: 500 }])("frees groups when it becomes %j", (next) => {

@@ -1,0 +1,41 @@
+/** `synod queue`, and the flags of `enqueue` and `job` that replace and force. */
+import { expect, it } from "vitest";
+import { commandFixture } from "./fixture.ts";
+
+const { run, client } = commandFixture();
+
+const synod = async (line: string) => run(line.split(" "));
+const jsonOf = async (line: string): Promise<unknown> => JSON.parse((await synod(line)).stdout);
+
+it("changes only the settings that it names, and pauses", async () => {
+  const flags = "--lease 7 --attempt-timeout 8 --attempts 2 --backoff 3 --concurrency 4 --per-group 5 --rate 10/60";
+  await synod(`queue set tuned {"startWithin":99} ${flags} --rate-per-group 1/2`);
+  expect(await jsonOf("queue pause tuned")).toMatchObject({
+    ...{ lease: 7, timeout: 8, attempts: 2, backoff: { delay: 3 }, concurrency: 4, perGroup: 5, startWithin: 99 },
+    ...{ rate: { jobs: 10, per: 60 }, ratePerGroup: { jobs: 1, per: 2 }, paused: true },
+  });
+  expect(await jsonOf("queue set tuned --rate None")).toMatchObject({ rate: null, lease: 7, paused: true });
+  await synod("queue resume tuned");
+  expect(await jsonOf("queue list")).toMatchObject({ queue: "tuned", paused: false });
+  expect(await jsonOf("queue delete tuned")).toEqual({ queue: "tuned", jobs: 0, finished: true });
+});
+
+it("replaces, finds, cancels, retries and deletes jobs", async () => {
+  const { id: old } = await client().enqueue("mail", 1, { key: "a+b", delay: 600 });
+  expect((await synod("enqueue mail 1 --key a+b")).stderr).toContain("ignored: delay");
+  const id = (await synod("enqueue mail 2 --key a+b --replace")).stdout.trim();
+  expect(await jsonOf("queue find mail a+b")).toMatchObject({ id, data: 2 });
+  expect(await jsonOf("queue jobs mail --state cancelled")).toMatchObject({ id: old });
+  expect(await jsonOf("queue retry mail --state cancelled")).toMatchObject({ jobs: 1 });
+  expect(await jsonOf("queue clear mail --state waiting")).toMatchObject({ jobs: 2, finished: true });
+  expect((await synod("queue find mail a+b")).code).toBe(1);
+});
+
+it.each([
+  ["queue clear mail", "--state is needed"],
+  ["queue delete mail --state dead", "--state does not belong"],
+  ["queue set mail --rate 10", "as 10/60"],
+  ["job retry mail:2-0 --force", "belongs to synod job cancel"],
+])("refuses %s", async (line, message) => {
+  expect(await synod(line)).toMatchObject({ code: 2, stderr: expect.stringContaining(message) as string });
+});

@@ -1,0 +1,58 @@
+/** The requests that the methods of a queue send, and the arguments that they refuse. */
+import { expect, test } from "vitest";
+import type { JobQueue, Synod } from "../../../src/client/index.ts";
+import { scripted } from "./scripted-server.ts";
+
+type Use = (queue: JobQueue, synod: Synod) => Promise<unknown>;
+
+const response = { queue: "q", id: "q:2-0", state: "waiting", jobs: [], cursor: null, revision: 2 };
+
+test.each<[string, Use, unknown?]>([
+  ["PATCH /queues/q", async (queue) => queue.update({ timeout: 9 }), { timeout: 9 }],
+  ["POST /queues/q/pause", async (queue) => queue.pause()],
+  ["POST /queues/q/resume", async (queue) => queue.resume()],
+  ["POST /queues/q/retry?state=dead&wait=30", async (queue) => queue.retry()],
+  ["POST /queues/q/retry?state=cancelled&wait=0", async (queue) => queue.retry("cancelled", { wait: 0 })],
+  ["DELETE /queues/q/jobs?state=done&wait=30", async (queue) => queue.clear("done")],
+  ["DELETE /queues/q?wait=5", async (queue) => queue.delete({ wait: 5 })],
+  ["DELETE /jobs/q:2-0?force=true", async (_, synod) => synod.cancelJob("q:2-0", { force: true })],
+  ["DELETE /jobs/q:2-0", async (_, synod) => synod.cancelJob("q:2-0", { force: false })],
+  [
+    "POST /queues/q/jobs",
+    async (_, synod) => synod.enqueue("q", 1, { key: "k", onConflict: "replace" }),
+    { data: 1, key: "k", onConflict: "replace" },
+  ],
+])("%s is sent under an idempotency key", async (line, use, body) => {
+  const server = scripted(() => response);
+  await use(server.client.queue("q"), server.client);
+  expect(server.requests).toMatchObject([{ line, body, key: expect.any(String) as string }]);
+});
+
+test("enqueue passes on what the server has ignored", async () => {
+  const existing = { id: "q:2-0", state: "waiting", ignored: ["delay"] };
+  expect(await scripted(() => existing).client.enqueue("q", 1)).toEqual({ ...existing, created: false });
+});
+
+test("jobs follows the cursor, and find returns null without a job", async () => {
+  const page = (id: string, cursor: string | null) => () => ({ jobs: [{ id }], cursor, revision: 2 });
+  const server = scripted(page("q:2-0", "c"), page("q:2-1", null), () => response);
+  const queue = server.client.queue("q");
+  const ids: string[] = [];
+  for await (const { id } of queue.jobs("dead")) ids.push(id);
+  expect([ids, await queue.find("k")]).toEqual([["q:2-0", "q:2-1"], null]);
+  expect(server.lines.slice(1)).toEqual(["GET /queues/q/jobs?state=dead&cursor=c", "GET /queues/q/jobs?key=k"]);
+});
+
+test.each<Use>([
+  async (queue) => queue.clear(undefined as never),
+  async (queue) => queue.retry("done" as never),
+  async (queue) => queue.delete({ state: "dead" } as never),
+  async (queue) => queue.find(7 as never),
+  async (queue) => queue.add({ data: 1 } as never),
+  async (_, synod) => synod.cancelJob("q:2-0", { force: "yes" } as never),
+  async (_, synod) => synod.enqueue("q", 1, { dely: 5 } as never),
+])("a wrong argument sends nothing: %s", async (use) => {
+  const server = scripted(() => response);
+  await expect(use(server.client.queue("q"), server.client)).rejects.toMatchObject({ code: "invalid-argument" });
+  expect(server.lines).toEqual([]);
+});
