@@ -5,9 +5,6 @@
 import { run } from "./run.ts";
 import type { RunOptions, RunResult } from "./run-options.ts";
 
-/** The highest seed that is tried if the test's own seeds miss a kind of event. */
-const mostSeeds = 40;
-
 type Options = Omit<RunOptions, "seed">;
 
 interface Exercised {
@@ -21,11 +18,13 @@ interface Exercised {
 /**
  * @param seeds known to cover all kinds. If a code change breaks that, more seeds are tried.
  * @param kinds of events that must occur at least once.
+ * @param mostSeeds the highest seed that is tried.
  */
 export async function exercise(
   seeds: readonly number[],
   kinds: readonly string[],
   optionsOf: (seed: number, missing: ReadonlySet<string>) => Options,
+  mostSeeds = 40,
 ): Promise<Exercised> {
   const missing = new Set(kinds);
   const counts: Record<string, number> = {};

@@ -33,7 +33,7 @@ const happened = [
 ];
 
 it("[G1] [G2] [G3] [G4] [G5] [G6] [G7] [G8] hold while links, proxies, processes and regions fail", async () => {
-  const { missing } = await exercise([1, 2, 3, 4, 5, 6, 7], happened, () => ({ library: true }));
+  const { missing } = await exercise([1, 3, 4, 5, 6, 14, 18, 37], happened, () => ({ library: true }), 200);
   expect(missing).toEqual([]);
 });
 
