@@ -13,6 +13,7 @@ import type { Conclusion, Reading } from "../time/estimator/estimator.ts";
 import type { ClockPlatform } from "./platform.ts";
 import type { TimeSource } from "./time-source.ts";
 import { invalid } from "./error.ts";
+import { withResolvers } from "./limited.ts";
 import { checkOptions, is } from "./options.ts";
 
 export interface SynodClockOptions {
@@ -114,7 +115,7 @@ export class SynodClock {
 
   /** Resolves after `ms`, at the end of a round, or when `signal` is aborted. */
   async #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
+    const { promise, resolve } = withResolvers<void>();
     const forget = this.#platform.after(ms, resolve);
     const giveUp = (): void => resolve();
     signal?.addEventListener("abort", giveUp, { once: true });
