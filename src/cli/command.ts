@@ -37,8 +37,6 @@ export interface Command<Name extends string = string> {
   readonly flags: Readonly<Record<Name, Flag>>;
   /** The arguments after this one are a program. After `--` the program is required. */
   readonly programAfter?: "--" | "--exec";
-  /** A later flag replaces an earlier one, such as that of an npm script. Otherwise it is refused. */
-  readonly overrides?: boolean;
   /** The end of the help text. */
   readonly notes?: string;
   /** @returns the exit code. */
@@ -61,13 +59,10 @@ export async function invoke(declared: Command, args: readonly string[]): Promis
   const names = Object.keys(flags).filter((flag) => `--${flag}` !== programAfter);
   const withValue = names.filter((flag) => flags[flag]?.value !== undefined);
   const switches = names.filter((flag) => !withValue.includes(flag));
-  const { help, repeated, ...given } = readFlags(withValue, args.slice(0, end), most, switches);
+  const { help, ...given } = readFlags(withValue, args.slice(0, end), most, switches);
   if (help) {
     print(helpOf(declared));
     return 0;
-  }
-  if (repeated !== undefined && declared.overrides !== true) {
-    throw new UsageError(`--${repeated} is given twice, with different values`);
   }
   const [verb] = given.words;
   if (verb !== undefined && verbs?.includes(verb) === false) {

@@ -9,11 +9,10 @@ export interface Flags<Name extends string> {
   /** The given flags without a value. */
   readonly switches: ReadonlySet<string>;
   readonly words: readonly string[];
-  /** A flag that has several values. `values` has the last one. */
-  readonly repeated: Name | undefined;
 }
 
 /**
+ * The last value of a repeated flag counts, so that a script can override an alias.
  * @param names the flags, each of which takes a value. @param words how many arguments without a flag are allowed.
  * @param switches the flags without a value.
  */
@@ -24,7 +23,7 @@ export function readFlags<Name extends string>(
   switches: readonly string[] = [],
 ): Flags<Name> {
   const options = {
-    ...Object.fromEntries(names.map((name) => [name, { type: "string" as const, multiple: true }])),
+    ...Object.fromEntries(names.map((name) => [name, { type: "string" as const }])),
     ...Object.fromEntries(switches.map((name) => [name, { type: "boolean" as const }])),
   };
   try {
@@ -36,15 +35,12 @@ export function readFlags<Name extends string>(
     const [extra] = positionals.slice(words);
     if (extra !== undefined) throw new UsageError(`"${extra}" is one argument too many (see --help)`);
     const found: Readonly<Record<string, unknown>> = values;
-    const given = names
-      .filter((name) => name in found)
-      .map((name) => [name, found[name] as readonly string[]] as const);
+    const given = names.filter((name) => name in found).map((name) => [name, found[name]] as const);
     return {
       help: values.help === true,
-      values: Object.fromEntries(given.map(([name, texts]) => [name, texts.at(-1)])) as Partial<Record<Name, string>>,
+      values: Object.fromEntries(given) as Partial<Record<Name, string>>,
       switches: new Set(switches.filter((name) => name in found)),
       words: positionals,
-      repeated: given.find(([, texts]) => new Set(texts).size > 1)?.[0],
     };
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;

@@ -8,7 +8,6 @@ export const start = command({
   name: "start",
   about: "run Synod on this machine, all regions in one process",
   usage: [""],
-  overrides: true,
   flags: {
     port: { value: "PORT", about: "the port of the gateway; 0 lets the system choose (8787)" },
     "base-port": { value: "PORT", about: "the same as --port" },

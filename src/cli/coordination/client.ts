@@ -7,6 +7,8 @@ import { base64Of, textOf } from "../../support/bytes.ts";
 import type { Flag } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
 import { readNumber, apiTokenOf } from "../flags.ts";
+import { fenceHeaders } from "./fences.ts";
+import type { Fencing } from "./fences.ts";
 
 export const connectionFlags = {
   url: { value: "URL", about: "the address of Synod (SYNOD_URL)" },
@@ -26,12 +28,12 @@ class Unavailable extends CommandError {
   override readonly exitCode = 3;
 }
 
-/** @param isWriting requests carry the token of a surrounding lock, election or job. */
-export const clientOf = (values: ClientValues, isWriting = false): Synod => new Synod(...settingsOf(values, isWriting));
+export const clientOf = (values: ClientValues, fencing: Fencing = "never"): Synod =>
+  new Synod(...settingsOf(values, fencing));
 
 /** The client's transport, for routes without a method. */
-export const transportOf = (values: ClientValues, isWriting = false): Transport =>
-  new Transport(...settingsOf(values, isWriting));
+export const transportOf = (values: ClientValues, fencing: Fencing = "never"): Transport =>
+  new Transport(...settingsOf(values, fencing));
 
 /** The environment of a program that a command runs. Its own `synod` reaches the same store. */
 export const environmentOf = ({ url, namespace }: ClientValues): NodeJS.ProcessEnv => ({
@@ -40,29 +42,17 @@ export const environmentOf = ({ url, namespace }: ClientValues): NodeJS.ProcessE
   ...(namespace === undefined ? {} : { SYNOD_NAMESPACE: namespace }),
 });
 
-function settingsOf(values: ClientValues, isWriting: boolean): [url: string, options: TransportOptions] {
-  const { SYNOD_URL: url = "", SYNOD_NAMESPACE: namespace = "" } = process.env;
-  const target = values.url ?? url;
-  if (target === "")
-    throw new UsageError("set SYNOD_URL, or pass --url: the address of Synod, as http://127.0.0.1:8787");
+function settingsOf(values: ClientValues, fencing: Fencing): [url: string, options: TransportOptions] {
+  const env = environmentOf(values);
+  const { SYNOD_URL: url = "", SYNOD_NAMESPACE: namespace = "" } = env;
+  if (url === "") throw new UsageError("set SYNOD_URL, or pass --url: the address of Synod, as http://127.0.0.1:8787");
   const options = {
     token: apiTokenOf(process.env),
     namespace: values.namespace ?? (namespace === "" ? undefined : namespace),
     timeout: readNumber("--timeout", values.timeout),
-    headers: isWriting ? guardIn(process.env) : {},
+    headers: fenceHeaders(fencing, env),
   };
-  return [target, options];
-}
-
-/** Inside `synod lock`, `elect` and `work`, writes are refused when the lock or the job is lost. */
-function guardIn({
-  SYNOD_LOCK: lock,
-  SYNOD_ELECTION: election,
-  SYNOD_JOB: job,
-}: NodeJS.ProcessEnv): Readonly<Record<string, string>> {
-  if (job !== undefined && job !== "") return { "if-attempt": job };
-  if (lock !== undefined && lock !== "") return { "if-lock": lock };
-  return election === undefined || election === "" ? {} : { "if-election": election };
+  return [url, options];
 }
 
 /** Turns an error of the client into one line and an exit code. */

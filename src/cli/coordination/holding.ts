@@ -39,7 +39,7 @@ export interface Held {
 export interface Holding<Kind extends Held> {
   readonly acquire: (synod: Synod, options: { readonly ttl: number; readonly signal: AbortSignal }) => Promise<Kind>;
   /** What the command finds in its environment. */
-  readonly variables: (held: Kind) => NodeJS.ProcessEnv;
+  readonly variables: (held: Kind, env: NodeJS.ProcessEnv) => NodeJS.ProcessEnv;
 }
 
 /** @returns the exit code. */
@@ -60,14 +60,16 @@ export async function runHolding<Kind extends Held>(
     const { signal } = acquired;
     const reportLoss = (): void => log(`synod: ${(signal.reason as Error).message}`);
     signal.addEventListener("abort", reportLoss);
+    const env = environmentOf(values);
+    // The signal aborts at least a fifth of the time to live before its end.
+    const abortGraceMs = (ttl * 1000) / 10;
     const { code, isOverdue } = await runChild(program, {
-      env: { ...environmentOf(values), ...variables(acquired) },
+      env: { ...env, ...variables(acquired, env) },
       isForeground: true,
       signal,
-      // The signal aborts at least a fifth of the time to live before its end.
-      abortGraceMs: (ttl * 1000) / 10,
+      abortGraceMs,
       leftoverGraceMs,
-      deadline: () => acquired.deadline,
+      deadline: () => acquired.deadline + abortGraceMs,
     }).finally(() => signal.removeEventListener("abort", reportLoss));
     if (isOverdue && !signal.aborted) log("synod: this process was stopped for too long, so it counts as lost");
     return signal.aborted || isOverdue ? lostCode : code;

@@ -8,6 +8,7 @@ import { textOf } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { printErrors } from "../output.ts";
 import { runChild } from "../processes/child.ts";
+import { fenceVariables } from "./fences.ts";
 import { resultIn } from "./json-input.ts";
 
 /** More than a result may have, because JSON may be indented. */
@@ -20,13 +21,14 @@ const finalExitCode = 65;
 /** @returns the result. @throws {Error} with `retry`, and the end of the command's standard error, if it fails. */
 export async function runCommand(
   program: readonly string[],
-  { id, key = "", token, attempt, data, signal, withResult }: Job,
+  job: Job,
   environment: NodeJS.ProcessEnv,
   hasEffects = false,
 ): Promise<unknown> {
+  const { id, key = "", token, attempt, data, signal, withResult } = job;
   const env = {
     ...environment,
-    SYNOD_JOB: `${id};${token}`,
+    ...fenceVariables("SYNOD_JOB", `${id};${token}`, environment),
     SYNOD_JOB_ID: id,
     SYNOD_JOB_KEY: key,
     SYNOD_JOB_ATTEMPT: String(attempt),
@@ -43,7 +45,10 @@ export async function runCommand(
     printedBytes += bytes.length;
     if (printedBytes <= mostPrintedBytes) printed.push(bytes);
   };
-  const { code, endedBy } = await runChild(program, { env, input: `${JSON.stringify(data)}\n`, onOutput, signal });
+  // The signal aborts a fifth of the lease before its end.
+  const deadline = (): number => job.deadline + (job.lease * 1000) / 10;
+  const input = `${JSON.stringify(data)}\n`;
+  const { code, endedBy } = await runChild(program, { env, input, onOutput, signal, deadline });
   if (code !== 0) {
     const detail = errors.trim() === "" ? "" : `: ${errors.trim().toWellFormed()}`;
     throw failure(`${program[0]} ended with ${endedBy ?? code}${detail}`, code !== finalExitCode);

@@ -30,7 +30,7 @@ ${connectionNotes}`,
       const [priority, delay, attempts] = (["priority", "delay", "attempts"] as const).map((name) =>
         readNumber(`--${name}`, values[name]),
       );
-      const synod = clientOf(values, true);
+      const synod = clientOf(values, "same-store");
       const added = await synod.enqueue(queue, valueIn(sent ?? (await readText("-"))), {
         key,
         onConflict: switches.has("replace") ? "replace" : undefined,

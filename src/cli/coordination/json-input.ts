@@ -16,10 +16,13 @@ export async function readText(file: string): Promise<string> {
   }
 }
 
-/** What a user has typed. @throws {UsageError} if it begins like an object or an array, but is not JSON. */
+/** Beginnings of text that are no attempt at JSON: `[urgent]`, `[May 5, 10:00] done`, `{name}` and `{{name}}`. */
+const label = /^\s*(\[[^"',[\]{}]+\]|\[[^"[\]{}]+\] +\w|\{+[^"',:[\]{}]+\})/;
+
+/** What a user has typed. @throws {UsageError} if it looks like an object or an array, but is not JSON. */
 export const valueIn = (text: string): unknown =>
   parsed(text, (trimmed, { message }) => {
-    if (!/^\s*[{[]/.test(trimmed)) return trimmed;
+    if (!/^\s*[{[]/.test(trimmed) || label.test(trimmed)) return trimmed;
     const reason = message.replaceAll(/\s+/g, " ");
     throw new UsageError(`the data is not JSON: ${reason}. To send it as text, write it as a JSON string`);
   });

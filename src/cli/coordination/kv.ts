@@ -65,7 +65,7 @@ ${connectionNotes}`,
       checkForm("kv", forms, invocation);
       const { values, switches, words } = invocation;
       const [verb, key] = words;
-      const synod = clientOf(values, verb === "put" || verb === "delete");
+      const synod = clientOf(values, verb === "put" || verb === "delete" ? "always" : "never");
       if (verb === "get") return get(synod, invocation);
       if (verb === "put") return put(synod, invocation);
       if (verb === "delete") return remove(synod, invocation);

@@ -2,12 +2,13 @@
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { readNumber } from "../flags.ts";
+import { fenceVariables } from "./fences.ts";
 import { holdingFlags, holdingNotes, runHolding } from "./holding.ts";
 
 const notes = `The command's own synod kv, txn, enqueue and run start can write only until a loss.\n${holdingNotes}`;
 
 /** The value of `If-Lock` and `If-Election`. */
-const guardOf = (name: string, token: number): string => `${encodeURIComponent(name)};${token}`;
+const fenceOf = (name: string, token: number): string => `${encodeURIComponent(name)};${token}`;
 
 export const lock = command({
   name: "lock",
@@ -27,7 +28,7 @@ export const lock = command({
     const wait = readNumber("--wait", values.wait);
     return runHolding(invocation, {
       acquire: async (synod, options) => synod.lock(name, { ...options, wait, owner: values.owner }),
-      variables: ({ token }) => ({ SYNOD_LOCK: guardOf(name, token) }),
+      variables: ({ token }, env) => fenceVariables("SYNOD_LOCK", fenceOf(name, token), env),
     });
   },
 });
@@ -52,7 +53,7 @@ export const elect = command({
     const wait = readNumber("--wait", values.wait);
     return runHolding(invocation, {
       acquire: async (synod, options) => synod.stand(name, { ...options, wait, value }),
-      variables: ({ token }) => ({ SYNOD_ELECTION: guardOf(name, token) }),
+      variables: ({ token }, env) => fenceVariables("SYNOD_ELECTION", fenceOf(name, token), env),
     });
   },
 });

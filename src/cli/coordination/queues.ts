@@ -57,7 +57,9 @@ ${connectionNotes}`,
       const [verb, name = "", argument] = words;
       checkForm("queue", forms, invocation);
       if (verb === "list") return printEach(clientOf(values).queues());
-      const named = clientOf(values, true).queue(name);
+      const named = clientOf(values, verb === "get" || verb === "jobs" || verb === "find" ? "never" : "always").queue(
+        name,
+      );
       const state = readChoice("--state", values.state, states);
       if (verb === "get" || verb === "pause" || verb === "resume") return printResponse(await named[verb]());
       if (verb === "set") return printResponse(await named.update(settingsOf(argument, values)));

@@ -53,7 +53,7 @@ ${connectionNotes}`,
       if (verb === "put" && words.length > 3) throw new UsageError("put the cron pattern in quotes, as '30 2 * * *'");
       checkForm("schedule", forms, invocation);
       if (verb === "list") return printEach(clientOf(values).schedules());
-      const named = clientOf(values, verb === "start").schedule(name);
+      const named = clientOf(values, verb === "start" ? "same-store" : "never").schedule(name);
       if (verb === "get") return printResponse(await named.get({ next: readInteger("--next", values.next) }));
       if (verb === "pause" || verb === "resume" || verb === "start") return printResponse(await named[verb]());
       return printResponse(await (verb === "put" ? named.put(settingsOf(cron, values)) : named.delete()));

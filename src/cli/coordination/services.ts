@@ -101,12 +101,12 @@ ${connectionNotes}`,
       const [verb, name = "", id = "", ...rest] = words;
       if (verb === "put") {
         const path = `/services/${segment(name, "the service")}/${segment(id, "the instance")}`;
-        const transport = transportOf(values, true);
+        const transport = transportOf(values, "always");
         // Sent as it is, so that the server names the line of a mistake.
         const content = { headers: { "content-type": "application/json" }, body: await readText(rest[0] ?? "-") };
         return printResponse((await transport.send({ method: "PUT", path, ...content, repeatable: "once" })).json);
       }
-      const service = clientOf(values, verb !== "get").service(name);
+      const service = clientOf(values, verb === "get" ? "never" : "always").service(name);
       if (verb === "delete") return (await service.deregister(id)) ? 0 : 1;
       if (verb === "get") {
         const found = await service.instance(id);

@@ -26,7 +26,7 @@ ${connectionNotes}`,
       const consistency = consistencyOf(values);
       const body = asUtf8(await readInput(file, limits.operationsBodyBytes));
       const isWriting = !onlyReads(body);
-      const transport = transportOf(values, isWriting);
+      const transport = transportOf(values, isWriting ? "always" : "never");
       const { json } = await transport
         .send({
           method: "POST",

@@ -9,7 +9,7 @@ import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
 import { readChoice, readInteger } from "../flags.ts";
 import { deliver, print } from "../output.ts";
-import { runChild } from "../processes/child.ts";
+import { exitCodeOf, runChild } from "../processes/child.ts";
 import { onEndingSignals } from "../signals.ts";
 import {
   alwaysJson,
@@ -55,6 +55,10 @@ export const watch = command({
     const stopListening = invocation.program.length > 0 ? onEndingSignals((name) => stopping.abort(name)) : undefined;
     try {
       return await explained(async () => follow(invocation, signal));
+    } catch (error) {
+      // The first process of a container does not end by its own signal.
+      if (signal.aborted) return exitCodeOf(signal.reason as NodeJS.Signals);
+      throw error;
     } finally {
       stopListening?.();
       // The command has ended, so the signal may now end this process.

@@ -79,7 +79,7 @@ ${connectionNotes}`,
       checkForm("run", runForms, invocation);
       const { values, switches, words } = invocation;
       const [verb, name = "", second = "", third = ""] = words;
-      const synod = clientOf(values, verb === "start");
+      const synod = clientOf(values, verb === "start" ? "same-store" : "never");
       switch (verb) {
         case "start": {
           const { id } = await synod.workflow(name).start(valueIn(second), {

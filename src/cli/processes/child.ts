@@ -31,7 +31,7 @@ export interface ChildOptions {
   readonly abortGraceMs?: number;
   /** From SIGTERM to SIGKILL for the processes that remain when the program has ended. 0: they are killed at once. */
   readonly leftoverGraceMs?: number;
-  /** When `signal` aborts at the latest, by `Date.now()`. The watchdog enforces it while `synod` is stopped. */
+  /** When all processes get SIGKILL, by `Date.now()`. Renewals move it. The watchdog enforces it while `synod` is stopped. */
   readonly deadline?: () => number;
 }
 
@@ -40,7 +40,7 @@ export interface Exit {
   readonly code: number;
   /** The signal that ended the program. */
   readonly endedBy: NodeJS.Signals | null;
-  /** The `deadline` has passed while `synod` was stopped, so the watchdog may have ended the program. */
+  /** The `deadline` has passed, so the program may have been killed for that reason. */
   readonly isOverdue: boolean;
 }
 
@@ -49,6 +49,8 @@ export const defaultGraceMs = 5_000;
 const lingerMs = 1_000;
 /** How long the output may stay open after the tree has ended. Only a process that has left the tree can hold it. */
 const drainMs = 1_000;
+/** The longest pause between two reports to the watchdog. */
+const reportMs = 1_000;
 /** Holds the marks of all surrounding trees, because one `synod` can run another. */
 const markVariable = "SYNOD_PROCESS_TREE";
 
@@ -121,7 +123,7 @@ async function follow(
   sharesTerminal: boolean,
   options: ChildOptions,
 ): Promise<Exit> {
-  const { isForeground, signal, deadline, abortGraceMs = defaultGraceMs, leftoverGraceMs = defaultGraceMs } = options;
+  const { isForeground, signal, abortGraceMs = defaultGraceMs, leftoverGraceMs = defaultGraceMs } = options;
   const tree = new ProcessTree(root);
   const pass = (name: NodeJS.Signals): void => {
     // The terminal has sent Ctrl-C or Ctrl-\ to the program already.
@@ -136,32 +138,36 @@ async function follow(
     aborting ??= tree.end(abortGraceMs);
   };
   signal?.addEventListener("abort", abort, { once: true });
-  let killAt = report(root, options);
+  let killAt = Infinity;
+  let killing: Promise<void> | undefined;
+  let reporting: NodeJS.Timeout | undefined;
   const extend = (): void => {
     // The watchdog acts on the last report, also if a renewal has succeeded since.
-    if (monotonicMs() >= killAt) abort();
-    else killAt = report(root, options);
+    if (monotonicMs() >= killAt) return void (killing = tree.end(0));
+    killAt = report(tree.root, options);
+    reporting = setTimeout(extend, Math.min(Math.max(killAt - monotonicMs(), 0) / 4, reportMs));
   };
-  const reporting = deadline && setInterval(extend, Math.min(abortGraceMs / 2, 1_000));
+  extend();
 
   const [own, endedBy] = await new Promise<[number | null, NodeJS.Signals | null]>((resolve) => {
     // A signal that cannot be sent is an error of the child.
     child.on("error", () => undefined).once("exit", (...ending) => resolve(ending));
   });
+  tree.markRootEnded();
   if (!(await tree.endsWithin(Math.min(lingerMs, leftoverGraceMs)))) {
     if (leftoverGraceMs > 0 && !aborting) log(`synod: ending the processes that ${child.spawnfile} left running`);
     await tree.end(leftoverGraceMs);
   }
   signal?.removeEventListener("abort", abort);
-  clearInterval(reporting);
-  await aborting;
+  clearTimeout(reporting);
+  await Promise.all([aborting, killing]);
   stopPassing?.();
   return { code: own ?? exitCodeOf(endedBy ?? "SIGKILL"), endedBy, isOverdue: monotonicMs() >= killAt };
 }
 
 /** Tells the watchdog about the program. @returns when the watchdog kills it without another report. */
 function report(root: TreeRoot, { deadline, abortGraceMs: graceMs = defaultGraceMs }: ChildOptions): number {
-  const killAt = deadline && monotonicMs() + deadline() - Date.now() + graceMs;
+  const killAt = deadline && monotonicMs() + deadline() - Date.now();
   supervise({ root, graceMs, killAt });
   return killAt ?? Infinity;
 }

@@ -7,7 +7,7 @@ export interface ProcessEntry {
   readonly parent: number;
   /** The id of its session, or without `/proc` of its process group. Orphans keep both. */
   readonly session: number;
-  /** Tells processes with the same id apart. In clock ticks since the boot, or 0 without `/proc`. */
+  /** Tells processes with the same id apart. In clock ticks since the boot, or without `/proc` in ms since 1970. */
   readonly startedAt: number;
 }
 
@@ -15,15 +15,16 @@ const hasProc = existsSync("/proc/self/stat");
 /** Bounds a listing on a machine that starts processes all the time. */
 const maxPasses = 10;
 
-/** @returns undefined if the system cannot list them, like Windows. */
+/** @returns undefined if the system cannot list them, like Windows, or with too many open files. */
 export const runningProcesses = (): readonly ProcessEntry[] | undefined => (hasProc ? fromProc() : fromPs());
 
-function fromProc(): readonly ProcessEntry[] {
+function fromProc(): readonly ProcessEntry[] | undefined {
   const entries: ProcessEntry[] = [];
   const seen = new Set<string>();
   // A listed process can start another one and end before its entry is read. The next pass finds the new one.
   for (let pass = 0; pass < maxPasses; pass += 1) {
-    const names = (unlessFailed(() => readdirSync("/proc")) ?? []).filter((one) => /^\d+$/.test(one) && !seen.has(one));
+    const names = unlessFailed(() => readdirSync("/proc"))?.filter((one) => /^\d+$/.test(one) && !seen.has(one));
+    if (names === undefined) return undefined;
     if (names.length === 0) break;
     for (const name of names) {
       seen.add(name);
@@ -34,16 +35,26 @@ function fromProc(): readonly ProcessEntry[] {
   return entries;
 }
 
-export function fromPs(): readonly ProcessEntry[] | undefined {
-  const args = ["-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "stat="];
-  const text = unlessFailed(() => execFileSync("ps", args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }));
+/** @param pid only this process, also if it is a zombie. */
+export function fromPs(pid?: number): readonly ProcessEntry[] | undefined {
+  const columns = ["pid", "ppid", "pgid", "stat", "lstart"].flatMap((name) => ["-o", `${name}=`]);
+  const text = unlessFailed(() =>
+    execFileSync("ps", [...(pid === undefined ? ["-A"] : ["-p", String(pid)]), ...columns], {
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", "ignore"],
+      env: { ...process.env, LC_ALL: "C", TZ: "UTC0" },
+      maxBuffer: Infinity,
+    }),
+  );
   if (text === undefined) return undefined;
-  return [...text.matchAll(/^ *(\d+) +(\d+) +(\d+) +[^Z ]/gm)].map(([, pid, parent, group]) => ({
-    pid: Number(pid),
-    parent: Number(parent),
-    session: Number(group),
-    startedAt: 0,
-  }));
+  return [...text.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S)\S* +(.*)/gm)]
+    .filter(([, , , , state]) => state !== "Z" || pid !== undefined)
+    .map(([, id, parent, group, , start]) => ({
+      pid: Number(id),
+      parent: Number(parent),
+      session: Number(group),
+      startedAt: Date.parse(`${start} UTC`) || 0,
+    }));
 }
 
 function statOf(pid: number | string) {
@@ -62,7 +73,8 @@ function statOf(pid: number | string) {
   };
 }
 
-export const startOf = (pid: number): number => statOf(pid)?.startedAt ?? 0;
+/** @returns 0 if the system does not tell. */
+export const startOf = (pid: number): number => (hasProc ? statOf(pid) : fromPs(pid)?.[0])?.startedAt ?? 0;
 
 /** Whether the terminal sends Ctrl-C to the group of this process. True if the system does not tell. */
 export const isInForeground = (): boolean => statOf("self")?.isInForeground ?? true;

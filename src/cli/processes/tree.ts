@@ -11,7 +11,7 @@ import type { ProcessEntry } from "./table.ts";
 export interface TreeRoot {
   /** A random string in the environment of the program. */
   readonly mark: string;
-  /** Absent while the program is being started. */
+  /** Absent while the program is being started, and when the system may have given its id to another process. */
   readonly pid?: number;
   readonly startedAt: number;
 }
@@ -23,15 +23,29 @@ const maxDoubts = 10;
 /** After so many rounds of SIGKILL the user learns which processes remain. */
 const silentKills = 25;
 
+const systemTable = { runningProcesses, variablesOf };
+
 export class ProcessTree {
-  readonly #root: TreeRoot;
+  readonly #table: typeof systemTable;
+  #root: TreeRoot;
   /** The start of each process of the last listing. It stays in the tree when its parent ends. */
   #known: ReadonlyMap<number | undefined, number>;
   #isTerminated = false;
+  #hasRootEnded = false;
 
-  constructor(root: TreeRoot) {
+  constructor(root: TreeRoot, table = systemTable) {
+    this.#table = table;
     this.#root = root;
     this.#known = new Map([[root.pid, root.startedAt]]);
+  }
+
+  get root(): TreeRoot {
+    return this.#root;
+  }
+
+  /** Without a listing, as on Windows, only the parent of the program can tell it from a later process with its id. */
+  markRootEnded(): void {
+    this.#hasRootEnded = true;
   }
 
   /** Signals parents first, so that a script does not go on to its next line. @returns the ids of the processes. */
@@ -66,29 +80,40 @@ export class ProcessTree {
   }
 
   #list(): { readonly pids: readonly number[]; readonly isCertain: boolean } {
+    const running = this.#table.runningProcesses();
+    if (running !== undefined) this.#forgetFreeId(running);
     const { mark, pid: root, startedAt } = this.#root;
-    const younger = (runningProcesses() ?? this.#rootAlone()).filter((one) => one.startedAt >= startedAt);
     const found = new Set<ProcessEntry>();
     const children = new Map<number, ProcessEntry[]>();
     let isCertain = true;
-    for (const one of younger) {
+    for (const one of running ?? this.#rootAlone()) {
       if (!children.has(one.parent)) children.set(one.parent, []);
       children.get(one.parent)?.push(one);
       const isKnown = one.session === root || this.#known.get(one.pid) === one.startedAt;
-      const variables = isKnown ? mark : variablesOf(one.pid);
+      const variables = isKnown ? mark : one.startedAt < startedAt ? undefined : this.#table.variablesOf(one.pid);
       if (variables?.includes(mark) === true) found.add(one);
       // The environment reads as empty during `exec`.
       else if (variables === "") isCertain = false;
     }
     for (const { pid } of found) for (const child of children.get(pid) ?? []) found.add(child);
-    const members = [...found].sort((a, b) => a.startedAt - b.startedAt);
+    const members = [...found].sort((a, b) => a.startedAt - b.startedAt || a.pid - b.pid);
     this.#known = new Map(members.map((one) => [one.pid, one.startedAt]));
     return { pids: members.map((one) => one.pid), isCertain };
   }
 
+  /** The system reserves the program's id only while the program or its session exists. A later session is foreign. */
+  #forgetFreeId(running: readonly ProcessEntry[]): void {
+    const { mark, pid, startedAt } = this.#root;
+    const holder = running.find((one) => one.pid === pid);
+    // The start is 0 if it could not be read, as with too many open files.
+    const isReserved =
+      holder === undefined ? running.some((one) => one.session === pid) : [0, holder.startedAt].includes(startedAt);
+    if (!isReserved) this.#root = { mark, startedAt };
+  }
+
   #rootAlone(): readonly ProcessEntry[] {
     const { pid, startedAt } = this.#root;
-    const exists = pid !== undefined && unlessFailed(() => process.kill(pid, 0)) === true;
+    const exists = pid !== undefined && !this.#hasRootEnded && unlessFailed(() => process.kill(pid, 0)) === true;
     return exists ? [{ pid, parent: 0, session: pid, startedAt }] : [];
   }
 }

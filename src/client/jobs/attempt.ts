@@ -76,6 +76,14 @@ export class Attempt {
     return this.#controller.signal;
   }
 
+  get deadline(): number {
+    return Date.now() + this.#leftMs();
+  }
+
+  get lease(): number {
+    return this.#leaseMs / 1000;
+  }
+
   /** The time until a renewal is due, in ms. */
   get renewInMs(): number {
     return this.#state === "over" ? Infinity : this.#leaseMs * renewedShare - msSince(this.#renewed);

@@ -32,6 +32,10 @@ export interface Job<Data = unknown> {
   readonly token: number;
   /** Aborts when the attempt is lost, the job is cancelled, or the work is ended. A later result is not reported. */
   readonly signal: AbortSignal;
+  /** When `signal` aborts unless a renewal succeeds, by `Date.now()`. */
+  readonly deadline: number;
+  /** The lease of this attempt, in seconds. */
+  readonly lease: number;
   /** Synod's keys. Writes fail with `attempt-lost` once another attempt can begin. */
   readonly store: Store;
   /** Reports how far the job is, from 0 to 1, and what the next attempt should know. Sent with the next renewal. */
@@ -210,12 +214,15 @@ export class Work {
       headers: { "if-attempt": `${job.id};${job.token}` },
       onError: ({ code }) => void (code === "attempt-lost" && attempt.lose()),
     });
-    const { progress, withResult } = attempt;
+    const { progress, withResult, lease } = attempt;
     try {
       const done: unknown = await this.#handler({
-        ...{ ...job, store, progress, withResult },
+        ...{ ...job, store, progress, withResult, lease },
         get signal() {
           return attempt.signal;
+        },
+        get deadline() {
+          return attempt.deadline;
         },
       });
       return { done: done ?? null };

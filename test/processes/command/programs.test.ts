@@ -120,11 +120,13 @@ it.each([
     "run start fenced",
     `txn <<'E'\n{"then":[{"delete":{"key":"${name}"}}]}\nE`,
   ];
-  const script = `$SYNOD kv put ${name} early; echo ${token}; read word\n${writes.map((one) => `$SYNOD ${one}\n`).join("")}`;
+  const lines = [...writes, `enqueue ${name} 2 --namespace other`].map((one) => `$SYNOD ${one}\n`);
+  const script = `$SYNOD kv put ${name} early; echo ${token}; read word\n${lines.join("")}`;
   const holder = start([name, "a/b;c", ...flags, "--ttl", "6000", "--", ...shell(script)], { input: null });
   await fetch(`${url()}/${path}/a%2Fb%3Bc/${await pidIn(() => holder.printed.stdout)}`, { method: "DELETE" });
   holder.child.stdin.end("go\n");
-  expect((await holder.ended).stderr.match(/\(lock-lost\)/g)).toHaveLength(writes.length);
+  const { code, stderr } = await holder.ended;
+  expect([code, stderr.match(/\(lock-lost\)/g)?.length]).toEqual([0, writes.length]);
   expect((await client().get(name))?.text()).toBe("early");
 });
 
@@ -146,6 +148,16 @@ describe("synod work", () => {
     const pid = await pidIn(() => worker.printed.stderr);
     worker.child.kill("SIGKILL");
     await expect.poll(() => isRunning(pid)).toBe(false);
+  });
+
+  it("leaves no process when it is stopped beyond the lease", async () => {
+    await client().queue("stopped").put({ lease: 5 });
+    await client().enqueue("stopped", 1);
+    const worker = start(["work", "stopped", "--", ...shell(`${orphan} >&2; sleep 1000`)]);
+    const pid = await pidIn(() => worker.printed.stderr);
+    worker.child.kill("SIGSTOP");
+    await expect.poll(() => isRunning(pid), { interval: 300 }).toBe(false);
+    worker.child.kill("SIGKILL");
   });
 
   it("runs a command once whose output is too large", async () => {

@@ -120,5 +120,9 @@ describe("a command that cannot be started", () => {
 it("reads the same processes from ps", () => {
   const child = spawn("sleep", ["1000"], { detached: true });
   onTestFinished(() => void child.kill());
-  expect(fromPs()).toContainEqual({ pid: child.pid, parent: process.pid, session: child.pid, startedAt: 0 });
+  // Within a few hours, because a container's idea of the boot can be wrong.
+  const startedAt = expect.closeTo(Date.now(), -7) as number;
+  const entry = { pid: child.pid, parent: process.pid, session: child.pid, startedAt };
+  expect(fromPs()).toContainEqual(entry);
+  expect(fromPs(child.pid)).toEqual([entry]);
 });

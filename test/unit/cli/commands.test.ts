@@ -38,7 +38,7 @@ it.each([
   ["lock a --", "an argument is missing: synod lock NAME -- COMMAND"],
   ["lock a --value b -- true", "Unknown option '--value'"],
   ["lock a --ttl 5m -- true", '--ttl must be a number without a unit, as 30, not "5m"'],
-  ["lock a --ttl 5 --ttl 6 -- true", "--ttl is given twice"],
+  ["lock a --ttl 5 --ttl 6s -- true", 'not "6s"'],
   ["watch a --exec=true", "write a space instead of ="],
   ["watch a --exec", "an argument is missing"],
   ["watch a --state package.json", "package.json is not a state file"],
@@ -78,4 +78,14 @@ it.each([
 
 it("says in the help of `synod ntp` what clients get without a majority", () => {
   expect(commands.find(({ name }) => name === "ntp")?.notes).toContain('the answers say "not synchronised"');
+});
+
+it("ends synod watch --exec with the code of a signal that does not end the process", async () => {
+  const kill = vi.spyOn(process, "kill").mockReturnValue(true);
+  vi.spyOn(globalThis, "fetch").mockRejectedValue(new TypeError("no connection"));
+  onTestFinished(() => void vi.restoreAllMocks());
+  const args = ["a", "--url", "http://127.0.0.1:1", "--exec", "true"];
+  const ran = commands.filter(({ name }) => name === "watch").map(async (one) => invoke(one, args));
+  process.emit("SIGHUP", "SIGHUP");
+  expect([await Promise.all(ran), kill.mock.calls]).toEqual([[129], [[process.pid, "SIGHUP"]]]);
 });

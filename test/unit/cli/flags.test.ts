@@ -39,9 +39,11 @@ describe("readFlags", () => {
   });
 });
 
+it("takes the last value of a repeated flag", () => {
+  expect(readFlags(["from"], ["--from", "x", "--from=y"]).values).toEqual({ from: "y" });
+});
+
 it("reads numbers, choices and lists, and refuses what is not one", () => {
-  expect(readFlags(["from"], ["--from", "x", "--from", "x"]).repeated).toBeUndefined();
-  expect(readFlags(["from"], ["--from", "x", "--from=y"])).toMatchObject({ values: { from: "y" }, repeated: "from" });
   expect(["1", "9007199254740991\r", undefined].map((one) => readInteger("--n", one, 1))).toEqual([
     1,
     2 ** 53 - 1,

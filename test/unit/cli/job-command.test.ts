@@ -1,12 +1,17 @@
 /** The command of `synod work`: what becomes of its output, its exit code, and the programs that it starts. */
-import { expect, it, vi } from "vitest";
+import { setTimeout as pause } from "node:timers/promises";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { runCommand } from "../../../src/cli/coordination/job-command.ts";
 import { valueIn } from "../../../src/cli/coordination/json-input.ts";
 import { CannotStart } from "../../../src/cli/processes/child.ts";
 import type { Job } from "../../../src/client/index.ts";
 
 const jobOf = (parts: Partial<Job> = {}): Job =>
-  ({ id: "q:2-0", token: 3, attempt: 1, data: null, signal: new AbortController().signal, ...parts }) as Job;
+  ({
+    ...{ id: "q:2-0", token: 3, attempt: 1, data: null, lease: 30, deadline: Infinity },
+    signal: new AbortController().signal,
+    ...parts,
+  }) as Job;
 const shell = async (script: string, parts?: Partial<Job>): Promise<unknown> =>
   runCommand(["sh", "-c", script], jobOf(parts), process.env);
 
@@ -14,6 +19,32 @@ it("keeps characters whole that arrive in several pieces", async () => {
   expect(await shell("printf '\\342\\202'; sleep 0.05; printf '\\254'")).toBe("€");
   const data = "€".repeat(20_000);
   expect(await shell("cat", { data })).toBe(data);
+});
+
+it("kills a command a tenth of the lease after the deadline, which renewals move", async () => {
+  const began = Date.now();
+  const [wall, steady] = [vi.spyOn(Date, "now"), vi.spyOn(process.hrtime, "bigint")];
+  onTestFinished(() => void vi.restoreAllMocks());
+  const setClocks = (ms: number): void => {
+    wall.mockReturnValue(began + ms);
+    steady.mockReturnValue(BigInt(ms) * 1_000_000n);
+  };
+  setClocks(0);
+  const deadline = vi.fn<() => number>().mockReturnValue(began);
+  const job = Object.defineProperty(jobOf({ lease: 1 }), "deadline", { get: deadline });
+  const ended = runCommand(["sleep", "1000"], job, process.env).catch((error: unknown) => error);
+  deadline.mockClear().mockReturnValue(began + 300);
+  while (deadline.mock.calls.length === 0) await pause(5);
+  setClocks(399);
+  expect(await Promise.race([ended, pause(200, "running")])).toBe("running");
+  setClocks(400);
+  expect(await ended).toMatchObject({ message: expect.stringMatching(/SIG(TERM|KILL)/) as string, retry: true });
+});
+
+it("names the store of the job's fencing token", async () => {
+  const env = { ...process.env, SYNOD_URL: "http://a", SYNOD_NAMESPACE: "b" };
+  const program = ["sh", "-c", 'echo "$SYNOD_JOB $SYNOD_JOB_STORE"'];
+  expect(await runCommand(program, jobOf(), env)).toBe("q:2-0;3 http://a b");
 });
 
 const letters = (count: number): string => `head -c ${count} /dev/zero | tr '\\0' x`;
@@ -56,7 +87,25 @@ it("reads typed data as JSON or text", () => {
   expect(() => valueIn('{"price":12345678901234567.89}')).toThrow("12345678901234567.89 would be rounded");
 });
 
-it.each(['{"a":1,}', " [1,\n2", "{a:1}", '{"a":1}\n{"a":2}'])("refuses the data %j in one line", (text) => {
+it.each(["[urgent]", "[urgent] call", "[May 5, 10:00] done", "[::1]:80", "{name} has joined", " {{name}}"])(
+  "reads the data %j as text",
+  (text) => expect(valueIn(text)).toBe(text),
+);
+
+const mistakes = [
+  '{"a":1,}',
+  " [1,\n2",
+  "{a:1}",
+  '{"a":1}\n{"a":2}',
+  "[1,]",
+  "[a,b]",
+  "['a']",
+  "[[1],]",
+  '["a"] b',
+  "{",
+];
+
+it.each(mistakes)("refuses the data %j in one line", (text) => {
   expect(() => valueIn(text)).toThrow(/^the data is not JSON: .+$/);
 });
 

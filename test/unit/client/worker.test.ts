@@ -146,6 +146,18 @@ describe("the requests of a worker", () => {
 });
 
 describe("[G1] the lease of a job", () => {
+  it("gives the handler a deadline, which a renewal moves", async () => {
+    const began = Date.now();
+    const seen: number[] = [];
+    new Queue().work(async (job) => {
+      seen.push(job.lease, job.deadline - began);
+      await sleep(2000);
+      seen.push(Math.round((job.deadline - began) / 100));
+    });
+    await vi.advanceTimersByTimeAsync(2001);
+    expect(seen).toEqual([5, 4000, 57]);
+  });
+
   it("counts from the sending of the claim", async () => {
     const queue = new Queue();
     [queue.claims, queue.renewals] = [slow(3000, queue.usual), silent];
