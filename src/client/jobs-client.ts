@@ -85,8 +85,8 @@ export class JobsClient extends Store {
     return this.#resource("job", id)("POST", "/retry", options);
   }
 
-  queue(name: string): JobQueue {
-    return jobQueue(this.#resource("queue", name));
+  queue(name: string, options?: never): JobQueue {
+    return jobQueue(this.#resource("queue", name, options));
   }
 
   queues(options?: CallOptions): AsyncGenerator<QueuePageJson["queues"][number], void> {
@@ -101,20 +101,21 @@ export class JobsClient extends Store {
     return elementsOf(resourceAt(this.#transport, "/workflows"), "?", "workflows", options);
   }
 
-  schedule(name: string): Schedule {
-    return schedule(this.#resource("schedule", name));
+  schedule(name: string, options?: never): Schedule {
+    return schedule(this.#resource("schedule", name, options));
   }
 
-  workflow(name: string): Workflow {
-    return workflow(this.#resource("workflow", name), (id) => this.run(id));
+  workflow(name: string, options?: never): Workflow {
+    return workflow(this.#resource("workflow", name, options), (id) => this.run(id));
   }
 
   /** A run of a workflow that has been started. */
-  run(id: string): Run {
-    return run(this.#resource("run", id), id);
+  run(id: string, options?: never): Run {
+    return run(this.#resource("run", id, options), id);
   }
 
-  #resource(kind: string, name: string): Resource {
+  #resource(kind: string, name: string, options?: never): Resource {
+    checkOptions<object>(kind, options, {});
     return resource(this.#transport, kind, name, this.#fence);
   }
 }

@@ -89,7 +89,8 @@ export function checkOptions<Options extends object>(
   const known = Object.keys(rules);
   for (const name of [...Object.keys(given), ...required]) {
     if (given[name] === undefined && !(required as readonly string[]).includes(name)) continue;
-    if (!known.includes(name)) throw invalid(`${method}: the option ${name} is unknown; it takes ${known.join(", ")}`);
+    if (!known.includes(name))
+      throw invalid(`${method}: the option ${name} is unknown; it takes ${known.join(", ") || "none"}`);
     checkArgument(`${method}: ${name}`, given[name], rules[name as keyof Options]);
   }
 }

@@ -43,7 +43,8 @@ export class Transaction {
     return this.#signal;
   }
 
-  async get(key: Bytes): Promise<Entry | null> {
+  async get(key: Bytes, options?: never): Promise<Entry | null> {
+    checkOptions<object>("transaction.get", options, {});
     const selected = keyFields(key);
     const name = nameOf(key);
     if (this.#writes.has(name)) throw invalid("read a key before the transaction writes it");
@@ -53,7 +54,8 @@ export class Transaction {
   }
 
   /** All keys with a prefix, in byte order. */
-  async list(prefix: Bytes): Promise<readonly Entry[]> {
+  async list(prefix: Bytes, options?: never): Promise<readonly Entry[]> {
+    checkOptions<object>("transaction.list", options, {});
     const selected = prefixFields(prefix);
     const name = nameOf(prefix);
     if ([...this.#writes.keys()].some((written) => written.startsWith(name))) {
@@ -71,13 +73,14 @@ export class Transaction {
   }
 
   put(key: Bytes, value: Bytes, options: { readonly lease?: string | undefined } = {}): void {
-    checkOptions("put of a transaction", options, { lease: is.string });
+    checkOptions("transaction.put", options, { lease: is.string });
     const { lease } = options;
     const leased = lease === undefined ? {} : { lease };
     this.#writes.set(nameOf(key), { put: { ...keyFields(key), ...valueFields(value), ...leased } });
   }
 
-  delete(key: Bytes): void {
+  delete(key: Bytes, options?: never): void {
+    checkOptions<object>("transaction.delete", options, {});
     this.#writes.set(nameOf(key), { delete: keyFields(key) });
   }
 

@@ -112,6 +112,10 @@ it.each<[string, readonly unknown[], string]>([
   ["service.pick", [{ not: "web-1" }], "an instance"],
   ["service.maintenance", ["a", false], "the reason"],
   ["compact", ["3"], "an integer"],
+  ["queue", ["a", { concurrency: 5 }], "concurrency is unknown; it takes none"],
+  ["schedule", ["a", { every: 5 }], "it takes none"],
+  ["workflow", ["a", { deadline: 5 }], "it takes none"],
+  ["run", ["a", { wait: 5 }], "it takes none"],
 ])("%s refuses %j", expectRefusal);
 
 it("options that are undefined are left out, and fetch's null stands for no signal", async () => {
@@ -155,7 +159,15 @@ it("constructors and operations refuse unknown options", async () => {
   }
   await expect(new Pipeline({ url }).put("a", "1", unknown)).rejects.toThrow("tll is unknown");
   await expect(new Pipeline({ url }).delete("a", unknown)).rejects.toThrow("tll is unknown");
-  await expect(new Synod(url).transact((changes) => changes.put("a", "1", unknown))).rejects.toThrow("tll is unknown");
+  for (const [name, ...args] of [
+    ["put", "a", "1"],
+    ["get", "a"],
+    ["list", "a"],
+    ["delete", "a"],
+  ] as const) {
+    const transacting = scripted(broken).client.transact(async (changes) => call(changes, name, [...args, unknown]));
+    await expect(transacting).rejects.toThrow("tll is unknown");
+  }
 });
 
 it.each([
