@@ -1,12 +1,14 @@
 /**
- * Finds the numbers in a JSON text that lose something in `JSON.parse` and `JSON.stringify`. The gateway and the command
- * refuse them in the data of jobs. A double loses nothing, however many digits its program has printed. Pure.
+ * The numbers in the data of jobs. One that no double can hold is refused, because most workers would round it. All others
+ * keep their spelling, such as `1.0`. Pure.
  */
 
-export interface RoundedNumber {
-  /** As written, and at most 40 characters of it. */
+type Path = readonly (string | number)[];
+
+export interface WrittenNumber {
+  /** As written. */
   readonly number: string;
-  readonly path: readonly (string | number)[];
+  readonly path: Path;
 }
 
 /** A double keeps every number with at most 15 digits and an exponent below 100. */
@@ -55,11 +57,19 @@ function isRoundedFrom(value: number, digits: string): boolean {
  * @param matters false for the paths at which a number may be rounded.
  * @returns the first number that would change, or null.
  */
-export function roundedNumberIn(
-  text: string,
-  matters: (path: RoundedNumber["path"]) => boolean = () => true,
-): RoundedNumber | null {
+export function roundedNumberIn(text: string, matters: (path: Path) => boolean = () => true): WrittenNumber | null {
   if (!longNumber.test(text)) return null;
+  for (const { number, path } of respelledNumbersIn(text))
+    if (!isExact(number) && matters(path)) return { number: number.slice(0, 40), path };
+  return null;
+}
+
+/** Any number but a short integer. It may also match inside a string. */
+const unusualNumber = /(?:^|[:,[\s])(?:-0|-?[0-9]+[.eE]|-?[0-9]{16})/;
+
+/** The numbers that `JSON.stringify` may write differently. Each path is valid until the next one is yielded. */
+function* respelledNumbersIn(text: string): Generator<WrittenNumber, void> {
+  if (!unusualNumber.test(text)) return;
   const path: (string | number)[] = [];
   let previous = "";
   for (const [lexeme] of text.matchAll(lexemes)) {
@@ -68,8 +78,32 @@ export function roundedNumberIn(
     else if (lexeme === "}" || lexeme === "]") path.pop();
     else if (lexeme === ":") path[path.length - 1] = JSON.parse(previous) as string;
     else if (lexeme === ",") path[path.length - 1] = typeof position === "number" ? position + 1 : "";
-    else if (!lexeme.startsWith('"') && !isExact(lexeme) && matters(path)) return { number: lexeme.slice(0, 40), path };
+    else if (!lexeme.startsWith('"') && (longNumber.test(lexeme) || String(Number(lexeme)) !== lexeme))
+      yield { number: lexeme, path };
     previous = lexeme;
   }
-  return null;
 }
+
+/** TypeScript's library does not declare `JSON.rawJSON` yet. Node 20 lacks it, so the command must not call it. */
+export const rawJson = (text: string): unknown => (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(text);
+
+const fieldOf = (parent: unknown, name: string | number): unknown =>
+  typeof parent === "object" && parent !== null && Object.hasOwn(parent, name) ? Reflect.get(parent, name) : undefined;
+
+/**
+ * Changes `value`, which was parsed from `text`, so that `JSON.stringify` writes its numbers as the text does.
+ * @param matters false for the paths whose numbers must stay numbers.
+ */
+export function keepDigits<Value>(value: Value, text: string, matters: (path: Path) => boolean = () => true): Value {
+  const root = { value };
+  for (const { number, path } of respelledNumbersIn(text)) {
+    if (String(Number(number)) === number || !matters(path)) continue;
+    const name = path.at(-1) ?? "value";
+    const parent = ["value", ...path].slice(0, -1).reduce<unknown>(fieldOf, root);
+    if (typeof fieldOf(parent, name) === "number") Reflect.set(parent as object, name, rawJson(number));
+  }
+  return root.value;
+}
+
+/** Parses a user's JSON that is only passed on. */
+export const parseWithDigits = (text: string): unknown => keepDigits<unknown>(JSON.parse(text), text);

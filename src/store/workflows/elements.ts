@@ -4,6 +4,7 @@
  * so a retry finds its parts at the same indexes.
  */
 import { utf8Length } from "../../support/bytes.ts";
+import { keepDigits } from "../../support/json-numbers.ts";
 import { limits } from "../../support/limits.ts";
 import { isList, isWhole, parseJson } from "../../support/json-shape.ts";
 import { hasEach, valueAt } from "./definition.ts";
@@ -75,7 +76,10 @@ export class Elements {
     const [source, ...fields] = this.#each.path;
     const part = this.#parts === null ? null : this.#run.resolvedPart(source, result);
     if (part !== null && part.state !== "done") return [];
-    this.#parsed = { result, value: valueAt(parseJson(part?.result ?? this.#run.resultOf(source)), fields) };
+    const text = part?.result ?? this.#run.resultOf(source);
+    const whole = parseJson(text);
+    this.#parsed = { result, value: valueAt(whole, fields) };
+    if (this.#run.work.isCurrent) keepDigits(whole, text);
     return this.#parsed.value;
   }
 

@@ -1,5 +1,6 @@
 /** Builds the data of a step's jobs. */
 import { utf8, utf8Length } from "../../support/bytes.ts";
+import { keepDigits } from "../../support/json-numbers.ts";
 import { limits } from "../../support/limits.ts";
 import { isList, parseJson } from "../../support/json-shape.ts";
 import { referenceTo } from "../jobs/shared-texts.ts";
@@ -27,8 +28,8 @@ function originOf(run: OpenRun, step: StepDefinition): Path | null {
 }
 
 /** A copy of the list in each of its jobs would grow with the square of its length. */
-function withoutList(json: string, [, ...fields]: Path): string {
-  const value = parseJson(json);
+function withoutList({ work }: OpenRun, json: string, [, ...fields]: Path): string {
+  const value = work.isCurrent ? keepDigits(parseJson(json), json) : parseJson(json);
   const list = valueAt(value, fields);
   return isList(list) ? JSON.stringify(value, (_, one: unknown) => (one === list ? null : one)) : json;
 }
@@ -56,7 +57,7 @@ function sharedFields(run: OpenRun, step: JobStep, embed: Embed): string {
   const origin = originOf(run, step);
   const copyOf = (source: string): string => {
     const whole = run.resultOf(source);
-    const json = origin?.[0] === source ? withoutList(whole, origin) : whole;
+    const json = origin?.[0] === source ? withoutList(run, whole, origin) : whole;
     if (json === whole) return embed(source, "", json);
     // Steps with the same list share one copy.
     return embed(

@@ -1,5 +1,6 @@
 /** `/queues/{queue}/claims`: a worker claims jobs, or waits for them. A report can contain a claim, too (`attempts.ts`). */
 import * as v from "valibot";
+import { parseWithDigits } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { jobId } from "../../../src/store/jobs/keys.ts";
 import type { RequestContext } from "../../context.ts";
@@ -78,8 +79,8 @@ export function claimResponse<More extends object>(
     id: jobId(queue, job),
     attempt,
     token,
-    data: JSON.parse(data) as unknown,
-    checkpoint: JSON.parse(checkpoint ?? "null") as unknown,
+    data: parseWithDigits(data),
+    checkpoint: parseWithDigits(checkpoint ?? "null"),
     ...(key === null ? {} : { key }),
   }));
   const body = { ...more, jobs: jobsJson, lease: leaseMs / 1000 };

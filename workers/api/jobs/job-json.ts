@@ -1,7 +1,7 @@
 /** JSON in the bodies and answers of the job API: data, results and checkpoints are any JSON value. Pure. */
 import * as v from "valibot";
 import { utf8Length } from "../../../src/support/bytes.ts";
-import { roundedNumberIn } from "../../../src/support/json-numbers.ts";
+import { keepDigits, parseWithDigits, roundedNumberIn } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { publicState } from "../../../src/store/jobs/attempts.ts";
 import { jobId, jobOfId } from "../../../src/store/jobs/keys.ts";
@@ -24,16 +24,18 @@ export function jsonTextOf(value: unknown, at: string): string {
 
 /** The fields whose values Synod only passes on. Others, such as `progress`, may be rounded. */
 const dataFields = new Set<string | number>(["data", "input", "done", "checkpoint", "equals"]);
+const isData = (path: readonly (string | number)[]): boolean => path.some((name) => dataFields.has(name));
 
-/** JSON allows numbers that JavaScript rounds. Job data must come back as it was sent, so they are refused. */
+/** Job data must come back as it was sent: numbers keep their digits, and those that a worker would round are refused. */
 export const withoutRounding = <T>(body: RequestBody<ParsedJson<T>>): RequestBody<ParsedJson<T>> => ({
   ...body,
   async read(request) {
     const parsed = await body.read(request);
-    const rounded = roundedNumberIn(new TextDecoder().decode(parsed.bytes), (path) =>
-      path.some((name) => dataFields.has(name)),
-    );
-    if (rounded === null) return parsed;
+    const text = new TextDecoder().decode(parsed.bytes);
+    const rounded = roundedNumberIn(text, isData);
+    // A step may have the name of a data field, and its numbers are settings.
+    if (rounded === null)
+      return { ...parsed, value: keepDigits(parsed.value, text, (path) => path[0] !== "steps" && isData(path)) };
     const at = rounded.path.map((name) => (typeof name === "number" ? `[${name}]` : `.${name}`)).join("");
     throw invalid(
       at.slice(1, 200).toWellFormed(),
@@ -91,10 +93,10 @@ export function jobToJson({ queue, job, record, data }: FoundJob): FieldsJson<ty
     priority,
     attempts,
     ...(record.state === "running" ? { token, worker } : {}),
-    data: JSON.parse(data) as unknown,
+    data: parseWithDigits(data),
     ...(progress === null ? {} : { progress }),
-    ...(checkpoint === null ? {} : { checkpoint: JSON.parse(checkpoint) as unknown }),
-    ...(result === null ? {} : { result: JSON.parse(result) as unknown }),
+    ...(checkpoint === null ? {} : { checkpoint: parseWithDigits(checkpoint) }),
+    ...(result === null ? {} : { result: parseWithDigits(result) }),
     ...(errors.length === 0 ? {} : { errors }),
     createdAt,
     ...(readyAt === 0 ? {} : { readyAt }),

@@ -1,5 +1,6 @@
 /** Runs, steps and parts as clients see them. Fields without a value are left out. Pure. */
 import * as v from "valibot";
+import { parseWithDigits } from "../../../src/support/json-numbers.ts";
 import { jobId } from "../../../src/store/jobs/keys.ts";
 import { runId } from "../../../src/store/workflows/keys.ts";
 import type { RunName } from "../../../src/store/workflows/keys.ts";
@@ -74,7 +75,7 @@ export function stepToJson(
   const { state, open, done, failed, wakeAt, error } = record;
   if (state === "pending") return { state };
   if (record.skipped) return { state, skipped: true, result: null };
-  const outcome = result === undefined ? { omitted: true as const } : { result: JSON.parse(result) as unknown };
+  const outcome = result === undefined ? { omitted: true as const } : { result: parseWithDigits(result) };
   return {
     state,
     ...(definition.type === "jobs" ? { jobs: { open, done, failed } } : {}),
@@ -94,7 +95,7 @@ export function partToJson(
     index,
     state,
     job: jobId(queue, job),
-    ...(state === "done" ? { result: JSON.parse(result) as unknown } : {}),
+    ...(state === "done" ? { result: parseWithDigits(result) } : {}),
     ...(error === null ? {} : { error }),
   };
 }

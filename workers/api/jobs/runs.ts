@@ -1,5 +1,6 @@
 /** Single runs at `/runs/{id}`: inspecting, cancelling and retrying them, and their events. */
 import * as v from "valibot";
+import { parseWithDigits } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { RunCommand } from "../../../src/store/workflows/commands.ts";
 import { indexOfPart, partsPrefix, runId, runOfId } from "../../../src/store/workflows/keys.ts";
@@ -194,7 +195,7 @@ async function show({ params, query, context }: Call<typeof showRoute>): Respond
   const steps = Object.fromEntries(
     run.steps.map((step) => [step.definition.name, stepToJson(step, results.get(step))]),
   );
-  const input: unknown = JSON.parse(run.input);
+  const input = parseWithDigits(run.input);
   return jsonResponse({ ...runToJson(run.name, run.record), input, steps, revision: run.revision }, 200, run.headers);
 }
 

@@ -1,5 +1,6 @@
 /** A schedule as clients write it: validates it, and converts between that form and the stored one. Pure. */
 import * as v from "valibot";
+import { parseWithDigits } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { parsePattern } from "../../../src/jobs/cron.ts";
 import type { ScheduleCommand } from "../../../src/store/schedules/commands.ts";
@@ -131,7 +132,7 @@ function targetToJson({
   priority,
   attemptsMax,
 }: Target): FieldsJson<typeof targetFields> {
-  const data: unknown = JSON.parse(text);
+  const data = parseWithDigits(text);
   const order = { ...(group === "" ? {} : { group }), priority };
   if (kind === "run") return { run: { workflow: name, input: data, ...order } };
   return { job: { queue: name, data, ...order, ...(attemptsMax === 0 ? {} : { attempts: attemptsMax }) } };

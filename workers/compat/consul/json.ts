@@ -3,6 +3,7 @@
  * `ServiceID`), as old clients send them. Unknown fields are refused, as in Consul. Numbers are kept as text, because
  * flags are uint64. Pure.
  */
+import { rawJson } from "../../../src/support/json-numbers.ts";
 import { locationIn } from "../../http/bodies/json-faults.ts";
 import { quotesHint } from "../../http/bodies/field-faults.ts";
 import { nearestName, suggestion } from "../../http/bodies/did-you-mean.ts";
@@ -11,11 +12,8 @@ import { durationFault, durationOf } from "./durations.ts";
 import { ConsulError } from "./errors.ts";
 import { NumberText, parseWithNumberTexts } from "../number-text.ts";
 
-/** TypeScript's library does not declare `JSON.rawJSON` yet. */
-const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
-
 /** An integer of any size for an answer. @param digits must be valid. */
-export const integerJson = (digits: string | bigint): unknown => rawJSON(String(digits));
+export const integerJson = (digits: string | bigint): unknown => rawJson(String(digits));
 
 const failed = (why: string): ConsulError => new ConsulError(400, `Request decode failed: ${why}`);
 

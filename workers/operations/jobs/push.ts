@@ -3,7 +3,7 @@
  * Only hosts that health checks may ask are called, and no redirection is followed.
  */
 import { utf8Length } from "../../../src/support/bytes.ts";
-import { roundedNumberIn } from "../../../src/support/json-numbers.ts";
+import { keepDigits, parseWithDigits, roundedNumberIn } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { checkTarget } from "../../../src/registry/checks/check-target.ts";
 import type { Allowed } from "../../../src/registry/checks/check-target.ts";
@@ -22,8 +22,8 @@ export const claimedToJson = ({ queue, job, record, data }: FoundJob) => ({
   id: jobId(queue, job),
   attempt: record.attempts,
   token: record.token,
-  data: JSON.parse(data) as unknown,
-  checkpoint: record.checkpoint === null ? null : (JSON.parse(record.checkpoint) as unknown),
+  data: parseWithDigits(data),
+  checkpoint: record.checkpoint === null ? null : parseWithDigits(record.checkpoint),
   ...(record.key === null ? {} : { key: record.key }),
 });
 
@@ -145,7 +145,7 @@ function resultOf(text: string): AttemptUpdate {
   const tooLarge = failure(`the result has more than ${limits.jobDataBytes} bytes`, false);
   if (utf8Length(text) > limits.jobDataBytes) return tooLarge;
   const parsed = strictJson(text === "" ? "null" : text);
-  const result = JSON.stringify(parsed.ok && roundedNumberIn(text) === null ? parsed.value : text);
+  const result = JSON.stringify(parsed.ok && roundedNumberIn(text) === null ? keepDigits(parsed.value, text) : text);
   return utf8Length(result) > limits.jobDataBytes ? tooLarge : { type: "done", result };
 }
 

@@ -30,8 +30,24 @@ it("progress may be rounded", async () => {
   expect((await sendJson("POST", `${freshNamespace()}/attempts`, body)).status).toBe(200);
 });
 
-it("a double that is printed with 17 digits reaches the worker as the same double", async () => {
-  const queue = `${freshNamespace()}/queues/q`;
-  expect((await sendJson("POST", `${queue}/jobs`, '{"data":0.10000000000000001}')).status).toBe(201);
-  expect(await (await sendJson("POST", `${queue}/claims`, "{}")).json()).toMatchObject({ jobs: [{ data: 0.1 }] });
+const numbers = '[0.10000000000000001,0.12345678901234567,1.0,1.50,1E2,-0,{"__proto__":2.0},"1.0",7]';
+
+it("numbers keep their digits in data, checkpoints and results", async () => {
+  const ns = freshNamespace();
+  await sendJson("POST", `${ns}/queues/q/jobs`, `{"data":${numbers},"delay":0.0,"priority":5.0}`);
+  const claimed = await (await sendJson("POST", `${ns}/queues/q/claims`, "{}")).text();
+  expect(claimed).toContain(`"data":${numbers}`);
+  const [{ id, token }] = (JSON.parse(claimed) as { jobs: [{ id: string; token: number }] }).jobs;
+  for (const update of [`"checkpoint":${numbers},"progress":0.50`, '"done":2.0'])
+    await sendJson("POST", `${ns}/attempts`, `{"attempts":[{"id":"${id}","token":${token},${update}}]}`);
+  const job = await (await send("GET", `${ns}/jobs/${id}`)).text();
+  for (const part of [`"data":${numbers}`, `"checkpoint":${numbers}`, '"result":2.0']) expect(job).toContain(part);
+});
+
+it("numbers keep their digits in the input of a run and the elements of its lists", async () => {
+  const ns = freshNamespace();
+  await sendJson("PUT", `${ns}/workflows/w`, '{"steps":{"data":{"queue":"q","each":"input.list","attempts":2.0}}}');
+  await sendJson("POST", `${ns}/workflows/w/runs`, `{"input":{"rate":1.0,"list":[${numbers}]}}`);
+  const claimed = await (await sendJson("POST", `${ns}/queues/q/claims`, "{}")).text();
+  for (const part of ['"rate":1.0', `"item":${numbers}`]) expect(claimed).toContain(part);
 });
