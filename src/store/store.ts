@@ -23,11 +23,13 @@ import type { Malformed } from "../support/json-shape.ts";
 import { claimable, claimedJobs, namedJobs, nothingClaimable } from "./jobs/claim-reads.ts";
 import type { Claimable } from "./jobs/claim-reads.ts";
 import type { ClaimedJob } from "./jobs/exchange.ts";
+import { isJobLease } from "./jobs/keys.ts";
 import { findJobs } from "./jobs/listing.ts";
 import type { JobsFound, JobsWanted } from "./jobs/listing.ts";
 import { wholeNamespace } from "./jobs/order.ts";
 import type { TimerList } from "./jobs/order.ts";
 import { rowEvents } from "./jobs/row-reads.ts";
+import { jobsOfLease } from "./jobs/running.ts";
 import { spanOf } from "./keys/listing.ts";
 import type { Listing, Page, Unreadable } from "./keys/listing.ts";
 import type { PageBounds } from "./keys/keys.ts";
@@ -372,6 +374,11 @@ export class Store {
   /** At most `limit` keys of a lease, in order. */
   leaseKeys(id: LeaseId, limit: number, after: ByteString | null = null): readonly ByteString[] {
     return this.#exists ? this.#tables.leases.keysOf(id, limit, after) : [];
+  }
+
+  /** The number of keys or attempts that end with a lease. Keys are counted up to `atMost`. */
+  leaseSize(id: LeaseId, atMost: number): number {
+    return (isJobLease(id) ? jobsOfLease(this.#tables, id) : this.leaseKeys(id, atMost)).length;
   }
 
   /** Leases for which an `expire` command may be proposed: they are overdue by more than the maximum clock skew. */

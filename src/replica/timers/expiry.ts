@@ -102,7 +102,7 @@ export class Expiry {
     const taken: (readonly Operation[])[] = [];
     let room: number = limits.expiredKeysPerBatch;
     for (const lease of due) {
-      room -= this.#store.leaseKeys(lease.id, room + 1).length;
+      room -= this.#store.leaseSize(lease.id, room + 1);
       if (room < 0 && taken.length > 0) break;
       const isOver = lease.heldUntil !== null || lease.graced === true || this.#availability.couldRenew(lease);
       taken.push(isOver ? this.#ending(lease) : graceOf(lease, passed, hasGrace));
