@@ -16,6 +16,8 @@ import type { PeerReply, SnapshotPage } from "../messages.ts";
 const shareMs = 60_000;
 /** How long a snapshot stays open without a request, in ms: several times the timeout of a page. */
 const unreadMs = 120_000;
+/** How long a peer counts as reading after its last page, in ms: the timeout of a page. */
+const readingMs = 2 * limits.callMs;
 
 /**
  * In place of the id null, asks for a snapshot of rows that were checked for a rollback (L15). Versions before 0.3.0 do
@@ -28,6 +30,7 @@ export class SnapshotServer {
   readonly #memory: MemoryShare;
   #open: { readonly id: string; readonly snapshot: Snapshot; readonly openedAt: Instant } | null = null;
   #readAt = 0;
+  #readingUntil = 0;
 
   constructor(store: Store, memory: MemoryShare = unshared) {
     this.#store = store;
@@ -56,6 +59,9 @@ export class SnapshotServer {
     // L14: wrong rows are not passed on.
     if (reload !== null) return { type: "no-snapshot", state: reload };
     this.closeIfUnused(now);
+    // Two peers that cannot share a snapshot would otherwise replace each other's for ever.
+    if (id === null && now < this.#readingUntil && this.#open?.snapshot.isComplete === false)
+      return { type: "no-snapshot" };
     this.#readAt = now;
     const earlier = this.#open;
     if (id === null) {
@@ -68,12 +74,14 @@ export class SnapshotServer {
     } else if (id !== this.#open?.id) return { type: "no-snapshot" };
     if (this.#open === null) return { type: "no-snapshot" };
     const page = this.#open.snapshot.page(cursor);
+    if (page.type === "overtaken" && id !== null) return { type: "no-snapshot" };
     if (page.type !== "page") {
       const wasShared = id === null && this.#open === earlier;
       this.#close();
       // The shared snapshot has lost rows to a compaction. A new one has all.
       return wasShared ? this.page(request, now, random) : { type: "no-snapshot" };
     }
+    this.#readingUntil = page.next === null ? 0 : now + readingMs;
     return {
       type: "snapshot-page",
       id: this.#open.id,

@@ -11,20 +11,22 @@ export class SnapshotPageText {
   readonly #rows: string[] = [];
   /** The brackets around the rows. */
   #bytes = 2;
+  #weight = 0;
 
   constructor(limits: PageLimits) {
     this.#limits = limits;
   }
 
-  /** @returns false if the row must go to the next page. */
-  add(encoded: string): boolean {
+  /** @param weight how much the row counts for the limit of rows. @returns false if it must go to the next page. */
+  add(encoded: string, weight = 1): boolean {
     const bytes = this.#bytes + bytesInside(encoded) + 1;
     const { snapshotPageRows, snapshotPageBytes } = this.#limits;
-    const full = this.#rows.length === snapshotPageRows || bytes > snapshotPageBytes;
+    const full = this.#weight >= snapshotPageRows || bytes > snapshotPageBytes;
     // The largest possible row takes slightly more than half a page: a value, its key and its lease, all escaped.
     if (full && this.#rows.length > 0) return false;
     this.#rows.push(encoded);
     this.#bytes = bytes;
+    this.#weight += weight;
     return true;
   }
 

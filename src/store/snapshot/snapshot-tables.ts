@@ -1,6 +1,6 @@
 /** Reads leases, sessions and outcomes as they were when a snapshot was opened (SPEC L7). Used by `snapshot.ts`. */
 import { leaseId, requestId } from "../../support/brand.ts";
-import type { LogTime } from "../../support/brand.ts";
+import type { LogTime, Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { oldestSemantics } from "../commands/command.ts";
 import { EarlierRows } from "./earlier-rows.ts";
@@ -24,12 +24,14 @@ export class SnapshotTables {
   readonly captured: readonly string[];
   readonly earlier = new EarlierRows();
   readonly #tables: StoreTables;
+  readonly #slot: Slot;
   readonly #now: LogTime;
   readonly #briefDeadlines: ReadonlyMap<string, number>;
 
-  constructor(tables: StoreTables, now: LogTime) {
+  constructor(tables: StoreTables, slot: Slot, now: LogTime) {
     const { compaction, semantics, outcomes } = tables;
     this.#tables = tables;
+    this.#slot = slot;
     this.#now = now;
     const brief = outcomes.brief(now);
     this.#briefDeadlines = new Map(brief.map(({ id, deadline }) => [id, deadline]));
@@ -67,7 +69,10 @@ export class SnapshotTables {
   readonly #beforeChange: BeforeChange = (kind, id) => {
     if (this.earlier.hasChanged(kind, id)) return;
     const row = this.#stored(kind, id);
-    this.earlier.keep(kind, id, row === null ? null : this.#encode(row));
+    const encoded = row === null ? null : this.#encode(row);
+    // Every claim has a new lease. Its `renewal` shows that it is later, so it needs no memory.
+    if (kind === "lease" && encoded === null) return;
+    this.earlier.keep(kind, id, encoded);
     if (this.earlier.bytes > limits.snapshotChangeBytes) this.close();
   };
 
@@ -78,6 +83,7 @@ export class SnapshotTables {
   }
 
   #encode(row: Row): string | null {
+    if ("ttlMs" in row && row.renewal > this.#slot) return null;
     if ("ttlMs" in row) return encodeRow({ type: "lease", row });
     if ("expires" in row) return row.expires < this.#now ? null : encodeRow({ type: "session", row });
     // This row is loaded after the brief outcome with its id, and replaces it.

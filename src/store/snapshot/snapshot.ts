@@ -36,6 +36,11 @@ export interface SnapshotGone {
   readonly type: "gone";
 }
 
+/** The rows of this page were dropped when a faster peer had received them. That peer can go on. */
+export interface SnapshotOvertaken {
+  readonly type: "overtaken";
+}
+
 /**
  * A position in the order of all rows: the rows of jobs, batches, further parts of their changes, keys, data from memory, the tables
  * without history, their rows that have changed since, the end. A row that changes after it was sent is sent twice. The
@@ -63,8 +68,8 @@ const jobSpans = [
   [jobPrefixes["queue-state"], jobPrefixes.group],
   [jobPrefixes.group, jobPrefixes["run-counts"]],
 ] as const;
-/** Copies of job rows are kept for further peers until they would fill this many pages. */
-const sharedPages = 4;
+/** Job rows are loaded with few statements, and must be sent faster than workers change them. */
+const jobRowWeight = 1 / 4;
 
 const firstJob = { type: "jobs", span: 0, copies: 0, after: jobSpans[0][0] } as const;
 const firstBatch = { type: "batch", slot: 1 } as const;
@@ -96,7 +101,7 @@ export class Snapshot {
     this.#tables = tables;
     this.#newest = newest;
     this.#isCurrent = isCurrent;
-    this.#others = new SnapshotTables(tables, newest.stamp);
+    this.#others = new SnapshotTables(tables, newest.slot, newest.stamp);
     this.#jobs = jobSpans.map(([after, until]) => new SnapshotJobRows(tables.jobRows, this.revision, after, until));
     tables.jobRows.listeners.add(this.#beforeRowChange);
   }
@@ -117,11 +122,17 @@ export class Snapshot {
     return this.#jobs.reduce((sum, { bytes }) => sum + bytes, this.#others.earlier.bytes);
   }
 
+  /** False once rows were dropped that a further peer would need. */
+  get isComplete(): boolean {
+    return this.#hasJobRowsFrom(firstJob);
+  }
+
   /** @param cursor `next` of the previous page, or null for the first page. A page may be requested again. */
-  page(cursor: string | null): SnapshotPage | SnapshotGone | Malformed {
+  page(cursor: string | null): SnapshotPage | SnapshotGone | SnapshotOvertaken | Malformed {
     const at = cursor === null ? firstJob : readCursor(cursor);
     if (at === null || ("index" in at && at.index > this.#listed(at.type).length)) return malformed("snapshot cursor");
-    if (!this.#others.isOpen || !this.#hasJobRowsFrom(at)) return { type: "gone" };
+    if (!this.#others.isOpen) return { type: "gone" };
+    if (!this.#hasJobRowsFrom(at)) return { type: "overtaken" };
     const { history, compaction } = this.#tables;
     const { oldest } = history;
     // Batches up to the slot may be cleared in the meantime. If a later batch was cleared, rows of this state were
@@ -137,7 +148,8 @@ export class Snapshot {
     let skipped = 0;
     for (const [position, encoded] of this.#from(at, oldest.slot)) {
       if (encoded === null) skipped += 1;
-      const isFull = encoded === null ? skipped > limits.snapshotSkippedRows : !page.add(encoded);
+      const weight = position.type === "jobs" ? jobRowWeight : 1;
+      const isFull = encoded === null ? skipped > limits.snapshotSkippedRows : !page.add(encoded, weight);
       if (isFull) return { type: "page", rows: page.toString(), next: writeCursor(position) };
     }
     return { type: "page", rows: page.toString(), next: null };
@@ -148,8 +160,9 @@ export class Snapshot {
     return this.#jobs.every((span, index) => index < at.span || span.continues(index === at.span ? at : span.first));
   }
 
+  /** Copies are kept for further peers until they would fill a page. */
   #dropJobRowsBefore(at: Position): void {
-    if (this.copiedBytes <= sharedPages * this.#tables.limits.snapshotPageBytes) return;
+    if (this.copiedBytes <= this.#tables.limits.snapshotPageBytes) return;
     for (const [index, span] of this.#jobs.entries()) {
       if (at.type !== "jobs" || index < at.span) span.drop(null);
       else if (index === at.span) span.drop(at);

@@ -115,7 +115,7 @@ export const storeSizes = {
   clearedBatchesPerApply: 4,
   /** The expired outcomes or sessions that are removed with each batch. */
   clearedOutcomesPerApply: 64,
-  /** The rows in one page of a snapshot. */
+  /** The rows in one page of a snapshot. A row of jobs counts as a quarter. */
   snapshotPageRows: 1000,
   /** The bytes in one page of a snapshot. */
   snapshotPageBytes: 2 * MiB,

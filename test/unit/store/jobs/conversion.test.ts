@@ -185,8 +185,10 @@ it("[J26] lists keys and rows as one, and deletes both in bulk", () => {
 
 it("[J26] [L7] a snapshot has the order of jobs although their old keys are compacted while it is read", () => {
   const jobs = new Jobs({ limits: { ...smallLimits, snapshotPageRows: 1 } }).beforeUpgrade();
-  const [job] = jobs.add({});
-  jobs.upgrade().add({});
+  const [, job] = jobs.add({ delayMs: 5 }, { delayMs: 5 });
+  jobs.now += 5;
+  // The second job is ready by the row of the queue's state, but delayed by its old key.
+  jobs.upgrade().claim();
   jobs.one(put("a", "1"));
   // The key of the queue's state is sent. Then it is compacted, together with its deletion, which would come next.
   const first = jobs.store.openSnapshot();

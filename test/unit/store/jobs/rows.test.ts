@@ -39,6 +39,34 @@ it("[L3] a batch with more rows than the cache holds gives the same rows as many
   expect([rows(one) === rows(many), one.state]).toMatchObject([true, { waiting: 2200, running: 200 }]);
 });
 
+it("[L3] reading ahead does not replace a row that the batch has changed", () => {
+  const jobs = new Jobs();
+  const names = jobs.add({}, {}, {});
+  jobs.reopen();
+  const cancel = (job: string) => jobs.command({ type: "jobs", command: { type: "cancel", queue, job } });
+  jobs.apply(...names.toReversed().map(cancel));
+  jobs.reopen();
+  expect(names.map((job) => jobs.job(job).state)).toEqual(["cancelled", "cancelled", "cancelled"]);
+});
+
+it.for(["mod = mod + 1", "value = value || ' '"])("[L2] the digest notices a row with %s", (change) => {
+  const jobs = new Jobs();
+  jobs.add({});
+  const digest = jobs.store.digest();
+  jobs.sql.all(`UPDATE job_rows SET ${change}`);
+  expect(jobs.store.digest()).not.toBe(digest);
+});
+
+it("[L3] groups with unusual characters keep their order after a restart and a snapshot", () => {
+  const jobs = new Jobs();
+  const groups = ["a\0b", "a\0c", "a", "\ufeffa", "\u{1f600}", "\uffff", "a b"];
+  jobs.add(...groups.flatMap((group) => [{ group, key: group }, { group }]));
+  const copy = copyOf(jobs);
+  copy.reopen();
+  const claimed = jobs.claim(14).jobs;
+  expect([claimed.length, copy.claim(14).jobs]).toEqual([14, claimed]);
+});
+
 it("a batch that has changed many rows refuses further commands of jobs", () => {
   const jobs = new Jobs();
   const add = { type: "add", queue, jobs: plain(1000).map(newJob) } as const;
@@ -47,8 +75,10 @@ it("a batch that has changed many rows refuses further commands of jobs", () => 
 });
 
 describe("a snapshot", () => {
-  function filled(): Jobs {
-    const jobs = new Jobs({ limits: { ...smallLimits, endedJobs: 3, historyMs: 1e9, unchangedBatchMs: 1e9 } });
+  function filled(snapshotPageBytes = smallLimits.snapshotPageBytes): Jobs {
+    const jobs = new Jobs({
+      limits: { ...smallLimits, snapshotPageBytes, endedJobs: 3, historyMs: 1e9, unchangedBatchMs: 1e9 },
+    });
     for (const name of ["a", "encode"]) {
       jobs.queue = name;
       jobs.add(...plain(30).map((_, at) => ({ group: `g${at % 2}`, delayMs: (at % 3) * 10, key: `k${at}` })));
@@ -70,7 +100,7 @@ describe("a snapshot", () => {
   });
 
   it("[L7] has the state of a queue before its jobs, although a job changed first", () => {
-    const jobs = new Jobs({ limits: { ...smallLimits, snapshotPageRows: 1 } });
+    const jobs = new Jobs({ limits: { ...smallLimits, snapshotPageBytes: 1 } });
     for (jobs.queue of ["a", "encode"]) jobs.add({ delayMs: 5 }, { delayMs: 5, key: "k" });
     jobs.now += 5;
     jobs.claim();
@@ -101,13 +131,13 @@ describe("a snapshot", () => {
       most = Math.max(most, snapshot.copiedBytes);
     });
     expect(waiting).toEqual([]);
-    expect(most).toBeGreaterThan(4 * smallLimits.snapshotPageBytes);
-    expect(most).toBeLessThan(10 * smallLimits.snapshotPageBytes);
-    expect([null, cursors[3] ?? null].map((cursor) => snapshot.page(cursor).type)).toEqual(["gone", "gone"]);
+    expect(most).toBeGreaterThan(smallLimits.snapshotPageBytes);
+    expect(most).toBeLessThan(8 * smallLimits.snapshotPageBytes);
+    expect([null, cursors[3] ?? null].map((cursor) => snapshot.page(cursor).type)).toEqual(["overtaken", "overtaken"]);
   });
 
   it("[L7] serves a second peer while it has few copies, and copies nothing once it is closed", () => {
-    const jobs = filled();
+    const jobs = filled(1000);
     const snapshot = jobs.store.openSnapshot();
     jobs.add({ priority: 1 });
     const pages = read(snapshot, () => undefined).length;
@@ -116,6 +146,31 @@ describe("a snapshot", () => {
     snapshot.close();
     work(jobs, queue);
     expect(snapshot.copiedBytes).toBe(bytes);
+  });
+
+  it("[L7] needs no memory for claims that began after it, and has those that ended or were renewed since", () => {
+    const jobs = new Jobs({ limits: smallLimits });
+    const [first = "", second = ""] = jobs.add({}, {}, {});
+    const [ending, renewed] = [jobs.claim(), jobs.claim(), jobs.claim()];
+    const snapshot = jobs.store.openSnapshot();
+    jobs.add({});
+    const bytes = snapshot.copiedBytes;
+    for (let round = 0; round < 3; round += 1) work(jobs, "other");
+    jobs.queue = queue;
+    expect(snapshot.copiedBytes).toBe(bytes);
+    copyOf(jobs, (page) => {
+      if (page > 0) return;
+      jobs.report(first, ending.token, done());
+      for (const update of [progress, progress]) jobs.report(second, renewed.token, update);
+      jobs.claim();
+    });
+  });
+
+  it("[L7] has four times as many rows of jobs in a page as other rows", () => {
+    const jobs = new Jobs({ limits: { snapshotPageRows: 3 } });
+    jobs.add(...plain(20));
+    const page = jobs.store.openSnapshot().page(null);
+    expect(page.type === "page" && decodeRows(page.rows)).toHaveLength(12);
   });
 
   it("[L7] is closed when its copies exceed their limit", () => {
@@ -145,7 +200,7 @@ describe("a snapshot", () => {
       ["j", 1, 1, "jb"],
     ];
     const types = cursors.map((cursor) => snapshot.page(JSON.stringify(cursor)).type);
-    expect(types).toEqual(["page", "malformed", "malformed", "malformed", "gone"]);
+    expect(types).toEqual(["page", "malformed", "malformed", "malformed", "overtaken"]);
   });
 });
 

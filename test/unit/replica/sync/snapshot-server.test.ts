@@ -1,0 +1,51 @@
+/** Two peers that want a snapshot of a busy queue from the same replica. */
+import { expect, it } from "vitest";
+import { SnapshotServer } from "../../../../src/replica/sync/snapshot-server.ts";
+import { instant } from "../../../../src/support/brand.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { seededRandom } from "../../../../src/support/random.ts";
+import { Jobs } from "../../store/jobs/driver.ts";
+
+interface Position {
+  readonly id: string | null;
+  readonly next: string | null;
+}
+
+const start: Position = { id: null, next: null };
+
+/** Both peers have the first page. Then the queue works, and the faster peer reads until its copies are dropped. */
+function overtaken() {
+  const jobs = new Jobs({ limits: { snapshotPageBytes: 300 } });
+  jobs.add(...Array.from({ length: 40 }, () => ({})));
+  const [server, random] = [new SnapshotServer(jobs.store), seededRandom(1)];
+  const read = (after: Position | null, ms = 0): Position | null => {
+    if (after === null) return null;
+    const reply = server.page({ type: "snapshot", id: after.id, cursor: after.next }, instant(ms), random);
+    return reply.type === "snapshot-page" ? { id: reply.id, next: reply.next } : null;
+  };
+  const [first, slower] = [read(start), read(start)];
+  expect(slower).toEqual(first);
+  jobs.claim(20);
+  const faster = read(read(read(read(first))));
+  expect(faster).toMatchObject({ id: first?.id });
+  return { read, faster, slower };
+}
+
+it("[L7] the faster peer finishes, although the slower one fails and starts over, and then the slower one is served", () => {
+  const { read, faster, slower } = overtaken();
+  expect(read(slower)).toBeNull();
+  let position = faster;
+  for (let ms = 0; position !== null && position.next !== null; ms += limits.callMs) {
+    expect(read(start, ms)).toBeNull();
+    position = read(position, ms);
+    if (position?.next === null) expect(read(start, ms)?.id).toBeTypeOf("string");
+  }
+  expect(position).toEqual({ id: faster?.id, next: null });
+});
+
+it("[L7] a peer that stops reading keeps others waiting only for the timeout of a page", () => {
+  const { read, faster } = overtaken();
+  expect(read(start, 2 * limits.callMs - 1)).toBeNull();
+  expect(read(start, 2 * limits.callMs)?.id).toBeTypeOf("string");
+  expect(read(faster, 2 * limits.callMs)).toBeNull();
+});
