@@ -1,8 +1,6 @@
 /** `/queues/{queue}/claims`: a worker claims jobs, or waits for them. A report can contain a claim, too (`attempts.ts`). */
 import * as v from "valibot";
-import { parseWithDigits } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { jobId } from "../../../src/store/jobs/keys.ts";
 import type { RequestContext } from "../../context.ts";
 import { clientOf } from "../../http/access/fair-scheduler.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
@@ -15,6 +13,7 @@ import { handedOver } from "../../http/responses/handover.ts";
 import { needs } from "../../http/routing/permissions.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
+import { claimedToJson } from "../../operations/jobs/claimed-job.ts";
 import * as claims from "../../operations/jobs/claims.ts";
 import { readCodes, writeCodes, writeResponseHeaders } from "../../replica-client/route-parts.ts";
 import { claimsSchema } from "./queue-schemas.ts";
@@ -75,14 +74,7 @@ export function claimResponse<More extends object>(
   { queue, jobs, token, leaseMs, headers, hasWaited, release }: claims.Claimed,
   more: More,
 ): JsonResponse<More & Json<typeof claimsSchema>, 200> {
-  const jobsJson = jobs.map(({ job, attempt, data, checkpoint, key }) => ({
-    id: jobId(queue, job),
-    attempt,
-    token,
-    data: parseWithDigits(data),
-    checkpoint: parseWithDigits(checkpoint ?? "null"),
-    ...(key === null ? {} : { key }),
-  }));
+  const jobsJson = jobs.map((job) => claimedToJson(queue, token, job));
   const body = { ...more, jobs: jobsJson, lease: leaseMs / 1000 };
   if (jobs.length === 0 || !hasWaited) return jsonResponse(body, 200, headers);
   // The runtime's peer is a proxy or a nearby client, whose reset needs no pause to arrive.

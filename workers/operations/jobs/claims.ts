@@ -20,6 +20,7 @@ import { holdClaim } from "../../replica-client/held-claim.ts";
 import { read } from "../../replica-client/reads.ts";
 import { write, writeAs } from "../../replica-client/writes.ts";
 import type { Written } from "../../replica-client/writes.ts";
+import { claimedJobOf } from "./claimed-job.ts";
 import { changed, jobsNamed } from "./jobs.ts";
 import type { JobResultOf } from "./jobs.ts";
 
@@ -196,9 +197,7 @@ async function readClaimed(
   { jobs, token }: JobResultOf<"claimed">,
 ): Promise<readonly ClaimedJob[]> {
   const found = await jobsNamed(context, { type: "session", atLeast: token }, queue, jobs);
-  return found.jobs
-    .filter(({ record }) => record.state === "running" && record.token === token)
-    .map(({ job, record: { attempts, key, checkpoint }, data }) => ({ job, attempt: attempts, key, data, checkpoint }));
+  return found.jobs.filter(({ record }) => record.state === "running" && record.token === token).map(claimedJobOf);
 }
 
 async function giveBack(

@@ -3,7 +3,7 @@
  * Only hosts that health checks may ask are called, and no redirection is followed.
  */
 import { utf8Length } from "../../../src/support/bytes.ts";
-import { keepDigits, parseWithDigits, roundedNumberIn } from "../../../src/support/json-numbers.ts";
+import { keepDigits, roundedNumberIn } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { checkTarget } from "../../../src/registry/checks/check-target.ts";
 import type { Allowed } from "../../../src/registry/checks/check-target.ts";
@@ -15,17 +15,8 @@ import type { Push } from "../../../src/store/jobs/record.ts";
 import type { RequestContext } from "../../context.ts";
 import { chunksOf } from "../../http/bodies/bodies.ts";
 import { strictJson } from "../../http/bodies/strict-json.ts";
+import { claimedJobOf, claimedToJson } from "./claimed-job.ts";
 import type { FoundJob } from "./jobs.ts";
-
-/** A claimed job as its worker gets it, in the answer to a claim or as the body of a push. */
-export const claimedToJson = ({ queue, job, record, data }: FoundJob) => ({
-  id: jobId(queue, job),
-  attempt: record.attempts,
-  token: record.token,
-  data: parseWithDigits(data),
-  checkpoint: record.checkpoint === null ? null : parseWithDigits(record.checkpoint),
-  ...(record.key === null ? {} : { key: record.key }),
-});
 
 /** The guard takes a whole health check, and judges only its request. */
 const asCheck = {
@@ -104,7 +95,10 @@ export async function deliver(
     const headers = new Headers({ ...userAgent, "content-type": "application/json" });
     for (const [name, value] of Object.entries(push.headers)) headers.set(name, value);
     headers.set("synod-attempt", `${jobId(job.queue, job.job)};${job.record.token}`);
-    const [body, signal] = [JSON.stringify(claimedToJson(job)), AbortSignal.any([stop, timeout.signal])];
+    const [body, signal] = [
+      JSON.stringify(claimedToJson(job.queue, job.record.token, claimedJobOf(job))),
+      AbortSignal.any([stop, timeout.signal]),
+    ];
     return await reportOf(await fetch(push.url, { method: "POST", headers, body, redirect: "manual", signal }));
   } catch (error) {
     return stop.aborted ? { type: "released" } : failure(whySilent(error, timeout.signal, push.timeoutMs), true);
