@@ -676,7 +676,7 @@ export interface ListedQueueJson {
     readonly dead: number;
     readonly cancelled: number;
   };
-  /** The data of waiting, running and dead jobs. */
+  /** The data, large checkpoints and long errors of waiting, running and dead jobs. */
   readonly bytes: number;
   /** While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal. */
   readonly pushBackoff?: {
@@ -926,7 +926,7 @@ export interface QueueJson {
     readonly dead: number;
     readonly cancelled: number;
   };
-  /** The data of waiting, running and dead jobs. */
+  /** The data, large checkpoints and long errors of waiting, running and dead jobs. */
   readonly bytes: number;
   /** While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal. */
   readonly pushBackoff?: {

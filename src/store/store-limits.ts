@@ -19,6 +19,7 @@ export interface StoreLimits {
   readonly endedJobs: number;
   readonly waitingJobs: number;
   readonly queueBytes: number;
+  readonly deadJobs: number;
   readonly openParts: number;
   readonly jobCommandKeys: number;
 }

@@ -81,7 +81,7 @@ export function refusedProblem(
     case "jobs-full":
       return new Problem(
         "queue-full",
-        `nothing was added: a queue may have ${limits.waitingJobs} waiting jobs, and ${limits.queueBytes} bytes of data in waiting, running and dead jobs`,
+        `nothing was added: a queue may have ${limits.waitingJobs} waiting jobs, ${limits.deadJobs} dead ones, and ${limits.queueBytes} bytes in waiting, running and dead jobs`,
         { headers },
       );
     case "queue-full":

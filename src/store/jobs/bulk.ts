@@ -26,7 +26,9 @@ function covers({ state, revision, at }: BulkChange, job: JobName, record: JobRe
 
 /** True if a bulk change will delete the job. It must neither start nor keep its key until then. */
 export function isDoomed({ state }: OpenQueue, job: JobName, record: JobRecord): boolean {
-  return state.bulk.find((change) => covers(change, job, record))?.action === "delete";
+  const changes = state.bulk.filter((change) => covers(change, job, record));
+  // A retry takes the job out of its state before later changes look at it.
+  return changes[0]?.action === "delete" || changes.some((change) => change.state === "all");
 }
 
 /** Deletes a job in any state. Its run, if it has one, sees a cancelled job. */

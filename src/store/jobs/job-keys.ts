@@ -4,7 +4,7 @@ import { sameJson } from "../../support/json-equal.ts";
 import { isDoomed } from "./bulk.ts";
 import type { Added, IgnoredField, NewJob } from "./commands.ts";
 import type { JobName } from "./keys.ts";
-import { hasStarted, keptMs } from "./record.ts";
+import { hasStarted, isEnded, keptMs } from "./record.ts";
 import type { JobRecord } from "./record.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 
@@ -13,8 +13,9 @@ export function keepsKey(work: JobWork, queue: OpenQueue, known: JobName, job: N
   if (!work.isCurrent) return true;
   const record = job.replaces === true ? null : work.job(queue.name, known);
   if (record === null || record.cancelling || isDoomed(queue, known, record)) return false;
-  if (record.state === "done") return record.endedAt + keptMs.done > work.now;
-  return record.state === "waiting" || record.state === "running";
+  if (record.state === "cancelled") return false;
+  // A dead job may have had effects, so a producer that repeats its request must not run it again.
+  return !isEnded(record.state) || record.endedAt + keptMs[record.state] > work.now;
 }
 
 /** The result for a job that was not added. Other data under the same key is a mistake of the client. */

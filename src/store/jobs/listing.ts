@@ -3,8 +3,10 @@
  * them, ended ones by the time of their end, and running ones by the age of their claim. Reads only.
  */
 import { oldestOf } from "./groups.ts";
-import { isJobName, partsOf, recordKey } from "./keys.ts";
+import { isJobName, leasesOf, partsOf, recordKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
+import { lists } from "./order.ts";
+import type { JobState } from "./record.ts";
 import { runningAfter } from "./running.ts";
 import { limits } from "../../support/limits.ts";
 import type { StoreTables } from "../tables.ts";
@@ -91,6 +93,13 @@ function pageOf(
   const [lease, key] = (position ?? []).map(String);
   const own = runningAfter(tables, queue, lease && key ? { lease, key: key as ByteString } : null, limit);
   return own.map((one) => ({ job: partsOf(one.key)?.rest ?? "", position: [one.lease, one.key] }));
+}
+
+/** True if the text is a position in a list of jobs with this state. */
+export function isPositionIn(queue: string, state: JobState, text: string): boolean {
+  const [list] = positionIn(text) ?? [];
+  if (state === "running") return typeof list === "string" && list.startsWith(leasesOf(queue));
+  return state === "waiting" ? list === lists.ready || list === lists.delayed : list === lists[state];
 }
 
 /** @returns null for a text that is not from a page. The first page is given then. */

@@ -12,5 +12,5 @@ export function settleQueue(work: QueueWork, queue: OpenQueue): void {
   if (surplus > 0) work.forgetOld(queue, Math.min(surplus, limits.jobsMovedPerClaim));
   // A queue of version 0.2.0 has no timer yet. A command that changes nothing makes no revision for it.
   if (done + dead + cancelled > 0 && work.hasChanges)
-    tendBy(work, queue, work.now + limits.endedJobsMs + limits.cleanUpDelayMs);
+    tendBy(work, queue, work.now + limits.endedJobsMs + limits.retentionDelayMs);
 }

@@ -14,6 +14,12 @@ import { jobText, readJob } from "./record.ts";
 import type { JobRecord } from "./record.ts";
 import { endClaimIfDone, runningRow } from "./running.ts";
 
+/** What a stored record adds to the `bytes` of its queue. The number of done and cancelled jobs is bounded by `endedJobs`. */
+function countedBytes(record: JobRecord | null): number {
+  if (record === null || record.state === "done" || record.state === "cancelled") return 0;
+  return record.errors.reduce((sum, { apart }) => sum + (apart?.bytes ?? 0), record.dataBytes + record.checkpointBytes);
+}
+
 export class StoredJobs {
   readonly #tables: StoreTables;
   readonly #records: RecordChanges;
@@ -34,10 +40,14 @@ export class StoredJobs {
     return this.#parsed(this.#records.read(recordKey(queue, job)));
   }
 
-  write(queue: string, job: JobName, isNew: boolean, after: JobRecord, lease: LeaseId | null): void {
+  /** @returns the change of the queue's `bytes`. */
+  write(queue: string, job: JobName, isNew: boolean, after: JobRecord, lease: LeaseId | null): number {
     const key = recordKey(queue, job);
     if (isNew) this.#records.markCreated(key);
-    if (!this.#tables.jobRows.isInUse) return this.#records.put(key, jobText(after), lease);
+    if (!this.#tables.jobRows.isInUse) {
+      this.#records.put(key, jobText(after), lease);
+      return 0;
+    }
     const stored = isNew ? null : this.#parsed(this.#records.peek(key));
     const { record, values } = withoutLargeFields(queue, job, after);
     this.#replace(queue, job, stored, record);
@@ -46,12 +56,16 @@ export class StoredJobs {
     for (const [field, value] of values)
       this.#records.put(field, inKey?.get(field) === value ? this.#readerOf(queue, job, field) : value);
     this.#records.put(key, jobText(record));
+    return countedBytes(record) - countedBytes(stored);
   }
 
-  delete(queue: string, job: JobName): void {
+  /** @returns the change of the queue's `bytes`. */
+  delete(queue: string, job: JobName): number {
     const key = recordKey(queue, job);
-    if (this.#tables.jobRows.isInUse) this.#replace(queue, job, this.#parsed(this.#records.peek(key)), null);
+    const stored = this.#tables.jobRows.isInUse ? this.#parsed(this.#records.peek(key)) : null;
+    this.#replace(queue, job, stored, null);
     this.#records.delete(key);
+    return -countedBytes(stored);
   }
 
   /** Called after the records were written. */

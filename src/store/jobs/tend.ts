@@ -33,12 +33,10 @@ export function tendQueue(work: JobWork, queue: OpenQueue): void {
 function nextTime({ order, now }: JobWork, queue: OpenQueue): number {
   if (queue.state.bulk.length > 0) return now;
   const idle = order.first(queue.name, "idle");
-  const cleanUps = [
-    idle === null ? Infinity : restsUntil(queue, idle.rank),
-    ...endedStates.map((state) => (order.first(queue.name, state)?.rank ?? Infinity) + keptMs[state]),
-  ];
+  const expiries = endedStates.map((state) => (order.first(queue.name, state)?.rank ?? Infinity) + keptMs[state]);
   return Math.min(
     order.first(queue.name, "deadlines")?.rank ?? Infinity,
-    Math.min(...cleanUps) + limits.cleanUpDelayMs,
+    idle === null ? Infinity : restsUntil(queue, idle.rank) + limits.cleanUpDelayMs,
+    Math.min(...expiries) + limits.retentionDelayMs,
   );
 }

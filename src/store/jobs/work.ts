@@ -40,9 +40,6 @@ export interface EndedPart {
   readonly part: PartOfRun;
 }
 
-/** The number of other jobs is bounded by `endedJobs`. */
-const takesRoom = (state: JobState | null): boolean => state === "waiting" || state === "running" || state === "dead";
-
 export class JobWork {
   /** The revision of all changes. */
   readonly at: Revision;
@@ -90,7 +87,9 @@ export class JobWork {
   /** How many more jobs may wait in the queue. */
   roomIn(queue: string): number {
     const state = this.#queues.get(queue)?.state ?? this.#parsed(stateKey(queue), readQueue) ?? newQueue;
-    return state.bytes >= this.limits.queueBytes ? 0 : Math.max(0, this.limits.waitingJobs - state.waiting);
+    const { queueBytes, waitingJobs, deadJobs } = this.limits;
+    const isFull = state.bytes >= queueBytes || (this.isCurrent && state.dead >= deadJobs);
+    return isFull ? 0 : Math.max(0, waitingJobs - state.waiting);
   }
 
   queue(name: string): OpenQueue {
@@ -165,14 +164,14 @@ export class JobWork {
     after: JobRecord,
     lease: LeaseId | null = null,
   ): void {
-    this.#jobs.write(queue.name, job, before === null, after, lease);
+    const bytes = this.#jobs.write(queue.name, job, before === null, after, lease);
     const from = before === null ? null : positionOf(job, before, queue.state);
     const to = positionOf(job, after, queue.state);
     if (from?.list !== to?.list || from?.rank !== to?.rank || from?.group !== to?.group) {
       if (from) this.order.remove(queue.name, from, job);
       if (to) this.order.add(queue.name, to, job);
     }
-    this.count(queue, before?.state ?? null, after.state, after.dataBytes);
+    this.count(queue, before?.state ?? null, after.state, bytes);
     if (after.part !== null && after.state !== "waiting" && after.state !== "running") {
       // A run needs no checkpoint, and those of version 0.2.0 may be large.
       this.#endedParts.push({ job, record: { ...after, checkpoint: null }, part: after.part });
@@ -187,14 +186,13 @@ export class JobWork {
   forget(queue: OpenQueue, job: JobName, record: JobRecord): void {
     const position = positionOf(job, record, queue.state);
     if (position !== null) this.order.remove(queue.name, position, job);
-    this.#jobs.delete(queue.name, job);
+    const bytes = this.#jobs.delete(queue.name, job);
     if (record.data === null) this.delete(dataKey(queue.name, job));
     if (record.key !== null) this.delete(uniqueKey(queue.name, record.key));
-    this.count(queue, record.state, null, record.dataBytes);
+    this.count(queue, record.state, null, bytes);
   }
 
-  count(queue: OpenQueue, before: JobState | null, after: JobState | null, dataBytes: number): void {
-    const bytes = this.isCurrent ? dataBytes * (Number(takesRoom(after)) - Number(takesRoom(before))) : 0;
+  count(queue: OpenQueue, before: JobState | null, after: JobState | null, bytes: number): void {
     if (bytes !== 0) queue.state = { ...queue.state, bytes: Math.max(0, queue.state.bytes + bytes) };
     const { state } = queue;
     if (before !== null) queue.state = { ...state, [before]: state[before] - 1 };

@@ -33,7 +33,9 @@ export const jobLimits = {
   reportedAttempts: 1000,
   /** The waiting jobs of one queue. */
   waitingJobs: 1_000_000,
-  /** A queue is full once its waiting, running and dead jobs have this much data. A replica can store 10 GB in all. */
+  /** A queue is full once it has this many dead jobs, which take space even without data, */
+  deadJobs: 2_000_000,
+  /** or once its waiting, running and dead jobs have this much data, large checkpoints and long errors. A replica has 10 GB. */
   queueBytes: 1024 * MiB,
   /** The unfinished bulk changes of a queue, which are part of its state, and the jobs that one command looks at. */
   bulkChanges: 8,
@@ -43,7 +45,9 @@ export const jobLimits = {
   bulkPollMs: 200,
   /** The queues that one command of the timer looks at. */
   tendedQueues: 100,
-  /** Old jobs and idle groups are deleted this much later, in ms, so that many share a command. */
+  /** The timer deletes old jobs this much later, in ms, so that an unused queue wakes its namespace twice a day at most. */
+  retentionDelayMs: day / 2,
+  /** It deletes idle groups this much later, in ms, so that many share a command. */
   cleanUpDelayMs: 60_000,
   /** A rate above this many jobs counts starts in so many slices of its period. A start can be one slice late. */
   rateSlices: 20,

@@ -1,6 +1,7 @@
 /** The jobs of a queue at `/queues/{queue}/jobs`: adding them, and listing them by state or by key. */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
+import { isPositionIn } from "../../../src/store/jobs/listing.ts";
 import { jobStates } from "../../../src/store/jobs/record.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { invalid } from "../../http/bodies/fields.ts";
@@ -147,10 +148,12 @@ async function list({ params, query, context }: Call<typeof listRoute>): Respond
     return jsonResponse({ jobs: matching.map(jobToJson), cursor: null, revision }, 200, headers);
   }
   const which = state ?? "waiting";
-  // A position means nothing in another list, so a cursor names its own.
-  const name = `${queue} ${which} `;
-  if (after?.startsWith(name) === false) throw new Problem("invalid-cursor", "the cursor belongs to another list");
-  const wanted = { queue, which, after: after?.slice(name.length) ?? null, limit };
+  // A position means nothing in another list, so a cursor names its queue. Those of version 0.2.0 do not.
+  const name = `${queue} `;
+  const position = after?.startsWith(name) === true ? after.slice(name.length) : after;
+  if (position !== null && !isPositionIn(queue, which, position))
+    throw new Problem("invalid-cursor", "the cursor belongs to another list");
+  const wanted = { queue, which, after: position, limit };
   const { jobs: found, next, revision, headers } = await jobs.listJobs(context, consistencyIn(query), wanted);
   const cursor = cursorOf(revision, next === null ? null : name + next);
   return jsonResponse({ jobs: found.map(listedJobToJson), cursor, revision }, 200, headers);

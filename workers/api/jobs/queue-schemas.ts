@@ -24,7 +24,7 @@ const queueFields = {
   queue: v.string(),
   ...settingsFields,
   jobs: fields({ waiting: integer, running: integer, done: integer, dead: integer, cancelled: integer }),
-  bytes: about("The data of waiting, running and dead jobs", integer),
+  bytes: about("The data, large checkpoints and long errors of waiting, running and dead jobs", integer),
   pushBackoff: about(
     "While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal",
     v.optional(fields({ until: integer, message: v.string() })),

@@ -45,6 +45,23 @@ describe("a bulk retry", () => {
   });
 });
 
+test.each([
+  ["dead", false],
+  ["all", true],
+] as const)(
+  "[J14] a job that awaits a bulk retry, and then a deletion of %s jobs, loses its key: %s",
+  (state, isLost) => {
+    const jobs = slow();
+    const old = jobs.add(...many(60), { key: "k" }).at(-1);
+    kill(jobs, 61);
+    jobs.bulk("retry", "dead");
+    jobs.bulk("delete", state);
+    const [added = ""] = jobs.add({ key: "k" });
+    jobs.tend();
+    expect([added !== old, jobs.find(added)?.state]).toEqual([isLost, "waiting"]);
+  },
+);
+
 describe("a bulk deletion", () => {
   test("[J13] spares later jobs, and none of its jobs starts or keeps its key meanwhile", () => {
     const jobs = slow();
@@ -136,6 +153,13 @@ describe("deleting a queue", () => {
     const keys = [settingsKey(queue), stateKey(queue), uniqueKey(queue, "k"), dataKey(queue, first)];
     expect(keys.filter((key) => store.get(key) !== null)).toEqual([]);
     expect([store.leases("", 9), store.firstTimer("queueTimers")]).toEqual([[], Infinity]);
+  });
+
+  test("ends its push delivery with the same command", () => {
+    const jobs = slow();
+    jobs.update({ push: { url: "https://example.com/", headers: {}, timeoutMs: 1000 } });
+    jobs.add(...many(30));
+    expect([jobs.bulk("delete", "all").finished, jobs.store.firstTimer("pushTimers")]).toEqual([false, Infinity]);
   });
 
   test("[J13] spares the jobs and settings that follow it", () => {

@@ -1,5 +1,6 @@
 /** Tests adding a job under a key that another job has, and adding to a full queue. */
 import { describe, expect, test } from "vitest";
+import type { AttemptUpdate } from "../../../../src/store/jobs/commands.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { done, failed, Jobs, newJob } from "./driver.ts";
 import type { NewParts } from "./driver.ts";
@@ -24,26 +25,26 @@ function withJob(state: string) {
 }
 
 describe("a job under a known key", () => {
-  test.each(["waiting", "running", "done"])("[J14] is not added while the other one is %s", (state) => {
+  test.each(["waiting", "running", "done", "dead"])("[J14] is not added while the other one is %s", (state) => {
     const { jobs, old } = withJob(state);
     expect(add(jobs)).toEqual({ job: old, created: false, conflict: false, existing: { state, ignored: [] } });
   });
 
-  test.each(["dead", "cancelled", "cancelling"])(
-    "[J14] is added if the other one is %s, and keeps the key",
-    (state) => {
-      const { jobs, old } = withJob(state);
-      const added = add(jobs, { data: 2 });
-      expect(added).toEqual({ job: added?.job, created: true, conflict: false });
-      jobs.bulk("delete", jobs.job(old).state);
-      expect(add(jobs, { data: 2 })).toMatchObject({ job: added?.job, created: false });
-      expect(jobs.claim(9).jobs).toEqual([added?.job]);
-    },
-  );
+  test.each(["cancelled", "cancelling"])("[J14] is added if the other one is %s, and keeps the key", (state) => {
+    const { jobs, old } = withJob(state);
+    const added = add(jobs, { data: 2 });
+    expect(added).toEqual({ job: added?.job, created: true, conflict: false });
+    jobs.bulk("delete", jobs.job(old).state);
+    expect(add(jobs, { data: 2 })).toMatchObject({ job: added?.job, created: false });
+    expect(jobs.claim(9).jobs).toEqual([added?.job]);
+  });
 
-  test("[J14] is added once a done job has expired, even if the timer is late", () => {
-    const { jobs } = withJob("done");
-    jobs.now += limits.endedJobsMs - 1;
+  test.each([
+    ["done", limits.endedJobsMs],
+    ["dead", limits.deadJobsMs],
+  ])("[J14] is added once a %s job has expired, even if the timer is late", (state, keptMs) => {
+    const { jobs } = withJob(state);
+    jobs.now += keptMs - 1;
     expect(add(jobs)?.created).toBe(false);
     jobs.now += 1;
     expect(add(jobs)?.created).toBe(true);
@@ -86,6 +87,12 @@ describe("a job that replaces", () => {
     expect([jobs.report(old, jobs.job(old).token, done()), jobs.taken(9)]).toEqual(["ok", [2]]);
   });
 
+  test("[J14] takes the key of a dead job, which stays dead", () => {
+    const { jobs, old } = withJob("dead");
+    expect(add(jobs, { replaces: true })?.created).toBe(true);
+    expect(jobs.job(old)).toMatchObject({ state: "dead", key: null });
+  });
+
   test("leaves only the last one of a request", () => {
     const jobs = new Jobs();
     jobs.add(...[1, 2, 3].map((data) => ({ key: "k", data, replaces: true as const })));
@@ -107,6 +114,38 @@ describe("a full queue", () => {
     expect(jobs.state.bytes).toBe(1501);
     jobs.bulk("delete", "dead");
     expect([jobs.state.bytes, jobs.add(job).length]).toEqual([1, 1]);
+  });
+
+  test("[J15] counts large checkpoints and long errors while their job has them", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({ data: 1 });
+    const { token } = jobs.claim();
+    const bytesAfter = (update: AttemptUpdate) => [jobs.report(job, token, update), jobs.state.bytes][1];
+    const keep = (checkpoint: string) => bytesAfter({ type: "beat", progress: null, checkpoint });
+    expect(["1".repeat(4998), "1", "1".repeat(1998)].map(keep)).toEqual([5001, 1, 2001]);
+    expect(bytesAfter(failed({ message: "x".repeat(498), retry: false }))).toBe(2501);
+    jobs.change("retry", job);
+    expect(jobs.state.bytes).toBe(2501);
+    jobs.change("cancel", job);
+    expect(jobs.state.bytes).toBe(0);
+  });
+
+  test.each([
+    [true, "jobs-full"],
+    [false, null],
+  ])("[J15] has too many dead jobs only after the upgrade: %s", (isUpgraded, refusal) => {
+    const jobs = new Jobs({ limits: { deadJobs: 2 } }).beforeUpgrade();
+    if (isUpgraded) jobs.upgrade();
+    for (const _ of [1, 2]) ways["dead"]?.(jobs, jobs.add({})[0] ?? "");
+    const outcome = jobs.one({ type: "jobs", command: { type: "add", queue: jobs.queue, jobs: [newJob()] } });
+    expect(outcome.type === "refused" ? outcome.why : null).toBe(refusal);
+  });
+
+  test("[J15] refuses a job that would take the key of a cancelled one", () => {
+    const jobs = new Jobs({ limits: { waitingJobs: 1 } });
+    jobs.change("cancel", add(jobs)?.job ?? "");
+    jobs.add({});
+    expect(() => add(jobs)).toThrow("jobs-full");
   });
 
   test("[J15] adds nothing of a request that does not fit, and replaces nothing", () => {

@@ -37,6 +37,16 @@ describe("a rate", () => {
     expect(starts).toHaveLength(150);
   });
 
+  test("[J10] counts the starts of one slice from the last of them", () => {
+    const jobs = new Jobs();
+    jobs.update({ rate: { jobs: 21, perMs: 20_000 } });
+    jobs.add(...many(50));
+    jobs.now = Math.ceil(jobs.now / 1000) * 1000;
+    jobs.claim(1);
+    jobs.now += 999;
+    expect([jobs.taken(50).length, jobs.claimableIn]).toEqual([20, 20_000]);
+  });
+
   test("forgets its starts when it is removed, and sets the timer of push delivery", () => {
     const jobs = new Jobs();
     const rate = { jobs: 1, perMs: 9000 };
@@ -98,6 +108,13 @@ describe("a rate for each group", () => {
     jobs.now += 61_000;
     expect([jobs.tend(), kept()]).toEqual([1, []]);
   });
+});
+
+test("a paused queue stays paused when all its settings are replaced", () => {
+  const jobs = new Jobs();
+  jobs.update({ paused: true, attempts: 2 });
+  jobs.set({ concurrency: 3 });
+  expect(jobs.update({})).toEqual({ ...defaultSettings, concurrency: 3, paused: true });
 });
 
 describe("a claim that would find nothing", () => {

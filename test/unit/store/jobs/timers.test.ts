@@ -112,10 +112,21 @@ describe("ended jobs", () => {
     const kept = () => names.filter((name) => jobs.find(name) !== null);
     pass(jobs, limits.endedJobsMs - 1);
     expect(kept()).toEqual(names);
-    pass(jobs, limits.cleanUpDelayMs + 1);
+    pass(jobs, limits.retentionDelayMs + 1);
     expect(kept()).toEqual([dead]);
     pass(jobs, limits.deadJobsMs - limits.endedJobsMs);
     expect([kept(), jobs.state.bytes, jobs.store.firstTimer("queueTimers")]).toEqual([[], 0, Infinity]);
+  });
+
+  test("wake an unused namespace twice a day at most", () => {
+    const jobs = new Jobs();
+    for (let hour = 0; hour < 48; hour += 1) {
+      jobs.now += 3_600_000;
+      jobs.change("cancel", jobs.add({})[0] ?? "");
+    }
+    let commands = 0;
+    for (; jobs.state.tendAt !== null; commands += jobs.tend()) jobs.now = jobs.state.tendAt;
+    expect([commands, jobs.state.cancelled]).toEqual([4, 0]);
   });
 
   test("do not accumulate if jobs are only added and cancelled", () => {
