@@ -68,7 +68,8 @@ export const fitTables = (ranges: readonly RowRange[]): boolean =>
 
 /** The ranges with the next `rows` rows of each table. @param cursors `next` of the previous page, or an empty list. */
 export function rangesAfter(tables: StoreTables, cursors: readonly Cursor[], rows: number): readonly RowRange[] {
-  const { sql, keys } = tables;
+  const { sql, keys, leases } = tables;
+  leases.settle();
   // Stored cursors may be those of a version with other tables.
   const [afterKey = null, ...others] = cursors.length === cursorLengths.length ? cursors : [];
   const lastKey = keys.nthKey(spanOf({ after: afterKey, upTo: null }), rows);
@@ -88,7 +89,8 @@ export function rangesAfter(tables: StoreTables, cursors: readonly Cursor[], row
 /** Hashes the store's position and the first `rows` rows of each range. The store must have applied a batch. */
 export function pageDigest(tables: StoreTables, ranges: readonly RowRange[], rows: number): PageDigest {
   const hash = new Hash();
-  const { history, compaction, semantics } = tables;
+  const { history, compaction, semantics, leases } = tables;
+  leases.settle();
   const { slot = 0, revision = 0, stamp = 0 } = history.newest ?? {};
   hash.add(slot, revision, stamp, compaction.compacted, semantics.newest);
   const next = ranges.map((range, at) => {

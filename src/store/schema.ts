@@ -37,6 +37,7 @@ const tables = [
   // Changes that do not fit the batch's row, because a lease may end with very many keys.
   ["changes", "slot INTEGER, part INTEGER, rows TEXT, PRIMARY KEY (slot, part)", true],
   // `granted` 0: the lease ends with its last key. `held_until` is set for suspects only. `group` is the lease group.
+  // The leases of recent claims are in `store_meta` instead: see `leases/recent-claims.ts`.
   [
     "leases",
     "id TEXT PRIMARY KEY, ttl_ms INTEGER, renewal INTEGER, renewed_at INTEGER, granted INTEGER, herd TEXT, held_until INTEGER",

@@ -11,6 +11,7 @@ import type { Sql, SqlRow, SqlValue } from "../../support/sql.ts";
 import type { BeforeChange } from "../snapshot/earlier-rows.ts";
 import { LeaseGroups } from "./lease-groups.ts";
 import type { LeaseGroup } from "./lease.ts";
+import { RecentClaims } from "./recent-claims.ts";
 import { checkpointsOf, endOf, isEnding } from "./rules.ts";
 import type { KeyRange } from "../transactions/transaction.ts";
 import type { Lease } from "./lease.ts";
@@ -41,7 +42,8 @@ const nextCheckpoint = `SELECT min(renewed_at + iif(renewed_at + ttl_ms * 7 / 16
 
 /** The platform allows 100 bound values per statement. */
 const rowsAtOnce = 14;
-const cachedClaims = 4096;
+/** Each batch with a claim writes all of them. */
+const mostRecentClaims = 256;
 
 export class Leases {
   readonly #sql: Sql;
@@ -49,8 +51,9 @@ export class Leases {
   readonly #maxSkewMs: number;
   /** Changes of the current batch that are not in the table yet. Null for a lease that has ended. */
   readonly #touched = new Map<LeaseId, Lease | null>();
-  /** The rows of the leases of recent claims, or null before their first row. A claim then reads no lease from the table. */
-  readonly #claims = new Map<LeaseId, Lease | null>();
+  /** The leases that the claims of the current batch have created. */
+  readonly #claimed = new Set<LeaseId>();
+  readonly #recent: RecentClaims;
   /** The counts of lease groups, if the current batch needed them. */
   #groups: LeaseGroups | null = null;
   /** No lease is due before this time. Null: there is no lease. Undefined: not determined yet. */
@@ -60,6 +63,7 @@ export class Leases {
 
   constructor(sql: Sql, maxSkewMs: number, beforeChange: BeforeChange) {
     this.#sql = sql;
+    this.#recent = new RecentClaims(sql);
     this.#beforeChange = beforeChange;
     this.#maxSkewMs = maxSkewMs;
   }
@@ -78,8 +82,9 @@ export class Leases {
 
   /** The row of a lease, without the changes of the current batch. */
   stored(id: LeaseId): Lease | null {
-    const cached = this.#claims.get(id);
-    if (cached !== undefined) return cached;
+    if (this.#claimed.has(id)) return null;
+    const recent = this.#recent.get(id);
+    if (recent !== undefined) return recent;
     const [row] = this.#sql.all(`${select} WHERE id = ?`, id);
     return row === undefined ? null : leaseIn(row);
   }
@@ -96,8 +101,7 @@ export class Leases {
 
   /** Grants the lease of a claim. Its id contains the revision of the claim, so it cannot exist yet. */
   grantToClaim(id: LeaseId, changes: Renewal, batch: { readonly slot: Slot; readonly now: LogTime }): void {
-    if (this.#claims.size >= cachedClaims) this.#claims.clear();
-    this.#claims.set(id, null);
+    this.#claimed.add(id);
     this.renew(id, changes, batch);
   }
 
@@ -123,7 +127,7 @@ export class Leases {
   }
 
   #countGroups(now: LogTime): LeaseGroups {
-    const rows = this.#sql.all(
+    const rows = this.#search(
       `SELECT herd, count(*) AS leases, sum(held_until IS NOT NULL OR 2 * (? - renewed_at) >= ttl_ms) AS missing
        FROM leases WHERE herd IS NOT NULL GROUP BY herd`,
       now,
@@ -216,35 +220,52 @@ export class Leases {
     if (this.#notBefore !== undefined) this.#notBefore = Math.min(this.#notBefore ?? due, due);
   }
 
-  /** Ends every batch. Writes one row per changed lease. */
+  /** Ends every batch. Writes one row for the leases of recent claims, and one for each other lease that has changed. */
   flush(): void {
     const written: Lease[] = [];
     const ended: LeaseId[] = [];
     for (const [id, lease] of this.#touched) {
       this.#beforeChange("lease", id);
-      if (lease !== null) written.push(lease);
-      else if (this.#claims.get(id) !== null) ended.push(id);
-      if (lease === null) this.#claims.delete(id);
-      else if (this.#claims.has(id)) this.#claims.set(id, lease);
+      // The shared row saves nothing for a single claim.
+      const isRecent = this.#claimed.has(id) ? this.#claimed.size > 1 : this.#recent.get(id) !== undefined;
+      if (isRecent) this.#recent.set(id, lease);
+      else if (lease !== null) written.push(lease);
+      else ended.push(id);
     }
-    for (let at = 0; at < written.length; at += rowsAtOnce) this.write(...written.slice(at, at + rowsAtOnce));
+    if (this.#claimed.size > 1 && this.#recent.size > mostRecentClaims) this.settle();
+    this.#recent.flush();
+    this.write(written);
     for (let at = 0; at < ended.length; at += rowsAtOnce) {
       const some = ended.slice(at, at + rowsAtOnce);
       this.#sql.all(`DELETE FROM leases WHERE id IN (${some.map(() => "?").join()})`, ...some);
     }
+    this.#claimed.clear();
     this.#touched.clear();
     this.#groups = null;
   }
 
-  write(...leases: readonly Lease[]): void {
-    this.#sql.all(
-      `INSERT OR REPLACE INTO leases (id, ttl_ms, renewal, renewed_at, granted, herd, held_until)
-       VALUES ${leases.map(() => "(?, ?, ?, ?, ?, ?, ?)").join()}`,
-      ...leases.flatMap((lease) => {
-        const { id, ttlMs, renewal, renewedAt, granted, group } = lease;
-        return [id, ttlMs, renewal, renewedAt, granted ? 1 : 0, group, storedHold(lease)];
-      }),
-    );
+  /** Moves the leases of recent claims to the table. Must be called before the table is searched. */
+  settle(): void {
+    this.#recent.moveTo((leases) => this.write(leases));
+  }
+
+  #search(statement: string, ...bindings: readonly SqlValue[]): readonly SqlRow[] {
+    this.settle();
+    return this.#sql.all(statement, ...bindings);
+  }
+
+  write(leases: readonly Lease[]): void {
+    for (let at = 0; at < leases.length; at += rowsAtOnce) {
+      const some = leases.slice(at, at + rowsAtOnce);
+      this.#sql.all(
+        `INSERT OR REPLACE INTO leases (id, ttl_ms, renewal, renewed_at, granted, herd, held_until)
+         VALUES ${some.map(() => "(?, ?, ?, ?, ?, ?, ?)").join()}`,
+        ...some.flatMap((lease) => {
+          const { id, ttlMs, renewal, renewedAt, granted, group } = lease;
+          return [id, ttlMs, renewal, renewedAt, granted ? 1 : 0, group, storedHold(lease)];
+        }),
+      );
+    }
   }
 
   /** A lower bound of the time at which the next lease is due, on a correct clock. Null if there is no lease. */
@@ -259,7 +280,7 @@ export class Leases {
    */
   nextCheckpoint(after: number, exactUpTo: number): number {
     if (this.#nextCheckpoint.after !== after || this.#nextCheckpoint.at <= exactUpTo) {
-      const [row] = this.#sql.all(nextCheckpoint, after, after);
+      const [row] = this.#search(nextCheckpoint, after, after);
       this.#nextCheckpoint = { after, at: row === undefined || row["at"] === null ? Infinity : numberIn(row, "at") };
     }
     return this.#nextCheckpoint.at;
@@ -270,7 +291,7 @@ export class Leases {
     const bound = this.nextDue();
     if (bound === null || bound > now) return [];
     this.#notBefore = this.#earliest();
-    const rows = this.#sql.all(
+    const rows = this.#search(
       `${select} WHERE ${end} <= ?
        ORDER BY ${end}, id LIMIT ? + 0`,
       now - this.#maxSkewMs,
@@ -282,12 +303,12 @@ export class Leases {
   /** Leases that have not ended, after one, ordered by id. */
   listed(id: string, limit: number): readonly Lease[] {
     const statement = `${select} WHERE id > ? AND held_until IS NOT 0 ORDER BY id LIMIT ? + 0`;
-    return this.#sql.all(statement, id, limit).map(leaseIn);
+    return this.#search(statement, id, limit).map(leaseIn);
   }
 
   /** All leases after one, ordered by id. */
   after(id: string, limit: number): readonly Lease[] {
-    return this.#sql.all(`${select} WHERE id > ? ORDER BY id LIMIT ? + 0`, id, limit).map(leaseIn);
+    return this.#search(`${select} WHERE id > ? ORDER BY id LIMIT ? + 0`, id, limit).map(leaseIn);
   }
 
   /** Pairs of leases and keys after one of them, ordered by lease and key. */
@@ -303,7 +324,7 @@ export class Leases {
   }
 
   #earliest(): number | null {
-    const [row] = this.#sql.all(`SELECT min(${end}) AS due FROM leases`);
+    const [row] = this.#search(`SELECT min(${end}) AS due FROM leases`);
     return row === undefined || row["due"] === null ? null : numberIn(row, "due") + this.#maxSkewMs;
   }
 }

@@ -81,7 +81,7 @@ export class SnapshotLoad {
       case "job":
         return this.#jobs.addRow(item.row);
       case "lease":
-        return leases.write(item.row);
+        return leases.write([item.row]);
       case "session":
         return sessions.write(item.row);
       case "outcome":

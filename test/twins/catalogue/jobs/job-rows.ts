@@ -19,6 +19,17 @@ export const jobRows: readonly Twin[] = [
     expected: /\[J26\] the log of jobs gives the keys/,
   },
   {
+    name: "searches-leases-without-recent-claims",
+    area,
+    rule: "L3",
+    wrong: "The attempts of workers that claimed together never end if those workers die.",
+    file: "src/store/leases/leases.ts",
+    find: "this.settle(); return this.#sql.all(statement, ...bindings);",
+    replace: "return this.#sql.all(statement, ...bindings);",
+    check: "test/unit/store/jobs/recent-claims.test.ts",
+    expected: /\[L3\] the next due time/,
+  },
+  {
     name: "ends-a-claim-with-its-last-key",
     area,
     rule: "J26",

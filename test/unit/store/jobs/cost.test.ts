@@ -56,9 +56,9 @@ it("[J27] the life of a job writes fewer than 4.5 rows in batches of 100", () =>
   expect(statements).toBeLessThan(0.5);
 });
 
-it("[J27] single jobs of 64 workers add only the two rows of each claim's lease, and share their statements", () => {
+it("[J27] single jobs of 64 workers write as few, and share their statements", () => {
   const { rows, statements } = costOfLife(64, 1);
-  expect(rows).toBeLessThan(6.5);
+  expect(rows).toBeLessThan(4.5);
   expect(statements).toBeLessThan(0.75);
 });
 
