@@ -143,8 +143,8 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
   const guard = guardIn(wanted.headers);
   const parts = guard === null ? wanted.parts : { ...wanted.parts, guard };
   const identity = await identityOf(wanted.headers, context.random, parts);
-  for (let own = identity; ;) {
-    const token = await enqueue(context, wanted, lease, own);
+  for (let entries = 0; ; entries += 1) {
+    const token = await enqueue(context, wanted, lease, joinIdentity(identity, entries));
     const left = key === null ? null : stepIdentity(identity, "left", token);
     const waiter = new Waiter(context, wanted, { token, lease, until, left });
     try {
@@ -155,10 +155,13 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
       // The entry is kept for a retry and may still become the first.
       if (error.code !== "lock-lost") throw withOutcome(error, outcomeOf(true));
       if (!(await waiter.wasGivenUp())) throw error;
-      own = stepIdentity(identity, "retry", token);
     }
   }
 }
+
+/** @param entries how many the request had before. Counted, so that `withdraw` finds the next identity. */
+const joinIdentity = (identity: WriteIdentity, entries: number): WriteIdentity =>
+  entries === 0 ? identity : stepIdentity(identity, "retry", entries);
 
 const leaseOf = ({ kind, name }: WaitList, own: string): LeaseId => leaseId(`${kind}/${byteString(name)}/${own}`);
 
@@ -170,8 +173,13 @@ const leaseUnder = async (waitList: WaitList, key: string): Promise<LeaseId> =>
  * arrived yet gets none (SPEC K4). @returns whether there was an entry.
  */
 export async function withdraw(context: RequestContext, waitList: WaitList, key: string): Promise<boolean> {
+  const identity = unmatchedIdentity(key);
+  const lease = await leaseUnder(waitList, key);
+  // A retry joins again if its earlier wait is over, so the first identity that is still free must be used up.
+  let entries = 0;
+  while (await useUp(context, joinIdentity(identity, entries), lease)) entries += 1;
   try {
-    await giveUpUnknown(context, unmatchedIdentity(key), await leaseUnder(waitList, key));
+    await revoke(context, lease);
     return true;
   } catch (error) {
     if (error instanceof Problem && error.code === "lease-not-found") return false;
@@ -211,9 +219,24 @@ async function enqueue(
  * cannot be created later (SPEC X1). Then the lease is ended, which belongs to this request only.
  */
 async function giveUpUnknown(context: RequestContext, identity: WriteIdentity, lease: LeaseId): Promise<void> {
+  await useUp(context, identity, lease);
+  await revoke(context, lease);
+}
+
+/** @returns whether a different request had used the id before. */
+async function useUp(context: RequestContext, identity: WriteIdentity, lease: LeaseId): Promise<boolean> {
+  const operation = { type: "revoke", lease: leaseId(`${lease}/none`) } as const;
+  try {
+    await writeAs(context, { identity, guard: null, operation }, "joined");
+    return false;
+  } catch (error) {
+    ignoreRefusal(error);
+    return error instanceof Problem && error.code === "idempotency-key-reused";
+  }
+}
+
+async function revoke(context: RequestContext, lease: LeaseId): Promise<void> {
   const operation = { type: "revoke", lease } as const;
-  const nothing = { type: "revoke", lease: leaseId(`${lease}/none`) } as const;
-  await writeAs(context, { identity, guard: null, operation: nothing }, "joined").catch(ignoreRefusal);
   await writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, "revoked");
 }
 

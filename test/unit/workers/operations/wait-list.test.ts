@@ -57,6 +57,17 @@ describe("withdrawing a request", () => {
     expect(await withdraw(store.context, request.waitList, "mine")).toBe(false);
     expect([await outcomeOf(store, request), placesIn(store)]).toEqual(["idempotency-key-reused", 0]);
   });
+
+  it.each([1, 2])("[K4] keeps a retry from getting an entry after %i waits that are over", async (waits) => {
+    const store = new OneStore();
+    store.before = ({ type }) => (type === "watch" ? "unreachable" : "answered");
+    store.do(enqueue("l", "another", { ttlMs: anHour }));
+    for (let done = 0; done < waits; done += 1) expect(await outcomeOf(store, request)).toBe("taken");
+    store.do({ type: "revoke", lease: leaseId("another") });
+    expect(await withdraw(store.context, request.waitList, "mine")).toBe(false);
+    expect(await withdraw(store.context, request.waitList, "mine")).toBe(false);
+    expect([await outcomeOf(store, request), placesIn(store)]).toEqual(["idempotency-key-reused", 0]);
+  });
 });
 
 describe("taking a lock", () => {
