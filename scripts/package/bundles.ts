@@ -50,11 +50,16 @@ export async function bundleCommand(outfile: string): Promise<Metafile> {
 export const bundleKeeper = async (outfile: string): Promise<Metafile> =>
   (await build({ ...forNode, entryPoints: ["src/launcher/keeper.ts"], outfile })).metafile;
 
+/** Properties that only the library uses. No user, request or response may have one: the main module shortens them. */
+export const internalProperties =
+  /^(repeatable|lifetime|idempotencyKey|fence|steady|mayRetry|recognise|foreign|unreachable|jsonIn|isInDoubt|onExpiry|revisionAtStart|withOutcome|mayStart|isEmpty|settle|integer|listOf|oneOf|either|(timeout|wait|left|ttl|trusted|renewIn)Ms)$/;
+
 /** A module of the client, for every platform. A module that only Node or Workers have fails the build. */
 export async function bundleClient(name: string, outdir: string): Promise<Metafile> {
   const options = { outdir, platform: "browser" as const, target: "es2022", entryPoints: [`src/client/${name}.ts`] };
   // The declarations have the comments. The main module must stay small, so its names are in a source map.
-  const names = name === "index" ? { minifyIdentifiers: true, sourcemap: true, sourcesContent: false } : {};
+  const short = { minifyIdentifiers: true, mangleProps: internalProperties, sourcemap: true, sourcesContent: false };
+  const names = name === "index" ? short : {};
   return (await build({ ...shared, ...options, minifyWhitespace: true, minifySyntax: true, ...names })).metafile;
 }
 

@@ -11,6 +11,8 @@ import type { Request } from "./request.ts";
 
 const never = Number.MAX_SAFE_INTEGER;
 const key = "-";
+/** In a Worker, promises and timers stop with the request that made them. Later requests must not wait for them for ever. */
+const sharedMs = 15_000;
 
 /** The operations of a batch have an id each, and any other request has one. */
 function emptyWrite(idempotencyKey: string, operations: number | undefined): Request {
@@ -39,6 +41,7 @@ export class AbandonedWrites {
   /** By idempotency key: the number of operations of a batch. */
   readonly #writes = new Map<string, number | undefined>();
   #settling: Promise<unknown> | null = null;
+  #sharedUntil = 0;
 
   constructor(send: (request: Request) => Promise<unknown>) {
     this.#send = send;
@@ -56,8 +59,12 @@ export class AbandonedWrites {
   async settle(signal: AbortSignal): Promise<void> {
     const all = async () => Promise.all([...this.#writes].map(async (write) => this.#settle(...write)));
     while (!this.isEmpty) {
+      if (this.#settling === null || performance.now() > this.#sharedUntil) {
+        this.#sharedUntil = performance.now() + sharedMs;
+        this.#settling = all().finally(() => (this.#settling = null));
+      }
       try {
-        await (this.#settling ??= all().finally(() => (this.#settling = null)));
+        await this.#settling;
       } catch (error) {
         if (!(error as SynodError).retryable) throw error;
         await pause(backOff(3), new Lifetime(), signal);

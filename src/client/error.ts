@@ -41,8 +41,6 @@ export interface ErrorParts {
 const mark = Symbol.for("synod.error");
 
 export class SynodError extends Error {
-  /** The bundle has short names. Consoles print this one. */
-  static override readonly name = "SynodError";
   override readonly name = "SynodError";
   readonly code: ErrorCode;
   readonly status: number;

@@ -1,4 +1,16 @@
 /** The package's main module: `import { Synod } from "synod"`. */
+import { SynodError } from "./error.ts";
+import { Entry, Value } from "./keys/value.ts";
+import { Watch } from "./keys/watch.ts";
+import { Lock, Seat } from "./locks/held-lock.ts";
+import { Registration } from "./services/registration.ts";
+import { Service } from "./services/service.ts";
+import { Synod } from "./synod.ts";
+
+// The bundle has short names. Consoles print these.
+const printed = { SynodError, Entry, Value, Watch, Lock, Seat, Registration, Service, Synod };
+for (const [value, type] of Object.entries(printed)) Object.defineProperty(type, "name", { value });
+
 export { SynodError } from "./error.ts";
 export type { ErrorCode, Outcome } from "./error.ts";
 export type { Interval } from "./interval.ts";

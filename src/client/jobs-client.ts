@@ -19,7 +19,7 @@ import type {
 } from "./json-types.ts";
 import { Store } from "./keys/store.ts";
 import type { CallOptions } from "./keys/store.ts";
-import { callRules, checkOptions, is } from "./options.ts";
+import { callRules, checkOptions, is, refuseOptions } from "./options.ts";
 import type { Released } from "./released.ts";
 import { exchange, resource, resourceAt } from "./resource.ts";
 import type { Resource, WaitOptions } from "./resource.ts";
@@ -115,7 +115,7 @@ export class JobsClient extends Store {
   }
 
   #resource(kind: string, name: string, options?: never): Resource {
-    checkOptions<object>(kind, options, {});
+    refuseOptions(kind, options);
     return resource(this.#transport, kind, name, this.#fence);
   }
 }

@@ -84,13 +84,20 @@ export function checkOptions<Options extends object>(
   rules: Rules<Options>,
   ...required: readonly (keyof Options & string)[]
 ): void {
-  if (options !== undefined) checkArgument(`${method}: the options`, options, is.object);
-  const given: Readonly<Record<string, unknown>> = { ...options };
+  const given = Object(options) as Readonly<Record<string, unknown>>;
+  // A controller, a request, a lock or an entry may stand for options. Its other fields are no mistakes.
+  const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(given) ?? given) !== null;
+  if (options !== undefined && !("signal" in given)) checkArgument(`${method}: the options`, options, is.object);
   const known = Object.keys(rules);
-  for (const name of [...Object.keys(given), ...required]) {
+  for (const name of [...(isInstance ? [] : Object.keys(given)), ...known]) {
     if (given[name] === undefined && !(required as readonly string[]).includes(name)) continue;
     if (!known.includes(name))
       throw invalid(`${method}: the option ${name} is unknown; it takes ${known.join(", ") || "none"}`);
     checkArgument(`${method}: ${name}`, given[name], rules[name as keyof Options]);
   }
+}
+
+/** For a method without options. A number is the index that `map` passes, as in `keys.map(op.get)`. */
+export function refuseOptions(method: string, options: unknown): void {
+  if (typeof options !== "number") checkOptions(method, options as object, {});
 }

@@ -1,5 +1,4 @@
 /** One path of the API that takes and returns JSON. Queues, schedules, workflows and runs are built on it. */
-import { SynodError } from "./error.ts";
 import type { CallOptions } from "./options.ts";
 import { jsonBody } from "./request.ts";
 import { segment } from "./transport.ts";
@@ -31,10 +30,7 @@ export const resourceAt =
     return (await exchange(transport, method, path + rest + query, body, limits)).json as Result;
   };
 
-/**
- * A request whose body comes from the caller's arguments. The server validates their nested fields.
- * @throws {SynodError} `invalid-argument` with the server's message if it refuses the body.
- */
+/** A request with a JSON body, whose nested fields the server validates. @throws {SynodError} `invalid-body` */
 export async function exchange(
   transport: Transport,
   method: Request["method"],
@@ -43,9 +39,5 @@ export async function exchange(
   more: Partial<Request>,
 ): Promise<ReceivedResponse> {
   const repeatable = method === "GET" ? "reads" : "once";
-  try {
-    return await transport.send({ method, path, repeatable, ...(body !== undefined && jsonBody(body)), ...more });
-  } catch (error) {
-    throw SynodError.is(error, "invalid-body") ? new SynodError("invalid-argument", error.message, error) : error;
-  }
+  return transport.send({ method, path, repeatable, ...(body !== undefined && jsonBody(body)), ...more });
 }

@@ -8,5 +8,6 @@ import "./client/leases.ts";
 import "./client/locks.ts";
 import "./client/reads.ts";
 import "./client/registrations.ts";
+import "./client/settings.ts";
 import "./client/watches.ts";
 import "./client/process.ts";

@@ -22,6 +22,7 @@ import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { internalProperties } from "../../scripts/package/bundles.ts";
 import { pack, type Packed } from "../../scripts/package/pack.ts";
 import { compatibilityDate } from "../../src/launcher/bundle.ts";
 import { writeConfig } from "../../src/launcher/config.ts";
@@ -73,6 +74,21 @@ describe("the package", () => {
     expect(run("node", "--eval", 'import("synod").then((synod) => console.log(typeof synod.Synod))')).toBe(
       "function\n",
     );
+  });
+
+  it("has a client whose short names reach no user and no request", () => {
+    const fetch = `async () => Response.json({ name: "a", token: 2, results: [{ status: 200, key: "a" }] })`;
+    const program = `const { Synod, SynodError } = await import("synod");
+      const synod = new Synod("http://synod.test", { fetch: ${fetch} });
+      const error = await synod.get(1).catch((error) => error);
+      for (const one of [synod, await synod.get("a"), await synod.lock("a"), error]) console.log(one);
+      console.log(error instanceof SynodError);
+      synod.close();`;
+    const printed = run("node", "--input-type=module", "--eval", program).match(/^\w+/gm);
+    expect(printed).toEqual(["Synod", "Entry", "Lock", "SynodError", "true"]);
+    const declared = [join(installed, "dist/index.d.ts"), join(root, "src/client/json-types.ts")];
+    const fields = declared.flatMap((file) => readFileSync(file, "utf8").match(/\w+(?=\??[:(])/g) ?? []);
+    expect(fields.filter((name) => internalProperties.test(name))).toEqual([]);
   });
 
   it("has the command, which bash completes", () => {
@@ -306,8 +322,8 @@ describe("the examples", () => {
       mkdirSync(folder);
       writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
       const commit = run("git", "-C", root, "rev-parse", "HEAD").trim();
-      const install = ["install", `git+${pathToFileURL(root).href}#${commit}`, "--prefer-offline", "--no-audit"];
-      const env = { ...process.env, npm_config_allow_git: "root", npm_config_prefer_offline: "true" };
+      const install = ["install", `git+${pathToFileURL(root).href}#${commit}`, "--offline", "--no-audit"];
+      const env = { ...process.env, npm_config_allow_git: "root", npm_config_offline: "true" };
       await promisify(execFile)("npm", install, { cwd: folder, env });
       expect(readdirSync(join(folder, "node_modules")).filter((name) => !name.startsWith("."))).toEqual(["synod"]);
       expect(await exampleIn(folder, "nightly.ts").ended).toMatch(/^cleaned up|done already/);

@@ -100,7 +100,7 @@ export function changeToJson(change: Change): object {
   return { type, ...(type === "put" ? entryToJson(change.entry) : { ...keyToJson(keyBytes), revision }), previous };
 }
 
-export function rangeOf(key: string | undefined, prefix: string | undefined): Watched {
+export function rangeOf(key: string | undefined, prefix: string | undefined): Exclude<Watched, { from: unknown }> {
   if (key !== undefined && prefix === undefined) return { key };
   if (key === undefined && prefix !== undefined) return { prefix };
   throw new UsageError("give either a KEY or a --prefix");

@@ -20,7 +20,7 @@ export type ScheduleShown = ScheduleSettings &
   Released<Omit<ScheduleJson, keyof ScheduleSettingsJson>, "started" | "skipped" | "next">;
 
 export interface Schedule {
-  /** Creates or replaces the schedule. It has `cron` and `zone`, or `every` in seconds. */
+  /** Creates or replaces the schedule. It has `cron` and `zone`, or `every` in seconds. Also takes a result of `get`. */
   put(
     settings: ScheduleSettings | (WithoutTimes & { readonly every: number }),
     options?: CallOptions,
@@ -35,11 +35,19 @@ export interface Schedule {
   start(options?: CallOptions): Promise<ScheduleStartedJson>;
 }
 
+const stateField = /^(schedule|offset|paused|started|skipped|last|lastSkipped|next|warning|revision)$/;
+
+/** A result of `get` may be passed to `put`. The server refuses the fields that are no settings. */
+const withoutState = (settings: object): object =>
+  "schedule" in Object(settings) && "next" in settings
+    ? Object.fromEntries(Object.entries(settings).filter(([name]) => !stateField.test(name)))
+    : settings;
+
 /** @internal The server validates the settings. */
 export function schedule(call: Resource): Schedule {
   const plain = plainMethods("schedule", call);
   return {
-    put: async (settings, options) => plain("put", "PUT", "", settings)(options),
+    put: async (settings, options) => plain("put", "PUT", "", withoutState(settings))(options),
     async get(options) {
       checkOptions("schedule.get", options, { ...callRules, next: is.integer(0) });
       return call("GET", `?next=${options?.next ?? 5}`, options);

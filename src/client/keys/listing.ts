@@ -1,11 +1,12 @@
 /** Reads the keys of a range page by page, all at the revision of the first page. */
+import { base64Of } from "../../support/bytes.ts";
 import type { EntryJson, KeyPageJson, TxnResultJson } from "../json-types.ts";
 import { is } from "../options.ts";
 import { queryOf, readPages, readRules } from "../reads.ts";
-import type { Reading, ReadOptions } from "../reads.ts";
+import type { Query, Reading, ReadOptions } from "../reads.ts";
 import type { Transport } from "../transport.ts";
 import { sendTxn } from "./txn.ts";
-import { Entry, keyFields, percent } from "./value.ts";
+import { bytesFrom, Entry, percent } from "./value.ts";
 import type { Bytes } from "./value.ts";
 
 export interface Listing {
@@ -27,8 +28,15 @@ export interface PageOptions extends GetOptions {
 export const pageLimit = 1_000;
 export const getRules = { ...readRules, revision: is.integer(1) } as const;
 
-/** One key, or all keys with a prefix. `""`: all keys. */
-export type Range = { readonly key: Bytes } | { readonly prefix: Bytes };
+/** One key, all keys with a prefix (`""`: all keys), or those from one key on. `to` is the first key after the range. */
+export type Range =
+  | { readonly key: Bytes }
+  | { readonly prefix: Bytes }
+  | { readonly from: Bytes; readonly to?: Bytes | undefined };
+
+/** The fields of a range, each encoded. */
+export const encodedRange = (range: Range, encode: (bytes: Bytes, what: string) => string): Query =>
+  Object.fromEntries(Object.entries(range).map(([name, bytes]) => [name, encode(bytes as Bytes, `the ${name}`)]));
 
 export async function* listPages(
   transport: Transport,
@@ -51,9 +59,10 @@ export const entriesIn = (result: TxnResultJson | undefined): readonly EntryJson
 
 /** All keys of the range, and the revision at which they were read. */
 export async function readRange(transport: Transport, range: Range, options: GetOptions & Reading): Promise<Listing> {
-  if ("key" in range) {
+  if (!("prefix" in range)) {
     const { signal, timeoutMs } = options;
-    const get = { ...keyFields(range.key), revision: options.revision };
+    const keys = encodedRange(range, (bytes, what) => base64Of(bytesFrom(bytes, what)));
+    const get = { ...keys, keyEncoding: "base64", revision: options.revision };
     const query = queryOf(transport, options);
     const { revision, results } = await sendTxn(transport, { then: [{ get }] }, { signal, timeoutMs }, query);
     return { entries: entriesIn(results?.[0]).map((json) => new Entry(json)), revision };

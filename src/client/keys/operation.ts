@@ -1,7 +1,7 @@
 /** Operations on single keys, alone or in a batch, and their results. Sends nothing. */
 import { problem, SynodError } from "../error.ts";
 import type { BatchResultJson } from "../json-types.ts";
-import { checkOptions, is } from "../options.ts";
+import { callRules, checkOptions, is, refuseOptions } from "../options.ts";
 import type { Rule } from "../options.ts";
 import { Entry, keyFields, valueFields } from "./value.ts";
 import type { Bytes } from "./value.ts";
@@ -39,7 +39,8 @@ export interface Operation<Result> {
 }
 
 const revisionRule: Rule = ["{ revision }", (value) => is.integer(0)[1]((Object(value) as Partial<Entry>).revision)];
-export const deleteRules = { if: is.either(is.oneOf("absent", "present"), revisionRule) } as const;
+/** An operation sends nothing. It accepts a signal, because callers share their options with `batch`. */
+export const deleteRules = { ...callRules, if: is.either(is.oneOf("absent", "present"), revisionRule) } as const;
 export const putRules = { ...deleteRules, lease: is.string } as const;
 
 const conditionIn = (condition: Condition | undefined): object =>
@@ -56,14 +57,18 @@ const settled =
     "problem" in json ? problem({ ...json.problem }) : read(json as Json);
 
 export const op = {
-  get: (key: Bytes): Operation<Entry | null> => ({
-    isWrite: false,
-    body: { get: keyFields(key) },
-    resultOf: (json) => {
-      const result = settled((found: ResultWith<"modRevision">) => new Entry(found))(json);
-      return SynodError.is(result, "key-not-found") ? null : result;
-    },
-  }),
+  /** @param index ignored, for `keys.map(op.get)`. Pass a consistency to `batch`. */
+  get: (key: Bytes, index?: number): Operation<Entry | null> => {
+    refuseOptions("op.get", index);
+    return {
+      isWrite: false,
+      body: { get: keyFields(key) },
+      resultOf: (json) => {
+        const result = settled((found: ResultWith<"modRevision">) => new Entry(found))(json);
+        return SynodError.is(result, "key-not-found") ? null : result;
+      },
+    };
+  },
   put: (key: Bytes, value: Bytes, options: PutOptions = {}): Operation<Written> => {
     checkOptions("op.put", options, putRules);
     return {

@@ -116,7 +116,7 @@ export class Store {
     return new Stream(this.#transport.lifetime, options.signal, pages, true);
   }
 
-  /** The stored changes of one key or of a prefix, from the oldest to the newest. */
+  /** The stored changes of a key, a prefix or a range, from the oldest to the newest. */
   history(watched: Watched, options: HistoryOptions = {}): Stream<PutChange | DeleteChange> {
     return history(this.#transport, watched, options);
   }
@@ -153,7 +153,7 @@ export class Store {
   }
 
   /**
-   * Follows one key, or all keys with a prefix. Resumes after every interruption. Ends when the loop does, or when the
+   * Follows a key, a prefix or a range. Resumes after every interruption. Ends when the loop does, or when the
    * client is closed.
    */
   watch(watched: Watched, options: WatchOptions & CallOptions = {}): Watch {

@@ -4,7 +4,7 @@
  */
 import { invalid, SynodError } from "../error.ts";
 import { limited, pause } from "../limited.ts";
-import { checkOptions, is } from "../options.ts";
+import { callRules, checkOptions, is, refuseOptions } from "../options.ts";
 import { backOff } from "../transport.ts";
 import type { Fence, Transport } from "../transport.ts";
 import { entriesIn } from "./listing.ts";
@@ -44,7 +44,7 @@ export class Transaction {
   }
 
   async get(key: Bytes, options?: never): Promise<Entry | null> {
-    checkOptions<object>("transaction.get", options, {});
+    refuseOptions("transaction.get", options);
     const selected = keyFields(key);
     const name = nameOf(key);
     if (this.#writes.has(name)) throw invalid("read a key before the transaction writes it");
@@ -55,7 +55,7 @@ export class Transaction {
 
   /** All keys with a prefix, in byte order. */
   async list(prefix: Bytes, options?: never): Promise<readonly Entry[]> {
-    checkOptions<object>("transaction.list", options, {});
+    refuseOptions("transaction.list", options);
     const selected = prefixFields(prefix);
     const name = nameOf(prefix);
     if ([...this.#writes.keys()].some((written) => written.startsWith(name))) {
@@ -73,14 +73,14 @@ export class Transaction {
   }
 
   put(key: Bytes, value: Bytes, options: { readonly lease?: string | undefined } = {}): void {
-    checkOptions("transaction.put", options, { lease: is.string });
+    checkOptions("transaction.put", options, { ...callRules, lease: is.string });
     const { lease } = options;
     const leased = lease === undefined ? {} : { lease };
     this.#writes.set(nameOf(key), { put: { ...keyFields(key), ...valueFields(value), ...leased } });
   }
 
   delete(key: Bytes, options?: never): void {
-    checkOptions<object>("transaction.delete", options, {});
+    refuseOptions("transaction.delete", options);
     this.#writes.set(nameOf(key), { delete: keyFields(key) });
   }
 

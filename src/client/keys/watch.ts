@@ -1,5 +1,5 @@
 /**
- * Watches: the changes of one key or of a prefix, each once and in order, across reconnections. Throws when a change may
+ * Watches: the changes of a key, a prefix or a range, each once and in order, across reconnections. Throws when a change may
  * have been missed: its history was deleted, or the store was emptied.
  */
 import { invalid, SynodError } from "../error.ts";
@@ -18,7 +18,7 @@ import type { Reading } from "../reads.ts";
 import { resumedEvents } from "../server-events.ts";
 import { Stream } from "../stream.ts";
 import type { Transport } from "../transport.ts";
-import { readRange } from "./listing.ts";
+import { encodedRange, readRange } from "./listing.ts";
 import type { Range } from "./listing.ts";
 import { Entry, percent } from "./value.ts";
 import type { Bytes } from "./value.ts";
@@ -98,10 +98,13 @@ const watchRules = {
 
 /** @throws {SynodError} `invalid-argument` */
 export function checkedRange(method: string, watched: Watched): Range {
-  const { key, prefix } = Object(watched) as { readonly key?: Bytes; readonly prefix?: Bytes };
-  if ((key === undefined) === (prefix === undefined)) throw invalid(`${method}: pass either { key } or { prefix }`);
-  checkOptions<object>(method, watched, { key: is.bytes, prefix: is.bytes });
-  return key === undefined ? { prefix: prefix ?? "" } : { key };
+  const rules = { key: is.bytes, prefix: is.bytes, from: is.bytes, to: is.bytes };
+  const given = Object(watched) as Readonly<Record<string, Bytes | undefined>>;
+  const names = Object.keys(rules).filter((name) => given[name] !== undefined);
+  if (!/^(key|prefix|from(,to)?)$/.test(names.join()))
+    throw invalid(`${method}: pass either { key } or { prefix } or { from, to }`);
+  checkOptions<object>(method, watched, rules);
+  return Object.fromEntries(names.map((name) => [name, given[name]])) as Range;
 }
 
 export class Watch extends Stream<Change> implements WatchState {
@@ -196,9 +199,7 @@ export async function* changesFrom(
   onBreak?: () => void,
 ): AsyncGenerator<WatchStep, void> {
   let position = start;
-  const selected =
-    "key" in range ? { key: percent(range.key, "the key") } : { prefix: percent(range.prefix, "the prefix") };
-  const query = { ...selected, previous: previous === true || undefined, events: only };
+  const query = { ...encodedRange(range, percent), previous: previous === true || undefined, events: only };
   const path = (): string => `/watch${queryOf(transport, {}, { ...query, place: position ?? undefined })}`;
   for await (const { event, data } of resumedEvents(transport, signal, path, onBreak)) {
     const { next, events = [], revision, compactedRevision } = data as EventJson;

@@ -55,6 +55,7 @@ export interface CheckReport extends CallOptions {
 
 const strings = is.listOf(is.string);
 const serviceRules = {
+  ...callRules,
   tags: strings,
   notTags: strings,
   meta: is.strings,
@@ -92,7 +93,7 @@ export class Service {
       "not-tag": notTags,
       meta: Object.entries(meta).map((pair) => pair.join(":")),
       region: regions,
-      failover: failover?.join(),
+      failover: failover?.join() || undefined,
       health,
       consistency,
     };

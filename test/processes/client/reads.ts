@@ -37,6 +37,18 @@ describe("reads", () => {
     ]);
   });
 
+  it("follow a range of keys, which ends before its to", async () => {
+    const { client } = await createFixture();
+    await client.batch(["a", "b", "c", "d"].map((key) => op.put(key, key)));
+    await using watch = client.watch({ from: "b", to: "d" }, { initial: true });
+    const next = async () => (await watch.next()).value;
+    expect([await next(), await next()]).toMatchObject([{ key: "b" }, { key: "c" }]);
+    for (const key of ["d", "a", "cz"]) await client.put(key, key);
+    expect(await next()).toMatchObject({ key: "cz" });
+    expect(await textsOf(client.history({ from: "cz", to: undefined }))).toEqual(["d", "d", "cz"]);
+    expect((await client.watch({ from: "d" }, { initial: true }).next()).value).toMatchObject({ key: "d" });
+  });
+
   it("tell the history of a key as far as it is stored, and end with it", async () => {
     const { client } = await createFixture();
     const key = { key: "a" };

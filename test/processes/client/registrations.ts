@@ -39,6 +39,16 @@ describe("a registration", () => {
     expect([me.state, told]).toEqual(["registered", ["lost", "registered"]]);
   });
 
+  it("registers again when its instance has expired in an outage", async () => {
+    const { client, proxy, ask } = await createFixture();
+    await client.register("web", { instance: "web-1", ...address, ttl: 2 });
+    proxy.faultOf = () => "refuse";
+    const found = async () => ask("GET", "/services/web/web-1");
+    await expect.poll(found).toMatchObject({ code: "instance-not-found" });
+    proxy.faultOf = () => undefined;
+    await expect.poll(found).toMatchObject(address);
+  });
+
   it("ends with its owner", async () => {
     const { client, ask } = await createFixture();
     {

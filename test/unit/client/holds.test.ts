@@ -137,6 +137,11 @@ it.each([true, false])("release tells what Synod found, also after a lost respon
 });
 
 describe("a candidate", () => {
+  it.each([true, false])("tells whether it still led when it resigned: %s", async (resigned) => {
+    const { client } = scripted(granted, () => ({ name: "a", token: 2, resigned }));
+    expect(await (await client.stand("a", { value: "1" })).release()).toBe(resigned);
+  });
+
   it.each([
     ["while it waits", [refuse(412, "lock-lost")]],
     ["before its first renewal", [slow(6000, granted), refuse(404, "lock-not-found")]],
@@ -205,6 +210,14 @@ describe("with a server of 0.2.0", () => {
 });
 
 describe("a key with a ttl", () => {
+  it("ends with the signal while it waits for its lease", async () => {
+    const gone = new AbortController();
+    const writing = scripted(silent).client.put("a", "1", { ttl: 5, signal: gone.signal });
+    expect(await within(0, writing)).toBe("pending");
+    gone.abort("gone");
+    expect(await within(0, writing)).toBe("gone");
+  });
+
   it("gets another lease if its first one has ended before the write", async () => {
     const ended = batchOf({ status: 404, problem: problemOf(404, "lease-not-found") });
     const server = scripted(granted, ended, () => ({ id: "8", revision: 2 }), batchOf(written));

@@ -4,7 +4,7 @@ import { routeAt } from "../../../src/client/address.ts";
 import { op, Synod } from "../../../src/client/index.ts";
 import { Pipeline } from "../../../src/client/pipeline.ts";
 import { httpTimeSource, HybridClock, SynodClock, usualPlatform } from "../../../src/client/time.ts";
-import { broken, refuse, scripted, useVirtualTime, within } from "./scripted-server.ts";
+import { batchOf, broken, refuse, scripted, silent, useVirtualTime, within, written } from "./scripted-server.ts";
 
 useVirtualTime();
 
@@ -79,6 +79,9 @@ describe("every method", () => {
 it.each<[string, readonly unknown[], string]>([
   ["watch", ["config/"], "pass either { key } or { prefix }"],
   ["watch", [{ key: "a", prefix: "a" }], "pass either"],
+  ["watch", [{ to: "a" }], "pass either"],
+  ["history", [{ prefix: "a", from: "a" }], "pass either"],
+  ["watch", [{ from: "a", to: 1 }], "to must be"],
   ["watch", [{ prefix: "a", initial: true }], "initial is unknown"],
   ["watch", [{ key: "a" }, { after: "3" }], 'watch: after must be an integer from 0, not "3"'],
   ["watch", [{ key: "a" }, { place: "3&key=b" }], "the place of a change"],
@@ -124,6 +127,52 @@ it("options that are undefined are left out, and fetch's null stands for no sign
   await expect(call(client, "put", ["a", "1", options])).rejects.toMatchObject({ code: "unauthorized" });
 });
 
+describe("what the types of 0.2.0 allow", () => {
+  it("a controller, a request or a lock gives its signal to a call", async () => {
+    const server = scripted(() => ({ name: "a", token: 2 }), silent);
+    const lock = await server.client.lock("a");
+    const controller = new AbortController();
+    const request = new Request("http://synod.test", { signal: controller.signal });
+    const calls = [controller, request, lock].map(async (options) => server.client.get("a", options));
+    const settled = Promise.allSettled(calls);
+    void lock.release();
+    controller.abort("gone");
+    const reasons = ["gone", "gone", { message: "the lock a was released" }];
+    expect(await within(0, settled)).toMatchObject(reasons.map((reason) => ({ reason })));
+  });
+
+  it("a method that sends nothing takes the shared options of a call", async () => {
+    const shared = { signal: new AbortController().signal, lease: undefined, if: undefined, near: undefined };
+    const { client } = scripted(() => ({ succeeded: true, results: [], revision: 2 }));
+    expect([op.put("a", "1", shared), op.delete("a", shared)]).toHaveLength(2);
+    expect(client.service("a", shared).name).toBe("a");
+    await client.transact((changes) => changes.put("a", "1", shared));
+  });
+
+  it("map calls op.get", () => {
+    expect(["a", "b"].map(op.get)).toMatchObject([{ body: { get: { key: "a" } } }, { body: { get: { key: "b" } } }]);
+  });
+
+  it("an entry is a condition, and names the key of a watch", async () => {
+    const found = { status: 200, key: "a", value: "1", modRevision: 7, version: 1 };
+    const server = scripted(batchOf(found), batchOf(written), silent);
+    const entry = (await server.client.get("a")) ?? expect.fail();
+    await server.client.put("a", "2", { if: entry });
+    await within(0, server.client.watch(entry).next());
+    expect(server.requests[1]?.body).toMatchObject({ operations: [{ put: { if: { modRevision: 7 } } }] });
+    expect(server.lines[2]).toBe("GET /watch?key=a");
+  });
+});
+
+it.each<[string, readonly unknown[]]>([
+  ["pages", ["a", { limit: 1000 }]],
+  ["job", ["a:2-0", { wait: 60 }]],
+  ["register", ["a", { instance: "a", address: "a", port: 65_535, ttl: 86_400 }]],
+])("%s takes the largest values: %j", async (path, args) => {
+  const { client } = scripted(refuse(401, "unauthorized"));
+  await expect(call(client, path, args)).rejects.toMatchObject({ code: "unauthorized" });
+});
+
 it.each<[string, readonly unknown[]]>([
   ["queue.put", [{ leas: 5 }]],
   ["queue.add", [[{ dely: 5 }]]],
@@ -131,7 +180,7 @@ it.each<[string, readonly unknown[]]>([
   ["register", ["a", { instance: "a", address: "a", port: 1, checks: [{ knd: "" }] }]],
 ])("%s reports the field that the server has refused", async (path, args) => {
   const { client } = scripted(refuse(400, "invalid-body", { detail: "not known here" }));
-  const refusal = { code: "invalid-argument", message: "not known here", outcome: "not-applied", status: 400 };
+  const refusal = { code: "invalid-body", message: "not known here", outcome: "not-applied", status: 400 };
   await expect(call(client, path, args)).rejects.toMatchObject(refusal);
 });
 
@@ -149,6 +198,7 @@ it("constructors and operations refuse unknown options", async () => {
     () => new Synod(url, unknown),
     () => op.put("a", "1", unknown),
     () => op.delete("a", unknown),
+    () => op.get("a", unknown as never),
     () => new Pipeline({ url, ...unknown }),
     () => new HybridClock({ physical: () => 0, ...unknown }),
     () => new SynodClock({ sources: [], platform, ...unknown }),

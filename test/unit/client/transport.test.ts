@@ -88,9 +88,9 @@ describe("another server", () => {
     expect(new Set(server.requests.map(({ key }) => key)).size).toBe(1);
   });
 
-  it("is believed that a request is too large", async () => {
-    const server = scripted(unavailable, html(413));
-    expect(await within(1000, server.client.put("a", "1"))).toMatchObject({ status: 413, retryable: false });
+  it.each([413, 414, 431])("is believed that a request is too large: %i", async (status) => {
+    const server = scripted(unavailable, html(status));
+    expect(await within(1000, server.client.put("a", "1"))).toMatchObject({ status, retryable: false });
   });
 
   it("does not end a watch", async () => {
@@ -100,6 +100,20 @@ describe("another server", () => {
     const server = scripted(events(ready), html(500), html(200), events(changes));
     expect(await within(20_000, server.client.watch({ key: "a" }).next())).toMatchObject({ value: { revision: 2 } });
   });
+});
+
+it("a retry waits as long as Retry-After says", async () => {
+  const limited = () => Response.json(problemOf(503, "overloaded"), { status: 503, headers: { "retry-after": "4" } });
+  const server = scripted(limited, batchOf(written));
+  await within(5000, server.client.put("a", "1"));
+  expect(server.requests.map(({ at }) => at)).toEqual([0, 4000]);
+});
+
+it("a batch without an idempotency key is not repeated for one of its operations", async () => {
+  const server = scripted(batchOf(failed("overloaded", "not-applied"), written));
+  const writing = server.client.batch([op.put("a", "1"), op.put("b", "1")], { once: false });
+  expect(await within(5000, writing)).toMatchObject([{ code: "overloaded", outcome: "not-applied" }, { revision: 2 }]);
+  expect(server.requests).toHaveLength(1);
 });
 
 describe("a request with little time", () => {
@@ -232,6 +246,17 @@ describe("a write whose copy may still arrive", () => {
     await within(5000, last);
     server.script = ({ line }) => (line === "POST /txn" ? { succeeded: false, results: [], revision: 2 } : added());
     expect(await within(9000, last)).toMatchObject({ id: "mail:2-0" });
+  });
+
+  it("does not block writes for ever if the timers of an earlier one have stopped, as in a Worker", async () => {
+    const server = scripted(silent);
+    await within(15_000, server.client.enqueue("mail", 1));
+    await within(0, server.client.enqueue("mail", 2));
+    // This also sets the clock back to the start.
+    vi.clearAllTimers();
+    await vi.advanceTimersByTimeAsync(30_001);
+    server.inTurn(refuse(422, "idempotency-key-reused"), added);
+    expect(await within(0, server.client.enqueue("mail", 3))).toMatchObject({ id: "mail:2-0" });
   });
 
   it("needs no further request after a batch that has succeeded", async () => {

@@ -1,0 +1,41 @@
+/** The types of settings are those of the API, and what `get` returns can be passed to `put`. */
+import { describe, expect, expectTypeOf, it } from "vitest";
+import type { QueueSettings } from "../../../src/client/index.ts";
+import type { QueueSettingsJson } from "../../../src/client/json-types.ts";
+import { createFixture } from "./fixture.ts";
+
+describe("the settings", () => {
+  it("of a queue have every field of the API, and can be stored again", async () => {
+    type Counts = "queue" | "jobs" | "bytes" | "pending" | "oldestReadyAt" | "pushBackoff" | "revision";
+    expectTypeOf<keyof QueueSettings>().toEqualTypeOf<Exclude<keyof QueueSettingsJson, Counts>>();
+    const queue = (await createFixture()).client.queue("mail");
+    await queue.put({ lease: 77, concurrency: 2, push: null });
+    await queue.put({ ...(await queue.get()), concurrency: 3 });
+    expect(await queue.get()).toMatchObject({ lease: 77, concurrency: 3 });
+  });
+
+  it("of a schedule come back with the fields that the type promises", async () => {
+    const schedule = (await createFixture()).client.schedule("yearly");
+    const stored = await schedule.put({ cron: "0 0 29 2 *", zone: "UTC", jitter: 5, job: { queue: "mail" } });
+    const { started, skipped, next } = stored;
+    expect([started, skipped, next.length > 0]).toEqual([0, 0, true]);
+    await schedule.start();
+    const changed = { ...(await schedule.get()), jitter: 9 };
+    expect(await schedule.put(changed)).toMatchObject({ cron: stored.cron, jitter: 9, job: { queue: "mail" } });
+    for (const wrong of [
+      { ...changed, jiter: 1 },
+      { every: 5, job: { queue: "mail" }, paused: true },
+    ])
+      await expect(schedule.put(wrong)).rejects.toMatchObject({ code: "invalid-body" });
+  });
+
+  it("of a workflow can be stored again, and a cycle gets the server's code", async () => {
+    const workflow = (await createFixture()).client.workflow("film");
+    await workflow.put({ cut: { queue: "cut" } });
+    const { steps } = await workflow.get();
+    await workflow.put(steps);
+    expect((await workflow.get()).steps).toEqual(steps);
+    const cycle = { cut: { queue: "cut", after: ["cut"] } };
+    await expect(workflow.put(cycle)).rejects.toMatchObject({ code: "invalid-body", outcome: "not-applied" });
+  });
+});
