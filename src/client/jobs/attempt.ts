@@ -17,8 +17,8 @@ import type { WorkerRequests } from "./worker-requests.ts";
 /** Shares of the lease: after the first a renewal is due, and after the second the attempt is not trusted any more. */
 const renewedShare = 1 / 3;
 const trustedShare = 0.8;
-/** A handler starts only with this share of the lease ahead in which it is trusted. */
-const startShare = 1 / 8;
+/** A handler starts only with this share of the lease ahead in which it is trusted. A second renewal fits into it (G3). */
+const startShare = 1 / 5;
 
 export type Outcome = { readonly done: unknown } | { readonly failed: object } | { readonly released: true };
 

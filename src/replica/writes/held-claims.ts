@@ -31,6 +31,9 @@ interface Waiters {
 
 type Queues = Pick<Store, "claimable" | "takeChangedQueues" | "revision" | "loading">;
 
+/** Each wake-up visits all claims. With many claims the wake-ups are further apart, so their work stays bounded. */
+const scannedPerMs = 100;
+
 const loading = "this replica is loading a snapshot from a peer";
 
 export class HeldClaims {
@@ -39,7 +42,7 @@ export class HeldClaims {
   readonly #claims = new Map<string, HeldClaim>();
   readonly #queues = new Map<string, Waiters>();
   readonly #released: HeldClaim[] = [];
-  /** No claim ends, and no queue must be examined, before this time. */
+  /** When the claims that have ended, and the queues that must be examined, are looked for. */
   #nextAt = Infinity;
 
   constructor(store: Queues) {
@@ -123,6 +126,7 @@ export class HeldClaims {
       if (claim.until <= step.now) this.#end(step, claim);
       else this.#nextAt = Math.min(this.#nextAt, claim.until);
     }
+    this.#nextAt = Math.max(this.#nextAt, step.now + Math.floor(this.#claims.size / scannedPerMs));
   }
 
   #examine(step: Step, queue: string, hasChanged: boolean): void {

@@ -136,6 +136,9 @@ const afterwards = (record: JobRecord, now: number): JobRecord =>
 const withError = ({ errors, attempts }: JobRecord, at: number, message: string): JobRecord["errors"] =>
   [...errors, { attempt: attempts, at, message }].slice(-limits.jobErrors);
 
+export const mostAttempts = ({ settings }: OpenQueue, { attemptsMax }: JobRecord): number =>
+  attemptsMax === 0 ? settings.attempts : attemptsMax;
+
 function failed(
   work: JobWork,
   queue: OpenQueue,
@@ -145,8 +148,7 @@ function failed(
 ): void {
   const { now } = work;
   const errors = withError(record, now, message);
-  const most = record.attemptsMax === 0 ? queue.settings.attempts : record.attemptsMax;
-  if (!record.cancelling && (!retry || record.attempts >= most)) {
+  if (!record.cancelling && (!retry || record.attempts >= mostAttempts(queue, record))) {
     return end(work, queue, job, { ...record, errors, state: "dead", endedAt: now });
   }
   const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);

@@ -122,7 +122,7 @@ interface ClaimResult {
   readonly jobs: readonly JobName[];
   readonly token: Revision;
   readonly leaseMs: number;
-  /** If no job was claimed: the log time at which the next one is ready, or null. */
+  /** If no job was claimed: the log time at which the next one is ready, null, or `leftLastAttempt`. */
   readonly next: number | null;
 }
 
@@ -194,7 +194,7 @@ const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> 
   },
   exchange: {
     since: 4,
-    fields: { report: 4, claim: 4 },
+    fields: { report: 4, claim: 4, isHeld: 4 },
     ...exchangeCodec(() => [jobCommands.report, jobCommands.claim]),
   },
   cancel: { since: 2, fields: { queue: 2, job: 2 }, ...namingJob("x", "cancel") },

@@ -12,7 +12,12 @@ export interface ExchangeOf<Report, Claim> {
   readonly type: "exchange";
   readonly report: Report | null;
   readonly claim: Claim;
+  /** J17: the claim has waited at a replica, so its gateway may have failed. It starts no job's last attempt. */
+  readonly isHeld?: true;
 }
+
+/** The `next` of a held claim that has left a job to other claims, because the attempt would be its last. */
+export const leftLastAttempt = 0;
 
 /** What a worker needs to run a job that it has claimed. */
 export interface ClaimedJob {
@@ -43,11 +48,12 @@ export const exchangeCodec = <Report extends Typed, Claim extends Typed>(
   parts: Parts<Report, Claim, Malformed>,
 ): Codec<ExchangeOf<Report, Claim>, Malformed> => ({
   tag: "e",
-  pack: ({ report, claim }) => [packPart(parts()[0], report), packPart(parts()[1], claim)],
+  pack: ({ report, claim, isHeld }) => [packPart(parts()[0], report), packPart(parts()[1], claim), isHeld ?? null],
   read: (packed) => {
     const [report, claim] = [readPart(parts()[0], packed[1]), readPart(parts()[1], packed[2])];
-    if (!isTuple(packed, 3) || claim === null || (report === null && packed[1] !== null)) return malformed("exchange");
-    return { type: "exchange", report, claim };
+    if (!isTuple(packed, 4) || claim === null || (report === null && packed[1] !== null)) return malformed("exchange");
+    if (packed[3] === null) return { type: "exchange", report, claim };
+    return packed[3] === true ? { type: "exchange", report, claim, isHeld: true } : malformed("exchange");
   },
 });
 

@@ -69,8 +69,9 @@ export class JobOperations {
       reported = result;
     }
     this.#changes.settle();
-    const claimed = this.#run(command.claim, context);
-    assert(claimed.type === "claimed", "J16 a claim is never refused");
+    const work = this.#begin(context);
+    const claimed = claimJobs(work, command.claim, this.#tables.leases, context, command.isHeld);
+    this.#finish(work);
     return { type: "jobs", answer: { type: "exchanged", reported, claimed }, revision: context.revision };
   }
 

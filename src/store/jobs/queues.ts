@@ -9,9 +9,10 @@ import { utf8, utf8Length } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import type { Leases } from "../leases/leases.ts";
 import type { BatchContext } from "../keys/key-changes.ts";
-import { giveUpKey } from "./attempts.ts";
+import { giveUpKey, mostAttempts } from "./attempts.ts";
 import { deleteJob, isDoomed } from "./bulk.ts";
-import type { Added, JobResult, JobCommand, NewJob } from "./commands.ts";
+import type { Added, Exchanged, JobResult, JobCommand, NewJob } from "./commands.ts";
+import { leftLastAttempt } from "./exchange.ts";
 import { countStart, endHold, freeGroups, isBlocked, oldestOf } from "./groups.ts";
 import { keepsKey, notAdded } from "./job-keys.ts";
 import { dataKey, leaseOfClaim, uniqueKey } from "./keys.ts";
@@ -73,7 +74,8 @@ export function claimJobs(
   { queue: name, max, worker, leaseGroup }: Of<"claim">,
   leases: Leases,
   context: BatchContext,
-): JobResult {
+  isHeld = false,
+): Exchanged["claimed"] {
   const queue = work.queue(name);
   makeReady(work, queue);
   lookAtParked(work, queue);
@@ -84,6 +86,7 @@ export function claimJobs(
   const lease = leaseOfClaim(name, work.at);
   let bytes = 0;
   let ended = 0;
+  let isLeft = false;
   while (jobs.length < max && queueAllowsAt(queue) <= work.now && ended < limits.jobsMovedPerClaim) {
     const found = nextJob(work, queue);
     if (found === null) break;
@@ -99,6 +102,9 @@ export function claimJobs(
       ended += 1;
       continue;
     }
+    // J17: if nobody receives the job, it must have another attempt.
+    isLeft = isHeld && record.attempts + 1 >= mostAttempts(queue, record);
+    if (isLeft) break;
     // Errors and the checkpoint are part of the answer, too.
     bytes += sizeOfJob(record);
     if (jobs.length > 0 && bytes > limits.claimedBytes) break;
@@ -112,6 +118,7 @@ export function claimJobs(
   }
   work.forgetOld(queue, 2);
   const answer = { type: "claimed", jobs, leaseMs, token: jobs.length === 0 ? (0 as Revision) : work.at } as const;
+  if (jobs.length === 0 && isLeft) return { ...answer, next: leftLastAttempt };
   // The end of an expired job may let its run add another one.
   if (jobs.length === 0 && ended > 0) return { ...answer, next: work.now };
   return { ...answer, next: jobs.length === 0 ? nextTime(work, queue) : null };

@@ -26,7 +26,7 @@ export const jobLimits = {
   heldClaims: 16_384,
   /**
    * How long a claim waits at a replica before its gateway renews the request, in ms. The claim of a gateway that has failed
-   * can get a job for so long. With `gatewayMs` it must be below `commandLifeMs`.
+   * can cost a job an attempt for so long, but not its last. With `gatewayMs` it must be below `commandLifeMs`.
    */
   claimHoldMs: 5000,
   /** The attempts that one request reports. */

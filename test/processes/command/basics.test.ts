@@ -26,6 +26,19 @@ describe("synod work", () => {
     expect(await worker.ended).toMatchObject({ code: 0 });
   });
 
+  it("applies the effects that a command prints with its result", async () => {
+    const worker = start(["work", "e", "--effects", "--", "cat"]);
+    const effects = { writes: [{ put: { key: "effect", value: "1" } }], jobs: [{ queue: "e2", data: 2 }] };
+    const valid = await client().enqueue("e", { result: 7, ...effects }, { attempts: 1 });
+    const invalid = await client().enqueue("e", { result: 7, write: [] });
+    expect(await client().job(valid.id, { wait: 20 })).toMatchObject({ state: "done", result: 7 });
+    expect(await client().job(invalid.id, { wait: 20 })).toMatchObject({ state: "dead", attempts: 1 });
+    expect((await client().get("effect"))?.text()).toBe("1");
+    expect(await client().queue("e2").get()).toMatchObject({ jobs: { waiting: 1 } });
+    worker.child.kill("SIGTERM");
+    expect(await worker.ended).toMatchObject({ code: 0, stderr: expect.stringContaining("write is unknown") as unknown });
+  });
+
   it("ends the command of a job that was cancelled", async () => {
     const { stdout } = await run(["enqueue", "r", "1"]);
     await fetch(`${url()}/queues/r`, {

@@ -166,6 +166,16 @@ describe("[G1] the lease of a job", () => {
     expect([queue.sentRenewals[0]?.at, abortedAt()]).toEqual([expect.closeTo(3000, -1), 4000]);
   });
 
+  it("counts from the sending of the report that claimed it", async () => {
+    const queue = new Queue(2);
+    [queue.ends, queue.renewals] = [slow(1000, queue.usual), silent];
+    const began = Date.now();
+    const deadlines: number[] = [];
+    queue.work(({ deadline }) => deadlines.push(deadline - began));
+    await vi.advanceTimersByTimeAsync(1500);
+    expect(deadlines).toEqual([4000, 4000]);
+  });
+
   it("counts from the sending of a renewal", async () => {
     const queue = new Queue();
     queue.renewals = firstTimes(1, slow(2000, queue.usual), silent);
@@ -176,8 +186,8 @@ describe("[G1] the lease of a job", () => {
   });
 
   it.each([
-    [3300, lost, 1],
-    [3400, lost, 0],
+    [2950, lost, 1],
+    [3050, lost, 0],
     [9000, lost, 0],
     [9000, null, 1],
   ])("is renewed before the start if the claim took %i ms", async (ms, renewals, starts) => {
@@ -211,6 +221,15 @@ describe("[G1] the lease of a job", () => {
     await vi.advanceTimersByTimeAsync(30_000);
     expect(abortedAt()).toBeNull();
     expect(queue.sentRenewals.length).toBeLessThan(20);
+  });
+
+  it.each([2950, 3350])("[G3] survives a lost first renewal after a claim that waited %i ms", async (ms) => {
+    const queue = new Queue();
+    queue.claims = slow(ms, queue.usual);
+    queue.renewals = firstTimes(1, silent, slow(50, queue.usual));
+    const abortedAt = queue.follow();
+    await vi.advanceTimersByTimeAsync(10_000);
+    expect([abortedAt(), queue.sentRenewals.length > 3]).toEqual([null, true]);
   });
 
   it("[G2] ends when a write of the job is refused", async () => {

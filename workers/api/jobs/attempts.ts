@@ -132,7 +132,7 @@ async function report({ request, body, context }: Call<typeof reportRoute>): Res
   }
   const claim = claimIn(request, value.claim.queue, value.claim);
   const { reported, claimed } = await reportAndClaim(context, request.headers, requested, command, claim);
-  return claimResponse(context, request.signal, claimed, resultsToJson(value.attempts, reported));
+  return claimResponse(context, request, claimed, resultsToJson(value.attempts, reported));
 }
 
 function resultsToJson(attempts: readonly Attempt[], { reports, added }: jobs.JobResultOf<"reported">) {

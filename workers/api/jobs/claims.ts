@@ -58,7 +58,7 @@ export const claimRoutes: readonly Served[] = [served(claimRoute, claim)];
 
 async function claim({ request, params, body, context }: Call<typeof claimRoute>): Responds<typeof claimRoute> {
   const claimed = await claims.claim(context, claimIn(request, params.queue, body.value));
-  return claimResponse(context, request.signal, claimed, {});
+  return claimResponse(context, request, claimed, {});
 }
 
 export const claimIn = (
@@ -70,13 +70,15 @@ export const claimIn = (
 /** @param more further fields of the response. */
 export function claimResponse<More extends object>(
   context: RequestContext,
-  signal: AbortSignal,
-  { queue, jobs, token, leaseMs, headers, hasWaited, release }: claims.Claimed,
+  { signal, url }: Request,
+  { queue, jobs, token, leaseMs, headers, waited, release }: claims.Claimed,
   more: More,
 ): JsonResponse<More & Json<typeof claimsSchema>, 200> {
   const jobsJson = jobs.map((job) => claimedToJson(queue, token, job));
   const body = { ...more, jobs: jobsJson, lease: leaseMs / 1000 };
-  if (jobs.length === 0 || !hasWaited) return jsonResponse(body, 200, headers);
-  // The runtime's peer is a proxy or a nearby client, whose reset needs no pause to arrive.
-  return handedOver(context, signal, body, headers, release, 200, 1);
+  if (jobs.length === 0 || waited === "no") return jsonResponse(body, 200, headers);
+  // A closed connection shows after one round trip, which takes no time within one machine. Only a job that may have no
+  // further attempt is worth that pause.
+  const pauses = waited === "at-gateway" && !["127.0.0.1", "[::1]", "localhost"].includes(new URL(url).hostname);
+  return handedOver(context, signal, body, headers, release, 200, pauses ? limits.handoverMs : 1);
 }

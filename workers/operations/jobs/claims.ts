@@ -8,6 +8,7 @@ import { Hash } from "../../../src/support/hash.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { ClaimRequest } from "../../../src/replica/messages.ts";
 import type { Exchange, Report } from "../../../src/store/jobs/commands.ts";
+import { leftLastAttempt } from "../../../src/store/jobs/exchange.ts";
 import type { ClaimedJob } from "../../../src/store/jobs/exchange.ts";
 import { ownerMark } from "../../../src/store/leases/lease-groups.ts";
 import { isSpent, pause } from "../../context.ts";
@@ -35,14 +36,19 @@ export interface Claim {
   readonly signal: AbortSignal;
 }
 
+/**
+ * The client of a request that has waited may have left. `at-replica`: a held claim got the jobs, so each has a further
+ * attempt. `at-gateway`: an attempt may be the job's last.
+ */
+export type Waited = "no" | "at-replica" | "at-gateway";
+
 export interface Claimed {
   readonly queue: string;
   readonly jobs: readonly ClaimedJob[];
   readonly token: number;
   readonly leaseMs: number;
   readonly headers: ResponseHeaders;
-  /** The request has waited, so its client may have left. */
-  readonly hasWaited: boolean;
+  readonly waited: Waited;
   /** Releases the jobs if the client does not receive them. */
   readonly release: () => Promise<unknown>;
 }
@@ -84,7 +90,7 @@ export async function reportAndClaim(
     const reported = answer.type === "exchanged" ? answer.reported : changed(written, "reported").answer;
     if (reported === null) throw new Error("the outcome of an exchange lacks its report");
     try {
-      const first = answer.type === "exchanged" ? await resultOf(context, wanted, written, false) : null;
+      const first = answer.type === "exchanged" ? await resultOf(context, wanted, written, "no") : null;
       return { reported, claimed: await claimUntil(context, wanted, until, first) };
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
@@ -110,24 +116,29 @@ async function claimUntil(
   first: Claimed | Empty | null,
 ): Promise<Claimed> {
   const isOver = (): boolean => context.now() >= until || wanted.signal.aborted || isSpent(context);
-  let result = first ?? (await claimIfReady(context, wanted, false));
+  let result = first ?? (await claimIfReady(context, wanted, "no"));
   for (let retryAt = 0; "revision" in result;) {
     if (context.now() < retryAt && !isOver()) await pause(context, Math.min(retryAt, until) - context.now());
     if (isOver()) return noJobs(wanted, result);
     retryAt = context.now() + retryMs;
     const waitMs = Math.min(Math.ceil(until - context.now()), limits.claimHoldMs);
-    const held = await holdClaim(context, operationOf(context, wanted, null), result.revision, waitMs, wanted.signal);
+    const plain = operationOf(context, wanted, null);
+    const operation = { ...plain, command: { ...plain.command, isHeld: true } } as const;
+    const held = await holdClaim(context, operation, result.revision, waitMs, wanted.signal);
     if (held === "refused") {
       await pause(context, Math.min(pollMs, waitMs));
-      result = await claimIfReady(context, wanted, true);
-    } else if (held !== "no-job") result = await resultOf(context, wanted, held, true);
+      result = await claimIfReady(context, wanted, "at-gateway");
+    } else if (held !== "no-job") {
+      const isLeft = claimedIn(held).next === leftLastAttempt && !wanted.signal.aborted;
+      result = await (isLeft ? claimNow(context, wanted, "at-gateway") : resultOf(context, wanted, held, "at-replica"));
+    }
   }
   return result;
 }
 
 const nameOf = ({ namespace }: RequestContext, queue: string): string => `${namespace}/${queue}`;
 
-async function claimIfReady(context: RequestContext, wanted: Claim, hasWaited: boolean): Promise<Claimed | Empty> {
+async function claimIfReady(context: RequestContext, wanted: Claim, waited: Waited): Promise<Claimed | Empty> {
   const { queue, signal } = wanted;
   if ((context.memory.busyQueues.get(nameOf(context, queue)) ?? 0) <= context.now()) {
     const query = { type: "claimable", queue } as const;
@@ -135,12 +146,16 @@ async function claimIfReady(context: RequestContext, wanted: Claim, hasWaited: b
     const headers = { "synod-revision": String(revision) };
     if (result.inMs !== 0 || signal.aborted) return { leaseMs: result.leaseMs, revision, headers };
   }
+  return claimNow(context, wanted, waited);
+}
+
+async function claimNow(context: RequestContext, wanted: Claim, waited: Waited): Promise<Claimed | Empty> {
   const intent = {
     identity: freshIdentity(context.random),
     guard: null,
     operation: operationOf(context, wanted, null),
   };
-  return resultOf(context, wanted, await writeAs(context, intent, "jobs"), hasWaited);
+  return resultOf(context, wanted, await writeAs(context, intent, "jobs"), waited);
 }
 
 function operationOf(
@@ -162,28 +177,33 @@ function operationOf(
 }
 
 const noJobs = ({ queue }: Claim, { leaseMs, headers }: Omit<Empty, "revision">): Claimed => ({
-  ...{ queue, jobs: [], token: 0, leaseMs, headers, hasWaited: false },
+  ...{ queue, jobs: [], token: 0, leaseMs, headers, waited: "no" },
   release: async () => undefined,
 });
+
+function claimedIn(written: Written<"jobs">): JobResultOf<"claimed"> {
+  const { answer } = written.outcome;
+  return answer.type === "exchanged" ? answer.claimed : changed(written, "claimed").answer;
+}
 
 async function resultOf(
   context: RequestContext,
   { queue, max, signal }: Claim,
   written: Written<"jobs">,
-  hasWaited: boolean,
+  waited: Waited,
 ): Promise<Claimed | Empty> {
   const { outcome, headers } = written;
-  const { claimed, contents } =
-    outcome.answer.type === "exchanged" ? outcome.answer : { claimed: changed(written, "claimed").answer };
+  const claimed = claimedIn(written);
+  const contents = outcome.answer.type === "exchanged" ? outcome.answer.contents : undefined;
   const { token, leaseMs } = claimed;
-  const isBusy = claimed.jobs.length === max && !hasWaited;
+  const isBusy = claimed.jobs.length === max && waited === "no";
   context.memory.busyQueues.set(nameOf(context, queue), isBusy ? context.now() + busyMs : 0);
   if (claimed.jobs.length === 0) return { leaseMs, revision: outcome.revision, headers };
   const release = async () => cleanUp(context, async (later) => giveBack(later, queue, claimed));
   try {
     const jobs = contents ?? (await readClaimed(context, queue, claimed));
     if (signal.aborted) void release();
-    return { queue, jobs, token, leaseMs, headers, hasWaited, release };
+    return { queue, jobs, token, leaseMs, headers, waited, release };
   } catch (error) {
     // Nobody works on jobs that cannot be read.
     void release();

@@ -47,6 +47,16 @@ export const claims: readonly Twin[] = [
     expected: /\[J18\]/,
   },
   {
+    ...store,
+    name: "starts-a-last-attempt-for-a-held-claim",
+    rule: "J17",
+    wrong: "The claim of a failed gateway makes a job dead that has never run.",
+    file: "src/store/jobs/queues.ts",
+    find: "record.attempts + 1 >= mostAttempts(queue, record)",
+    replace: "record.attempts >= mostAttempts(queue, record)",
+    expected: /\[J17\] a held claim.*never makes a job dead/,
+  },
+  {
     ...replica,
     name: "holds-a-claim-until-the-job-is-applied",
     wrong: "A waiting claim needs a second batch.",

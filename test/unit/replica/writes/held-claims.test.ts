@@ -1,10 +1,12 @@
 /** Claims that wait at a leader: when they enter the log, and what their replies contain. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { ClaimRequest, ClientReply, WriteRequest } from "../../../../src/replica/messages.ts";
+import { Step } from "../../../../src/replica/step.ts";
+import { withClaimedJobs } from "../../../../src/replica/writes/claimed-jobs.ts";
 import { encodeCommand } from "../../../../src/store/commands/command-codec.ts";
 import type { JobCommand } from "../../../../src/store/jobs/commands.ts";
 import { defaultSettings } from "../../../../src/store/jobs/record.ts";
-import { logTime, requestId, revision, slot } from "../../../../src/support/brand.ts";
+import { instant, logTime, requestId, revision, slot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { decodeClientRequest, encodeClientRequest } from "../../../../src/wire/client-codec.ts";
@@ -168,6 +170,26 @@ describe("[J17] a held claim", () => {
     expect([leader.pass(500), leader.results(1)]).toEqual([2, [1]]);
   });
 
+  it("waits for the highest revision that a gateway has named for its queue", () => {
+    const leader = new Leader();
+    leader.write(add("q", {}));
+    leader.pass(100);
+    leader.hold(1, { after: leader.store.revision + 1 });
+    leader.hold(2);
+    expect([leader.pass(500), leader.results(1, 2)]).toEqual([0, ["held", "held"]]);
+  });
+
+  it("needs few wake-ups among thousands that end at different times", () => {
+    const leader = new Leader();
+    const handles = Array.from({ length: 2000 }, (_, at) => 10_000 + at);
+    for (const handle of handles) leader.hold(handle, { waitMs: handle - 9000 });
+    leader.pass(999);
+    const step = vi.spyOn(leader, "step");
+    leader.pass(1020);
+    expect(step.mock.calls.length).toBeLessThan(100);
+    expect(leader.results(11_000, 11_020)).toEqual(["none", "held"]);
+  });
+
   it("can be withdrawn", () => {
     const leader = new Leader();
     leader.hold(1);
@@ -197,6 +219,14 @@ describe("[J17] a held claim", () => {
       expect(decodeClientRequest(encodeClientRequest(wrong)).ok).toBe(false);
     }
   });
+});
+
+it("[J16] checkpoints count for the data of an event", () => {
+  const contents = [{ job: "0".repeat(20), attempt: 2, key: null, data: "12", checkpoint: "345" }];
+  const { operation } = claimRequest("a").write;
+  const step = new Step(instant(0));
+  withClaimedJobs(step, { claimedJobs: () => contents }, operation, new Jobs().one(operation));
+  expect(step.claimedCharacters).toBe(5);
 });
 
 it("[J16] the replies of one event have a limited amount of data", () => {

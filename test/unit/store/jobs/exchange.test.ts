@@ -4,6 +4,7 @@ import type { Outcome } from "../../../../src/store/commands/command.ts";
 import { decodeOutcome, encodeOutcome } from "../../../../src/store/commands/outcome-codec.ts";
 import { jobCommandCodec, jobResultCodec, semanticsOfJobCommand } from "../../../../src/store/jobs/commands.ts";
 import type { Exchange } from "../../../../src/store/jobs/commands.ts";
+import { leftLastAttempt } from "../../../../src/store/jobs/exchange.ts";
 import { leaseOfClaim } from "../../../../src/store/jobs/keys.ts";
 import { revision } from "../../../../src/support/brand.ts";
 import { withoutResponses } from "../../../../src/wire/message-size.ts";
@@ -66,6 +67,33 @@ describe("[J16] an exchange", () => {
   });
 });
 
+describe("[J17] a held claim", () => {
+  const held = (jobs: Jobs) =>
+    jobs.answer({ type: "exchange", report: null, claim, isHeld: true }, "exchanged").claimed;
+
+  test("leaves a job with one attempt to another claim", () => {
+    const jobs = new Jobs();
+    const [first, second] = jobs.add({}, { attemptsMax: 1 });
+    expect(held(jobs)).toMatchObject({ jobs: [first], next: null });
+    expect(held(jobs)).toMatchObject({ jobs: [], next: leftLastAttempt });
+    expect(jobs.answer({ type: "exchange", report: null, claim }, "exchanged").claimed.jobs).toEqual([second]);
+  });
+
+  test("that nobody receives never makes a job dead", () => {
+    const jobs = new Jobs();
+    jobs.set({ attempts: 3 });
+    const [job = ""] = jobs.add({});
+    const claimed = [1, 2, 3].map(() => {
+      const { length } = held(jobs).jobs;
+      jobs.now += 31_000;
+      jobs.expire();
+      jobs.now += 600_000;
+      return length;
+    });
+    expect([claimed, jobs.job(job)]).toMatchObject([[1, 1, 0], { state: "waiting", attempts: 2 }]);
+  });
+});
+
 describe("[J2] follow-up jobs", () => {
   test("are added once, with the result and its writes", () => {
     const { jobs, report, waitingIn } = running();
@@ -108,18 +136,20 @@ describe("[W1] the encoding", () => {
       { ...report, writes },
       { ...report, adds: [add("a", {})] },
       { type: "exchange", report, claim } as const,
+      { type: "exchange", report: null, claim, isHeld: true } as const,
     ];
-    expect(commands.map(semanticsOfJobCommand)).toEqual([2, 4, 4]);
+    expect(commands.map(semanticsOfJobCommand)).toEqual([2, 4, 4, 4]);
     expect(commands.map((one) => jobCommandCodec.read(jobCommandCodec.pack(one)))).toEqual(commands);
     expect(jobCommandCodec.read(withAdds(packedAdd("a", 999), packedAdd("b"))).type).toBe("report");
   });
 
   test.each([
-    [["e", null, null]],
-    [["e", packedClaim, packedClaim]],
-    [["e", packedReport, packedReport]],
-    [["e", ["r", []], packedClaim]],
+    [["e", null, null, null]],
+    [["e", packedClaim, packedClaim, null]],
+    [["e", packedReport, packedReport, null]],
+    [["e", ["r", []], packedClaim, null]],
     [["e", null, packedClaim, 1]],
+    [["e", null, packedClaim, null, null]],
     [withAdds()],
     [withAdds(packedClaim)],
     [withAdds(packedAdd("a"), packedAdd("a"))],

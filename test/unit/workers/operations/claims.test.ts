@@ -8,6 +8,7 @@ import { withClaimedJobs } from "../../../../src/replica/writes/claimed-jobs.ts"
 import { SEMANTICS } from "../../../../src/store/commands/command.ts";
 import { instant } from "../../../../src/support/brand.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../src/wire/client-codec.ts";
+import { claimResponse } from "../../../../workers/api/jobs/claims.ts";
 import { replicaName } from "../../../../workers/context.ts";
 import { claim, reportAndClaim } from "../../../../workers/operations/jobs/claims.ts";
 import type { Claim } from "../../../../workers/operations/jobs/claims.ts";
@@ -107,7 +108,7 @@ describe("[J16] a report with a claim", () => {
     replicas.jobs.add({}, { data: 2 });
     expect(await after(0, replicas.exchange())).toMatchObject({
       reported: { reports: ["ok"] },
-      claimed: { jobs: [{ data: "2", attempt: 1 }], hasWaited: false },
+      claimed: { jobs: [{ data: "2", attempt: 1 }], waited: "no" },
     });
     expect(replicas.requests).toEqual(["exchange"]);
   });
@@ -118,6 +119,19 @@ describe("[J16] a report with a claim", () => {
     replicas.disturb = (_, reply) => (replicas.requests.length === 1 ? null : reply);
     expect(await after(0, replicas.exchange())).toMatchObject({ claimed: { jobs: [{ data: "2", key: "k" }] } });
     expect([replicas.requests, replicas.jobs.state.running]).toEqual([["exchange", "exchange", "named-jobs"], 1]);
+  });
+
+  it("does not get a job that another worker has claimed before the repetition", async () => {
+    const replicas = new Replicas();
+    const [, job = ""] = replicas.jobs.add({}, {});
+    replicas.disturb = (_, reply) => {
+      if (replicas.requests.length > 1) return reply;
+      replicas.jobs.report(job, replicas.jobs.job(job).token, { type: "released" });
+      replicas.jobs.claim();
+      return null;
+    };
+    expect(await after(0, replicas.exchange())).toMatchObject({ claimed: { jobs: [] } });
+    expect(replicas.jobs.job(job).state).toBe("running");
   });
 
   it("[U1] succeeds without jobs if they cannot be read, and releases them", async () => {
@@ -150,15 +164,15 @@ describe("[J17] a waiting claim", () => {
   });
 
   it.each([
-    [SEMANTICS, 10],
-    [2, 250],
-  ])("gets a new job from replicas with semantics %i within %i ms", async (semantics, ms) => {
+    [SEMANTICS, 10, "at-replica"],
+    [2, 250, "at-gateway"],
+  ])("gets a new job from replicas with semantics %i within %i ms", async (semantics, ms, waited) => {
     const replicas = new Replicas(semantics);
     const waiting = claim(replicas.context, replicas.wanted({ waitMs: 20_000 }));
     await after(6001, waiting);
     expect(replicas.requests.length).toBeLessThan(30);
     replicas.jobs.add({ data: 1 });
-    expect(await after(ms, waiting)).toMatchObject({ jobs: [{ data: "1" }], hasWaited: true });
+    expect(await after(ms, waiting)).toMatchObject({ jobs: [{ data: "1" }], waited });
   });
 
   it.each([null, failed("no-quorum", "unknown", "")])("gets its job although the reply is %j", async (instead) => {
@@ -191,6 +205,34 @@ describe("[J17] a waiting claim", () => {
       "report",
       { state: "waiting", attempts: 0 },
     ]);
+  });
+
+  it.each([false, true])("starts a last attempt with a second command, unless its client has left (%s)", async (left) => {
+    const replicas = new Replicas();
+    replicas.disturb = (kind, reply) => (left && kind === "hold" && replicas.client.abort(), reply);
+    const waiting = claim(replicas.context, replicas.wanted({ waitMs: 20_000 }));
+    await after(5, waiting);
+    replicas.jobs.add({ attemptsMax: 1 });
+    expect(await after(10, waiting)).toMatchObject(left ? { jobs: [] } : { jobs: [{}], waited: "at-gateway" });
+    expect(replicas.requests).toEqual(["claimable", "hold", left ? "withdraw" : "exchange"]);
+  });
+
+  it.each([
+    [1, "synod.example", "waiting"],
+    [2, "synod.example", "running"],
+    [1, "127.0.0.1", "running"],
+  ])("for a job with %i attempts at %s, whose client's reset takes 50 ms, leaves it %s", async (most, host, state) => {
+    const replicas = new Replicas();
+    const request = new Request(`http://${host}/`, { signal: replicas.client.signal });
+    const responding = claim(replicas.context, replicas.wanted({ waitMs: 20_000 })).then(async (claimed) =>
+      claimResponse(replicas.context, request, claimed, {}).text(),
+    );
+    await after(5, responding);
+    const [job = ""] = replicas.jobs.add({ attemptsMax: most });
+    await after(55, responding);
+    replicas.client.abort();
+    await after(100, responding);
+    expect(replicas.jobs.job(job).state).toBe(state);
   });
 
   it("pauses between commands that get no job", async () => {
