@@ -36,7 +36,10 @@ describe("synod work", () => {
     expect((await client().get("effect"))?.text()).toBe("1");
     expect(await client().queue("e2").get()).toMatchObject({ jobs: { waiting: 1 } });
     worker.child.kill("SIGTERM");
-    expect(await worker.ended).toMatchObject({ code: 0, stderr: expect.stringContaining("write is unknown") as unknown });
+    expect(await worker.ended).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("write is unknown") as unknown,
+    });
   });
 
   it("ends the command of a job that was cancelled", async () => {

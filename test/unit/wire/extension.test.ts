@@ -14,7 +14,7 @@ const whole = { after: null, upTo: null };
 const round: DigestRound = {
   version: "0.3.0",
   slot: slot(32),
-  ranges: [{ after: ["k\0\u00ff"], upTo: null }, whole, { after: null, upTo: ["l", "k"] }, whole, whole, whole],
+  ranges: [{ after: ["k\0\u00ff"], upTo: null }, whole, { after: null, upTo: ["l", "k"] }, whole, whole, whole, whole],
   digests: { wnam: "0123456789abcdef" },
 };
 const bodyOf = (text: string): unknown => (JSON.parse(text) as { body: unknown }).body;

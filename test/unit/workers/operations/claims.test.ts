@@ -207,15 +207,18 @@ describe("[J17] a waiting claim", () => {
     ]);
   });
 
-  it.each([false, true])("starts a last attempt with a second command, unless its client has left (%s)", async (left) => {
-    const replicas = new Replicas();
-    replicas.disturb = (kind, reply) => (left && kind === "hold" && replicas.client.abort(), reply);
-    const waiting = claim(replicas.context, replicas.wanted({ waitMs: 20_000 }));
-    await after(5, waiting);
-    replicas.jobs.add({ attemptsMax: 1 });
-    expect(await after(10, waiting)).toMatchObject(left ? { jobs: [] } : { jobs: [{}], waited: "at-gateway" });
-    expect(replicas.requests).toEqual(["claimable", "hold", left ? "withdraw" : "exchange"]);
-  });
+  it.each([false, true])(
+    "starts a last attempt with a second command, unless its client has left (%s)",
+    async (left) => {
+      const replicas = new Replicas();
+      replicas.disturb = (kind, reply) => (left && kind === "hold" && replicas.client.abort(), reply);
+      const waiting = claim(replicas.context, replicas.wanted({ waitMs: 20_000 }));
+      await after(5, waiting);
+      replicas.jobs.add({ attemptsMax: 1 });
+      expect(await after(10, waiting)).toMatchObject(left ? { jobs: [] } : { jobs: [{}], waited: "at-gateway" });
+      expect(replicas.requests).toEqual(["claimable", "hold", left ? "withdraw" : "exchange"]);
+    },
+  );
 
   it.each([
     [1, "synod.example", "waiting"],
