@@ -133,6 +133,15 @@ describe("the requests of a worker", () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
+  it("name a job once, also if two of its attempts end together", async () => {
+    const queue = new Queue(0);
+    const jobs = [7, 9].map((token) => ({ id: "q:1-0", token, attempt: 1, data: null, checkpoint: null }));
+    queue.claims = firstTimes(1, () => ({ jobs, lease: 5 }), silent);
+    queue.work(() => 1, { concurrency: 2 });
+    await vi.advanceTimersByTimeAsync(1);
+    expect(queue.sentEnds.map((one) => bodyOf(one).attempts)).toMatchObject([[{ token: 7 }], [{ token: 9 }]]);
+  });
+
   it("end the worker if the address is not Synod's", async () => {
     const queue = new Queue();
     queue.claims = () => ({ ok: true });

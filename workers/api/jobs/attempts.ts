@@ -16,7 +16,8 @@ import { writeResponseHeaders, writeCodes, writeHeaders } from "../../replica-cl
 import { operationSchema, transactionIn } from "../../operations/keys/transactions.ts";
 import { readsThePast } from "../../../src/store/transactions/transaction.ts";
 import { jobIn, jsonTextOf, withoutRounding } from "./job-json.ts";
-import { claimFields, claimIn, claimResponse } from "./claims.ts";
+import { claimResponse } from "./claim-response.ts";
+import { claimFields, claimIn } from "./claims.ts";
 import { addedToJson, jobFields as newJobFields, newJob } from "./new-job.ts";
 import { addResultSchema, claimsSchema } from "./queue-schemas.ts";
 import { nameSchema } from "./requests.ts";

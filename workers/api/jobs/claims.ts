@@ -1,21 +1,16 @@
 /** `/queues/{queue}/claims`: a worker claims jobs, or waits for them. A report can contain a claim, too (`attempts.ts`). */
 import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
-import type { RequestContext } from "../../context.ts";
 import { clientOf } from "../../http/access/fair-scheduler.ts";
 import { jsonBody } from "../../http/bodies/bodies.ts";
 import { wholeSchema } from "../../http/bodies/fields.ts";
 import { about, named } from "../../http/bodies/schemas.ts";
-import type { Json } from "../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../http/responses/responses.ts";
-import type { JsonResponse } from "../../http/responses/responses.ts";
-import { handedOver } from "../../http/responses/handover.ts";
 import { needs } from "../../http/routing/permissions.ts";
 import { route, served } from "../../http/routing/routes.ts";
 import type { Call, Responds, Served } from "../../http/routing/routes.ts";
-import { claimedToJson } from "../../operations/jobs/claimed-job.ts";
 import * as claims from "../../operations/jobs/claims.ts";
 import { readCodes, writeCodes, writeResponseHeaders } from "../../replica-client/route-parts.ts";
+import { claimResponse } from "./claim-response.ts";
 import { claimsSchema } from "./queue-schemas.ts";
 import { nameSegment, shortText } from "./requests.ts";
 
@@ -66,19 +61,3 @@ export const claimIn = (
   queue: string,
   { max, wait, worker }: v.InferOutput<typeof claimSchema>,
 ): claims.Claim => ({ queue, max, waitMs: wait * 1000, worker: worker ?? null, client: clientOf(headers), signal });
-
-/** @param more further fields of the response. */
-export function claimResponse<More extends object>(
-  context: RequestContext,
-  { signal, url }: Request,
-  { queue, jobs, token, leaseMs, headers, waited, release }: claims.Claimed,
-  more: More,
-): JsonResponse<More & Json<typeof claimsSchema>, 200> {
-  const jobsJson = jobs.map((job) => claimedToJson(queue, token, job));
-  const body = { ...more, jobs: jobsJson, lease: leaseMs / 1000 };
-  if (jobs.length === 0 || waited === "no") return jsonResponse(body, 200, headers);
-  // A closed connection shows after one round trip, which takes no time within one machine. Only a job that may have no
-  // further attempt is worth that pause.
-  const pauses = waited === "at-gateway" && !["127.0.0.1", "[::1]", "localhost"].includes(new URL(url).hostname);
-  return handedOver(context, signal, body, headers, release, 200, pauses ? limits.handoverMs : 1);
-}

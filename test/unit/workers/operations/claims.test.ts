@@ -8,7 +8,7 @@ import { withClaimedJobs } from "../../../../src/replica/writes/claimed-jobs.ts"
 import { SEMANTICS } from "../../../../src/store/commands/command.ts";
 import { instant } from "../../../../src/support/brand.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../src/wire/client-codec.ts";
-import { claimResponse } from "../../../../workers/api/jobs/claims.ts";
+import { claimResponse } from "../../../../workers/api/jobs/claim-response.ts";
 import { replicaName } from "../../../../workers/context.ts";
 import { claim, reportAndClaim } from "../../../../workers/operations/jobs/claims.ts";
 import type { Claim } from "../../../../workers/operations/jobs/claims.ts";
