@@ -2,7 +2,6 @@
 import type { Twin } from "../../twin.ts";
 
 const area = "compaction";
-const store = "src/store/store.ts";
 const operations = "src/store/operations.ts";
 
 export const compaction: readonly Twin[] = [
@@ -11,7 +10,7 @@ export const compaction: readonly Twin[] = [
     area,
     rule: "N3",
     wrong: "A watch that resumes in compacted history misses events without an error.",
-    file: store,
+    file: "src/store/store-reader.ts",
     find: `if (query.from.revision < first) return { type: "compacted", compactedRevision: first };`,
     replace: "",
     check: "simulation",
@@ -22,7 +21,7 @@ export const compaction: readonly Twin[] = [
     area,
     rule: "V3",
     wrong: "A read returns a key at the wrong revision.",
-    file: store,
+    file: "src/store/store-reader.ts",
     find: `return at < compactedRevision ? { type: "compacted", compactedRevision } : null;`,
     replace: "return null;",
     check: "simulation",

@@ -1,0 +1,274 @@
+/** Everything that can be read from a store. `Store` adds what changes it. An empty database reads as an empty store. */
+import { assert } from "../support/assert.ts";
+import { logTime, revision, slot } from "../support/brand.ts";
+import type { ByteString, Instant, LeaseId, LogTime, RequestId, Revision, Slot } from "../support/brand.ts";
+import { limits } from "../support/limits.ts";
+import { oldestSemantics } from "./commands/command.ts";
+import type { Operation } from "./commands/command.ts";
+import type { Entry } from "./keys/entry.ts";
+import { costOf } from "./commands/operation-table.ts";
+import { digestOf, isDigestible } from "./digest.ts";
+import type { KeptBatch } from "./history/latest-batches.ts";
+import { claimable, claimedJobs, namedJobs, nothingClaimable } from "./jobs/claim-reads.ts";
+import type { Claimable } from "./jobs/claim-reads.ts";
+import type { ClaimedJob } from "./jobs/exchange.ts";
+import { isJobLease } from "./jobs/keys.ts";
+import { findJobs } from "./jobs/listing.ts";
+import type { JobsFound, JobsWanted } from "./jobs/listing.ts";
+import { wholeNamespace } from "./jobs/order.ts";
+import type { TimerList } from "./jobs/order.ts";
+import { rowEvents } from "./jobs/row-reads.ts";
+import { jobsOfLease } from "./jobs/running.ts";
+import { spanOf } from "./keys/listing.ts";
+import type { Listing, Page, Unreadable } from "./keys/listing.ts";
+import type { PageBounds } from "./keys/keys.ts";
+import type { Lease } from "./leases/lease.ts";
+import { EventReader } from "./history/events.ts";
+import type { EventBounds, EventQuery, Events } from "./history/events.ts";
+import type { Remembered } from "./commands/outcomes.ts";
+import type { StoreTables } from "./tables.ts";
+import type { RangePosition, Stretch } from "./keys/ranges.ts";
+import { pageDigest, rangesAfter } from "./page-digest.ts";
+import type { Cursor, PageDigest, RowRange } from "./page-digest.ts";
+import type { KeyRange, RangeQuery, RangeResult, Transaction } from "./transactions/transaction.ts";
+import { readTransaction } from "./transactions/read.ts";
+import type { ReadResult } from "./transactions/read.ts";
+
+/** The revision of an empty store. As in etcd it is 1, so that 0 can mean "none". */
+const firstRevision = revision(1);
+
+export abstract class StoreReader {
+  protected abstract tables: StoreTables;
+  protected abstract hasTables: boolean;
+  abstract readonly loading: boolean;
+
+  get exists(): boolean {
+    return this.hasTables;
+  }
+
+  get appliedSlot(): Slot {
+    return this.tables.history.newest?.slot ?? slot(0);
+  }
+
+  get revision(): Revision {
+    return this.tables.history.newest?.revision ?? firstRevision;
+  }
+
+  get logTime(): LogTime {
+    return this.tables.history.newest?.stamp ?? logTime(0);
+  }
+
+  /** The first revision that can be read. 0 if all of them can. The current one is always readable. */
+  get compactedRevision(): Revision {
+    return revision(Math.min(this.#firstWatchable, this.revision));
+  }
+
+  /**
+   * The first revision whose events can be read. It may be the next one, if the history of the current one is deleted.
+   */
+  get #firstWatchable(): Revision {
+    const { history, compaction } = this.tables;
+    return revision(Math.max(history.clearedRevision, compaction.floor));
+  }
+
+  /** The semantics that every replica is known to support, because this store has applied them (SPEC L10). */
+  get provenSemantics(): number {
+    return this.tables.semantics.newest;
+  }
+
+  /** The first slot that `batchesFrom` can return. */
+  get firstKeptSlot(): Slot {
+    return this.tables.history.firstKeptSlot;
+  }
+
+  get(key: ByteString): Entry | null {
+    return this.hasTables ? this.tables.jobRows.entry(key) : null;
+  }
+
+  getAt(key: ByteString, at: Revision): Entry | Unreadable | null {
+    return this.#unreadable(at) ?? (this.hasTables ? this.tables.keys.at(key, at) : null);
+  }
+
+  list(listing: Listing): Page | Unreadable {
+    const at = listing.revision ?? this.revision;
+    const unreadable = this.#unreadable(at);
+    if (unreadable !== null) return unreadable;
+    if (!this.hasTables) return { type: "page", entries: [], more: false, revision: at };
+    const { keys, jobRows } = this.tables;
+    const { prefix, after, limit, maxBytes } = listing;
+    const { rows, more } = jobRows.holds(prefix)
+      ? jobRows.page(prefix, after, limit, maxBytes)
+      : keys.page(spanOf(prefix, after), at, listing);
+    return { type: "page", entries: rows, more, revision: at };
+  }
+
+  /** The current number of keys with this prefix, counted up to `atMost`. */
+  count(prefix: ByteString, atMost: number): number {
+    return this.hasTables ? this.tables.keys.count(spanOf(prefix), this.revision, atMost) : 0;
+  }
+
+  /** Counts up to `atMost` keys. @returns null if that passes over more than `limit` keys, deleted ones included. */
+  countWithin(range: KeyRange, at: Revision | null, atMost: number, limit: number): number | null {
+    const { keys, deleted } = this.tables.ranges.scan(range, at ?? this.revision, Math.min(atMost, limit + 1), limit);
+    return keys + deleted > limit ? null : keys;
+  }
+
+  /** As in `Ranges`, at the current revision. */
+  stretch(range: KeyRange, atMost: number): Stretch | null {
+    return this.tables.ranges.stretch(range, this.revision, atMost);
+  }
+
+  /** One page of a range. @returns `more` also if `bounds` left no space for the rest. */
+  range(query: RangeQuery, position: RangePosition, bounds: PageBounds, counted?: number): RangeResult | Unreadable {
+    const at = query.revision ?? this.revision;
+    const unreadable = this.#unreadable(at);
+    if (unreadable !== null) return unreadable;
+    return this.hasTables
+      ? this.tables.ranges.read(query, at, bounds, position, counted)
+      : { entries: [], more: false, count: 0 };
+  }
+
+  /**
+   * The newest change in a range, deletions included. It is the index of the range. If history was deleted it may be
+   * later than the actual change, but never earlier (SPEC S5). 0 if nothing has changed. Reads no values.
+   * @param atMost with more keys than this, the result is the current revision.
+   */
+  lastChange(range: KeyRange, atMost: number = limits.rangeKeys): Revision {
+    const { ranges, clearedDeletions } = this.tables;
+    return revision(
+      Math.max(
+        ranges.lastChange(range, atMost) ?? this.revision,
+        Math.min(clearedDeletions.lastDeletion(range), this.revision),
+      ),
+    );
+  }
+
+  /** The keys that the operation would examine now. */
+  costOf(operation: Operation): number | "too-large" {
+    return costOf(this.tables.ranges, this.revision, operation);
+  }
+
+  /** The keys that were examined since the tables were opened. */
+  get examined(): number {
+    return this.tables.ranges.examined;
+  }
+
+  /** Executes a transaction that only reads. */
+  readTransaction(transaction: Transaction): ReadResult {
+    assert(this.hasTables || this.loading === false, "L7 half a snapshot is not read");
+    return readTransaction(this.tables, this.revision, transaction, (past) => this.#unreadable(past)?.type ?? null);
+  }
+
+  /** Events from a position on. Empty if the position is in the future. */
+  events(query: EventQuery, bounds: EventBounds): Events | Extract<Unreadable, { type: "compacted" }> {
+    const first = this.#firstWatchable;
+    if (query.from.revision < first) return { type: "compacted", compactedRevision: first };
+    const { keys, history, jobRows } = this.tables;
+    return (
+      rowEvents(jobRows, query, this.revision) ?? new EventReader(keys, history).read(query, this.revision, bounds)
+    );
+  }
+
+  /** The stored outcome of a command, or null. */
+  remembered(id: RequestId): Remembered | null {
+    return this.hasTables ? this.tables.outcomes.find(id, this.logTime) : null;
+  }
+
+  lease(id: LeaseId): Lease | null {
+    return this.hasTables ? this.tables.leases.get(id) : null;
+  }
+
+  /** Leases after one, ordered by id. */
+  leases(after: string, limit: number): readonly Lease[] {
+    return this.hasTables ? this.tables.leases.listed(after, limit) : [];
+  }
+
+  claimable(queue: string, now: number): Claimable {
+    return this.hasTables ? claimable(this.tables, queue, Math.max(now, this.logTime)) : nothingClaimable;
+  }
+
+  claimedJobs(queue: string, names: readonly string[], token: number): readonly ClaimedJob[] {
+    return claimedJobs(this.tables, queue, names, token);
+  }
+
+  namedJobs(queue: string, names: readonly string[]): readonly Entry[] {
+    return this.hasTables ? namedJobs(this.tables, queue, names) : [];
+  }
+
+  /** One page of the jobs of a queue. */
+  jobs(wanted: JobsWanted, now = 0): JobsFound {
+    return this.hasTables ? findJobs(this.tables, wanted, Math.max(now, this.logTime)) : { jobs: [], next: null };
+  }
+
+  /** The log time of the first timer in a list. Infinity if there is none. Reads no row unless the timers have changed. */
+  firstTimer(list: TimerList): number {
+    return this.hasTables && this.provenSemantics > oldestSemantics ? this.tables.jobOrder.firstTimer(list) : Infinity;
+  }
+
+  /** The names of the timers that are due at a log time, the earliest first. */
+  dueTimers(list: TimerList, at: number, limit: number): readonly string[] {
+    if (this.firstTimer(list) > at) return [];
+    const first = this.tables.jobOrder.page(wholeNamespace, list, { after: null, limit });
+    return first.filter(({ rank }) => rank <= at).map(({ name }) => name);
+  }
+
+  /** At most `limit` keys of a lease, in order. */
+  leaseKeys(id: LeaseId, limit: number, after: ByteString | null = null): readonly ByteString[] {
+    return this.hasTables ? this.tables.leases.keysOf(id, limit, after) : [];
+  }
+
+  /** The number of keys or attempts that end with a lease. Keys are counted up to `atMost`. */
+  leaseSize(id: LeaseId, atMost: number): number {
+    return (isJobLease(id) ? jobsOfLease(this.tables, id) : this.leaseKeys(id, atMost)).length;
+  }
+
+  /** Leases for which an `expire` command may be proposed: they are overdue by more than the maximum clock skew. */
+  dueLeases(now: Instant, limit: number): readonly Lease[] {
+    return this.hasTables ? this.tables.leases.due(now, limit) : [];
+  }
+
+  /**
+   * No lease is due before this time. Null if there is no lease. It may be in the past: then `dueLeases` reads the
+   * table again and corrects it, unless leases are really due and their `expire` is not applied yet.
+   */
+  nextDue(): number | null {
+    return this.hasTables ? this.tables.leases.nextDue() : null;
+  }
+
+  /** As in `Leases`. */
+  nextCheckpoint(after: number, exactUpTo: number): number {
+    return this.hasTables ? this.tables.leases.nextCheckpoint(after, exactUpTo) : Infinity;
+  }
+
+  /** Applied batches for a peer that catches up. Empty if it has all of them. */
+  batchesFrom(from: Slot, maxBytes: number, maxRows: number): readonly KeptBatch[] | "gone" {
+    if (from > this.appliedSlot) return [];
+    return from < this.firstKeptSlot ? "gone" : this.tables.history.kept(from, maxBytes, maxRows);
+  }
+
+  /** A hash of the logical rows. It reads all of them, so it is for checks and tests only. */
+  digest(): string {
+    return this.hasTables ? digestOf(this.tables) : "0".repeat(16);
+  }
+
+  /** As in `page-digest.ts`. */
+  rangesAfter(cursors: readonly Cursor[], rows: number): readonly RowRange[] {
+    return rangesAfter(this.tables, cursors, rows);
+  }
+
+  /** As in `page-digest.ts`. */
+  pageDigest(ranges: readonly RowRange[], rows: number): PageDigest {
+    return pageDigest(this.tables, ranges, rows);
+  }
+
+  /** False if the digest would take longer than one event may. */
+  get isDigestible(): boolean {
+    return !this.hasTables || isDigestible(this.tables, this.revision);
+  }
+
+  #unreadable(at: Revision): Unreadable | null {
+    if (at > this.revision) return { type: "future", revision: this.revision };
+    const { compactedRevision } = this;
+    return at < compactedRevision ? { type: "compacted", compactedRevision } : null;
+  }
+}
