@@ -62,6 +62,10 @@ export class JobHistory {
   /** In the order of the log. */
   readonly versions: Version[] = [];
   readonly jobs: ReadonlyMap<string, readonly Version[]>;
+  /** The log time at which each job of the queue `limited` was deleted. Its last version is the one before. */
+  readonly deletedAt = new Map<string, number>();
+  /** The revisions at which the settings of that queue were written, and whether they pause it. */
+  readonly settings: { readonly revision: number; readonly paused: boolean }[] = [];
   /** Writes of clients' keys. */
   readonly writes: { readonly key: string; readonly value: string; readonly revision: number }[] = [];
   /** The last record of each run, by id, and the revisions at which it started or was retried. */
@@ -78,6 +82,7 @@ export class JobHistory {
     const sql = new NodeSql();
     const store = new Store(sql, { limits });
     let lastOfKeys = 0;
+    const limited = new Set<string>();
     for (let at = 1; at <= chosen.slots; at += 1) {
       const encoded = chosen.at(at) ?? violated("L1", `slot ${at} was never chosen, but a later one was`);
       const batch = decodeBatch(encoded);
@@ -100,9 +105,16 @@ export class JobHistory {
       }
       for (const { key, mod: revision, value } of records) {
         const { queue = "", rest = "" } = partsOf(key) ?? {};
+        if (key === settingsKey("limited")) this.settings.push({ revision, paused: readSettings(value).paused });
         if (key !== recordKey(queue, rest)) continue;
+        if (queue === "limited") limited.add(rest);
         const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at), hasLaterLimits };
         this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when });
+      }
+      for (const job of limited) {
+        if (store.get(recordKey("limited", job)) !== null) continue;
+        limited.delete(job);
+        this.deletedAt.set(jobId("limited", job), store.logTime);
       }
     }
     this.jobs = Map.groupBy(this.versions, ({ id }) => id);

@@ -51,7 +51,8 @@ export class QueueAnswers {
     this.#api.driver.world.count("jobs-retried-in-bulk");
     for (const versions of this.#history.jobs.values()) {
       const since = versions[versions.findLastIndex(({ state }) => state !== "dead") + 1];
-      if (since !== undefined && sent.path === `/queues/${since.queue}/retry` && since.chosenAt < requestedAt)
+      if (since === undefined || this.#history.deletedAt.has(since.id)) continue;
+      if (sent.path === `/queues/${since.queue}/retry` && since.chosenAt < requestedAt)
         violated("J13", `${since.id} stayed dead after a bulk retry`);
     }
   }

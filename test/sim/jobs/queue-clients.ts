@@ -75,6 +75,20 @@ export async function produce(api: ApiDriver, client: string): Promise<void> {
   }
 }
 
+export const resume: Sent = { method: "POST", path: "/queues/limited/resume" };
+
+/** Pauses the queue `limited`, and deletes its waiting or dead jobs. */
+export async function operate(api: ApiDriver, client: string): Promise<void> {
+  const { rng } = api;
+  for (; api.running; await api.pause(rng.between(10_000, 30_000))) {
+    await api.call(client, { method: "POST", path: "/queues/limited/pause" });
+    await api.pause(rng.between(500, 5_000));
+    const path = `/queues/limited/jobs?state=${rng.pick(["waiting", "waiting", "dead"])}&wait=0`;
+    await api.call(client, { method: "DELETE", path });
+    await api.call(client, resume);
+  }
+}
+
 export async function work(api: ApiDriver, worker: string, queue: string, isOver: () => boolean): Promise<void> {
   const { rng } = api;
   for (let next: readonly Claimed[] = []; !isOver();) {

@@ -14,12 +14,18 @@ export function checkQueueRules(history: JobHistory, world: World): void {
     if (before === undefined) continue;
     world.count(`job-${before.state}-to-${after.state}`);
     checkChange(before, after);
-    if (before.state !== "running" && after.state === "running") checkClaim(before, after, [...latest.values()]);
+    if (before.state === "running" || after.state !== "running") continue;
+    const existing = [...latest.values()].filter(({ id }) => (history.deletedAt.get(id) ?? Infinity) > after.logTime);
+    checkClaim(before, after, existing);
+    const settings = history.settings.findLast(({ revision }) => revision < after.revision);
+    if (after.queue === "limited" && settings?.paused === true) violated("J4", `${after.id} started in a paused queue`);
   }
+  if (history.settings.some(({ paused }) => paused)) world.count("queue-paused");
   checkWrites(history, world);
   checkTimes(history, world);
   const keys = new Set<string>();
   for (const { id, state, queue, key } of latest.values()) {
+    if (history.deletedAt.has(id)) continue;
     if (state === "waiting" || state === "running") violated("J3", `${id} is still ${state} at the end`);
     if (key !== null && keys.has(`${queue} ${key}`)) violated("J3", `${queue} has two jobs with the key ${key}`);
     keys.add(`${queue} ${key}`);

@@ -15,12 +15,13 @@ import type { Tuning } from "../nodes/replica-instance.ts";
 import type { RunOptions, RunResult } from "../run-options.ts";
 import { drawSwarm } from "../swarm.ts";
 import { World } from "../world.ts";
+import { checkDeletions } from "./deletions.ts";
 import { defineFlows, deleteSchedules, startRuns } from "./flow-clients.ts";
 import { checkRuns, checkSchedules } from "./flow-rules.ts";
 import { JobHistory } from "./job-history.ts";
 import { setPushUrl, SimulatedTarget } from "./push-target.ts";
 import { QueueAnswers } from "./queue-answers.ts";
-import { laterLimits, retryUntilDone, produce, pushQueue, queues, work } from "./queue-clients.ts";
+import { laterLimits, operate, resume, retryUntilDone, produce, pushQueue, queues, work } from "./queue-clients.ts";
 import { checkQueueRules } from "./queue-rules.ts";
 
 const faultPhaseMs = 70_000;
@@ -105,6 +106,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   });
   const scheduled = { from: logTimeOf(cluster), until: 0 };
   driver.begin(async () => startRuns(api, "starter"));
+  driver.begin(async () => operate(api, "repairer"));
   await failUntil(world.now + faultPhaseMs);
   heal(cluster);
   const healthyFrom = world.now + recoveryMs;
@@ -115,6 +117,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   await pass(recoveryMs);
   await passDuring(async () => {
     await deleteSchedules(api);
+    await retryUntilDone(api, "operator", resume);
     await drained(api);
   });
   await pass(restMs);
@@ -137,6 +140,7 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   checkSchedules(history, scheduled, api);
   const answers = new QueueAnswers(history, api, healthyFrom);
   for (const call of api.calls) answers.check(call);
+  checkDeletions(history, api);
   for (const { client, sent, status, body, calledAt } of api.calls) {
     const told = `${client}'s ${sent.method} ${sent.path}: ${JSON.stringify(body)}`;
     if (json(body)["code"] === "internal") violated("U1", told);
