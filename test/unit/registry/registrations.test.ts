@@ -5,7 +5,7 @@ import { findCheck, findInstance, findServices } from "../../../src/registry/loo
 import type { CheckDefinition, CheckStatus } from "../../../src/registry/model.ts";
 import { setMaintenance, setState } from "../../../src/registry/checks/states.ts";
 import { deregister } from "../../../src/registry/deregister.ts";
-import { Registry, checkOf, checks, refOf } from "./examples.ts";
+import { Registry, checkOf, checks, recordOf, refOf } from "./examples.ts";
 
 const [ttl, http, , , plain] = checks;
 const web1 = refOf("web", "web-1");
@@ -52,8 +52,10 @@ describe("results of checks", () => {
     const before = { ...plain, check: same };
     registry.register(web1, { ttlMs: null, checks: [before] });
     set(registry, before, "passing");
-    // Without the earlier record, this form resets no result.
-    registry.register(web1, { ttlMs: null, checks: [{ ...ttl, check: same }] }, { indexed: true });
+    const record = recordOf({ ttlMs: null, checks: [{ ...ttl, check: same }] });
+    const command = registry.commandOf({ ref: web1, record, initial: {}, indexed: true });
+    // Without its other parts, the command resets no result.
+    registry.do({ type: "atomic", required: command.type === "atomic" ? command.required : [], optional: [] });
     expect(storedResults(registry)).toEqual(["same"]);
     expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
   });
