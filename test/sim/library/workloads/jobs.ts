@@ -89,6 +89,8 @@ class Jobs implements Workload {
     const hasEnded = (): boolean => !stage.truth.isRunning(id, token);
     stage.signals.follow({ process, name, signal, ttlMs: this.#lease * 1000, hasEnded });
     const steps = stage.hasFaults ? rng.pick([0, 2, 8]) : 0;
+    // Copies of the first renewals arrive after later checkpoints.
+    if (steps > 2 && rng.chance(0.3)) program.link.failFor("request-doubled", 5_000);
     let isAborted = false;
     for (let step = 1; step <= steps && !isAborted; step += 1) {
       await program.sleep(200, 2_500, signal);
