@@ -47,12 +47,13 @@ const selectBefore = `SELECT ${primaryKey}, entries FROM job_order WHERE (${prim
 const selectAfter = `SELECT ${primaryKey}, entries FROM job_order WHERE (${primaryKey}) > (?, ?, ?, ?, ?)
   ORDER BY ${primaryKey} LIMIT ? + 0`;
 
-const keyOf = ([queue, list, group]: List): string => `${queue} ${list} ${group}`;
+/** Most lists have no group, and so need no new string. */
+const keyOf = (list: List): string => (list[2] === "" ? list[0] : `${list[0]} ${list[2]}`);
 
 export class OrderTable {
   readonly #sql: Sql;
-  /** By list, in order. Their bounds are always those of the table's rows. */
-  readonly #chunks = new Map<string, Chunk[]>();
+  /** By the number and the key of their list, in order. Their bounds are always those of the table's rows. */
+  #chunks: Map<string, Chunk[]>[] = [];
   #cached = 0;
   readonly #changed = new Set<Chunk>();
 
@@ -111,20 +112,23 @@ export class OrderTable {
     }
   }
 
+  #cachedOf(list: List): Chunk[] {
+    return this.#chunks[list[1]]?.get(keyOf(list)) ?? [];
+  }
+
   #chunkOf(list: List, entry: Placed): Chunk {
-    const key = keyOf(list);
-    const known = this.#chunks.get(key) ?? [];
+    const known = this.#cachedOf(list);
     const index = countUpTo(known, entry, ({ from }) => from);
     const cached = known[index - 1];
     if (cached !== undefined && (cached.until === null || compare(entry, cached.until) < 0)) return cached;
     if (this.#cached >= cachedChunks) {
       this.flush();
-      this.#chunks.clear();
+      this.#chunks = [];
       this.#cached = 0;
       return this.#chunkOf(list, entry);
     }
     const chunk = this.#load(list, entry);
-    this.#chunks.set(key, known.toSpliced(index, 0, chunk));
+    (this.#chunks[list[1]] ??= new Map()).set(keyOf(list), known.toSpliced(index, 0, chunk));
     this.#cached += 1;
     return chunk;
   }
@@ -146,7 +150,7 @@ export class OrderTable {
       this.#sql.all(`DELETE FROM job_order WHERE ${inList} AND rank = ? AND name = ?`, ...list, from.rank, from.name);
     chunk.hasRow = false;
     if (compare(from, start) === 0) return;
-    const known = this.#chunks.get(keyOf(list)) ?? [];
+    const known = this.#cachedOf(list);
     const index = known.indexOf(chunk);
     const previous = known[index - 1];
     if (previous?.until && compare(previous.until, from) === 0) previous.until = until;
@@ -181,7 +185,7 @@ export class OrderTable {
       parts.unshift({ list, from, until: chunk.until, entries: moved, hasRow: true });
       chunk.until = from;
     }
-    const known = this.#chunks.get(keyOf(list)) ?? [];
+    const known = this.#cachedOf(list);
     known.splice(known.indexOf(chunk) + 1, 0, ...parts);
     this.#cached += parts.length;
     return [chunk, ...parts];
@@ -214,9 +218,11 @@ function listEntriesIn(row: SqlRow): readonly ListEntry[] {
 
 /** The number of the first items that do not come after `entry`. */
 function countUpTo<Item>(items: readonly Item[], entry: Placed, placeOf: (item: Item) => Placed): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
+  let low = 0;
+  let high = items.length;
+  // Lists mostly change at their ends, so the search looks at the last and the first item before it halves.
+  for (let step = 0; low < high; step += 1) {
+    const middle = step === 0 ? high - 1 : step <= 2 ? low : (low + high) >>> 1;
     const item = items[middle];
     if (item !== undefined && compare(placeOf(item), entry) <= 0) low = middle + 1;
     else high = middle;
@@ -231,9 +237,8 @@ export const compareEntries = (a: ListEntry, b: ListEntry): number =>
 
 /** The order of SQLite, which is that of code points. JavaScript compares UTF-16 units. */
 function compareText(a: string, b: string): number {
-  if (a === b) return 0;
-  if (!/[\ud800-\uffff]/.test(a)) return a < b ? -1 : 1;
+  const shorter = Math.min(a.length, b.length);
   let at = 0;
-  while (a[at] === b[at]) at += 1;
-  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+  while (at < shorter && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;
+  return at === shorter ? a.length - b.length : (a.codePointAt(at) ?? 0) - (b.codePointAt(at) ?? 0);
 }

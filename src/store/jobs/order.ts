@@ -105,6 +105,9 @@ function positionsOfGroup({ rank, parked, aside, asideRank, oldest }: GroupState
   return positions;
 }
 
+const hasSamePositions = (a: GroupState, b: GroupState): boolean =>
+  a.rank === b.rank && a.parked === b.parked && a.aside === b.aside && a.asideRank === b.asideRank && a.oldest === b.oldest;
+
 export class JobOrder {
   readonly #table: OrderTable;
   /** The first time in each list of timers, once it was read. A replica asks for it after every event. */
@@ -153,6 +156,7 @@ export class JobOrder {
 
   /** Writes only the rows that differ. */
   moveGroup(queue: string, group: string, before: GroupState, after: GroupState): void {
+    if (hasSamePositions(before, after)) return;
     const [from, to] = [positionsOfGroup(before), positionsOfGroup(after)];
     const isIn = (all: readonly Position[], { list, rank }: Position): boolean =>
       all.some((one) => one.list === list && one.rank === rank);
@@ -162,7 +166,7 @@ export class JobOrder {
 
   /** The first of a list, from a rank on. */
   first(queue: string, list: ListName, group = "", from = 0): Placed | null {
-    return this.page(queue, list, { group, from, after: null, limit: 1 })[0] ?? null;
+    return this.#table.first([queue, lists[list], group], from, 1)[0] ?? null;
   }
 
   /** @param after the last row of the previous page. Null for the first page. */
