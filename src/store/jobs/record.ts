@@ -275,7 +275,8 @@ export function storedText(value: BytesOrText): string {
 }
 
 function unpacked<Of extends object>(value: BytesOrText, defaults: Of): Of {
-  return { ...defaults, ...(JSON.parse(storedText(value)) as Partial<Of>) };
+  // Faster than a second spread.
+  return Object.assign({ ...defaults }, JSON.parse(storedText(value)) as Partial<Of>);
 }
 
 /** The stored form of one kind of record. */
@@ -307,7 +308,7 @@ const storedQueue = { ...newQueue, ungrouped: { running: 0, rank: null, parked: 
 
 export function readQueue(value: BytesOrText): QueueState {
   const queue = unpacked(value, newQueue);
-  return { ...queue, ungrouped: { ...newGroup, ...queue.ungrouped } };
+  return Object.assign(queue, { ungrouped: Object.assign({ ...newGroup }, queue.ungrouped) });
 }
 
 export const groupText = (group: GroupState): string => textWithoutDefaults(group, newGroup);

@@ -29,6 +29,7 @@ export class StoredJobs {
   readonly #left = new Map<string, Set<number>>();
   /** A job is mostly written right after it was read. */
   #last: { readonly value: BytesOrText; readonly record: JobRecord } | null = null;
+  #lastKey: { readonly queue: string; readonly job: JobName; readonly key: ByteString } | null = null;
 
   constructor(tables: StoreTables, records: RecordChanges, before: Revision) {
     this.#tables = tables;
@@ -37,12 +38,12 @@ export class StoredJobs {
   }
 
   read(queue: string, job: JobName): JobRecord | null {
-    return this.#parsed(this.#records.read(recordKey(queue, job)));
+    return this.#parsed(this.#records.read(this.#keyOf(queue, job)));
   }
 
   /** @returns the change of the queue's `bytes`. */
   write(queue: string, job: JobName, isNew: boolean, after: JobRecord, lease: LeaseId | null): number {
-    const key = recordKey(queue, job);
+    const key = this.#keyOf(queue, job);
     if (isNew) this.#records.markCreated(key);
     if (!this.#tables.jobRows.isInUse) {
       this.#records.put(key, jobText(after), lease);
@@ -61,7 +62,7 @@ export class StoredJobs {
 
   /** @returns the change of the queue's `bytes`. */
   delete(queue: string, job: JobName): number {
-    const key = recordKey(queue, job);
+    const key = this.#keyOf(queue, job);
     const stored = this.#tables.jobRows.isInUse ? this.#parsed(this.#records.peek(key)) : null;
     this.#replace(queue, job, stored, null);
     this.#records.delete(key);
@@ -93,6 +94,12 @@ export class StoredJobs {
       const value = this.#tables.keys.at(recordKey(queue, job), this.#before)?.value ?? "{}";
       return withoutLargeFields(queue, job, readJob(value)).values.get(field) ?? "null";
     };
+  }
+
+  /** The runtime hashes a new string again, so a job's key is built once. */
+  #keyOf(queue: string, job: JobName): ByteString {
+    if (this.#lastKey?.job !== job || this.#lastKey.queue !== queue) this.#lastKey = { queue, job, key: recordKey(queue, job) };
+    return this.#lastKey.key;
   }
 
   #parsed(value: BytesOrText | null): JobRecord | null {

@@ -193,10 +193,10 @@ export class JobWork {
   }
 
   count(queue: OpenQueue, before: JobState | null, after: JobState | null, bytes: number): void {
-    if (bytes !== 0) queue.state = { ...queue.state, bytes: Math.max(0, queue.state.bytes + bytes) };
-    const { state } = queue;
-    if (before !== null) queue.state = { ...state, [before]: state[before] - 1 };
-    if (after !== null) queue.state = { ...queue.state, [after]: queue.state[after] + 1 };
+    const state = { ...queue.state, bytes: Math.max(0, queue.state.bytes + bytes) };
+    if (before !== null) state[before] -= 1;
+    if (after !== null) state[after] += 1;
+    queue.state = state;
   }
 
   // --- groups ---
