@@ -16,7 +16,7 @@ import { data } from "./jobs/contender.ts";
 import type { Contender } from "./jobs/contender.ts";
 import { startTimes } from "./jobs/starts.ts";
 import type { Placement } from "./jobs/starts.ts";
-import { ratesOf, requestRate } from "./jobs/turns.ts";
+import { ratesOf, requestRate, sharedRateOf } from "./jobs/turns.ts";
 import type { Load, Rate } from "./jobs/turns.ts";
 import { median, print, printHead, printTable } from "./report.ts";
 import { wanTable } from "./wan/matrix.ts";
@@ -82,7 +82,7 @@ async function adds({ synod, steady, rounds, isShort }: Run): Promise<readonly L
 async function rates({ steady, bullMq, rounds, isShort }: Run): Promise<readonly Line[]> {
   const loads: readonly Load[] = [
     { clients: 64, batch: 1, calls: isShort ? 1920 : 3840 },
-    ...(isShort ? [8] : [1, 8, 64]).map((clients) => ({ clients, batch: 100, calls: isShort ? 64 : 128 })),
+    ...(isShort ? [8] : [1, 8, 64]).map((clients) => ({ clients, batch: 100, calls: 64 })),
   ];
   await ratesOf(bullMq, { clients: 8, batch: 100, calls: limits.endedJobs / 100 });
   const lines: Line[] = [];
@@ -101,7 +101,12 @@ async function rates({ steady, bullMq, rounds, isShort }: Run): Promise<readonly
       rateLine(`${what} worked a second, workers: ${clients} / BullMQ`, batch === 1 ? 0.5 : 1, turns.worked),
     );
   }
-  return lines;
+  const shared: (readonly [Rate, Rate])[] = [];
+  for (let round = 0; round < rounds; round += 1) {
+    await steady.age();
+    shared.push([await sharedRateOf(steady.contender, 64, 6400), await sharedRateOf(bullMq, 64, 6400)]);
+  }
+  return lines.toSpliced(2, 0, rateLine("jobs worked a second, 1 worker with concurrency 64 / BullMQ", null, shared));
 }
 
 async function starts({ resources, synod, steady, isShort }: Run): Promise<readonly Line[]> {

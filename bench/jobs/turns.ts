@@ -52,6 +52,17 @@ export async function ratesOf(
   return { added, worked };
 }
 
+/** Only the rate of the work, by one worker of the library. Its jobs share one connection. */
+export async function sharedRateOf(contender: Contender, concurrency: number, jobs: number): Promise<Rate> {
+  const queue = await contender.open(1);
+  await byClients(8, jobs / 100, async () => queue.enqueue(100));
+  let stop = async (): Promise<unknown> => undefined;
+  const worked = await timed(contender.pid, jobs, async () => (stop = await workOff(queue, concurrency, jobs)));
+  await stop();
+  await queue.close();
+  return worked;
+}
+
 /** Resolves when so many jobs are done, and no other one is left. @returns a function that stops the workers. */
 export async function workOff(queue: OpenQueue, concurrency: number, jobs: number): Promise<() => Promise<unknown>> {
   const { promise, resolve } = Promise.withResolvers<void>();
