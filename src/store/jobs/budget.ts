@@ -4,9 +4,17 @@
  * writes other keys through `JobWork` than the last release needs new `SEMANTICS`.
  */
 import type { Slot } from "../../support/brand.ts";
+import { utf8Length } from "../../support/bytes.ts";
+import type { BytesOrText } from "../../support/bytes.ts";
 
 /** A batch may do as much as this many commands. */
 const commandsPerBatch = 4;
+
+/** A character below U+0800 has at most two bytes. The runtime knows without a scan that Latin-1 text has no other. */
+function wholeKiBOf(value: BytesOrText): number {
+  if (typeof value !== "string") return Math.floor(value.length / 1024);
+  return value.length < 512 && !/[\u0800-\uffff]/.test(value) ? 0 : Math.floor(utf8Length(value) / 1024);
+}
 
 export class Budget {
   readonly #perCommand: number;
@@ -28,8 +36,8 @@ export class Budget {
   }
 
   /** One key, and one more for each KiB of its value. */
-  spend(bytes: number): void {
-    this.#spent += 1 + Math.floor(bytes / 1024);
+  spend(value: BytesOrText): void {
+    this.#spent += 1 + wholeKiBOf(value);
   }
 
   get isSpent(): boolean {

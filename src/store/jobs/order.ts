@@ -106,7 +106,11 @@ function positionsOfGroup({ rank, parked, aside, asideRank, oldest }: GroupState
 }
 
 const hasSamePositions = (a: GroupState, b: GroupState): boolean =>
-  a.rank === b.rank && a.parked === b.parked && a.aside === b.aside && a.asideRank === b.asideRank && a.oldest === b.oldest;
+  a.rank === b.rank &&
+  a.parked === b.parked &&
+  a.aside === b.aside &&
+  a.asideRank === b.asideRank &&
+  a.oldest === b.oldest;
 
 export class JobOrder {
   readonly #table: OrderTable;

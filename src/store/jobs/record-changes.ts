@@ -4,7 +4,6 @@
  */
 import { revision } from "../../support/brand.ts";
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
-import { utf8Length } from "../../support/bytes.ts";
 import type { BytesOrText } from "../../support/bytes.ts";
 import type { BatchContext, KeyChanges } from "../keys/key-changes.ts";
 import type { StoreTables } from "../tables.ts";
@@ -18,7 +17,6 @@ interface NewValue {
 }
 
 const valueOf = ({ value }: NewValue): BytesOrText => (typeof value === "function" ? value() : value);
-const sizeOf = (value: BytesOrText): number => (typeof value === "string" ? utf8Length(value) : value.length);
 
 export class RecordChanges {
   readonly #tables: StoreTables;
@@ -48,7 +46,7 @@ export class RecordChanges {
 
   read(key: ByteString): BytesOrText | null {
     const value = this.peek(key);
-    this.#budget.spend(sizeOf(value ?? ""));
+    this.#budget.spend(value ?? "");
     return value;
   }
 
@@ -74,12 +72,12 @@ export class RecordChanges {
   /** @param lease only a key is tied to it. */
   put(key: ByteString, value: NewValue["value"], lease: LeaseId | null = null): void {
     this.#changed.set(key, { value, lease });
-    this.#budget.spend(typeof value === "function" ? 0 : sizeOf(value));
+    this.#budget.spend(typeof value === "function" ? "" : value);
   }
 
   delete(key: ByteString): void {
     this.#changed.set(key, null);
-    this.#budget.spend(0);
+    this.#budget.spend("");
   }
 
   write(): void {

@@ -149,8 +149,10 @@ export class JobRows {
       return cached;
     }
     this.#makeRoom();
-    const until = prefixEnd(key.slice(0, key.indexOf("\0") + 1 || key.length) as ByteString);
-    const rows = this.#select({ from: key, exclusive: false, until }, Math.min(mostReadAhead, 2 + 4 * this.#used));
+    const prefix = key.slice(0, key.indexOf("\0") + 1 || key.length) as ByteString;
+    const span = { from: key, exclusive: false, until: prefixEnd(prefix) };
+    const limit = Math.min(mostReadAhead, 2 + 4 * this.#used);
+    const rows = this.#select(span, limit, jobSpaceOf(key) === "job" && prefix.endsWith("\0") ? prefix : null);
     this.#used = 0;
     for (const row of rows) {
       // The cache has the changes that are not written yet.
@@ -203,10 +205,12 @@ export class JobRows {
     }
   }
 
-  #select(span: Span, limit: number): readonly JobRow[] {
-    const statement = `SELECT key, mod, value FROM job_rows WHERE ${inSpan(span)} ORDER BY key LIMIT ? + 0`;
+  /** @param ofJobs the prefix if the span has the jobs of one queue. The platform returns their names faster as text. */
+  #select(span: Span, limit: number, ofJobs: ByteString | null = null): readonly JobRow[] {
+    const first = ofJobs === null ? "key" : `CAST(substr(key, ${ofJobs.length + 1}) AS TEXT) AS name`;
+    const statement = `SELECT ${first}, mod, value FROM job_rows WHERE ${inSpan(span)} ORDER BY key LIMIT ? + 0`;
     return this.#sql.all(statement, ...boundsOf(span), limit).map((row) => ({
-      key: byteString(bytesIn(row, "key")),
+      key: ofJobs === null ? byteString(bytesIn(row, "key")) : ((ofJobs + textIn(row, "name")) as ByteString),
       mod: revision(numberIn(row, "mod")),
       value: textIn(row, "value"),
     }));

@@ -98,7 +98,8 @@ export class StoredJobs {
 
   /** The runtime hashes a new string again, so a job's key is built once. */
   #keyOf(queue: string, job: JobName): ByteString {
-    if (this.#lastKey?.job !== job || this.#lastKey.queue !== queue) this.#lastKey = { queue, job, key: recordKey(queue, job) };
+    if (this.#lastKey?.job !== job || this.#lastKey.queue !== queue)
+      this.#lastKey = { queue, job, key: recordKey(queue, job) };
     return this.#lastKey.key;
   }
 
