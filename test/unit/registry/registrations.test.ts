@@ -54,8 +54,8 @@ describe("results of checks", () => {
     set(registry, before, "passing");
     const record = recordOf({ ttlMs: null, checks: [{ ...ttl, check: same }] });
     const command = registry.commandOf({ ref: web1, record, initial: {}, indexed: true });
-    // Without its other parts, the command resets no result.
-    registry.do({ type: "atomic", required: command.type === "atomic" ? command.required : [], optional: [] });
+    // The first part writes the record, and resets no result.
+    registry.do({ type: "atomic", required: command.type === "atomic" ? command.required.slice(0, 1) : [], optional: [] });
     expect(storedResults(registry)).toEqual(["same"]);
     expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
   });
