@@ -1,4 +1,5 @@
 /** One path of the API that takes and returns JSON. Queues, schedules, workflows and runs are built on it. */
+import { invalid, SynodError } from "./error.ts";
 import type { CallOptions } from "./options.ts";
 import { jsonBody } from "./request.ts";
 import { segment } from "./transport.ts";
@@ -30,7 +31,13 @@ export const resourceAt =
     return (await exchange(transport, method, path + rest + query, body, limits)).json as Result;
   };
 
-/** A request with a JSON body, whose nested fields the server validates. @throws {SynodError} `invalid-body` */
+/** The server's words for a field that is unknown or has another type. */
+const mistyped = /not known here|quotes|must be (a number|a list|an object|true)/;
+
+/**
+ * A request with a JSON body, whose nested fields the server validates.
+ * @throws {SynodError} `invalid-argument` for an unknown or mistyped field, `invalid-body` for a wrong value.
+ */
 export async function exchange(
   transport: Transport,
   method: Request["method"],
@@ -39,5 +46,9 @@ export async function exchange(
   more: Partial<Request>,
 ): Promise<ReceivedResponse> {
   const repeatable = method === "GET" ? "reads" : "once";
-  return transport.send({ method, path, repeatable, ...(body !== undefined && jsonBody(body)), ...more });
+  return transport
+    .send({ method, path, repeatable, ...(body !== undefined && jsonBody(body)), ...more })
+    .catch((error: unknown) => {
+      throw SynodError.is(error, "invalid-body") && mistyped.test(error.message) ? invalid(error.message) : error;
+    });
 }

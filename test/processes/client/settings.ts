@@ -22,11 +22,12 @@ describe("the settings", () => {
     await schedule.start();
     const changed = { ...(await schedule.get()), jitter: 9 };
     expect(await schedule.put(changed)).toMatchObject({ cron: stored.cron, jitter: 9, job: { queue: "mail" } });
-    for (const wrong of [
-      { ...changed, jiter: 1 },
-      { every: 5, job: { queue: "mail" }, paused: true },
-    ])
-      await expect(schedule.put(wrong)).rejects.toMatchObject({ code: "invalid-body" });
+    for (const mistyped of [{ jiter: 1 }, { jitter: "1" }, { zone: 1 }, { job: "mail" }] as readonly object[])
+      await expect(schedule.put({ ...changed, ...mistyped })).rejects.toMatchObject({ code: "invalid-argument" });
+    await expect(schedule.put({ ...changed, cron: "61 * * * *" })).rejects.toMatchObject({ code: "invalid-body" });
+    await expect(schedule.put({ every: 5, job: { queue: "mail" }, paused: true } as typeof changed)).rejects.toThrow(
+      "paused",
+    );
   });
 
   it("of a workflow can be stored again, and a cycle gets the server's code", async () => {

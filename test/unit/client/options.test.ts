@@ -180,7 +180,7 @@ it.each<[string, readonly unknown[]]>([
   ["register", ["a", { instance: "a", address: "a", port: 1, checks: [{ knd: "" }] }]],
 ])("%s reports the field that the server has refused", async (path, args) => {
   const { client } = scripted(refuse(400, "invalid-body", { detail: "not known here" }));
-  const refusal = { code: "invalid-body", message: "not known here", outcome: "not-applied", status: 400 };
+  const refusal = { code: "invalid-argument", message: "not known here", outcome: "not-applied" };
   await expect(call(client, path, args)).rejects.toMatchObject(refusal);
 });
 

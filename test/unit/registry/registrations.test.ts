@@ -55,7 +55,11 @@ describe("results of checks", () => {
     const record = recordOf({ ttlMs: null, checks: [{ ...ttl, check: same }] });
     const command = registry.commandOf({ ref: web1, record, initial: {}, indexed: true });
     // The first part writes the record, and resets no result.
-    registry.do({ type: "atomic", required: command.type === "atomic" ? command.required.slice(0, 1) : [], optional: [] });
+    registry.do({
+      type: "atomic",
+      required: command.type === "atomic" ? command.required.slice(0, 1) : [],
+      optional: [],
+    });
     expect(storedResults(registry)).toEqual(["same"]);
     expect(registry.statuses("web")).toEqual({ "web-1": "critical" });
   });
