@@ -82,7 +82,7 @@ async function adds({ synod, steady, rounds, isShort }: Run): Promise<readonly L
 async function rates({ steady, bullMq, rounds, isShort }: Run): Promise<readonly Line[]> {
   const loads: readonly Load[] = [
     { clients: 64, batch: 1, calls: isShort ? 1920 : 3840 },
-    ...(isShort ? [8] : [1, 8, 64]).map((clients) => ({ clients, batch: 100, calls: 64 })),
+    ...(isShort ? [8] : [1, 8, 64]).map((clients) => ({ clients, batch: 100, calls: isShort ? 64 : 128 })),
   ];
   await ratesOf(bullMq, { clients: 8, batch: 100, calls: limits.endedJobs / 100 });
   const lines: Line[] = [];
