@@ -42,8 +42,9 @@ it("Synod's own routes", () => {
       own: "GET/leases GET/leases/{id} PUT/leases/{id} DELETE/leases/{id}",
       "own keys:write": "POST/leases",
       "path locks:read": "GET/locks/{name} GET/elections/{name} GET/elections/{name}/observe",
-      "path locks:write": `POST/locks/{name} PUT/locks/{name}/{token} DELETE/locks/{name}/{token}
-        POST/elections/{name} PUT/elections/{name}/{token} DELETE/elections/{name}/{token}`,
+      "path locks:write": `POST/locks/{name} PUT/locks/{name}/{token} DELETE/locks/{name}/{token} DELETE/locks/{name}/requests/{key}
+        POST/elections/{name} PUT/elections/{name}/{token} DELETE/elections/{name}/{token}
+      DELETE/elections/{name}/requests/{key}`,
       "path decisions:read": "GET/decisions/{id}",
       "path decisions:write": "PUT/decisions/{id}",
       "path services:read": "GET/services/{service} GET/services/{service}/events GET/services/{service}/{instance}",
