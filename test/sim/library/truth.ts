@@ -27,7 +27,7 @@ export interface TrueChange {
   readonly isExpiry: boolean;
 }
 
-export const markIn = (text: string): string => /#[\w.]+#/.exec(text)?.[0] ?? "";
+const markIn = (text: string): string => /#[\w.]+#/.exec(text)?.[0] ?? "";
 
 const everyKey = {
   range: { key: "a" as ByteString, end: "\u00ff" as ByteString },
