@@ -1,6 +1,6 @@
 /** The deployment of `--from`, through the client's transport. Every failure has exit code 1 and one line. */
 import { SynodError } from "../client/error.ts";
-import { Transport } from "../client/transport.ts";
+import { Transport } from "../client/transport/transport.ts";
 import { CommandError, UsageError } from "./errors.ts";
 
 /** @throws {UsageError} for an API token that cannot be sent. */

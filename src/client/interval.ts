@@ -2,10 +2,10 @@
  * The time as an interval from one answer of `GET /time`: the true time lies in it. For many readings, or narrower
  * bounds, use `SynodClock`, which combines several clocks.
  */
-import { newIdentity } from "./identity.ts";
+import { newIdentity } from "./transport/identity.ts";
 import { SynodError } from "./error.ts";
 import type { TimeJson } from "./json-types.ts";
-import type { Transport } from "./transport.ts";
+import type { Transport } from "./transport/transport.ts";
 
 /** In ms since 1970. */
 export interface Interval {

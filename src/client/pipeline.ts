@@ -13,7 +13,7 @@ import { fail } from "./pipeline/calls.ts";
 import type { Call, PipelineAnswer } from "./pipeline/calls.ts";
 import { callCharacters, Connection } from "./pipeline/connection.ts";
 import type { PipelineSocket } from "./pipeline/connection.ts";
-import { routeAt } from "./address.ts";
+import { routeAt } from "./transport/address.ts";
 import { checkOptions, is } from "./options.ts";
 
 export { PipelineError } from "./pipeline/calls.ts";

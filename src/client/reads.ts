@@ -2,7 +2,7 @@
 import { invalid } from "./error.ts";
 import { callRules, is } from "./options.ts";
 import type { CallOptions } from "./options.ts";
-import type { Request, Transport } from "./transport.ts";
+import type { Request, Transport } from "./transport/transport.ts";
 
 export interface ReadOptions extends CallOptions {
   /**

@@ -6,7 +6,7 @@
 import { SynodError } from "./error.ts";
 import { after, checkOnRead, msSince } from "./limited.ts";
 import type { Lifetime, Moment } from "./limited.ts";
-import { backOff } from "./transport.ts";
+import { backOff } from "./transport/transport.ts";
 
 export interface Renewed {
   readonly ttlMs: number;

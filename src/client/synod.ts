@@ -6,7 +6,7 @@ import { asyncDispose } from "./dispose.ts";
 import { invalid, nullIf } from "./error.ts";
 import { timeOf } from "./interval.ts";
 import type { Interval } from "./interval.ts";
-import { JobsClient } from "./jobs-client.ts";
+import { JobsClient } from "./jobs/jobs-client.ts";
 import { Work } from "./jobs/work.ts";
 import type { Handler, WorkOptions } from "./jobs/work.ts";
 import type {
@@ -30,14 +30,14 @@ import { callRules, checkArgument, checkOptions, is, ttlRule } from "./options.t
 import type { CallOptions } from "./options.ts";
 import { read, readPages, readRules } from "./reads.ts";
 import type { ReadOptions } from "./reads.ts";
-import { exchange, resource, resourceAt } from "./resource.ts";
+import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register } from "./services/registration.ts";
 import type { RegisterOptions, Registration } from "./services/registration.ts";
 import { Service } from "./services/service.ts";
 import type { ServiceOptions } from "./services/service.ts";
-import { Stream } from "./stream.ts";
-import { segment, Transport } from "./transport.ts";
-import type { Fetch } from "./transport.ts";
+import { Stream } from "./transport/stream.ts";
+import { segment, Transport } from "./transport/transport.ts";
+import type { Fetch } from "./transport/transport.ts";
 
 /** A service binding of a Worker, or anything else with its `fetch`. */
 export interface Binding {

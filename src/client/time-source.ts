@@ -7,7 +7,7 @@ import { randomIdentity } from "../support/random.ts";
 import type { Random } from "../support/random.ts";
 import type { Answer, Failure } from "../time/answer.ts";
 import { leapUnsynchronised } from "../time/leap.ts";
-import { routeAt } from "./address.ts";
+import { routeAt } from "./transport/address.ts";
 import { checkOptions, is } from "./options.ts";
 
 export type PollResult = { readonly type: "answer"; readonly answer: Answer } | Failure;

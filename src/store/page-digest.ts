@@ -10,8 +10,8 @@ import { Hash } from "../support/hash.ts";
 import { limits } from "../support/limits.ts";
 import type { SqlRow, SqlValue } from "../support/sql.ts";
 import { decodeOutcome, encodeOutcome } from "./commands/outcome-codec.ts";
-import { compareEntries } from "./jobs/order-table.ts";
-import type { ListEntry } from "./jobs/order-table.ts";
+import { compareEntries } from "./jobs/storage/order-table.ts";
+import type { ListEntry } from "./jobs/storage/order-table.ts";
 import type { Span } from "./keys/key-spans.ts";
 import type { StoreTables } from "./tables.ts";
 

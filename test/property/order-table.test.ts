@@ -1,7 +1,7 @@
 /** The chunks of `job_order` and their cache answer as a table with one row for each entry does. */
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { OrderTable } from "../../src/store/jobs/order-table.ts";
+import { OrderTable } from "../../src/store/jobs/storage/order-table.ts";
 import { createTables } from "../../src/store/schema.ts";
 import { NodeSql } from "../support/node-sql.ts";
 

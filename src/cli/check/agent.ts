@@ -4,8 +4,8 @@
  */
 import { SynodError } from "../../client/error.ts";
 import { moment, msSince, pause } from "../../client/limited.ts";
-import { backOff, segment } from "../../client/transport.ts";
-import type { Transport } from "../../client/transport.ts";
+import { backOff, segment } from "../../client/transport/transport.ts";
+import type { Transport } from "../../client/transport/transport.ts";
 import { limits } from "../../support/limits.ts";
 import { watchStalls } from "../../support/stalls.ts";
 import type { Verdict } from "../../support/check-progress.ts";

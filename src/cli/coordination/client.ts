@@ -1,8 +1,8 @@
 /** What the commands of the client library share: flags, the client, output, and exit codes. */
 import { Synod, SynodError } from "../../client/index.ts";
 import type { Change, Entry, Value, Watched } from "../../client/index.ts";
-import { Transport } from "../../client/transport.ts";
-import type { TransportOptions } from "../../client/transport.ts";
+import { Transport } from "../../client/transport/transport.ts";
+import type { TransportOptions } from "../../client/transport/transport.ts";
 import { base64Of, textOf } from "../../support/bytes.ts";
 import type { Flag } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";

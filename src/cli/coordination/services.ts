@@ -1,6 +1,6 @@
 /** `synod services` lists services and looks up their instances. `synod instance` shows and changes one instance. */
 import type { ServiceOptions } from "../../client/index.ts";
-import { segment } from "../../client/transport.ts";
+import { segment } from "../../client/transport/transport.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";

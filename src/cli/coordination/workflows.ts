@@ -1,5 +1,5 @@
 /** `synod workflow` stores and shows workflows, and `synod run` starts and steers their runs. */
-import { segment } from "../../client/transport.ts";
+import { segment } from "../../client/transport/transport.ts";
 import { command } from "../command.ts";
 import { readChoice, readInteger } from "../flags.ts";
 import { print } from "../output.ts";

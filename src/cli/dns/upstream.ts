@@ -3,7 +3,7 @@
  * asked last. Rejects answers to other questions.
  */
 import { SynodError } from "../../client/error.ts";
-import type { Transport } from "../../client/transport.ts";
+import type { Transport } from "../../client/transport/transport.ts";
 import { dnsCodes, messageBytes, parseAnswer } from "../../dns/message.ts";
 import type { AnswerLayout, DnsQuery } from "../../dns/message.ts";
 import { foldedLabel } from "../../dns/labels.ts";

@@ -3,7 +3,7 @@
  * the claim or the renewal, and its signal aborts before the lease can end. A handler that has not taken the signal cannot
  * have stopped early, so its attempt goes on until Synod refuses it (SPEC J1).
  */
-import { backOff } from "../attempts.ts";
+import { backOff } from "../transport/attempts.ts";
 import { invalid, SynodError } from "../error.ts";
 import { jsonOf } from "../json.ts";
 import { after, checkOnRead, moment, msSince } from "../limited.ts";

@@ -11,7 +11,7 @@ import type {
 } from "../json-types.ts";
 import { callRules, checkArgument, checkOptions, is } from "../options.ts";
 import type { CallOptions, Rule } from "../options.ts";
-import type { Resource, WaitOptions } from "../resource.ts";
+import type { Resource, WaitOptions } from "../transport/resource.ts";
 import type { Options, Released } from "../released.ts";
 import { elementsOf, plainMethods } from "./methods.ts";
 

@@ -1,7 +1,7 @@
 /** Builds the methods that schedules, workflows and runs have in common. */
 import { callRules, checkOptions } from "../options.ts";
 import type { CallOptions } from "../options.ts";
-import type { Resource } from "../resource.ts";
+import type { Resource } from "../transport/resource.ts";
 
 /** Builds methods whose only option is `signal`. @param kind and `name` appear in messages. */
 export const plainMethods =

@@ -12,8 +12,8 @@ import { checkOptions, is } from "../options.ts";
 import { isRefusal } from "./reports.ts";
 import { onSigterm } from "./sigterm.ts";
 import { Store } from "../keys/store.ts";
-import { backOff } from "../transport.ts";
-import type { Transport } from "../transport.ts";
+import { backOff } from "../transport/transport.ts";
+import type { Transport } from "../transport/transport.ts";
 import { WorkerRequests } from "./worker-requests.ts";
 import type { Claimant } from "./worker-requests.ts";
 

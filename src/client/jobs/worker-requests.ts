@@ -5,8 +5,8 @@
 import { SynodError } from "../error.ts";
 import type { ClaimJson, ReportResultsJson } from "../json-types.ts";
 import type { Moment } from "../limited.ts";
-import { segment } from "../transport.ts";
-import type { Request, Transport } from "../transport.ts";
+import { segment } from "../transport/transport.ts";
+import type { Request, Transport } from "../transport/transport.ts";
 import { Reports } from "./reports.ts";
 import type { Report, Reported } from "./reports.ts";
 

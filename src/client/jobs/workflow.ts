@@ -3,10 +3,10 @@ import { elementsOf, plainMethods } from "./methods.ts";
 import { callRules, checkOptions, is } from "../options.ts";
 import type { EnqueueOptions } from "./job-queue.ts";
 import type { PartJson, RunChangedJson, RunJson, RunPageJson, StepJson } from "../json-types.ts";
-import type { Resource, WaitOptions } from "../resource.ts";
+import type { Resource, WaitOptions } from "../transport/resource.ts";
 import type { CallOptions } from "../keys/store.ts";
 import type { Released } from "../released.ts";
-import { segment } from "../transport.ts";
+import { segment } from "../transport/transport.ts";
 
 /** A step of one kind: the field that names the kind, and those that go with it. */
 type StepWith<Kind extends keyof StepJson, Others extends keyof StepJson = never> = Required<Pick<StepJson, Kind>> &

@@ -2,8 +2,8 @@
 import { SynodError } from "../error.ts";
 import type { LeaseGrantedJson } from "../json-types.ts";
 import { releaseMs } from "../locks/hold.ts";
-import { exchange } from "../resource.ts";
-import type { Request, Transport } from "../transport.ts";
+import { exchange } from "../transport/resource.ts";
+import type { Request, Transport } from "../transport/transport.ts";
 
 /** @param write writes the key under the lease, within the time that is left. */
 export async function withLease<Result>(

@@ -2,8 +2,8 @@
 import { SynodError } from "../error.ts";
 import { callRules, checkOptions, is } from "../options.ts";
 import type { CallOptions } from "../options.ts";
-import { Stream } from "../stream.ts";
-import type { Transport } from "../transport.ts";
+import { Stream } from "../transport/stream.ts";
+import type { Transport } from "../transport/transport.ts";
 import { changesFrom, checkedRange, currentRevision } from "./watch.ts";
 import type { DeleteChange, PutChange, Watched } from "./watch.ts";
 

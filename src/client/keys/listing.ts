@@ -4,7 +4,7 @@ import type { EntryJson, KeyPageJson, TxnResultJson } from "../json-types.ts";
 import { is } from "../options.ts";
 import { queryOf, readPages, readRules } from "../reads.ts";
 import type { Query, Reading, ReadOptions } from "../reads.ts";
-import type { Transport } from "../transport.ts";
+import type { Transport } from "../transport/transport.ts";
 import { sendTxn } from "./txn.ts";
 import { bytesFrom, Entry, percent } from "./value.ts";
 import type { Bytes } from "./value.ts";

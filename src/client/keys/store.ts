@@ -7,8 +7,8 @@ import { callRules, checkArgument, checkOptions, is, ttlRule } from "../options.
 import type { CallOptions, Rule } from "../options.ts";
 import { queryOf, readRules } from "../reads.ts";
 import type { ReadOptions } from "../reads.ts";
-import { Stream } from "../stream.ts";
-import type { Fence, Transport } from "../transport.ts";
+import { Stream } from "../transport/stream.ts";
+import type { Fence, Transport } from "../transport/transport.ts";
 import { sendBatch } from "./batch.ts";
 import type { BatchOptions, WriteOptions } from "./batch.ts";
 import { withLease } from "./expiring.ts";

@@ -5,8 +5,8 @@
 import { invalid, SynodError } from "../error.ts";
 import { limited, pause } from "../limited.ts";
 import { callRules, checkOptions, is, refuseOptions } from "../options.ts";
-import { backOff } from "../transport.ts";
-import type { Fence, Transport } from "../transport.ts";
+import { backOff } from "../transport/transport.ts";
+import type { Fence, Transport } from "../transport/transport.ts";
 import { entriesIn } from "./listing.ts";
 import { Entry, bytesFrom, keyFields, prefixFields, valueFields } from "./value.ts";
 import type { Bytes, StoredEntryJson } from "./value.ts";

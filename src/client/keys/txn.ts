@@ -1,8 +1,8 @@
 /** Sends one `POST /txn`: comparisons, and the operations for both of their results. */
 import { SynodError } from "../error.ts";
 import type { TxnResponseJson } from "../json-types.ts";
-import { jsonBody } from "../request.ts";
-import type { Request, Transport } from "../transport.ts";
+import { jsonBody } from "../transport/request.ts";
+import type { Request, Transport } from "../transport/transport.ts";
 
 export interface TxnResult extends Omit<TxnResponseJson, "results"> {
   /** Null: the transaction was applied, its first response was lost, and Synod does not store results of this size. */

@@ -2,12 +2,12 @@
  * A lock, a leadership or a lease that this client holds. Renews it in the background, and aborts `signal` before Synod
  * can end it.
  */
-import { newIdentity } from "../identity.ts";
+import { newIdentity } from "../transport/identity.ts";
 import { SynodError } from "../error.ts";
 import { msSince } from "../limited.ts";
 import type { Moment } from "../limited.ts";
 import { Renewal } from "../renewal.ts";
-import type { Request, Transport } from "../transport.ts";
+import type { Request, Transport } from "../transport/transport.ts";
 
 export interface Grant {
   /** For messages, such as `the lock deploy`. */

@@ -6,9 +6,9 @@ import { callRules, checkOptions, is } from "../options.ts";
 import type { CallOptions } from "../options.ts";
 import { read, readRules } from "../reads.ts";
 import type { ReadOptions } from "../reads.ts";
-import { resource } from "../resource.ts";
-import { resumedEvents } from "../server-events.ts";
-import type { Transport } from "../transport.ts";
+import { resource } from "../transport/resource.ts";
+import { resumedEvents } from "../transport/server-events.ts";
+import type { Transport } from "../transport/transport.ts";
 import type { Kind } from "./held-lock.ts";
 import { pathOf } from "./wait-list.ts";
 

@@ -1,8 +1,8 @@
 /** A lease that this client renews. Its keys are deleted when it ends. */
 import { asyncDispose } from "../dispose.ts";
 import type { LeaseGrantedJson } from "../json-types.ts";
-import { exchange } from "../resource.ts";
-import type { Transport } from "../transport.ts";
+import { exchange } from "../transport/resource.ts";
+import type { Transport } from "../transport/transport.ts";
 import { Hold, refreshed } from "./hold.ts";
 import type { Grant } from "./hold.ts";
 

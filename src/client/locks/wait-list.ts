@@ -3,16 +3,16 @@
  * found again instead of blocking the next request. The server waits at most 60 s: longer waits start again at the end of
  * the wait list, and so does a client whose entry has ended.
  */
-import { newIdentity } from "../identity.ts";
+import { newIdentity } from "../transport/identity.ts";
 import { SynodError } from "../error.ts";
 import type { ElectedJson, LockJson, LockTakenJson } from "../json-types.ts";
 import { valueFields } from "../keys/value.ts";
 import type { Bytes } from "../keys/value.ts";
 import { Lifetime, pause } from "../limited.ts";
 import { callRules, checkOptions, is, ttlRule } from "../options.ts";
-import { jsonBody } from "../request.ts";
-import { backOff, segment } from "../transport.ts";
-import type { Request, Transport } from "../transport.ts";
+import { jsonBody } from "../transport/request.ts";
+import { backOff, segment } from "../transport/transport.ts";
+import type { Request, Transport } from "../transport/transport.ts";
 import { Lock, Seat } from "./held-lock.ts";
 import type { Held, Kind } from "./held-lock.ts";
 import { Hold, refreshed, releaseMs } from "./hold.ts";

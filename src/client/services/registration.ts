@@ -12,9 +12,9 @@ import { releaseMs } from "../locks/hold.ts";
 import { callRules, checkOptions, is } from "../options.ts";
 import type { Options } from "../released.ts";
 import { Renewal } from "../renewal.ts";
-import { exchange } from "../resource.ts";
-import { segment } from "../transport.ts";
-import type { Transport } from "../transport.ts";
+import { exchange } from "../transport/resource.ts";
+import { segment } from "../transport/transport.ts";
+import type { Transport } from "../transport/transport.ts";
 
 export interface RegisterOptions
   extends

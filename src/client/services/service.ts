@@ -10,10 +10,10 @@ import type { CallOptions, Rule } from "../options.ts";
 import { read, readRules } from "../reads.ts";
 import type { ReadOptions } from "../reads.ts";
 import type { Released } from "../released.ts";
-import { resourceAt } from "../resource.ts";
-import { Stream } from "../stream.ts";
-import { backOff, segment } from "../transport.ts";
-import type { Transport } from "../transport.ts";
+import { resourceAt } from "../transport/resource.ts";
+import { Stream } from "../transport/stream.ts";
+import { backOff, segment } from "../transport/transport.ts";
+import type { Transport } from "../transport/transport.ts";
 import { instancePath } from "./registration.ts";
 
 export interface Instance extends Released<

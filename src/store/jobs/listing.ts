@@ -2,12 +2,12 @@
  * Lists the jobs of a queue by state, page by page. Ready jobs come in the order of their groups, delayed ones after
  * them, ended ones by the time of their end, and running ones by the age of their claim. Reads only.
  */
-import { oldestOf } from "./groups.ts";
+import { oldestOf } from "./queues/groups.ts";
 import { isJobName, leasesOf, partsOf, recordKey } from "./keys.ts";
 import type { JobName } from "./keys.ts";
-import { lists } from "./order.ts";
+import { lists } from "./storage/order.ts";
 import type { JobState } from "./record.ts";
-import { runningAfter } from "./running.ts";
+import { runningAfter } from "./storage/running.ts";
 import { limits } from "../../support/limits.ts";
 import type { StoreTables } from "../tables.ts";
 import type { ByteString } from "../../support/brand.ts";

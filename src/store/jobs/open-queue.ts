@@ -1,6 +1,6 @@
 /** What the rules that `JobWork` itself calls need of it. They cannot import `work.ts`, which imports them. */
 import type { StoreLimits } from "../store-limits.ts";
-import type { JobOrder } from "./order.ts";
+import type { JobOrder } from "./storage/order.ts";
 import type { GroupState, QueueSettings, QueueState } from "./record.ts";
 
 /** A queue while a command changes it. */

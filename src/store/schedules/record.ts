@@ -1,8 +1,8 @@
 /** The key and the stored form of a schedule, and the timer that follows from it. Gateways and replicas read it, too. */
 import type { ByteString } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { rowIn, wholeNamespace } from "../jobs/order.ts";
-import type { OrderRow } from "../jobs/order.ts";
+import { rowIn, wholeNamespace } from "../jobs/storage/order.ts";
+import type { OrderRow } from "../jobs/storage/order.ts";
 import { codecOf } from "../jobs/record.ts";
 import { shareOf } from "../jobs/share.ts";
 import { jobPrefixes } from "../key-space.ts";

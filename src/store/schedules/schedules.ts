@@ -3,10 +3,10 @@
  * time counts once (SPEC J8). Replicas compute the times (`src/jobs/plan.ts`). Depends on the log only (SPEC L3).
  */
 import { limits } from "../../support/limits.ts";
-import { cancel } from "../jobs/attempts.ts";
+import { cancel } from "../jobs/queues/attempts.ts";
 import { jobId, jobOfId } from "../jobs/keys.ts";
 import type { JobName } from "../jobs/keys.ts";
-import { addJob } from "../jobs/queues.ts";
+import { addJob } from "../jobs/queues/queues.ts";
 import type { JobWork } from "../jobs/work.ts";
 import { workflowKey } from "../workflows/keys.ts";
 import { OpenRun } from "../workflows/open-run.ts";

@@ -4,7 +4,7 @@
  * received can be dropped. Used by `snapshot.ts`.
  */
 import type { ByteString, Revision } from "../../support/brand.ts";
-import type { JobRow, JobRows } from "../jobs/rows.ts";
+import type { JobRow, JobRows } from "../jobs/storage/rows.ts";
 import { encodeRow } from "./snapshot-rows.ts";
 
 /** A peer has received so many copies, and the table up to this key. */

@@ -6,7 +6,7 @@
 import { assertNever } from "../../support/assert.ts";
 import { revision, slot } from "../../support/brand.ts";
 import type { ByteString, Revision } from "../../support/brand.ts";
-import { JobsRestored } from "../jobs/restore.ts";
+import { JobsRestored } from "../jobs/storage/restore.ts";
 import type { Malformed } from "../../support/json-shape.ts";
 import { malformed } from "../../support/json-shape.ts";
 import type { StoredRow } from "../keys/row.ts";

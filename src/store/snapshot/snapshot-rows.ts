@@ -12,7 +12,7 @@ import { isLeaseName, isName, isStoredKey, isTtl } from "../commands/stored-name
 import { decodeChanges } from "../history/changes.ts";
 import type { BatchRow, ChangesPart } from "../history/history.ts";
 import { isList, isTime, isTuple, isWhole, packValue, parseJson } from "../../support/json-shape.ts";
-import type { JobRow } from "../jobs/rows.ts";
+import type { JobRow } from "../jobs/storage/rows.ts";
 import { isRowKey } from "../key-space.ts";
 import type { StoredRow } from "../keys/row.ts";
 import { graceMark, holdFrom, storedHold } from "../leases/leases.ts";

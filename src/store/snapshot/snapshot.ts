@@ -14,7 +14,7 @@ import type { BatchPosition } from "../history/batch-position.ts";
 import { isStoredKey } from "../commands/stored-names.ts";
 import type { Malformed } from "../../support/json-shape.ts";
 import { isTuple, isWhole, malformed, parseJson } from "../../support/json-shape.ts";
-import type { BeforeRowChange } from "../jobs/rows.ts";
+import type { BeforeRowChange } from "../jobs/storage/rows.ts";
 import { jobPrefixes } from "../key-space.ts";
 import { SnapshotJobRows } from "./snapshot-job-rows.ts";
 import type { RowsSent } from "./snapshot-job-rows.ts";

@@ -1,7 +1,7 @@
 /** Executes a transaction that only reads, outside of the log. Used by the store. */
 import type { Revision } from "../../support/brand.ts";
 import type { Refusal } from "../commands/command.ts";
-import { withRows } from "../jobs/row-reads.ts";
+import { withRows } from "../jobs/storage/row-reads.ts";
 import type { StoreTables } from "../tables.ts";
 import { check, choose, execute } from "./execute.ts";
 import type { StoreView } from "./execute.ts";

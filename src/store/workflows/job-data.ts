@@ -3,7 +3,7 @@ import { utf8, utf8Length } from "../../support/bytes.ts";
 import { keepDigits } from "../../support/json-numbers.ts";
 import { limits } from "../../support/limits.ts";
 import { isList, parseJson } from "../../support/json-shape.ts";
-import { referenceTo } from "../jobs/shared-texts.ts";
+import { referenceTo } from "../jobs/storage/shared-texts.ts";
 import { hasEach, inputName, pathOf, valueAt } from "./definition.ts";
 import type { JobStep, Path, StepDefinition } from "./definition.ts";
 import { errorsKey, inputKey, runId, sharedKey } from "./keys.ts";

@@ -4,8 +4,8 @@
  */
 import { utf8, utf8Length } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
-import { cancel } from "../jobs/attempts.ts";
-import { addJob } from "../jobs/queues.ts";
+import { cancel } from "../jobs/queues/attempts.ts";
+import { addJob } from "../jobs/queues/queues.ts";
 import type { EndedPart } from "../jobs/work.ts";
 import { parseJson } from "../../support/json-shape.ts";
 import { hasEach, valueAt } from "./definition.ts";

@@ -1,8 +1,8 @@
 /** The stored form of runs, steps and parts, and the rows of `JobOrder` that follow from them. Gateways read it, too. */
 import { limits } from "../../support/limits.ts";
 import type { JobName } from "../jobs/keys.ts";
-import { rowIn, wholeNamespace } from "../jobs/order.ts";
-import type { OrderRow } from "../jobs/order.ts";
+import { rowIn, wholeNamespace } from "../jobs/storage/order.ts";
+import type { OrderRow } from "../jobs/storage/order.ts";
 import { codecOf } from "../jobs/record.ts";
 import { runId } from "./keys.ts";
 import type { RunName } from "./keys.ts";

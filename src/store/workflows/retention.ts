@@ -3,7 +3,7 @@
  * no timer. A large run disappears for clients at once, and loses its keys over several commands.
  */
 import type { ByteString } from "../../support/brand.ts";
-import { wholeNamespace } from "../jobs/order.ts";
+import { wholeNamespace } from "../jobs/storage/order.ts";
 import type { JobWork } from "../jobs/work.ts";
 import { contentsOf, runCountsKey, runKey, runOfId, uniqueRunKey } from "./keys.ts";
 import type { RunName } from "./keys.ts";

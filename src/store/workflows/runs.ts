@@ -2,7 +2,7 @@
 import { assert } from "../../support/assert.ts";
 import { utf8 } from "../../support/bytes.ts";
 import { sameJson } from "../../support/json-equal.ts";
-import { wholeNamespace } from "../jobs/order.ts";
+import { wholeNamespace } from "../jobs/storage/order.ts";
 import { storedText } from "../jobs/record.ts";
 import type { JobWork } from "../jobs/work.ts";
 import type { NewRun, RunResult, RunCommand, Verdict } from "./commands.ts";

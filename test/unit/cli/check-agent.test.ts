@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { Agent } from "../../../src/cli/check/agent.ts";
 import type { Check, Result } from "../../../src/cli/check/model.ts";
 import { Progress } from "../../../src/cli/check/progress.ts";
-import { Transport } from "../../../src/client/transport.ts";
+import { Transport } from "../../../src/client/transport/transport.ts";
 import type { Verdict } from "../../../src/support/check-progress.ts";
 
 const web: Check = {

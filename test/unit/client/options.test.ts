@@ -1,6 +1,6 @@
 /** Unknown and mistyped arguments, as JavaScript can pass them. */
 import { describe, expect, it } from "vitest";
-import { routeAt } from "../../../src/client/address.ts";
+import { routeAt } from "../../../src/client/transport/address.ts";
 import { op, Synod } from "../../../src/client/index.ts";
 import { Pipeline } from "../../../src/client/pipeline.ts";
 import { httpTimeSource, HybridClock, SynodClock, usualPlatform } from "../../../src/client/time.ts";

@@ -2,7 +2,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { invoke } from "../../../src/cli/command.ts";
 import { commands } from "../../../src/cli/commands.ts";
-import { isResponseTo } from "../../../src/client/recognition.ts";
+import { isResponseTo } from "../../../src/client/transport/recognition.ts";
 import { openApiText } from "../../../workers/api/openapi/document.ts";
 import { table } from "./route-table.ts";
 import { problemOf, ScriptedServer, silent, useVirtualTime, within } from "./scripted-server.ts";
@@ -60,7 +60,7 @@ describe("the library", () => {
     });
     expect(
       unknown.map(({ id }) => id),
-      "add them to src/client/recognition.ts",
+      "add them to src/client/transport/recognition.ts",
     ).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { utf8Length } from "../../../src/support/bytes.ts";
 import { keepDigits, parseWithDigits, roundedNumberIn } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { publicState } from "../../../src/store/jobs/attempts.ts";
+import { publicState } from "../../../src/store/jobs/queues/attempts.ts";
 import { jobId, jobOfId } from "../../../src/store/jobs/keys.ts";
 import type { JobName } from "../../../src/store/jobs/keys.ts";
 import type { FoundJob } from "../../operations/jobs/jobs.ts";

@@ -1,7 +1,7 @@
 /** Job queues at `/queues`: their settings and counts, and pausing them. */
 import { fitsConfigure } from "../../../src/store/jobs/settings-codec.ts";
 import type { JobCommand } from "../../../src/store/jobs/commands.ts";
-import type { QueueView } from "../../../src/store/jobs/next-start.ts";
+import type { QueueView } from "../../../src/store/jobs/queues/next-start.ts";
 import { defaultSettings } from "../../../src/store/jobs/record.ts";
 import type { QueueSettings } from "../../../src/store/jobs/record.ts";
 import { limits } from "../../../src/support/limits.ts";

@@ -4,7 +4,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { isQueueName, partsOf, settingsKey, stateKey, uniqueKey } from "../../../src/store/jobs/keys.ts";
 import { defaultSettings, newQueue, readQueue, readSettings, storedText } from "../../../src/store/jobs/record.ts";
-import type { QueueView } from "../../../src/store/jobs/next-start.ts";
+import type { QueueView } from "../../../src/store/jobs/queues/next-start.ts";
 import { jobPrefixes } from "../../../src/store/key-space.ts";
 import type { Entry } from "../../../src/store/keys/entry.ts";
 import { isSpent, pause } from "../../context.ts";

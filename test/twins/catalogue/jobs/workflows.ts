@@ -79,7 +79,7 @@ export const workflows: readonly Twin[] = [
     name: "restores-no-timers",
     rule: "J7",
     wrong: "A replica that has loaded a snapshot never continues the runs in it.",
-    file: "src/store/jobs/restore.ts",
+    file: "src/store/jobs/storage/restore.ts",
     find: "this.#order.replace([], rowsOf(kind, queue, rest, value));",
     replace: "",
     expected: /\[J7\] is continued by a timer/,

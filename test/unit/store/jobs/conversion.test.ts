@@ -1,7 +1,7 @@
 /** Jobs that version 0.2.0 stored as keys become rows, each with its next change. */
 import { describe, expect, it, vi } from "vitest";
 import { leaseOfClaim, partsOf, recordKey, stateKey } from "../../../../src/store/jobs/keys.ts";
-import { RecordChanges } from "../../../../src/store/jobs/record-changes.ts";
+import { RecordChanges } from "../../../../src/store/jobs/storage/record-changes.ts";
 import type { JobState } from "../../../../src/store/jobs/record.ts";
 import { jobPrefixes } from "../../../../src/store/key-space.ts";
 import { revision } from "../../../../src/support/brand.ts";

@@ -1,0 +1,85 @@
+/**
+ * Writes of which a copy may still be on its way after their call has ended. Such a copy could undo a later write of the
+ * client. So before the next write, a request that changes nothing uses up the same idempotency key. After that the copy
+ * has either been applied, or is refused when it arrives (SPEC X1).
+ */
+import { backOff } from "./attempts.ts";
+import { SynodError } from "../error.ts";
+import { Lifetime, pause } from "../limited.ts";
+import { jsonBody } from "./request.ts";
+import type { Request } from "./request.ts";
+
+const never = Number.MAX_SAFE_INTEGER;
+const key = "-";
+/** In a Worker, promises and timers stop with the request that made them. Later requests must not wait for them for ever. */
+const sharedMs = 15_000;
+
+/** The operations of a batch have an id each, and any other request has one. */
+function emptyWrite(idempotencyKey: string, operations: number | undefined): Request {
+  const operation = { delete: { key, if: { modRevision: never } } };
+  const body =
+    operations === undefined
+      ? // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
+        { if: [{ key, version: { equal: never } }], then: [{ delete: { key } }] }
+      : { operations: Array.from({ length: operations }, () => operation) };
+  return {
+    method: "POST",
+    path: operations === undefined ? "/txn" : "/batch",
+    ...jsonBody(body, { "idempotency-key": idempotencyKey }),
+    repeatable: "same-effect",
+    accept: ({ json }) => {
+      const { results } = json as { readonly results: readonly { readonly status?: number }[] };
+      if (results.some(({ status = 200 }) => status > 422)) {
+        throw new SynodError("no-quorum", "the outcome of an earlier write is still open", { retryable: true });
+      }
+    },
+  };
+}
+
+export class AbandonedWrites {
+  readonly #send: (request: Request) => Promise<unknown>;
+  /** By idempotency key: the number of operations of a batch. */
+  readonly #writes = new Map<string, number | undefined>();
+  #settling: Promise<unknown> | null = null;
+  #sharedUntil = 0;
+
+  constructor(send: (request: Request) => Promise<unknown>) {
+    this.#send = send;
+  }
+
+  get isEmpty(): boolean {
+    return this.#writes.size === 0;
+  }
+
+  add(idempotencyKey: string, operations: number | undefined): void {
+    this.#writes.set(idempotencyKey, operations);
+  }
+
+  /** Concurrent writes share the requests, which may end before the deadline of the later ones. @throws {SynodError} */
+  async settle(signal: AbortSignal): Promise<void> {
+    const all = async () => Promise.all([...this.#writes].map(async (write) => this.#settle(...write)));
+    while (!this.isEmpty) {
+      if (this.#settling === null || performance.now() > this.#sharedUntil) {
+        this.#sharedUntil = performance.now() + sharedMs;
+        this.#settling = all().finally(() => (this.#settling = null));
+      }
+      try {
+        await this.#settling;
+      } catch (error) {
+        if (!(error as SynodError).retryable) throw error;
+        await pause(backOff(3), new Lifetime(), signal);
+      }
+    }
+  }
+
+  async #settle(idempotencyKey: string, operations: number | undefined): Promise<void> {
+    try {
+      await this.#send(emptyWrite(idempotencyKey, operations));
+    } catch (error) {
+      // 422: the write itself has used the key. Other refusals would block all further writes.
+      const { status } = error as SynodError;
+      if (status < 400 || status === 401 || status > 422) throw error;
+    }
+    this.#writes.delete(idempotencyKey);
+  }
+}

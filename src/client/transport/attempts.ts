@@ -1,0 +1,114 @@
+/**
+ * The attempts at one request: when the next one begins, and whether one of them may still take effect. Used by
+ * `transport.ts`, which ends them at the deadline.
+ */
+import { SynodError } from "../error.ts";
+import { after, Lifetime, moment, msSince, withResolvers } from "../limited.ts";
+import type { Moment } from "../limited.ts";
+import type { ReceivedResponse, Request } from "./request.ts";
+
+interface Sender {
+  readonly send: (lifetime: Lifetime) => Promise<Omit<ReceivedResponse, "sent">>;
+  readonly mayRetry: (error: SynodError) => boolean;
+}
+
+/**
+ * A request with less time does not wait for a silent attempt. A further one begins after each third of the time, and the
+ * earlier ones go on, because they may only be slow.
+ */
+const hurriedMs = 15_000;
+/** Synod stores the outcome under an idempotency key for 24 hours. A later retry could be applied a second time. */
+const repeatableMs = 23 * 3_600_000;
+const backOffMinMs = 50;
+const backOffMaxMs = 2_000;
+
+/** The pause after a number of failures, with full jitter, in ms. */
+export const backOff = (failures: number): number =>
+  Math.random() * Math.min(backOffMaxMs, backOffMinMs * 2 ** failures);
+
+export class Attempts {
+  readonly #request: Request;
+  readonly #sender: Sender;
+  readonly #timeoutMs: number;
+  readonly #lifetime = new Lifetime();
+  readonly #result = withResolvers<ReceivedResponse>();
+  readonly #began = moment();
+  #running = 0;
+  #inDoubt = 0;
+  #failures = 0;
+  #last: SynodError | undefined;
+  #isOver = false;
+  #cancel = (): void => undefined;
+
+  constructor(request: Request, timeoutMs: number, sender: Sender) {
+    this.#request = request;
+    this.#timeoutMs = timeoutMs;
+    this.#sender = sender;
+  }
+
+  /** An attempt has had no response that tells its outcome. */
+  get isInDoubt(): boolean {
+    return this.#inDoubt > 0;
+  }
+
+  /** Settles with the first success, or with the first error that no further attempt can solve in time. */
+  async run(): Promise<ReceivedResponse> {
+    void this.#attempt(moment());
+    return this.#result.promise;
+  }
+
+  end(): void {
+    this.#isOver = true;
+    this.#cancel();
+    if (this.#running > 0) this.#lifetime.close("the call has ended");
+  }
+
+  async #attempt(now: Moment): Promise<void> {
+    const { repeatable, waitMs = 0, accept } = this.#request;
+    const isKeyed = repeatable === "once";
+    // Checked here, because the process may have been paused.
+    if (isKeyed && this.#last !== undefined && msSince(this.#began) > repeatableMs)
+      return this.#result.reject(this.#last);
+    const thirdMs = this.#timeoutMs / 3;
+    const overlaps = this.#timeoutMs < hurriedMs && waitMs === 0 && repeatable !== "never";
+    if (overlaps && this.#leftMs > 1.5 * thirdMs) this.#attemptAfter(thirdMs);
+    this.#running += 1;
+    this.#inDoubt += 1;
+    try {
+      const response = await this.#sender.send(this.#lifetime).finally(() => (this.#running -= 1));
+      // A retry under an idempotency key may only repeat the response to the first attempt.
+      const result = { ...response, sent: isKeyed ? this.#began : now };
+      accept?.(result);
+      this.#inDoubt -= 1;
+      this.#result.resolve(result);
+    } catch (error) {
+      if (this.#isOver) return;
+      if (SynodError.is(error)) this.#failed(error);
+      else this.#result.reject(error);
+    }
+  }
+
+  #failed(error: SynodError): void {
+    const { repeatable, final = [] } = this.#request;
+    const isSettled = error.outcome === "not-applied" || (error.outcome === undefined && isRefused(error));
+    if (isSettled) this.#inDoubt -= 1;
+    this.#last = error;
+    const afterMs = Math.max(backOff(this.#failures), 1000 * Number(error.details["retryAfter"] ?? 0));
+    this.#failures += 1;
+    const mayRepeat =
+      this.#sender.mayRetry(error) && !final.includes(error.code) && (repeatable !== "never" || isSettled);
+    if (mayRepeat && afterMs < this.#leftMs) this.#attemptAfter(afterMs);
+    else if (!mayRepeat || this.#running === 0) this.#result.reject(error);
+  }
+
+  get #leftMs(): number {
+    return this.#began.steady + this.#timeoutMs - performance.now();
+  }
+
+  #attemptAfter(ms: number): void {
+    this.#cancel();
+    this.#cancel = after(ms, () => void this.#attempt(moment()));
+  }
+}
+
+const isRefused = ({ status }: SynodError): boolean => status >= 400 && status < 500;

@@ -1,0 +1,54 @@
+/** One path of the API that takes and returns JSON. Queues, schedules, workflows and runs are built on it. */
+import { invalid, SynodError } from "../error.ts";
+import type { CallOptions } from "../options.ts";
+import { jsonBody } from "./request.ts";
+import { segment } from "./transport.ts";
+import type { Fence, ReceivedResponse, Request, Transport } from "./transport.ts";
+
+export interface WaitOptions extends CallOptions {
+  /** Seconds to wait for the end, at most 60. */
+  readonly wait?: number | undefined;
+}
+
+/** @param rest what follows the resource's path. Writes take effect once, however often they are repeated. */
+export type Resource = <Result>(
+  method: Request["method"],
+  rest: string,
+  options?: WaitOptions,
+  body?: unknown,
+) => Promise<Result>;
+
+/** @param kind in the singular, such as `queue`. */
+export const resource = (transport: Transport, kind: string, name: string, fence?: Fence): Resource =>
+  resourceAt(transport, `/${kind}s/${segment(name, `the ${kind}`)}`, fence);
+
+export const resourceAt =
+  (transport: Transport, path: string, fence?: Fence): Resource =>
+  async <Result>(method: Request["method"], rest: string, { signal, wait }: WaitOptions = {}, body?: unknown) => {
+    const waitMs = (wait ?? 0) * 1000;
+    const query = wait === undefined ? "" : `${rest.includes("?") ? "&" : "?"}wait=${wait}`;
+    const limits = { fence, signal, waitMs, timeoutMs: waitMs + transport.timeoutMs };
+    return (await exchange(transport, method, path + rest + query, body, limits)).json as Result;
+  };
+
+/** The server's words for a field that is unknown or has another type. */
+const mistyped = /not known here|quotes|must be (a number|a list|an object|true)/;
+
+/**
+ * A request with a JSON body, whose nested fields the server validates.
+ * @throws {SynodError} `invalid-argument` for an unknown or mistyped field, `invalid-body` for a wrong value.
+ */
+export async function exchange(
+  transport: Transport,
+  method: Request["method"],
+  path: string,
+  body: unknown,
+  more: Partial<Request>,
+): Promise<ReceivedResponse> {
+  const repeatable = method === "GET" ? "reads" : "once";
+  return transport
+    .send({ method, path, repeatable, ...(body !== undefined && jsonBody(body)), ...more })
+    .catch((error: unknown) => {
+      throw SynodError.is(error, "invalid-body") && mistyped.test(error.message) ? invalid(error.message) : error;
+    });
+}

@@ -1,0 +1,114 @@
+/**
+ * Server-Sent Events over `fetch`, resumed after every interruption: a broken connection, a stream that ends, and one
+ * that stays silent longer than Synod ever is. Closes the connection when its reader leaves.
+ */
+import { problem, SynodError } from "../error.ts";
+import { limited, pause } from "../limited.ts";
+import { isProblem } from "./recognition.ts";
+import { backOff, parsed } from "./transport.ts";
+import type { Transport } from "./transport.ts";
+
+export interface ServerEvent {
+  readonly event: string;
+  readonly data: unknown;
+}
+
+/** Synod sends something at least every 10 s. */
+const silenceMs = 15_000;
+
+/**
+ * @param path is asked before each connection.
+ * @param onBreak is called whenever a connection has ended.
+ * @throws {SynodError} the first error that no retry solves.
+ */
+export async function* resumedEvents(
+  transport: Transport,
+  signal: AbortSignal,
+  path: () => string,
+  onBreak?: () => void,
+): AsyncGenerator<ServerEvent, never> {
+  for (let failures = 0; ; failures += 1) {
+    let afterMs = 0;
+    try {
+      for await (const one of eventsOf(transport, signal, path())) {
+        if (one.event === "error") throw problem(one.data as Readonly<Record<string, unknown>>);
+        failures = 0;
+        yield one;
+      }
+    } catch (error) {
+      if (!SynodError.is(error) || !transport.mayRetry(error)) throw error;
+      afterMs = 1000 * Number(error.details["retryAfter"] ?? 0);
+    }
+    onBreak?.();
+    await pause(Math.max(afterMs, backOff(failures)), transport.lifetime, signal);
+  }
+}
+
+async function* eventsOf(transport: Transport, signal: AbortSignal, path: string): AsyncGenerator<ServerEvent> {
+  const { lifetime } = transport;
+  const late = (): SynodError => new SynodError("deadline", "the event stream is silent", { retryable: true });
+  const limits = { lifetime, signal, ms: silenceMs, late };
+  // Also closes the connection while the reader is busy, and this generator is suspended.
+  const connection = new AbortController();
+  let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
+  const close = (): void => {
+    reader?.cancel().catch(() => undefined);
+    connection.abort();
+  };
+  signal.addEventListener("abort", close);
+  try {
+    const opened = await limited(limits, async () => open(transport, connection.signal, path));
+    reader = opened;
+    const decoder = new TextDecoder();
+    let text = "";
+    for (;;) {
+      const read = async () => opened.read().catch((error: unknown) => Promise.reject(transport.unreachable(error)));
+      const { done, value } = await limited(limits, read);
+      if (done) return;
+      const chunk = decoder.decode(value, { stream: true });
+      text += chunk;
+      // Searching all of a large event again for each chunk would take quadratic time.
+      if (!chunk.includes("\n")) continue;
+      const blocks = text.split("\n\n");
+      text = blocks.pop() ?? "";
+      for (const block of blocks) {
+        const event = eventIn(block);
+        if (event === null) continue;
+        if (!isKnown(event)) throw transport.foreign({ status: 200 });
+        transport.recognise();
+        yield event;
+      }
+    }
+  } finally {
+    signal.removeEventListener("abort", close);
+    close();
+  }
+}
+
+async function open(
+  transport: Transport,
+  signal: AbortSignal,
+  path: string,
+): Promise<ReadableStreamDefaultReader<Uint8Array>> {
+  const response = await transport.open(path, { headers: { accept: "text/event-stream; catch-up=true" }, signal });
+  const isStream = response.headers.get("content-type")?.startsWith("text/event-stream") === true;
+  if (response.ok && isStream && response.body !== null)
+    return (response.body as ReadableStream<Uint8Array>).getReader();
+  await transport.jsonIn(response);
+  throw transport.foreign(response);
+}
+
+/** Synod sends one line of data for each event. @returns null for comments. */
+function eventIn(block: string): ServerEvent | null {
+  const event = /^event: ?(.*)$/m.exec(block)?.[1] ?? "";
+  // Unlike a dot, this also matches U+2028, which JSON does not escape.
+  const data = /(?:^|\n)data: ?([^\n]*)/.exec(block)?.[1];
+  return data === undefined ? null : { event, data: parsed(data) };
+}
+
+/** The events of watches and elections. */
+function isKnown({ event, data }: ServerEvent): boolean {
+  const { next, token, compactedRevision } = Object(data) as Readonly<Record<string, unknown>>;
+  if (event === "error") return isProblem(data);
+  return event === "no-leader" || typeof next === "string" || Number.isSafeInteger(token ?? compactedRevision);
+}

@@ -1,0 +1,250 @@
+/**
+ * Requests of the client library: addresses, API token, problems, and retries until one deadline. Repeats a request only if
+ * a second execution is harmless: it reads, has an idempotency key, or has the same effect when repeated. Calls `fetch`
+ * as a plain function, because platforms refuse it as a method of another object.
+ */
+import { newIdentity } from "./identity.ts";
+import { AbandonedWrites } from "./abandoned-writes.ts";
+import { Attempts } from "./attempts.ts";
+import { invalid, problem, SynodError } from "../error.ts";
+import { Lifetime, limited } from "../limited.ts";
+import { isProblem, isResponseTo } from "./recognition.ts";
+import type { ReceivedResponse, Request } from "./request.ts";
+
+export { backOff } from "./attempts.ts";
+export type { Fence, ReceivedResponse, Request } from "./request.ts";
+
+export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+
+export interface TransportOptions {
+  readonly token?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly timeout?: number | undefined;
+  readonly fetch?: Fetch | undefined;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+}
+
+/** Synod responds within 5 s. */
+const attemptMs = 6_000;
+
+export class Transport {
+  readonly lifetime = new Lifetime();
+  /** In ms. */
+  readonly timeoutMs: number;
+  /** The highest revision that a response has shown. */
+  revision = 0;
+  readonly #tracked = new Set<Promise<unknown>>();
+  readonly #base: string;
+  readonly #prefix: string;
+  readonly #headers: Readonly<Record<string, string>>;
+  readonly #fetch: Fetch;
+  /** Whether a request may have reached a server at this address. Afterwards a failure to connect is an outage. */
+  #wasReached = false;
+  /** Whether Synod has responded at this address. Afterwards the response of another server is an outage. */
+  #wasRecognised = false;
+  readonly #abandoned = new AbandonedWrites(async (request) => this.send(request));
+
+  /** @throws {SynodError} that names the wrong option. */
+  constructor(url: string, { token, namespace, timeout = 15, fetch: given, headers = {} }: TransportOptions) {
+    this.#base = baseOf(url);
+    this.#prefix = namespace === undefined ? "" : `/ns/${segment(namespace, "a namespace")}`;
+    this.#headers = token === undefined ? headers : { ...headers, authorization: `Bearer ${apiTokenIn(token)}` };
+    if (!(timeout > 0)) throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
+    this.timeoutMs = timeout * 1000;
+    this.#fetch = async (to, init) => (given ?? fetch)(to, init);
+  }
+
+  /** Sends one request without retries. @throws {SynodError} `network`, or the reason of `signal`. */
+  async open(path: string, init: RequestInit & { readonly signal: AbortSignal }): Promise<Response> {
+    const headers = { ...this.#headers, ...(init.headers as Readonly<Record<string, string>> | undefined) };
+    try {
+      const response = await this.#fetch(`${this.#base}${this.#prefix}${path}`, { ...init, headers });
+      this.#wasReached = true;
+      return response;
+    } catch (error) {
+      if (!init.signal.aborted) throw this.unreachable(error);
+      this.#wasReached = true;
+      throw init.signal.reason;
+    }
+  }
+
+  unreachable(error: unknown): SynodError {
+    type Failure = {
+      readonly code?: string;
+      readonly message?: string;
+      readonly reason?: string;
+      readonly cause?: unknown;
+    };
+    const outer = Object(error) as Failure;
+    const { code = outer.code, message = outer.message, reason = message } = Object(outer.cause) as Failure;
+    const advice = wrongAddress.find(([pattern]) => pattern.test(`${code} ${message}`))?.[1];
+    this.#wasReached ||= advice === undefined;
+    const text = `${this.#base} cannot be reached: ${reason || code}${this.#wasReached ? "" : `: ${advice}`}`;
+    const outcome = this.#wasReached ? "unknown" : "not-applied";
+    return new SynodError("network", text, { retryable: true, outcome, cause: error });
+  }
+
+  /** Whether to try again instead of reporting the error. An address that has never worked is probably wrong. */
+  mayRetry(error: unknown): boolean {
+    return SynodError.is(error) && error.retryable && (this.#wasReached || error.code !== "network");
+  }
+
+  /** Records that Synod has responded. @param revision that of the response, if it has one. */
+  recognise(revision?: unknown): void {
+    this.#wasRecognised = true;
+    if (Number(revision) > this.revision) this.revision = Number(revision);
+  }
+
+  /** For work that cleans up, also after `close`. The caller need not handle its error. */
+  track<Result>(work: Promise<Result>): Promise<Result> {
+    const forget = (): boolean => this.#tracked.delete(ended);
+    const ended: Promise<unknown> = work.then(forget, forget);
+    this.#tracked.add(ended);
+    return work;
+  }
+
+  /** Resolves when all tracked work has ended. */
+  async idle(): Promise<void> {
+    while (this.#tracked.size > 0) await Promise.all(this.#tracked);
+  }
+
+  /** @throws {SynodError} with the outcome of all attempts together, or the reason of the signal. */
+  async send(request: Request): Promise<ReceivedResponse> {
+    const { repeatable, signal, fence, operations, timeoutMs = this.timeoutMs, lifetime = this.lifetime } = request;
+    const isWrite = repeatable !== "reads";
+    const key = repeatable === "once" ? (request.idempotencyKey ?? newIdentity()) : null;
+    const headers = {
+      ...request.headers,
+      ...(isWrite && fence?.headers),
+      ...(key !== null && { "idempotency-key": key }),
+    };
+    const attempts = new Attempts(request, timeoutMs, {
+      send: async (own) => this.#attempt({ ...request, headers }, own),
+      mayRetry: (error) => this.mayRetry(error),
+    });
+    let hasSucceeded = false;
+    try {
+      const response = await limited(
+        { lifetime, signal, ms: timeoutMs, late: () => this.#late(timeoutMs) },
+        async (own) => {
+          if ((key !== null || repeatable === "never") && !this.#abandoned.isEmpty) await this.#abandoned.settle(own);
+          own.throwIfAborted();
+          return attempts.run();
+        },
+      );
+      hasSucceeded = true;
+      return response;
+    } catch (error) {
+      if (!(error instanceof SynodError) || error === signal?.reason) throw error;
+      if (!isWrite) throw error.outcome === "unknown" ? error.withOutcome(undefined) : error;
+      // The log has decided these, so the other attempts under the idempotency key get the same response.
+      const isDecided = key !== null && (error.status === 412 || error.status === 422);
+      fence?.onError?.(error);
+      if (isDecided || error.outcome === "applied") throw error;
+      throw error.withOutcome(attempts.isInDoubt ? "unknown" : "not-applied");
+    } finally {
+      attempts.end();
+      // Other requests than batches can succeed without a write, and leave their idempotency key unused.
+      const isSettled = !attempts.isInDoubt || (hasSucceeded && operations !== undefined);
+      if (key !== null && !isSettled) this.#abandoned.add(key, operations);
+    }
+  }
+
+  async #attempt(request: Request, lifetime: Lifetime): Promise<Omit<ReceivedResponse, "sent">> {
+    const { method, path, headers = {}, body, waitMs = 0 } = request;
+    const ms = attemptMs + waitMs;
+    return limited({ lifetime, ms, late: () => this.#late(ms) }, async (signal) => {
+      const init = {
+        method,
+        headers,
+        signal,
+        ...(body === undefined ? {} : { body: body as NonNullable<RequestInit["body"]> }),
+      };
+      const response = await this.open(path, init);
+      const json = await this.jsonIn(response);
+      if (!isResponseTo(method, path, json)) throw this.foreign(response);
+      this.recognise(response.headers.get("synod-revision"));
+      return { status: response.status, json };
+    });
+  }
+
+  #late(ms: number): SynodError {
+    const text = `${this.#base} did not answer within ${Math.round(ms / 100) / 10} s`;
+    return new SynodError("deadline", text, { retryable: true, outcome: "unknown" });
+  }
+
+  /** @throws {SynodError} if the response is a problem, or not JSON. */
+  async jsonIn(response: Response): Promise<unknown> {
+    let text: string;
+    try {
+      text = await response.text();
+    } catch (error) {
+      throw this.unreachable(error);
+    }
+    const value = parsed(text);
+    if (response.ok && value !== undefined) return value;
+    if (!isProblem(value)) throw this.foreign(response);
+    this.recognise();
+    throw problem({ ...value, status: response.status, retryAfter: retryAfterOf(response) });
+  }
+
+  /** The error for a response that is not Synod's. */
+  foreign(response: Response | { readonly status: number; readonly headers?: undefined }): SynodError {
+    const { status } = response;
+    // Proxies respond like this while Synod is away. A request that is too large for them stays so.
+    const isAway =
+      [429, 502, 503, 504].includes(status) ||
+      (status >= 520 && status < 530) ||
+      (this.#wasRecognised && ![413, 414, 431].includes(status));
+    const text = `${this.#base} answered ${status}, but not as Synod does`;
+    const details = { retryAfter: retryAfterOf(response) };
+    const parts = { status, retryable: isAway, outcome: "unknown", details } as const;
+    return new SynodError(isAway ? "network" : "not-synod", isAway ? text : `${text}: check the address`, parts);
+  }
+}
+
+const retryAfterOf = ({ headers }: { readonly headers?: Headers | undefined }): number =>
+  Number(headers?.get("retry-after")) || 0;
+
+/** Failures to connect as Node, Deno and Bun name them, with advice. Browsers and Workers hide the cause. */
+const wrongAddress: readonly (readonly [RegExp, string])[] = [
+  [/ENOTFOUND|EAI_AGAIN|dns error/, "check the host name"],
+  [/ECONNREFUSED|Connection ?refused|bad port|WRONG_VERSION_NUMBER/i, "check the address, and that Synod runs"],
+  [/CERT_|_CERT|_LEAF_|peer certificate/, "check that this machine trusts the server's certificate"],
+];
+
+/** @returns undefined if the text is not JSON. */
+export function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text) as unknown;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A segment of a path. @throws {SynodError} for names that every URL parser would remove. */
+export function segment(name: string, what: string): string {
+  if (typeof name !== "string" || name === "") throw invalid(`${what} must be a string that is not empty`);
+  if (!name.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair`);
+  if (name.split("/").some((part) => part === "." || part === "..")) {
+    throw invalid(`${what} cannot be "${name}", because URLs cannot contain the segments . and ..`);
+  }
+  return encodeURIComponent(name);
+}
+
+function baseOf(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : null;
+  if (url === null || !/^https?:$/.test(url.protocol)) {
+    const fault = text ? `"${text}" is wrong` : "is missing";
+    throw invalid(`the url ${fault}: pass an address with http:// or https://, such as "https://synod.example"`);
+  }
+  // The message does not quote them, because they may contain a secret.
+  if (url.search || url.hash) throw invalid("the url must have no query or fragment");
+  if (url.username || url.password) throw invalid("the url must hold no password: pass the option token");
+  return url.href.replace(/\/+$/, "");
+}
+
+function apiTokenIn(token: string): string {
+  if (/^[!-~]+$/.test(token)) return token;
+  throw invalid("the token must have only visible ASCII characters, and at least one");
+}

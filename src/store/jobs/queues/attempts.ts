@@ -1,0 +1,263 @@
+/**
+ * What becomes of claimed jobs: reports of workers, attempts whose lease has ended, cancelled jobs, and dead ones that
+ * run again. Only the attempt with the token of the last claim can change a job (SPEC J1). Part of the store, so it
+ * depends on the log only (SPEC L3).
+ */
+import type { LeaseId } from "../../../support/brand.ts";
+import { Hash } from "../../../support/hash.ts";
+import { limits } from "../../../support/limits.ts";
+import type { BatchContext } from "../../keys/key-changes.ts";
+import type { Leases } from "../../leases/leases.ts";
+import { jobCommandCodec } from "../commands.ts";
+import type { ChangedState, JobResult, JobCommand, Report, Reported, AttemptUpdate } from "../commands.ts";
+import { endHold, holdGroup } from "./groups.ts";
+import { jobId, leaseOfClaim } from "../keys.ts";
+import type { JobName } from "../keys.ts";
+import { revision } from "../../../support/brand.ts";
+import { backOff, endBackoff } from "./push-backoff.ts";
+import { tendBy } from "./queue-timer.ts";
+import type { Backoff, JobRecord } from "../record.ts";
+import { shareOf } from "../share.ts";
+import type { JobWork, OpenQueue } from "../work.ts";
+
+type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
+
+export function report(work: JobWork, command: Of<"report">, leases: Leases, context: BatchContext): JobResult {
+  const { reports } = command;
+  const effects = work.isCurrent ? hashOfEffects(command) : "";
+  const answers = reports.map((one) => reportOne(work, one, effects, leases, context));
+  const queues = new Map(reports.map(({ queue }) => [queue, work.queue(queue)]));
+  for (const queue of queues.values()) work.forgetOld(queue, 2 * reports.length);
+  return { type: "reported", reports: answers };
+}
+
+function hashOfEffects(command: Of<"report">): string {
+  if (command.writes === undefined && command.adds === undefined) return "";
+  const hash = new Hash();
+  hash.add(JSON.stringify(jobCommandCodec.pack({ ...command, reports: [] })));
+  return hash.hex();
+}
+
+/** The attempt is the last one, and has not ended. */
+export function isValid(work: JobWork, { queue, job, token }: Report): boolean {
+  const record = work.job(queue, job);
+  return record?.state === "running" && record.token === token;
+}
+
+function reportOne(
+  work: JobWork,
+  { queue: name, job, token, update }: Report,
+  effects: string,
+  leases: Leases,
+  context: BatchContext,
+): Reported {
+  const record = work.job(name, job);
+  if (record === null || record.token !== token) return "lost";
+  const lease = leaseOfClaim(name, revision(token));
+  // Any report renews the other jobs of the claim, which have the same lease.
+  const renews = work.isCurrent ? leases.get(lease) !== null : record.state === "running" && update.type === "beat";
+  if (renews) leases.renew(lease, {}, context);
+  // J2: a result that has other effects is not a repetition, and its effects are not applied.
+  if (record.state !== "running" && effects !== "" && effects !== record.effects) return "lost";
+  if (record.state !== "running") return isRepeated(record, update) ? "ok" : "lost";
+  const queue = work.queue(name);
+  if (update.type === "done" || update.type === "failed") endBackoff(queue, work.now);
+  switch (update.type) {
+    case "beat":
+      // The queue's timer may be late.
+      if (record.deadline > 0 && record.deadline <= work.now) {
+        timeOut(work, queue, job, record);
+        return "lost";
+      }
+      keepProgress(work, queue, job, record, update, lease);
+      return record.cancelling ? "cancel" : "ok";
+    case "done":
+      end(work, queue, job, {
+        ...record,
+        state: "done",
+        result: update.result,
+        effects,
+        endedAt: work.now,
+        cancelling: false,
+      });
+      return "ok";
+    case "failed":
+      failed(work, queue, job, record, update);
+      return "ok";
+    case "refused":
+      backOff(queue, work.now, update.afterMs, update.message);
+      if (update.counts) failed(work, queue, job, record, { ...update, retry: true });
+      else release(work, queue, job, { ...record, errors: withError(record, work.now, update.message) });
+      return "ok";
+    case "released":
+      release(work, queue, job, record);
+      return "ok";
+  }
+}
+
+/** The job waits again, and the attempt does not count. */
+function release(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
+  const readyAt = work.isCurrent ? record.readyAt : 0;
+  end(work, queue, job, afterwards({ ...record, attempts: record.attempts - 1, readyAt }, work.now));
+}
+
+/** The answer to the first report was lost, and the worker sends it again. */
+function isRepeated({ state }: JobRecord, { type }: AttemptUpdate): boolean {
+  if (type === "done") return state === "done";
+  return type !== "beat" && state !== "done";
+}
+
+function keepProgress(
+  work: JobWork,
+  queue: OpenQueue,
+  job: JobName,
+  record: JobRecord,
+  { progress, checkpoint }: Extract<AttemptUpdate, { readonly type: "beat" }>,
+  lease: LeaseId,
+): void {
+  const next = { progress: progress ?? record.progress, checkpoint: checkpoint ?? record.checkpoint };
+  if (next.progress === record.progress && next.checkpoint === record.checkpoint) return;
+  work.write(queue, job, record, { ...record, ...next }, lease);
+}
+
+/** The job is not running any more. Its group may start another one. */
+function end(work: JobWork, queue: OpenQueue, job: JobName, after: JobRecord): void {
+  work.write(queue, job, { ...after, state: "running" }, { ...after, deadline: 0 });
+  work.addRunning(queue, after.group, -1);
+  work.list(queue, after.group);
+}
+
+/** A job that did not end is cancelled if a client requested that, and waits otherwise. */
+const afterwards = (record: JobRecord, now: number): JobRecord =>
+  record.cancelling
+    ? { ...record, state: "cancelled", endedAt: now, cancelling: false }
+    : { ...record, state: "waiting" };
+
+const withError = ({ errors, attempts }: JobRecord, at: number, message: string): JobRecord["errors"] =>
+  [...errors, { attempt: attempts, at, message }].slice(-limits.jobErrors);
+
+export const mostAttempts = ({ settings }: OpenQueue, { attemptsMax }: JobRecord): number =>
+  attemptsMax === 0 ? settings.attempts : attemptsMax;
+
+function failed(
+  work: JobWork,
+  queue: OpenQueue,
+  job: JobName,
+  record: JobRecord,
+  { message, retry, afterMs }: Omit<Extract<AttemptUpdate, { readonly type: "failed" }>, "type">,
+): void {
+  const { now } = work;
+  const errors = withError(record, now, message);
+  if (!record.cancelling && (!retry || record.attempts >= mostAttempts(queue, record))) {
+    return end(work, queue, job, { ...record, errors, state: "dead", endedAt: now });
+  }
+  const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);
+  if (work.isCurrent && queue.settings.perGroup === 1 && pauseMs > 0 && !record.cancelling)
+    holdGroup(work, queue, record.group, job);
+  return end(work, queue, job, afterwards({ ...record, errors, readyAt: pauseMs === 0 ? 0 : now + pauseMs }, now));
+}
+
+/** A hash spreads the retries of jobs that failed together, equally on all replicas. */
+function retryPause({ delayMs, factor, maxMs, jitter }: Backoff, job: JobName, attempts: number): number {
+  let pauseMs = delayMs;
+  // Runtimes may round a power differently, but not a product (L3).
+  for (let earlier = 1; earlier < attempts && pauseMs < maxMs; earlier += 1) pauseMs *= factor;
+  return Math.round(Math.min(maxMs, pauseMs) * (1 - jitter + shareOf(job, attempts) * jitter));
+}
+
+/** J12: ends the attempts whose deadline has come. */
+export function endOverdue(work: JobWork, queue: OpenQueue): void {
+  for (let ended = 0; ended < limits.jobsMovedPerClaim && !work.isSpent; ended += 1) {
+    const first = work.order.first(queue.name, "deadlines");
+    const record = first === null || first.rank > work.now ? null : work.job(queue.name, first.name);
+    if (first === null || record === null) return;
+    timeOut(work, queue, first.name, record);
+  }
+}
+
+function timeOut(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
+  const message = record.cancelling
+    ? "cancelled: the worker did not stop in time"
+    : "timeout: the attempt ran longer than the queue allows";
+  failed(work, queue, job, { ...record, token: 0 }, { message, retry: true, afterMs: null });
+}
+
+/** The worker was silent for too long. @returns the number of its jobs. */
+export function leaseEnded(work: JobWork, lease: LeaseId): number {
+  const jobs = work.jobsOf(lease);
+  for (const { queue: name, job } of jobs) {
+    const record = work.job(name, job);
+    const failure = { message: "lease-expired: the worker did not report in time", retry: true, afterMs: null };
+    // Without its token, a late report is not taken for a repeated one.
+    if (record !== null) failed(work, work.queue(name), job, { ...record, token: 0 }, failure);
+  }
+  return jobs.length;
+}
+
+export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "type">): JobResult {
+  const record = work.job(name, job);
+  if (record === null) return { type: "changed", state: null };
+  const queue = work.queue(name);
+  if (record.state === "running") {
+    const giveUpAt = work.isCurrent ? work.now + queue.settings.leaseMs : 0;
+    const deadline = record.deadline === 0 ? giveUpAt : Math.min(record.deadline, giveUpAt);
+    if (!record.cancelling || deadline !== record.deadline) {
+      const lease = leaseOfClaim(name, revision(record.token));
+      work.write(queue, job, record, { ...record, cancelling: true, deadline }, lease);
+      if (deadline > 0) tendBy(work, queue, deadline);
+    }
+    return { type: "changed", state: "cancelling" };
+  }
+  return { type: "changed", state: record.state === "waiting" ? abort(work, queue, job, record).state : record.state };
+}
+
+/** Cancels a waiting or running job at once. @returns its new record. */
+export function abort(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): JobRecord {
+  const after: JobRecord = { ...record, state: "cancelled", endedAt: work.now, cancelling: false };
+  if (record.state === "running") {
+    // Without its token, the worker's next report is refused.
+    end(work, queue, job, { ...after, token: 0 });
+    return { ...after, token: 0, deadline: 0 };
+  }
+  work.write(queue, job, record, after);
+  endHold(work, queue, record.group, job);
+  work.list(queue, record.group);
+  return after;
+}
+
+/**
+ * J14: takes the key from a job.
+ * @param heir the job that replaces it, or null. @returns true if the job was waiting, and is cancelled now.
+ */
+export function giveUpKey(work: JobWork, queue: OpenQueue, job: JobName, heir: JobName | null): boolean {
+  const record = work.job(queue.name, job);
+  if (record === null) return false;
+  const keyless = { ...record, key: null };
+  const lease = record.state === "running" ? leaseOfClaim(queue.name, revision(record.token)) : null;
+  work.write(queue, job, record, keyless, lease);
+  if (heir === null || record.state !== "waiting") return false;
+  const errors = withError(record, work.now, `replaced: by ${jobId(queue.name, heir)}`);
+  abort(work, queue, job, { ...keyless, errors });
+  return true;
+}
+
+export function retry(work: JobWork, { queue: name, job }: Of<"retry">): JobResult {
+  const record = work.job(name, job);
+  if (record === null) return { type: "changed", state: null };
+  if (!mayRetry(record)) return { type: "changed", state: publicState(record) };
+  retryJob(work, work.queue(name), job, record);
+  return { type: "changed", state: "waiting" };
+}
+
+/** A job of a run is retried with its run, which has recorded its end. */
+export const mayRetry = ({ state, part }: JobRecord): boolean =>
+  (state === "dead" || state === "cancelled") && part === null;
+
+export function retryJob(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
+  // Its time to start begins again.
+  const again = { state: "waiting", attempts: 0, createdAt: work.now, readyAt: 0, endedAt: 0 } as const;
+  work.write(queue, job, record, { ...record, ...again, token: work.isCurrent ? 0 : record.token });
+  work.list(queue, record.group);
+}
+
+export const publicState = ({ state, cancelling }: JobRecord): ChangedState => (cancelling ? "cancelling" : state);

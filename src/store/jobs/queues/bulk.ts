@@ -1,0 +1,76 @@
+/**
+ * Retries or deletes all jobs of a state, in bounded steps (SPEC J13). A queue carries out its changes in the order of
+ * their commands. Part of the store (SPEC L3).
+ */
+import { limits } from "../../../support/limits.ts";
+import { abort, mayRetry, retryJob } from "./attempts.ts";
+import { jobName, wakeKey } from "../keys.ts";
+import type { JobName } from "../keys.ts";
+import type { Placed } from "../storage/order.ts";
+import { isEnded, newQueue } from "../record.ts";
+import type { BulkChange, JobRecord, QueueState } from "../record.ts";
+import type { JobWork, OpenQueue } from "../work.ts";
+
+/** The number of jobs in a state, or in all. */
+export const countIn = (queue: QueueState, state: BulkChange["state"]): number =>
+  state === "all" ? queue.waiting + queue.running + queue.done + queue.dead + queue.cancelled : queue[state];
+
+/** True if the job is in the state of the change, and already was when the change began. */
+function covers({ state, revision, at }: BulkChange, job: JobName, record: JobRecord): boolean {
+  if (job >= jobName(revision, 0)) return false;
+  if (state === "all") return true;
+  if (record.state !== state) return false;
+  if (state === "running") return record.token < revision;
+  return Math.max(record.createdAt, record.endedAt, record.errors.at(-1)?.at ?? 0) <= at;
+}
+
+/** True if a bulk change will delete the job. It must neither start nor keep its key until then. */
+export function isDoomed({ state }: OpenQueue, job: JobName, record: JobRecord): boolean {
+  const changes = state.bulk.filter((change) => covers(change, job, record));
+  // A retry takes the job out of its state before later changes look at it.
+  return changes[0]?.action === "delete" || changes.some((change) => change.state === "all");
+}
+
+/** Deletes a job in any state. Its run, if it has one, sees a cancelled job. */
+export function deleteJob(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
+  work.forget(queue, job, isEnded(record.state) ? record : abort(work, queue, job, record));
+}
+
+export function continueBulk(work: JobWork, queue: OpenQueue): void {
+  const [change, ...later] = queue.state.bulk;
+  if (change === undefined) return;
+  const page = countIn(queue.state, change.state) === 0 ? [] : pageOf(work, queue, change);
+  let seen = 0;
+  for (const { name: job } of page) {
+    if (work.isSpent) break;
+    seen += 1;
+    const record = work.job(queue.name, job);
+    if (record === null || !covers(change, job, record)) continue;
+    if (change.action === "delete") deleteJob(work, queue, job, record);
+    else if (mayRetry(record)) retryJob(work, queue, job, record);
+  }
+  const isFinished = seen === page.length && seen < limits.bulkJobsPerStep;
+  const after = page[seen - 1] ?? change.after;
+  queue.state = { ...queue.state, bulk: isFinished ? later : [{ ...change, after }, ...later] };
+  if (isFinished && change.state === "all" && countIn(queue.state, "all") === 0) forgetQueue(work, queue);
+}
+
+/** Ended jobs are found by the time of their end. The others move between lists, so they are found by their names. */
+function pageOf(
+  work: JobWork,
+  { name: queue }: OpenQueue,
+  { state, revision, at, after }: BulkChange,
+): readonly Placed[] {
+  const limit = limits.bulkJobsPerStep;
+  if (state !== "all" && isEnded(state))
+    return work.order.page(queue, state, { after, limit }).filter(({ rank }) => rank <= at);
+  const names = work.namesAfter(queue, after?.name ?? "", limit);
+  return names.filter((name) => name < jobName(revision, 0)).map((name) => ({ rank: 0, name }));
+}
+
+/** The fields that have rows in the order stay until their own code removes the rows. */
+function forgetQueue(work: JobWork, queue: OpenQueue): void {
+  const { bulk, ungrouped, pushAt, tendAt } = queue.state;
+  queue.state = { ...newQueue, bulk, ungrouped, pushAt, tendAt };
+  work.delete(wakeKey(queue.name));
+}

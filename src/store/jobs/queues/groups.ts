@@ -1,0 +1,132 @@
+/**
+ * Which groups of a queue may start a job (SPEC J4, J10, J11). A group that may not is set aside in a list that is ordered
+ * by what it waits for, so one row tells whether any group is free. Part of the store (SPEC L3).
+ */
+import { limits } from "../../../support/limits.ts";
+import { ageOf } from "../keys.ts";
+import { restsUntil } from "./next-start.ts";
+import { priorityRankOf, rankOfGroup } from "../storage/order.ts";
+import type { JobOrder, Placed } from "../storage/order.ts";
+import { tendBy } from "./queue-timer.ts";
+import { blockingStart, withStart } from "./rate.ts";
+import type { GroupState, Starts } from "../record.ts";
+import type { OpenQueue, QueueWork } from "../open-queue.ts";
+
+type Aside = Pick<GroupState, "aside" | "asideRank">;
+
+const notAside: Aside = { aside: null, asideRank: 0 };
+
+/** Applies the queue's limits to a group. @param group has a `rank` if it has a ready job. */
+export function placeGroup(work: QueueWork, queue: OpenQueue, name: string, group: GroupState): GroupState {
+  const starts = countedStarts(queue, group, work.now);
+  if (group.rank === null) {
+    const [last] = starts.at(-1) ?? [];
+    if (last === undefined) return { ...group, ...notAside, starts, oldest: null };
+    tendBy(work, queue, restsUntil(queue, last) + limits.cleanUpDelayMs);
+    return { ...group, starts, oldest: null, aside: "idle", asideRank: last };
+  }
+  // Jobs without a group are always looked at, which saves most queues the row.
+  const oldest = name === "" ? undefined : oldestIn(work.order, queue.name, name);
+  const aside = asideOf(queue, group, work.now);
+  const rank = aside.aside === null ? group.rank : null;
+  return { ...group, ...aside, starts, rank, oldest: oldest === undefined ? null : ageOf(oldest.name) };
+}
+
+const countedStarts = (queue: OpenQueue, { starts }: GroupState, now: number): Starts =>
+  starts.length === 0 ? starts : starts.filter(([at]) => restsUntil(queue, at) > now);
+
+function asideOf(queue: OpenQueue, group: GroupState, now: number): Aside {
+  const { perGroup, ratePerGroup } = queue.settings;
+  const taken = perGroup === 1 && group.retry !== null ? 1 : group.running;
+  if (perGroup !== null && taken >= perGroup) return { aside: "limited", asideRank: taken };
+  const start = ratePerGroup === null ? null : blockingStart(countedStarts(queue, group, now), ratePerGroup);
+  return start === null ? notAside : { aside: "resting", asideRank: start };
+}
+
+/** A listed group is blocked if a limit was lowered after it was listed. */
+export const isBlocked = (work: QueueWork, queue: OpenQueue, name: string): boolean =>
+  (queue.settings.perGroup !== null || queue.settings.ratePerGroup !== null) &&
+  asideOf(queue, work.group(queue, name), work.now).aside !== null;
+
+/** Counts a start for the rates of the queue and of the group. */
+export function countStart(work: QueueWork, queue: OpenQueue, name: string): void {
+  const { rate, ratePerGroup } = queue.settings;
+  if (rate !== null) queue.state = { ...queue.state, starts: withStart(queue.state.starts, rate, work.now) };
+  if (ratePerGroup === null) return;
+  const group = work.group(queue, name);
+  const starts = withStart(countedStarts(queue, group, work.now), ratePerGroup, work.now);
+  work.setGroup(queue, name, { ...group, starts });
+}
+
+/** J11: the job holds its group up until `endHold`. The caller lists the group. */
+export function holdGroup(work: QueueWork, queue: OpenQueue, name: string, job: string): void {
+  work.setGroup(queue, name, { ...work.group(queue, name), retry: job });
+}
+
+/** The job is not delayed any more. The caller lists the group. */
+export function endHold(work: QueueWork, queue: OpenQueue, name: string, job: string): void {
+  const group = work.isCurrent ? work.group(queue, name) : null;
+  if (group?.retry === job) work.setGroup(queue, name, { ...group, retry: null });
+}
+
+/** Lists the groups again that time or a higher limit has freed. */
+export function freeGroups(work: QueueWork, queue: OpenQueue): void {
+  const perGroup = queue.settings.perGroup ?? Infinity;
+  placeWhile(work, queue, "limited", ({ rank }) => rank < perGroup);
+  placeWhile(work, queue, "resting", ({ rank }) => restsUntil(queue, rank) <= work.now);
+}
+
+/** Sets blocked groups aside until the first listed one may start a job, so that no claim is sent in vain. */
+export function skipBlockedGroups(work: QueueWork, queue: OpenQueue): void {
+  const { perGroup, ratePerGroup } = queue.settings;
+  if (perGroup === null && ratePerGroup === null) return;
+  placeWhile(work, queue, "groups", ({ name }) => isBlocked(work, queue, name));
+}
+
+/** Deletes the records of groups without jobs whose starts do not count any more. */
+export function forgetIdleGroups(work: QueueWork, queue: OpenQueue): void {
+  placeWhile(work, queue, "idle", ({ rank }) => restsUntil(queue, rank) <= work.now);
+}
+
+function placeWhile(
+  work: QueueWork,
+  queue: OpenQueue,
+  list: "groups" | "limited" | "resting" | "idle",
+  isDue: (group: Placed) => boolean,
+): void {
+  for (let moved = 0; moved < limits.jobsMovedPerClaim; moved += 1) {
+    const first = work.order.first(queue.name, list);
+    if (first === null || !isDue(first)) return;
+    work.list(queue, first.name);
+  }
+}
+
+/**
+ * The oldest ready job of the groups that are next in each priority, and of further groups.
+ * @param others with "" and the first group of the list `oldest`, the result is the oldest job of all listed groups.
+ */
+export function oldestOf(
+  order: JobOrder,
+  queue: string,
+  others: readonly (string | undefined)[],
+): { readonly group: string; readonly job: string } | null {
+  const next = firstOfEach((from) => order.first(queue, "groups", "", rankOfGroup(from, 0)), priorityRankOf);
+  let found: { readonly group: string; readonly job: string } | null = null;
+  for (const group of new Set([...next.map(({ name }) => name), ...others.filter((one) => one !== undefined)])) {
+    const job = oldestIn(order, queue, group)?.name;
+    if (job !== undefined && (found === null || job < found.job)) found = { group, job };
+  }
+  return found;
+}
+
+const oldestIn = (order: JobOrder, queue: string, group: string): Placed | undefined =>
+  firstOfEach((from) => order.first(queue, "ready", group, from), Number).toSorted((a, b) =>
+    a.name < b.name ? -1 : 1,
+  )[0];
+
+/** The first row of each priority. */
+function firstOfEach(first: (from: number) => Placed | null, priorityOf: (rank: number) => number): readonly Placed[] {
+  const found: Placed[] = [];
+  for (let one = first(0); one !== null; one = first(priorityOf(one.rank) + 1)) found.push(one);
+  return found;
+}

@@ -1,0 +1,45 @@
+/** Decides what happens if a job is added under a key that another job has (SPEC J14). Part of the store (SPEC L3). */
+import { utf8Length } from "../../../support/bytes.ts";
+import { sameJson } from "../../../support/json-equal.ts";
+import { isDoomed } from "./bulk.ts";
+import type { Added, IgnoredField, NewJob } from "../commands.ts";
+import type { JobName } from "../keys.ts";
+import { hasStarted, isEnded, keptMs } from "../record.ts";
+import type { JobRecord } from "../record.ts";
+import type { JobWork, OpenQueue } from "../work.ts";
+
+/** True if `job` is not added, because the job `known` keeps the key. */
+export function keepsKey(work: JobWork, queue: OpenQueue, known: JobName, job: NewJob): boolean {
+  if (!work.isCurrent) return true;
+  const record = job.replaces === true ? null : work.job(queue.name, known);
+  if (record === null || record.cancelling || isDoomed(queue, known, record)) return false;
+  if (record.state === "cancelled") return false;
+  // A dead job may have had effects, so a producer that repeats its request must not run it again.
+  return !isEnded(record.state) || record.endedAt + keptMs[record.state] > work.now;
+}
+
+/** The result for a job that was not added. Other data under the same key is a mistake of the client. */
+export function notAdded(work: JobWork, queue: OpenQueue, known: JobName, job: NewJob): Added {
+  const record = work.job(queue.name, known);
+  const isSame = record !== null && isSameJob(work, queue, known, record, job);
+  const added = { job: known, created: false, conflict: !isSame };
+  return isSame && work.isCurrent
+    ? { ...added, existing: { state: record.state, ignored: ignoredOf(record, job) } }
+    : added;
+}
+
+function isSameJob(work: JobWork, queue: OpenQueue, known: JobName, record: JobRecord, job: NewJob): boolean {
+  if (record.group !== job.group || record.priority !== job.priority) return false;
+  if (!work.isCurrent && record.dataBytes !== utf8Length(job.data)) return false;
+  const data = work.dataOf(queue.name, known, record);
+  return data === job.data || (work.isCurrent && sameJson(data, job.data));
+}
+
+/** A client that repeats its request may compute another delay, so these fields are no conflict. */
+function ignoredOf(record: JobRecord, { delayMs, attemptsMax }: NewJob): readonly IgnoredField[] {
+  const knownDelayMs = hasStarted(record) || record.readyAt === 0 ? 0 : record.readyAt - record.createdAt;
+  return [
+    ...(delayMs === knownDelayMs ? [] : (["delay"] as const)),
+    ...(attemptsMax === record.attemptsMax ? [] : (["attempts"] as const)),
+  ];
+}

@@ -1,0 +1,33 @@
+/**
+ * The timer of a queue whose jobs are pushed to a URL: the log time from which a claim would find a job (SPEC J9). Replicas
+ * claim when it is due. A queue without such a job has no timer.
+ */
+import { nextStartAt } from "./next-start.ts";
+import type { QueueView } from "./next-start.ts";
+import { rowIn, wholeNamespace } from "../storage/order.ts";
+import type { JobOrder, OrderRow } from "../storage/order.ts";
+import type { QueueState } from "../record.ts";
+
+export const rowsOfQueue = (queue: string, { pushAt }: QueueState): readonly OrderRow[] =>
+  pushAt === null ? [] : [rowIn(wholeNamespace, "pushTimers", pushAt, queue)];
+
+/** Called at the end of each command that has opened the queue. @returns its new state. */
+export function withPushTimer(order: JobOrder, queue: QueueView, now: number, isCurrent: boolean): QueueState {
+  const pushAt = (isCurrent ? pushTime : pushTimeBefore4)(order, queue, now);
+  if (pushAt === queue.state.pushAt) return queue.state;
+  const state = { ...queue.state, pushAt };
+  order.replace(rowsOfQueue(queue.name, queue.state), rowsOfQueue(queue.name, state));
+  return state;
+}
+
+function pushTime(order: JobOrder, queue: QueueView, now: number): number | null {
+  const at = queue.settings.push === null ? Infinity : nextStartAt(order, queue);
+  return at === Infinity ? null : Math.max(at, now);
+}
+
+function pushTimeBefore4(order: JobOrder, { name, settings, state }: QueueView, now: number): number | null {
+  if (settings.push === null || state.waiting === 0 || state.running >= (settings.concurrency ?? Infinity)) return null;
+  // Only a claim looks at parked groups after their limit has changed.
+  if (state.perGroup !== settings.perGroup || order.first(name, "groups") !== null) return now;
+  return order.first(name, "delayed")?.rank ?? null;
+}

@@ -1,0 +1,70 @@
+/** Applies the commands that change a whole queue. Used by `operations.ts`. Part of the store (SPEC L3). */
+import { limits } from "../../../support/limits.ts";
+import { abort, publicState } from "./attempts.ts";
+import { countIn } from "./bulk.ts";
+import type { JobResult } from "../commands.ts";
+import { settingsKey } from "../keys.ts";
+import type { QueueCommand } from "../queue-commands.ts";
+import { defaultSettings, isEnded, newQueue, packSettings } from "../record.ts";
+import type { QueueSettings } from "../record.ts";
+import { tendQueue, tendQueues } from "./tend.ts";
+import type { JobWork, OpenQueue } from "../work.ts";
+
+type Of<Type extends QueueCommand["type"]> = Extract<QueueCommand, { readonly type: Type }>;
+
+/** @returns "busy" if the queue has too many unfinished bulk changes. Then nothing is changed. */
+export function applyToQueue(work: JobWork, command: QueueCommand): JobResult | "busy" {
+  switch (command.type) {
+    case "update":
+      return update(work, work.queue(command.queue), command.changes);
+    case "bulk":
+      return beginBulk(work, work.queue(command.queue), command);
+    case "abort": {
+      const record = work.job(command.queue, command.job);
+      if (record === null || isEnded(record.state)) return { type: "changed", state: record?.state ?? null };
+      return { type: "changed", state: publicState(abort(work, work.queue(command.queue), command.job, record)) };
+    }
+    case "tend":
+      tendQueues(work);
+      return { type: "changed", state: null };
+  }
+}
+
+/** Replaces all settings, but does not resume a paused queue. */
+export function configure(work: JobWork, name: string, settings: QueueSettings): JobResult {
+  if (work.isCurrent) return update(work, work.queue(name), { ...settings, paused: work.queue(name).settings.paused });
+  work.put(settingsKey(name), packSettings(settings));
+  // The timers of open queues are brought up to date at the end.
+  work.queue(name);
+  return { type: "configured" };
+}
+
+function update(work: JobWork, queue: OpenQueue, changes: Partial<QueueSettings>): JobResult {
+  const before = queue.settings;
+  const merged = { ...before, ...changes };
+  const concurrency = merged.concurrency ?? (merged.push === null ? null : limits.pushConcurrency);
+  const settings = { ...merged, concurrency };
+  queue.settings = settings;
+  work.put(settingsKey(queue.name), packSettings(settings));
+  // The change may have repaired what the push URL refused.
+  queue.state = { ...queue.state, pushBackoff: null };
+  if (settings.rate === null) queue.state = { ...queue.state, starts: newQueue.starts };
+  // Resting groups are ordered by one of their starts, which says nothing about a higher number of jobs.
+  if ((settings.ratePerGroup?.jobs ?? 0) > (before.ratePerGroup?.jobs ?? 0))
+    queue.state = { ...queue.state, groupRateSince: work.now };
+  return { type: "configured", settings };
+}
+
+function beginBulk(work: JobWork, queue: OpenQueue, { action, state }: Of<"bulk">): JobResult | "busy" {
+  if (queue.state.bulk.length >= limits.bulkChanges) return "busy";
+  const jobs = countIn(queue.state, state);
+  const change = { action, state, revision: work.at, at: work.now, after: null };
+  queue.state = { ...queue.state, bulk: [...queue.state.bulk, change] };
+  if (state === "all") {
+    queue.settings = defaultSettings;
+    queue.state = { ...queue.state, pushBackoff: null };
+    work.delete(settingsKey(queue.name));
+  }
+  tendQueue(work, queue);
+  return { type: "bulk", jobs, finished: queue.state.bulk.length === 0 };
+}

@@ -1,0 +1,206 @@
+/**
+ * Adds jobs to a queue, and gives them to workers. The order: the highest priority first, then the groups in turn, then
+ * the oldest job. One claim in ten takes the oldest job of any priority. Part of the store, so it depends on the log
+ * only (SPEC L3).
+ */
+import { assert } from "../../../support/assert.ts";
+import type { Revision } from "../../../support/brand.ts";
+import { utf8, utf8Length } from "../../../support/bytes.ts";
+import { limits } from "../../../support/limits.ts";
+import type { Leases } from "../../leases/leases.ts";
+import type { BatchContext } from "../../keys/key-changes.ts";
+import { giveUpKey, mostAttempts } from "./attempts.ts";
+import { deleteJob, isDoomed } from "./bulk.ts";
+import type { Added, Exchanged, JobResult, JobCommand, NewJob } from "../commands.ts";
+import { leftLastAttempt } from "../exchange.ts";
+import { countStart, endHold, freeGroups, isBlocked, oldestOf } from "./groups.ts";
+import { keepsKey, notAdded } from "./job-keys.ts";
+import { dataKey, leaseOfClaim, uniqueKey } from "../keys.ts";
+import type { JobName } from "../keys.ts";
+import { sizeOfJob } from "../storage/large-fields.ts";
+import { nextStartAt, queueAllowsAt } from "./next-start.ts";
+import { positionOf } from "../storage/order.ts";
+import { tendBy } from "./queue-timer.ts";
+import { hasStarted, jobOf } from "../record.ts";
+import type { JobRecord, PartOfRun } from "../record.ts";
+import type { JobWork, OpenQueue } from "../work.ts";
+
+type Of<Type extends JobCommand["type"]> = Extract<JobCommand, { readonly type: Type }>;
+
+/** @returns "queue-full" if not all jobs have space. Then nothing is added. */
+export function addJobs(work: JobWork, command: Of<"add">): JobResult | "queue-full" {
+  const queue = work.queue(command.queue);
+  if (!hasRoomFor(work, command)) return "queue-full";
+  return { type: "added", jobs: command.jobs.map((job) => addJob(work, queue, job)) };
+}
+
+export function hasRoomFor(work: JobWork, { queue, jobs }: Of<"add">): boolean {
+  const room = work.roomIn(queue);
+  const isNew = (job: NewJob): boolean => {
+    const known = job.key === null ? null : work.named(queue, job.key);
+    return known === null || !keepsKey(work, work.queue(queue), known, job);
+  };
+  return jobs.length <= room || jobs.filter(isNew).length <= room;
+}
+
+/** @param dataBytes the size of the data with the texts that it shares with other jobs. */
+export function addJob(
+  work: JobWork,
+  queue: OpenQueue,
+  job: NewJob,
+  part: PartOfRun | null = null,
+  dataBytes = utf8Length(job.data),
+): Added {
+  const name = work.nextName();
+  const { data, key, group, priority, delayMs, attemptsMax } = job;
+  const known = key === null ? null : work.named(queue.name, key);
+  if (known !== null && keepsKey(work, queue, known, job)) return notAdded(work, queue, known, job);
+  const isReplaced = known !== null && giveUpKey(work, queue, known, job.replaces === true ? name : null);
+  const isInline = dataBytes <= limits.jobInlineBytes;
+  const record = jobOf({
+    data: isInline ? data : null,
+    ...{ dataBytes, key, group, priority, attemptsMax, part, createdAt: work.now },
+    readyAt: delayMs === 0 ? 0 : work.now + delayMs,
+  });
+  if (!isInline) work.put(dataKey(queue.name, name), utf8(data));
+  if (key !== null) work.put(uniqueKey(queue.name, key), utf8(name));
+  work.write(queue, name, null, record);
+  if (delayMs === 0) work.list(queue, group);
+  return { job: name, created: true, conflict: false, ...(isReplaced ? { replaced: known } : {}) };
+}
+
+export function claimJobs(
+  work: JobWork,
+  { queue: name, max, worker, leaseGroup }: Of<"claim">,
+  leases: Leases,
+  context: BatchContext,
+  isHeld = false,
+): Exchanged["claimed"] {
+  const queue = work.queue(name);
+  makeReady(work, queue);
+  lookAtParked(work, queue);
+  if (work.isCurrent) freeGroups(work, queue);
+  const { leaseMs, timeoutMs } = queue.settings;
+  const deadline = timeoutMs === null ? 0 : work.now + timeoutMs;
+  const jobs: JobName[] = [];
+  const lease = leaseOfClaim(name, work.at);
+  let bytes = 0;
+  let ended = 0;
+  let isLeft = false;
+  while (jobs.length < max && queueAllowsAt(queue) <= work.now && ended < limits.jobsMovedPerClaim) {
+    const found = nextJob(work, queue);
+    if (found === null) break;
+    const { job, record } = found;
+    if (isDoomed(queue, job, record)) {
+      deleteJob(work, queue, job, record);
+      ended += 1;
+      continue;
+    }
+    if (isTooOld(work, queue, record)) {
+      work.write(queue, job, record, { ...record, state: "dead", endedAt: work.now, errors: [expired(work.now)] });
+      work.list(queue, record.group);
+      ended += 1;
+      continue;
+    }
+    // J17: if nobody receives the job, it must have another attempt.
+    isLeft = isHeld && record.attempts + 1 >= mostAttempts(queue, record);
+    if (isLeft) break;
+    // Errors and the checkpoint are part of the answer, too.
+    bytes += sizeOfJob(record);
+    if (jobs.length > 0 && bytes > limits.claimedBytes) break;
+    // The lease exists before its first job, which is tied to it.
+    if (jobs.length === 0) leases.grantToClaim(lease, { ttlMs: leaseMs, group: leaseGroup }, context);
+    const attempts = record.attempts + 1;
+    work.write(queue, job, record, { ...record, state: "running", attempts, token: work.at, worker, deadline }, lease);
+    if (deadline > 0) tendBy(work, queue, deadline);
+    serve(work, queue, record.group);
+    jobs.push(job);
+  }
+  work.forgetOld(queue, 2);
+  const answer = { type: "claimed", jobs, leaseMs, token: jobs.length === 0 ? (0 as Revision) : work.at } as const;
+  if (jobs.length === 0 && isLeft) return { ...answer, next: leftLastAttempt };
+  // The end of an expired job may let its run add another one.
+  if (jobs.length === 0 && ended > 0) return { ...answer, next: work.now };
+  return { ...answer, next: jobs.length === 0 ? nextTime(work, queue) : null };
+}
+
+/** Delayed jobs whose time has come join the others, in the order of their times. */
+function makeReady(work: JobWork, queue: OpenQueue): void {
+  const groups = new Set<string>();
+  for (let moved = 0; moved < limits.jobsMovedPerClaim; moved += 1) {
+    const first = work.order.first(queue.name, "delayed");
+    if (first === null) break;
+    const { rank, name } = first;
+    if (rank > work.now) break;
+    const record = work.job(queue.name, name);
+    assert(record !== null, "J3 a delayed job has a record");
+    const before = positionOf(name, record, queue.state);
+    queue.state = { ...queue.state, movedTo: [rank, name] };
+    const after = positionOf(name, record, queue.state);
+    if (before !== null) work.order.remove(queue.name, before, name);
+    if (after !== null) work.order.add(queue.name, after, name);
+    endHold(work, queue, record.group, name);
+    groups.add(record.group);
+  }
+  for (const group of groups) work.list(queue, group);
+}
+
+/** Another limit for each group may let the parked ones start a job. Semantics 4 park no group, so they empty the list. */
+function lookAtParked(work: JobWork, queue: OpenQueue): void {
+  const { perGroup } = queue.settings;
+  if (queue.state.perGroup === perGroup) return;
+  const parked = work.order.page(queue.name, "parked", { after: null, limit: limits.jobsMovedPerClaim });
+  for (const { name } of parked) work.list(queue, name);
+  if (parked.length < limits.jobsMovedPerClaim) queue.state = { ...queue.state, perGroup };
+}
+
+/** The next job that may start. Groups that may not start another one leave the list. */
+function nextJob(work: JobWork, queue: OpenQueue): { readonly job: JobName; readonly record: JobRecord } | null {
+  const { order, isCurrent } = work;
+  const takesOldest = queue.state.claims % limits.oldestEvery === limits.oldestEvery - 1;
+  for (let skipped = 0; skipped < (isCurrent ? limits.jobsMovedPerClaim : Infinity); skipped += 1) {
+    const oldest = takesOldest ? oldestOf(order, queue.name, isCurrent ? oldestGroups(work, queue) : []) : null;
+    const group = oldest?.group ?? order.first(queue.name, "groups")?.name;
+    if (group === undefined) return null;
+    if (isBlocked(work, queue, group)) {
+      if (isCurrent) work.list(queue, group);
+      else work.park(queue, group);
+      continue;
+    }
+    const job = oldest?.job ?? order.first(queue.name, "ready", group)?.name;
+    const record = job === undefined ? null : work.job(queue.name, job);
+    if (job !== undefined && record !== null) return { job, record };
+    work.list(queue, group);
+  }
+  return null;
+}
+
+/** One of these listed groups has the oldest job. */
+const oldestGroups = ({ order }: JobWork, { name, state }: OpenQueue): readonly (string | undefined)[] => [
+  order.first(name, "oldest")?.name,
+  state.ungrouped.rank === null ? undefined : "",
+];
+
+/** The group goes behind the others of its priority. */
+function serve(work: JobWork, queue: OpenQueue, group: string): void {
+  work.addRunning(queue, group, 1);
+  countStart(work, queue, group);
+  const isAlone = work.order.page(queue.name, "groups", { after: null, limit: 2 }).length < 2;
+  const { turn, claims } = queue.state;
+  queue.state = { ...queue.state, claims: claims + 1, turn: isAlone ? turn : turn + 1 };
+  work.list(queue, group, queue.state.turn);
+}
+
+function isTooOld({ isCurrent, now }: JobWork, { settings }: OpenQueue, record: JobRecord): boolean {
+  if (isCurrent ? hasStarted(record) : record.attempts > 0) return false;
+  return now > Math.max(record.createdAt, record.readyAt) + settings.startWithinMs;
+}
+
+const expired = (at: number) => ({ attempt: 0, at, message: "expired: no worker took the job in time" });
+
+/** When a claim without a job should be repeated, if nothing happens before. */
+function nextTime(work: JobWork, queue: OpenQueue): number | null {
+  // Before semantics 4, a claim that may start a job and gets none has left no group in the list.
+  const next = work.isCurrent ? Math.max(work.now, nextStartAt(work.order, queue)) : work.nextDelayed(queue.name);
+  return next === Infinity ? null : next;
+}

@@ -1,0 +1,20 @@
+/**
+ * Counts the starts of a queue or a group, so that no period of `perMs` has more than `jobs` of them (SPEC J10). Pure.
+ */
+import { limits } from "../../../support/limits.ts";
+import type { Rate, Starts } from "../record.ts";
+
+/** A high rate counts the starts of one slice of its period at the time of the last one, so the list stays short. */
+export function withStart(starts: Starts, rate: Rate, now: number): Starts {
+  const recent = starts.filter(([at]) => at + rate.perMs > now);
+  const sliceMs = rate.jobs <= limits.rateSlices ? 1 : rate.perMs / limits.rateSlices;
+  const last = recent.at(-1);
+  const isSameSlice = last !== undefined && Math.floor(last[0] / sliceMs) === Math.floor(now / sliceMs);
+  return isSameSlice ? [...recent.slice(0, -1), [now, last[1] + 1]] : [...recent, [now, 1]];
+}
+
+/** The time of the start that must leave the period before another job may start. Null: the rate is not reached. */
+export function blockingStart(starts: Starts, { jobs }: Rate): number | null {
+  let counted = 0;
+  return starts.findLast(([, count]) => (counted += count) >= jobs)?.[0] ?? null;
+}

@@ -1,0 +1,42 @@
+/**
+ * What a queue does without a client (SPEC J12): it ends overdue attempts, continues bulk changes, and deletes old jobs
+ * and idle groups. A replica proposes the command when a timer is due. Part of the store (SPEC L3).
+ */
+import { limits } from "../../../support/limits.ts";
+import { endOverdue } from "./attempts.ts";
+import { continueBulk } from "./bulk.ts";
+import { forgetIdleGroups } from "./groups.ts";
+import { restsUntil } from "./next-start.ts";
+import { wholeNamespace } from "../storage/order.ts";
+import { setTimer } from "./queue-timer.ts";
+import { endedStates, keptMs } from "../record.ts";
+import type { JobWork, OpenQueue } from "../work.ts";
+
+/** Tends the queues whose timers are due, the earliest first. */
+export function tendQueues(work: JobWork): void {
+  const timers = work.order.page(wholeNamespace, "queueTimers", { after: null, limit: limits.tendedQueues });
+  for (const { rank, name } of timers) {
+    if (rank > work.now || work.isSpent) return;
+    tendQueue(work, work.queue(name));
+  }
+}
+
+export function tendQueue(work: JobWork, queue: OpenQueue): void {
+  endOverdue(work, queue);
+  continueBulk(work, queue);
+  if (!work.isSpent) work.forgetOld(queue, limits.jobsMovedPerClaim);
+  if (!work.isSpent) forgetIdleGroups(work, queue);
+  // A queue with work left goes behind the others that are due.
+  setTimer(work, queue, Math.max(work.now, nextTime(work, queue)));
+}
+
+function nextTime({ order, now }: JobWork, queue: OpenQueue): number {
+  if (queue.state.bulk.length > 0) return now;
+  const idle = order.first(queue.name, "idle");
+  const expiries = endedStates.map((state) => (order.first(queue.name, state)?.rank ?? Infinity) + keptMs[state]);
+  return Math.min(
+    order.first(queue.name, "deadlines")?.rank ?? Infinity,
+    idle === null ? Infinity : restsUntil(queue, idle.rank) + limits.cleanUpDelayMs,
+    Math.min(...expiries) + limits.retentionDelayMs,
+  );
+}

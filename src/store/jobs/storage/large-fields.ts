@@ -1,0 +1,97 @@
+/**
+ * The large fields of a job: its data, checkpoint, result and error messages. Each is a key of its own, so the record stays
+ * small and a change of the job touches none of them (SPEC J27).
+ */
+import type { ByteString } from "../../../support/brand.ts";
+import { utf8Length } from "../../../support/bytes.ts";
+import type { BytesOrText } from "../../../support/bytes.ts";
+import { limits } from "../../../support/limits.ts";
+import { jobSpaceOf } from "../../key-space.ts";
+import { dataKey, partsOf, within } from "../keys.ts";
+import type { JobName } from "../keys.ts";
+import { jobText, readJob, storedText } from "../record.ts";
+import type { JobError, JobRecord } from "../record.ts";
+import { withSharedTexts } from "./shared-texts.ts";
+
+/** The current value of a key, or null. */
+export type ReadValue = (key: ByteString) => BytesOrText | null;
+
+/** A record without its large fields, and the values of those that were in it. */
+export interface Divided {
+  readonly record: JobRecord;
+  readonly values: ReadonlyMap<ByteString, string>;
+}
+
+const fieldKey = (queue: string, job: JobName, field: "checkpoint" | "result" | number): ByteString =>
+  within("job-data", queue, `${job}/${field}`);
+
+const texts = [
+  { field: "checkpoint", size: "checkpointBytes" },
+  { field: "result", size: "resultBytes" },
+] as const;
+
+/** The size of a text inside a record. */
+const sizeOf = (text: string): number => utf8Length(JSON.stringify(text));
+
+export function withoutLargeFields(queue: string, job: JobName, whole: JobRecord): Divided {
+  const values = new Map<ByteString, string>();
+  let record = whole;
+  for (const { field, size } of texts) {
+    const text = whole[field];
+    if (text === null) continue;
+    const bytes = sizeOf(text);
+    if (bytes > limits.jobInlineBytes) {
+      values.set(fieldKey(queue, job, field), text);
+      record = { ...record, [field]: null, [size]: bytes };
+    } else if (whole[size] > 0) record = { ...record, [size]: 0 };
+  }
+  if (whole.errors.length === 0) return { record, values };
+  let id = Math.max(...whole.errors.map(({ apart }) => apart?.id ?? 0));
+  const errors = whole.errors.map((error): JobError => {
+    const bytes = sizeOf(error.message);
+    if (bytes <= limits.jobInlineErrorBytes) return error;
+    id += 1;
+    // As JSON, because a message that was cut may end in half a character.
+    values.set(fieldKey(queue, job, id), JSON.stringify(error.message));
+    return { ...error, message: "", apart: { id, bytes } };
+  });
+  return { record: { ...record, errors }, values };
+}
+
+/** The keys of the fields that this record stores apart, except for its data. */
+export function fieldKeysOf(queue: string, job: JobName, record: JobRecord): readonly ByteString[] {
+  const keys: ByteString[] = [];
+  for (const { field, size } of texts) if (record[size] > 0) keys.push(fieldKey(queue, job, field));
+  for (const { apart } of record.errors) if (apart !== undefined) keys.push(fieldKey(queue, job, apart.id));
+  return keys;
+}
+
+/** The record with its checkpoint, result and errors. */
+export function withLargeFields(read: ReadValue, queue: string, job: JobName, record: JobRecord): JobRecord {
+  const textAt = (field: Parameters<typeof fieldKey>[2]): string =>
+    storedText(read(fieldKey(queue, job, field)) ?? "null");
+  const errors = record.errors.map(({ apart, ...error }) =>
+    apart === undefined ? error : { ...error, message: String(JSON.parse(textAt(apart.id))) },
+  );
+  let whole: JobRecord = { ...record, errors };
+  for (const { field, size } of texts) if (record[size] > 0) whole = { ...whole, [field]: textAt(field), [size]: 0 };
+  return whole;
+}
+
+/** The value of a row as gateways read it. A job has the form of version 0.2.0. */
+export function wholeEntry(read: ReadValue, key: ByteString, value: string): string {
+  // Most records need not be parsed.
+  const parts = jobSpaceOf(key) === "job" && /"(?:checkpointBytes|resultBytes|apart)":/.test(value) && partsOf(key);
+  return parts ? jobText(withLargeFields(read, parts.queue, parts.rest, readJob(value))) : value;
+}
+
+/** The data of a job, as JSON text. */
+export const dataOf = (read: ReadValue, queue: string, job: JobName, record: JobRecord): string =>
+  record.data ?? withSharedTexts(read, storedText(read(dataKey(queue, job)) ?? "null"));
+
+/** About the size of a job with all its fields, in bytes. */
+export const sizeOfJob = (record: JobRecord): number =>
+  record.errors.reduce(
+    (sum, { apart }) => sum + (apart?.bytes ?? 0),
+    utf8Length(jobText(record)) + record.dataBytes + record.checkpointBytes + record.resultBytes,
+  );

@@ -1,0 +1,244 @@
+/**
+ * Sorted lists in the table `job_order`. One row of the table is a chunk with many entries, so a batch writes a few rows
+ * however many jobs it moves. A row's primary key is a lower bound of its entries, and the next row's key is their upper
+ * bound. Replicas may divide a list differently. Reads depend only on the entries (SPEC L3). Used by `order.ts`.
+ */
+import { numberIn, textIn } from "../../../support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../../../support/sql.ts";
+
+export type List = readonly [queue: string, list: number, group: string];
+
+export interface Placed {
+  /** Not negative. */
+  readonly rank: number;
+  /** The job's name, or that of a group. */
+  readonly name: string;
+}
+
+/** An entry with its list, in the order of the table's primary key. */
+export type ListEntry = readonly [queue: string, list: number, group: string, rank: number, name: string];
+
+/** All entries from `from` on and before `until`, which is null at the end of the list. */
+interface Chunk {
+  readonly list: List;
+  readonly from: Placed;
+  until: Placed | null;
+  readonly entries: Placed[];
+  /** False only for the part of a list before its first row. */
+  hasRow: boolean;
+}
+
+const chunkEntries = 64;
+/** At most some megabytes. */
+const cachedChunks = 512;
+/** The platform allows 100 bound values per statement. */
+const rowsPerInsert = 16;
+const rowsPerScan = 128;
+
+const start: Placed = { rank: 0, name: "" };
+const inList = "queue = ? AND list = ? AND grp = ?";
+const selectAround = `SELECT * FROM (SELECT rank, name, entries, 1 AS holds FROM job_order
+    WHERE ${inList} AND (rank, name) <= (?, ?) ORDER BY rank DESC, name DESC LIMIT 1)
+  UNION ALL SELECT * FROM (SELECT rank, name, NULL, 0 FROM job_order
+    WHERE ${inList} AND (rank, name) > (?, ?) ORDER BY rank, name LIMIT 1)`;
+const primaryKey = "queue, list, grp, rank, name";
+const selectBefore = `SELECT ${primaryKey}, entries FROM job_order WHERE (${primaryKey}) <= (?, ?, ?, ?, ?)
+  ORDER BY queue DESC, list DESC, grp DESC, rank DESC, name DESC LIMIT 1`;
+const selectAfter = `SELECT ${primaryKey}, entries FROM job_order WHERE (${primaryKey}) > (?, ?, ?, ?, ?)
+  ORDER BY ${primaryKey} LIMIT ? + 0`;
+
+/** Most lists have no group, and so need no new string. */
+const keyOf = (list: List): string => (list[2] === "" ? list[0] : `${list[0]} ${list[2]}`);
+
+export class OrderTable {
+  readonly #sql: Sql;
+  /** By the number and the key of their list, in order. Their bounds are always those of the table's rows. */
+  #chunks: Map<string, Chunk[]>[] = [];
+  #cached = 0;
+  readonly #changed = new Set<Chunk>();
+
+  constructor(sql: Sql) {
+    this.#sql = sql;
+  }
+
+  /** Inserts or deletes an entry. It is written by the next `flush`. */
+  set(list: List, entry: Placed, exists: boolean): void {
+    const chunk = this.#chunkOf(list, entry);
+    const { entries } = chunk;
+    const index = countUpTo(entries, entry, (one) => one);
+    const last = entries[index - 1];
+    if (exists === (last?.rank === entry.rank && last.name === entry.name)) return;
+    if (exists) entries.splice(index, 0, entry);
+    else entries.splice(index - 1, 1);
+    this.#changed.add(chunk);
+    // Otherwise each read of the list would pass over all chunks that the batch has emptied.
+    if (entries.length === 0 && chunk.until !== null) this.#drop(chunk);
+  }
+
+  /** The first entries with at least the rank `from`. */
+  first(list: List, from: number, limit: number): readonly Placed[] {
+    return this.#read(list, { rank: from, name: "" }, true, limit);
+  }
+
+  after(list: List, entry: Placed, limit: number): readonly Placed[] {
+    return this.#read(list, entry, false, limit);
+  }
+
+  #read(list: List, from: Placed, isIncluded: boolean, limit: number): readonly Placed[] {
+    let chunk = this.#chunkOf(list, from.rank < 0 ? start : from);
+    const index = countUpTo(chunk.entries, from, (one) => one);
+    const last = chunk.entries[index - 1];
+    const first = isIncluded && last?.rank === from.rank && last.name === from.name ? index - 1 : index;
+    const found = chunk.entries.slice(first, first + limit);
+    while (found.length < limit && chunk.until !== null) {
+      chunk = this.#chunkOf(list, chunk.until);
+      found.push(...chunk.entries.slice(0, limit - found.length));
+    }
+    return found;
+  }
+
+  /** The entries of all lists after a position, read from the table. The lists must not change in the meantime. */
+  *scan(after: ListEntry): Generator<ListEntry, void> {
+    this.flush();
+    for (const row of this.#sql.all(selectBefore, ...after))
+      yield* listEntriesIn(row).filter((entry) => compareEntries(entry, after) > 0);
+    for (let [last, limit] = [after, 2]; ; limit = Math.min(rowsPerScan, 4 * limit)) {
+      const rows = this.#sql.all(selectAfter, ...last, limit);
+      for (const row of rows) {
+        yield* listEntriesIn(row);
+        last = [...listIn(row), numberIn(row, "rank"), textIn(row, "name")];
+      }
+      if (rows.length < limit) return;
+    }
+  }
+
+  #cachedOf(list: List): Chunk[] {
+    return this.#chunks[list[1]]?.get(keyOf(list)) ?? [];
+  }
+
+  #chunkOf(list: List, entry: Placed): Chunk {
+    const known = this.#cachedOf(list);
+    const index = countUpTo(known, entry, ({ from }) => from);
+    const cached = known[index - 1];
+    if (cached !== undefined && (cached.until === null || compare(entry, cached.until) < 0)) return cached;
+    if (this.#cached >= cachedChunks) {
+      this.flush();
+      this.#chunks = [];
+      this.#cached = 0;
+      return this.#chunkOf(list, entry);
+    }
+    const chunk = this.#load(list, entry);
+    (this.#chunks[list[1]] ??= new Map()).set(keyOf(list), known.toSpliced(index, 0, chunk));
+    this.#cached += 1;
+    return chunk;
+  }
+
+  #load(list: List, { rank, name }: Placed): Chunk {
+    const rows = this.#sql.all(selectAround, ...list, rank, name, ...list, rank, name);
+    const [own, next] = [1, 0].map((holds) => rows.find((row) => row["holds"] === holds));
+    const until = next === undefined ? null : placedIn(next);
+    return own === undefined
+      ? { list, from: start, until, entries: [], hasRow: false }
+      : { list, from: placedIn(own), until, entries: entriesIn(own), hasRow: true };
+  }
+
+  /** Deletes the row of an empty chunk. Its range then belongs to the chunk before it. */
+  #drop(chunk: Chunk): void {
+    const { list, from, until } = chunk;
+    this.#changed.delete(chunk);
+    if (chunk.hasRow)
+      this.#sql.all(`DELETE FROM job_order WHERE ${inList} AND rank = ? AND name = ?`, ...list, from.rank, from.name);
+    chunk.hasRow = false;
+    if (compare(from, start) === 0) return;
+    const known = this.#cachedOf(list);
+    const index = known.indexOf(chunk);
+    const previous = known[index - 1];
+    if (previous?.until && compare(previous.until, from) === 0) previous.until = until;
+    known.splice(index, 1);
+    this.#cached -= 1;
+  }
+
+  /** Writes the chunks that have changed. */
+  flush(): void {
+    if (this.#changed.size === 0) return;
+    for (const chunk of this.#changed) if (chunk.entries.length === 0) this.#drop(chunk);
+    const rows = [...this.#changed].flatMap((chunk) => this.#divided(chunk)).map(rowOf);
+    this.#changed.clear();
+    for (let at = 0; at < rows.length; at += rowsPerInsert) {
+      const some = rows.slice(at, at + rowsPerInsert);
+      const values = some.map(() => "(?, ?, ?, ?, ?, ?)").join();
+      this.#sql.all(`INSERT OR REPLACE INTO job_order (${primaryKey}, entries) VALUES ${values}`, ...some.flat());
+    }
+  }
+
+  /** Divides a chunk that is too long. Lists mostly grow at their end, so the parts of the last chunk are filled. */
+  #divided(chunk: Chunk): readonly Chunk[] {
+    const { list, entries } = chunk;
+    chunk.hasRow = true;
+    if (entries.length <= chunkEntries) return [chunk];
+    const size =
+      chunk.until === null ? chunkEntries : Math.ceil(entries.length / Math.ceil(entries.length / chunkEntries));
+    const parts: Chunk[] = [];
+    for (let at = size * Math.floor((entries.length - 1) / size); at > 0; at -= size) {
+      const moved = entries.splice(at);
+      const [from = start] = moved;
+      parts.unshift({ list, from, until: chunk.until, entries: moved, hasRow: true });
+      chunk.until = from;
+    }
+    const known = this.#cachedOf(list);
+    known.splice(known.indexOf(chunk) + 1, 0, ...parts);
+    this.#cached += parts.length;
+    return [chunk, ...parts];
+  }
+}
+
+/** Ranks and names alternate. */
+const rowOf = ({ list, from, entries }: Chunk): readonly SqlValue[] => {
+  const flat: (number | string)[] = [];
+  for (const { rank, name } of entries) flat.push(rank, name);
+  return [...list, from.rank, from.name, JSON.stringify(flat)];
+};
+
+const placedIn = (row: SqlRow): Placed => ({ rank: numberIn(row, "rank"), name: textIn(row, "name") });
+const listIn = (row: SqlRow): List => [textIn(row, "queue"), numberIn(row, "list"), textIn(row, "grp")];
+
+/** A row from before format 6 has no `entries`. Its key is its only entry. */
+function entriesIn(row: SqlRow): Placed[] {
+  if (row["entries"] === null) return [placedIn(row)];
+  const flat = JSON.parse(textIn(row, "entries")) as readonly (number | string)[];
+  const entries: Placed[] = [];
+  for (let at = 0; at < flat.length; at += 2) entries.push({ rank: Number(flat[at]), name: String(flat[at + 1]) });
+  return entries;
+}
+
+function listEntriesIn(row: SqlRow): readonly ListEntry[] {
+  const list = listIn(row);
+  return entriesIn(row).map(({ rank, name }) => [...list, rank, name]);
+}
+
+/** The number of the first items that do not come after `entry`. */
+function countUpTo<Item>(items: readonly Item[], entry: Placed, placeOf: (item: Item) => Placed): number {
+  let low = 0;
+  let high = items.length;
+  // Lists mostly change at their ends, so the search looks at the last and the first item before it halves.
+  for (let step = 0; low < high; step += 1) {
+    const middle = step === 0 ? high - 1 : step <= 2 ? low : (low + high) >>> 1;
+    const item = items[middle];
+    if (item !== undefined && compare(placeOf(item), entry) <= 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+const compare = (a: Placed, b: Placed): number => a.rank - b.rank || compareText(a.name, b.name);
+
+export const compareEntries = (a: ListEntry, b: ListEntry): number =>
+  compareText(a[0], b[0]) || a[1] - b[1] || compareText(a[2], b[2]) || a[3] - b[3] || compareText(a[4], b[4]);
+
+/** The order of SQLite, which is that of code points. JavaScript compares UTF-16 units. */
+function compareText(a: string, b: string): number {
+  const shorter = Math.min(a.length, b.length);
+  let at = 0;
+  while (at < shorter && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;
+  return at === shorter ? a.length - b.length : (a.codePointAt(at) ?? 0) - (b.codePointAt(at) ?? 0);
+}

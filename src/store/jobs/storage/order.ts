@@ -1,0 +1,213 @@
+/**
+ * The order of jobs: one entry for each job, and one for each group with ready jobs. Runs and timers
+ * are listed here, too. All rows follow from records, so a snapshot does not contain them. Used by the store only.
+ */
+import type { Sql } from "../../../support/sql.ts";
+import type { JobName } from "../keys.ts";
+import { OrderTable } from "./order-table.ts";
+import type { ListEntry, Placed } from "./order-table.ts";
+import type { GroupState, JobRecord, JobState, QueueState } from "../record.ts";
+import { limits } from "../../../support/limits.ts";
+
+/** The numbers are stored. */
+export const lists = {
+  // Of a queue.
+  ready: 0,
+  delayed: 1,
+  groups: 2,
+  done: 3,
+  dead: 4,
+  cancelled: 5,
+  parked: 6,
+  running: 13,
+  // Of a workflow, by state. Of a run, by step.
+  runs: 7,
+  openParts: 8,
+  // Of the whole namespace, by log time.
+  keptRuns: 9,
+  runTimers: 10,
+  scheduleTimers: 11,
+  pushTimers: 12,
+  queueTimers: 14,
+  // Of a queue: running jobs with a deadline, groups that are set aside, and groups by their oldest ready job.
+  deadlines: 15,
+  limited: 16,
+  resting: 17,
+  idle: 18,
+  oldest: 19,
+  oldestAside: 20,
+} as const;
+export type ListName = keyof typeof lists;
+export type TimerList = Extract<ListName, `${string}Timers`>;
+
+/** Owns the lists that belong to no queue, workflow or run. */
+export const wholeNamespace = "";
+
+/** A row: the position of a job, or of a group in the list `groups`. */
+export interface Position {
+  readonly list: ListName;
+  /** Only ready jobs are listed by group. */
+  readonly group: string;
+  readonly rank: number;
+}
+
+export type { Placed };
+
+export interface OrderRow extends Position, Placed {
+  readonly owner: string;
+}
+
+export const rowIn = (owner: string, list: ListName, rank: number, name: string, group = ""): OrderRow => ({
+  owner,
+  list,
+  group,
+  rank,
+  name,
+});
+
+/** Ready jobs with a high priority come first. */
+const rankOfPriority = (priority: number): number => limits.jobPriorityMax - priority;
+
+/** Groups are ordered by the priority of their first job, and then by their turn. */
+const turnsPerPriority = 2 ** 40;
+export const rankOfGroup = (first: number, turn: number): number => first * turnsPerPriority + turn;
+export const turnOfRank = (rank: number): number => rank % turnsPerPriority;
+export const priorityRankOf = (rank: number): number => Math.floor(rank / turnsPerPriority);
+
+/** Where a job is listed. Null for a running job, which `running.ts` lists. */
+export function positionOf(
+  job: JobName,
+  record: JobRecord,
+  { movedTo: [readyAt, last] }: Pick<QueueState, "movedTo">,
+): Position | null {
+  switch (record.state) {
+    case "waiting": {
+      const isDelayed = record.readyAt > readyAt || (record.readyAt === readyAt && job > last);
+      return isDelayed && record.readyAt > 0
+        ? { list: "delayed", group: "", rank: record.readyAt }
+        : { list: "ready", group: record.group, rank: rankOfPriority(record.priority) };
+    }
+    case "running":
+      return record.deadline === 0 ? null : { list: "deadlines", group: "", rank: record.deadline };
+    case "done":
+    case "dead":
+    case "cancelled":
+      return { list: record.state, group: "", rank: record.endedAt };
+  }
+}
+
+function positionsOfGroup({ rank, parked, aside, asideRank, oldest }: GroupState): readonly Position[] {
+  if (parked) return [{ list: "parked", group: "", rank: 0 }];
+  const positions: Position[] = [];
+  if (rank !== null) positions.push({ list: "groups", group: "", rank });
+  if (aside !== null) positions.push({ list: aside, group: "", rank: asideRank });
+  if (oldest !== null) positions.push({ list: aside === null ? "oldest" : "oldestAside", group: "", rank: oldest });
+  return positions;
+}
+
+const hasSamePositions = (a: GroupState, b: GroupState): boolean =>
+  a.rank === b.rank &&
+  a.parked === b.parked &&
+  a.aside === b.aside &&
+  a.asideRank === b.asideRank &&
+  a.oldest === b.oldest;
+
+export class JobOrder {
+  readonly #table: OrderTable;
+  /** The first time in each list of timers, once it was read. A replica asks for it after every event. */
+  #firstTimers: Partial<Record<TimerList, number>> = {};
+
+  constructor(sql: Sql) {
+    this.#table = new OrderTable(sql);
+  }
+
+  /** Writes the changes. Ends every batch. */
+  flush(): void {
+    this.#table.flush();
+  }
+
+  add(queue: string, { list, group, rank }: Position, name: JobName): void {
+    this.#table.set([queue, lists[list], group], { rank, name }, true);
+  }
+
+  remove(queue: string, { list, group, rank }: Position, name: JobName): void {
+    this.#table.set([queue, lists[list], group], { rank, name }, false);
+  }
+
+  /** Replaces the rows of one record. Rows that stay the same are not written. */
+  replace(before: readonly OrderRow[], after: readonly OrderRow[]): void {
+    const without = (rows: readonly OrderRow[], others: readonly OrderRow[]): readonly OrderRow[] =>
+      rows.filter((row) => !others.some((other) => JSON.stringify(other) === JSON.stringify(row)));
+    const [removed, added] = [without(before, after), without(after, before)];
+    for (const row of removed) this.remove(row.owner, row, row.name);
+    for (const row of added) this.add(row.owner, row, row.name);
+    if ([...removed, ...added].some(({ list }) => list in this.#firstTimers)) this.#firstTimers = {};
+  }
+
+  /** The log time of the first timer. Infinity if there is none. */
+  firstTimer(list: TimerList): number {
+    return (this.#firstTimers[list] ??= this.first(wholeNamespace, list)?.rank ?? Infinity);
+  }
+
+  /** Lists a group that a snapshot's record names. */
+  addGroup(queue: string, group: string, state: GroupState): void {
+    for (const position of positionsOfGroup(state)) this.add(queue, position, group);
+  }
+
+  removeGroup(queue: string, group: string, state: GroupState): void {
+    for (const position of positionsOfGroup(state)) this.remove(queue, position, group);
+  }
+
+  /** Writes only the rows that differ. */
+  moveGroup(queue: string, group: string, before: GroupState, after: GroupState): void {
+    if (hasSamePositions(before, after)) return;
+    const [from, to] = [positionsOfGroup(before), positionsOfGroup(after)];
+    const isIn = (all: readonly Position[], { list, rank }: Position): boolean =>
+      all.some((one) => one.list === list && one.rank === rank);
+    for (const position of from) if (!isIn(to, position)) this.remove(queue, position, group);
+    for (const position of to) if (!isIn(from, position)) this.add(queue, position, group);
+  }
+
+  /** The first of a list, from a rank on. */
+  first(queue: string, list: ListName, group = "", from = 0): Placed | null {
+    return this.#table.first([queue, lists[list], group], from, 1)[0] ?? null;
+  }
+
+  /** @param after the last row of the previous page. Null for the first page. */
+  page(
+    queue: string,
+    list: ListName,
+    { group = "", from = 0, after, limit }: { group?: string; from?: number; after: Placed | null; limit: number },
+  ): readonly Placed[] {
+    const which = [queue, lists[list], group] as const;
+    return after === null ? this.#table.first(which, from, limit) : this.#table.after(which, after, limit);
+  }
+
+  /**
+   * Jobs of one state, in order. Waiting ones are ready or delayed.
+   * @param after the position of the last job on the previous page.
+   */
+  listed(
+    queue: string,
+    state: Exclude<JobState, "running">,
+    after: readonly (string | number)[] | null,
+    limit: number,
+  ): readonly { readonly job: JobName; readonly position: readonly (string | number)[] }[] {
+    const [first, last] = state === "waiting" ? [lists.ready, lists.delayed] : [lists[state], lists[state]];
+    const [list, group, rank, name] = after ?? [];
+    const isOfState = typeof list === "number" && list >= first && list <= last && typeof rank === "number";
+    const start: ListEntry = isOfState ? [queue, list, String(group), rank, String(name)] : [queue, first, "", -1, ""];
+    const found: { readonly job: JobName; readonly position: readonly (string | number)[] }[] = [];
+    for (const entry of this.scan(start)) {
+      const [owner, ...position] = entry;
+      if (owner !== queue || position[0] > last || found.length === limit) break;
+      found.push({ job: position[3], position });
+    }
+    return found;
+  }
+
+  /** The entries of all lists after one of them, in order. */
+  scan(after: ListEntry = ["", -1, "", 0, ""]): Iterable<ListEntry> {
+    return this.#table.scan(after);
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * The records that one command of jobs, runs or schedules reads and changes. They are written at the end, each once with its
+ * last value (SPEC V1), as a key or as a row of `rows.ts`. Used by `work.ts`.
+ */
+import { revision } from "../../../support/brand.ts";
+import type { ByteString, LeaseId, Revision } from "../../../support/brand.ts";
+import type { BytesOrText } from "../../../support/bytes.ts";
+import type { BatchContext, KeyChanges } from "../../keys/key-changes.ts";
+import type { StoreTables } from "../../tables.ts";
+import type { Budget } from "../budget.ts";
+import { storedText } from "../record.ts";
+
+interface NewValue {
+  /** A function stands for a value that can be read again, and so need not stay in memory. */
+  readonly value: BytesOrText | (() => BytesOrText);
+  readonly lease: LeaseId | null;
+}
+
+const valueOf = ({ value }: NewValue): BytesOrText => (typeof value === "function" ? value() : value);
+
+export class RecordChanges {
+  readonly #tables: StoreTables;
+  readonly #keys: KeyChanges;
+  readonly #context: BatchContext;
+  readonly #budget: Budget;
+  readonly #at: Revision;
+  /** Null deletes a record. */
+  readonly #changed = new Map<ByteString, NewValue | null>();
+  /** The keys of new jobs. They contain this revision, so there is nothing to look up. */
+  readonly #created = new Set<ByteString>();
+
+  constructor(tables: StoreTables, keys: KeyChanges, context: BatchContext, budget: Budget) {
+    this.#tables = tables;
+    this.#keys = keys;
+    this.#context = context;
+    this.#budget = budget;
+    this.#at = revision(context.revision + 1);
+  }
+
+  /** Like `read`, but does not count for the budget. */
+  peek(key: ByteString): BytesOrText | null {
+    const changed = this.#changed.get(key);
+    if (changed === undefined) return this.#tables.jobRows.value(key);
+    return changed === null ? null : valueOf(changed);
+  }
+
+  read(key: ByteString): BytesOrText | null {
+    const value = this.peek(key);
+    this.#budget.spend(value ?? "");
+    return value;
+  }
+
+  get hasChanges(): boolean {
+    return this.#changed.size > 0;
+  }
+
+  has(key: ByteString): boolean {
+    return this.#changed.has(key);
+  }
+
+  /** True if the record is still a key of version 0.2.0, which its next change replaces by a row. */
+  isUnconverted(key: ByteString): boolean {
+    const { jobRows } = this.#tables;
+    if (!jobRows.holds(key) || this.has(key) || !jobRows.mayHaveKeys(key)) return false;
+    return jobRows.row(key) === null && this.#keys.existing(key) !== null;
+  }
+
+  markCreated(key: ByteString): void {
+    this.#created.add(key);
+  }
+
+  /** @param lease only a key is tied to it. */
+  put(key: ByteString, value: NewValue["value"], lease: LeaseId | null = null): void {
+    this.#changed.set(key, { value, lease });
+    this.#budget.spend(typeof value === "function" ? "" : value);
+  }
+
+  delete(key: ByteString): void {
+    this.#changed.set(key, null);
+    this.#budget.spend("");
+  }
+
+  write(): void {
+    const { jobRows } = this.#tables;
+    this.#keys.combining(() => {
+      for (const [key, next] of this.#changed) {
+        const hasChanged = jobRows.holds(key) ? this.#writeRow(key, next) : this.#writeKey(key, next);
+        if (hasChanged) this.#context.revision = this.#at;
+      }
+    });
+  }
+
+  #writeKey(key: ByteString, next: NewValue | null): boolean {
+    const current = this.#created.has(key) ? null : this.#keys.existing(key);
+    if (next !== null) this.#keys.put(key, current, valueOf(next), next.lease, this.#at, this.#context);
+    else if (current !== null) this.#keys.remove(key, current, this.#at, this.#context);
+    return next !== null || current !== null;
+  }
+
+  #writeRow(key: ByteString, next: NewValue | null): boolean {
+    const { jobRows, leases } = this.#tables;
+    const isCreated = this.#created.has(key);
+    const current = isCreated ? null : jobRows.row(key);
+    const earlier = isCreated || current !== null || !jobRows.mayHaveKeys(key) ? null : this.#keys.existing(key);
+    if (earlier !== null) {
+      // The lease must not end with its last key, because its jobs may go on as rows.
+      if (earlier.lease !== null) leases.detach(earlier.lease, key);
+      this.#keys.remove(key, { ...earlier, lease: null }, this.#at, this.#context);
+    }
+    if (next === null && current === null) return earlier !== null;
+    jobRows.set(key, current, next === null ? null : { key, mod: this.#at, value: storedText(valueOf(next)) });
+    this.#context.changes.touch(key);
+    return true;
+  }
+}

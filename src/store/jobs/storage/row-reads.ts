@@ -1,0 +1,43 @@
+/** Lets watches and transactions that only read see the rows of `rows.ts` as keys. Used by the store. */
+import { revision } from "../../../support/brand.ts";
+import type { Revision } from "../../../support/brand.ts";
+import { startOf } from "../../history/events.ts";
+import type { EventQuery, Events, StoreEvent } from "../../history/events.ts";
+import { jobSpaceOf } from "../../key-space.ts";
+import type { Chosen } from "../../transactions/execute.ts";
+import type { TxnResponse } from "../../transactions/transaction.ts";
+import type { JobRows } from "./rows.ts";
+
+/** Gateways watch one job, or the two signals of a queue. */
+const watchedRows = 2;
+
+/**
+ * A row has no history, so a watch gets only its current value, if it has changed since the position of the watch. Gateways
+ * use the event as a signal, and read again. @returns null if no row gives an event. Keys of version 0.2.0 may still do so.
+ */
+export function rowEvents(rows: JobRows, { range, from }: EventQuery, present: Revision): Events | null {
+  const { key, end } = range;
+  if (!rows.holds(key) || from.revision > present) return null;
+  const keys =
+    end === null ? [key] : rows.rowsIn({ from: key, exclusive: false, until: end }, watchedRows).map((row) => row.key);
+  const entries = keys.flatMap((one) => rows.entry(one) ?? []);
+  const events = entries
+    .filter(({ modRevision }) => modRevision >= from.revision)
+    .toSorted((a, b) => a.modRevision - b.modRevision)
+    .map((entry): StoreEvent => ({ type: "put", entry, previous: null }));
+  if (end === null && entries.length === 0 && jobSpaceOf(key) === "job") {
+    const gone = { value: new Uint8Array(0), createRevision: revision(0), version: 0, lease: null };
+    events.push({ type: "delete", entry: { key, modRevision: present, ...gone }, previous: null });
+  }
+  return events.length === 0 ? null : { type: "events", events, next: startOf(present + 1) };
+}
+
+/** Replaces the responses to reads of single rows. Gateways of version 0.2.0 read a queue's counts in this way. */
+export const withRows = (rows: JobRows, { steps }: Chosen, responses: readonly TxnResponse[]): readonly TxnResponse[] =>
+  responses.map((response, index) => {
+    const step = steps[index];
+    if (step?.type !== "range" || step.query.range.end !== null || !rows.holds(step.query.range.key)) return response;
+    const entry = rows.entry(step.query.range.key);
+    const entries = entry === null ? [] : [entry];
+    return { type: "range", entries, more: false, count: entries.length };
+  });

@@ -1,0 +1,240 @@
+/**
+ * The table `job_rows`: one mutable row for each job, and for the other records that a job's life changes. The rows have
+ * no history. Version 0.2.0 stored these records as keys with the same names. Such a key is read until its record changes,
+ * and is then replaced by a row (SPEC J26). Reads do not depend on the cache (SPEC L3).
+ */
+import { revision } from "../../../support/brand.ts";
+import type { ByteString, Revision } from "../../../support/brand.ts";
+import { byteString, bytesOf, isAscii, prefixEnd, utf8 } from "../../../support/bytes.ts";
+import { bytesIn, numberIn, textIn } from "../../../support/sql.ts";
+import type { Sql, SqlValue } from "../../../support/sql.ts";
+import type { AppliedSemantics } from "../../commands/applied-semantics.ts";
+import { jobSemantics } from "../../commands/command.ts";
+import { isRowKey, jobSpaceOf } from "../../key-space.ts";
+import type { Entry } from "../../keys/entry.ts";
+import type { Span } from "../../keys/key-spans.ts";
+import type { Keys, Rows } from "../../keys/keys.ts";
+import { spanOf } from "../../keys/listing.ts";
+import { allOf } from "../../keys/ranges.ts";
+import { wholeEntry } from "./large-fields.ts";
+import { storedText } from "../record.ts";
+import { hasReferences, withSharedTexts } from "./shared-texts.ts";
+
+export interface JobRow {
+  readonly key: ByteString;
+  /** The revision of the last change. */
+  readonly mod: Revision;
+  readonly value: string;
+}
+
+/** Called with a row before it is replaced or deleted. */
+export type BeforeRowChange = (row: JobRow) => void;
+
+/** The size of the cache in characters, and what an entry counts besides its text. */
+const cachedCharacters = 2 * 1024 * 1024;
+const entryCharacters = 128;
+const mostReadAhead = 128;
+/** The platform allows 100 bound values per statement. */
+const rowsPerInsert = 33;
+const rowsPerDelete = 100;
+const newest = revision(Number.MAX_SAFE_INTEGER);
+
+export class JobRows {
+  /** One listener for each open snapshot. */
+  readonly listeners = new Set<BeforeRowChange>();
+  readonly #sql: Sql;
+  readonly #keys: Keys;
+  readonly #semantics: AppliedSemantics;
+  /** Null: there is no such row. */
+  readonly #cache = new Map<ByteString, JobRow | null>();
+  #characters = 0;
+  readonly #changed = new Set<ByteString>();
+  /** Rows that were read ahead and not used yet, and how many were used since the last statement. */
+  readonly #unused = new Set<ByteString>();
+  #used = 0;
+  /** By the prefix of a key space. No key is added to these spaces once rows are in use, so `false` stays correct. */
+  readonly #hasKeys = new Map<string, boolean>();
+
+  constructor(sql: Sql, keys: Keys, semantics: AppliedSemantics) {
+    this.#sql = sql;
+    this.#keys = keys;
+    this.#semantics = semantics;
+  }
+
+  /** False until the log has recorded `jobSemantics`. The table is empty until then. */
+  get isInUse(): boolean {
+    return this.#semantics.newest >= jobSemantics;
+  }
+
+  /** True if a change of this key is stored as a row. */
+  holds(key: ByteString): boolean {
+    return isRowKey(key) && this.isInUse;
+  }
+
+  /** False if the space of this row key has no key of version 0.2.0. Only saves statements. */
+  mayHaveKeys(key: ByteString): boolean {
+    const prefix = key.slice(0, 2) as ByteString;
+    const known = this.#hasKeys.get(prefix) ?? this.#keys.first(spanOf(prefix), 1) !== null;
+    this.#hasKeys.set(prefix, known);
+    return known;
+  }
+
+  // --- rows and keys as one ---
+
+  /** The stored value of any key. */
+  value(key: ByteString): string | Uint8Array | null {
+    return (this.holds(key) ? (this.row(key) ?? this.#earlier(key)) : this.#keys.current(key))?.value ?? null;
+  }
+
+  /** The current entry of any key. The record of a job has all fields except large data. */
+  entry(key: ByteString): Entry | null {
+    if (!this.holds(key)) return this.#withSharedTexts(this.#keys.current(key));
+    const row = this.row(key);
+    return row === null ? this.#earlier(key) : this.#entryOf(row);
+  }
+
+  /** The current entries with a prefix that lies within one space of rows. */
+  page(prefix: ByteString, after: ByteString | undefined, limit: number, maxBytes: number): Rows<Entry> {
+    const keys = this.keysAfter(prefix, after, limit + 1);
+    const rows: Entry[] = [];
+    let bytes = 0;
+    for (const key of keys.slice(0, limit)) {
+      const entry = this.entry(key);
+      bytes += key.length + (entry?.value.length ?? 0);
+      if (rows.length > 0 && bytes > maxBytes) break;
+      if (entry !== null) rows.push(entry);
+    }
+    return { rows, more: rows.length < keys.length };
+  }
+
+  /** The next keys with any prefix, in order. */
+  keysAfter(prefix: ByteString, after: ByteString | undefined, limit: number): readonly ByteString[] {
+    const span = spanOf(prefix, after);
+    if (!this.holds(prefix)) return this.#keysIn(span, limit);
+    this.flush();
+    const own = this.#sql
+      .all(`SELECT key FROM job_rows WHERE ${inSpan(span)} ORDER BY key LIMIT ? + 0`, ...boundsOf(span), limit)
+      .map((row) => byteString(bytesIn(row, "key")));
+    if (!this.mayHaveKeys(prefix)) return own;
+    // The end keeps the search from passing over all deleted keys of the span.
+    const earlier = this.#keysIn({ ...span, until: own[limit - 1] ?? span.until }, limit);
+    return [...own, ...earlier].toSorted().slice(0, limit);
+  }
+
+  #keysIn(span: Span, limit: number): readonly ByteString[] {
+    return this.#keys.page(span, newest, { limit, maxBytes: Infinity }, keysOnly).rows.map(({ key }) => key);
+  }
+
+  #earlier(key: ByteString): Entry | null {
+    return this.mayHaveKeys(key) ? this.#keys.current(key) : null;
+  }
+
+  #withSharedTexts(entry: Entry | null): Entry | null {
+    if (entry === null || jobSpaceOf(entry.key) !== "job-data" || !hasReferences(entry.value)) return entry;
+    return { ...entry, value: utf8(withSharedTexts((key) => this.value(key), storedText(entry.value))) };
+  }
+
+  #entryOf({ key, mod, value }: JobRow): Entry {
+    const whole = wholeEntry((other) => this.value(other), key, value);
+    return { key, value: utf8(whole), createRevision: mod, modRevision: mod, version: 1, lease: null };
+  }
+
+  // --- rows ---
+
+  /** Jobs are mostly claimed and deleted in the order of their keys, so the next rows are read too, while that pays. */
+  row(key: ByteString): JobRow | null {
+    const cached = this.#cache.get(key);
+    if (cached !== undefined) {
+      if (this.#unused.delete(key)) this.#used += 1;
+      return cached;
+    }
+    this.#makeRoom();
+    const prefix = key.slice(0, key.indexOf("\0") + 1 || key.length) as ByteString;
+    const span = { from: key, exclusive: false, until: prefixEnd(prefix) };
+    const limit = Math.min(mostReadAhead, 2 + 4 * this.#used);
+    const rows = this.#select(span, limit, jobSpaceOf(key) === "job" && prefix.endsWith("\0") ? prefix : null);
+    this.#used = 0;
+    for (const row of rows) {
+      // The cache has the changes that are not written yet.
+      if (this.#cache.has(row.key)) continue;
+      this.#remember(row.key, row);
+      if (row.key !== key) this.#unused.add(row.key);
+    }
+    if (rows[0]?.key !== key) this.#remember(key, null);
+    return this.#cache.get(key) ?? null;
+  }
+
+  /** The first rows of a span. */
+  rowsIn(span: Span, limit: number): readonly JobRow[] {
+    this.flush();
+    return this.#select(span, limit);
+  }
+
+  /**
+   * Replaces or deletes a row. It is written by the next `flush`.
+   * @param before the current row, from `row`.
+   */
+  set(key: ByteString, before: JobRow | null, after: JobRow | null): void {
+    if (before !== null) for (const listener of this.listeners) listener(before);
+    this.#makeRoom();
+    this.#remember(key, after);
+    this.#changed.add(key);
+  }
+
+  /** Writes each changed row once, however often it has changed. */
+  flush(): void {
+    if (this.#changed.size === 0) return;
+    const written: SqlValue[] = [];
+    const deleted: SqlValue[] = [];
+    for (const key of this.#changed) {
+      const row = this.#cache.get(key);
+      // The platform binds text faster than bytes.
+      const bound = isAscii(key) ? key : bytesOf(key);
+      if (row) written.push(bound, row.mod, row.value);
+      else deleted.push(bound);
+    }
+    this.#changed.clear();
+    for (let at = 0; at < written.length; at += 3 * rowsPerInsert) {
+      const some = written.slice(at, at + 3 * rowsPerInsert);
+      const values = Array(some.length / 3).fill("(CAST(? AS BLOB), ?, ?)");
+      this.#sql.all(`INSERT OR REPLACE INTO job_rows (key, mod, value) VALUES ${values.join()}`, ...some);
+    }
+    for (let at = 0; at < deleted.length; at += rowsPerDelete) {
+      const some = deleted.slice(at, at + rowsPerDelete);
+      this.#sql.all(`DELETE FROM job_rows WHERE key IN (${some.map(() => "CAST(? AS BLOB)").join()})`, ...some);
+    }
+  }
+
+  /** @param ofJobs the prefix if the span has the jobs of one queue. The platform returns their names faster as text. */
+  #select(span: Span, limit: number, ofJobs: ByteString | null = null): readonly JobRow[] {
+    const first = ofJobs === null ? "key" : `CAST(substr(key, ${ofJobs.length + 1}) AS TEXT) AS name`;
+    const statement = `SELECT ${first}, mod, value FROM job_rows WHERE ${inSpan(span)} ORDER BY key LIMIT ? + 0`;
+    return this.#sql.all(statement, ...boundsOf(span), limit).map((row) => ({
+      key: ofJobs === null ? byteString(bytesIn(row, "key")) : ((ofJobs + textIn(row, "name")) as ByteString),
+      mod: revision(numberIn(row, "mod")),
+      value: textIn(row, "value"),
+    }));
+  }
+
+  #remember(key: ByteString, row: JobRow | null): void {
+    const before = this.#cache.get(key);
+    this.#characters += before === undefined ? entryCharacters + key.length : -(before?.value.length ?? 0);
+    this.#characters += row?.value.length ?? 0;
+    this.#cache.set(key, row);
+  }
+
+  #makeRoom(): void {
+    if (this.#characters < cachedCharacters) return;
+    this.flush();
+    this.#cache.clear();
+    this.#unused.clear();
+    this.#characters = 0;
+  }
+}
+
+const keysOnly = { ...allOf({ key: "" as ByteString, end: null }), skip: 0, keysOnly: true };
+
+const inSpan = ({ exclusive, until }: Span): string =>
+  `key ${exclusive ? ">" : ">="} ?${until === null ? "" : " AND key < ?"}`;
+const boundsOf = ({ from, until }: Span): readonly Uint8Array[] =>
+  (until === null ? [from] : [from, until]).map(bytesOf);
