@@ -19,12 +19,12 @@ function valuesOf({ enum: choices, minimum, maximum = Number.MAX_SAFE_INTEGER, i
   return `${minimum.toLocaleString("en")} to ${maximum.toLocaleString("en")}`;
 }
 
-/** Appends the conflicts that are particular to the route. The page states the usual responses once. */
-function withConflicts(text: string, { responses }: Operation): string {
+/** The summary, and the conflicts that are particular to the route. The page states the usual responses once. */
+function purposeOf({ summary, responses }: Operation): string {
   const conflicts = [responses["409"], responses["422"]]
     .flatMap((response) => response?.description.split(", ") ?? [])
     .filter((one) => !/out-of-order|idempotency-key-reused/.test(one));
-  return conflicts.length === 0 ? text : `${text} (${conflicts.join(", ")})`;
+  return conflicts.length === 0 ? summary : `${summary} (${conflicts.join(", ")})`;
 }
 
 /** Rows of a name and its meaning. Names with the same meaning share a row. */
@@ -34,23 +34,12 @@ const merged = (rows: Table): Table =>
     meaning,
   ]);
 
-const taggedOperations = (document: ApiDocument, tags: readonly string[]): ReturnType<typeof operationsOf> =>
-  operationsOf(document).filter((one) => one.tags.some((tag) => tags.includes(tag)));
-
 const routesTable = (document: ApiDocument, tags: readonly string[]): Table => [
   ["Request", "Purpose"],
-  ...taggedOperations(document, tags).map((one) => [code(one.request), withConflicts(one.summary, one)]),
+  ...operationsOf(document)
+    .filter((one) => one.tags.some((tag) => tags.includes(tag)))
+    .map((one) => [code(one.request), purposeOf(one)]),
 ];
-
-/** One row for each path, for routes whose purposes a guide describes. */
-function pathsTable(document: ApiDocument, tags: readonly string[]): Table {
-  const paths = Map.groupBy(taggedOperations(document, tags), ({ request }) => request.split(" ")[1]);
-  const rows = [...paths].map(([path, same]) => [
-    code(path),
-    same.map((one) => withConflicts(code(one.request.split(" ")[0]), one)).join(", "),
-  ]);
-  return [["Path", "Methods"], ...rows];
-}
 
 const consistencyNames: readonly string[] = ["consistency", "at-least", "max-age"];
 
@@ -101,14 +90,14 @@ const responseHeadersTable = ({ components }: ApiDocument): Table => [
   ...Object.entries(components.headers).map(([name, { description }]) => [code(name), description]),
 ];
 
-/** The codes by status, with causes that their titles do not state. The argument selects the `retryable` ones or the `final` ones. */
+/** The codes by status. The argument selects the `retryable` ones or the `final` ones. */
 function problemsTable(_: ApiDocument, [which]: readonly string[]): Table {
   const kinds = problemCodes
     .map((name) => ({ name, ...problemKind(name) }))
     .filter(({ retryable }) => which === (retryable ? "retryable" : "final"))
     .toSorted((a, b) => a.status - b.status);
   const rows = [...Map.groupBy(kinds, ({ status }) => status)].flatMap(([status, same]) =>
-    merged(same.map(({ name, cause = "" }) => [code(name), cause])).map(([names, cause = ""]) => [
+    merged(same.map(({ name, title, cause = title }) => [code(name), cause])).map(([names, cause = ""]) => [
       `${status} ${names}`,
       cause,
     ]),
@@ -118,7 +107,6 @@ function problemsTable(_: ApiDocument, [which]: readonly string[]): Table {
 
 const tables: Readonly<Record<string, (document: ApiDocument, names: readonly string[]) => Table>> = {
   routes: routesTable,
-  paths: pathsTable,
   query: queryTable,
   fields: fieldsTable,
   "request-headers": requestHeadersTable,

@@ -17,12 +17,9 @@ it.each(files)("$path is up to date; if not, run `npm run api`", ({ current, gen
 
 it("the manual lists every route", () => {
   const pages = files.map(({ current }) => current).join("\n");
-  const isListed = (request: string): boolean => {
-    const [method, path] = request.split(" ");
-    const pathRow = pages.split("\n").find((line) => line.startsWith(`| \`${path}\` |`)) ?? "";
-    return pages.includes(`| \`${request}\` |`) || pathRow.includes(`\`${method}\``);
-  };
-  expect(operations.map(({ request }) => request).filter((request) => !isListed(request))).toEqual([]);
+  expect(operations.map(({ request }) => request).filter((request) => !pages.includes(`| \`${request}\` |`))).toEqual(
+    [],
+  );
 });
 
 describe("the OpenAPI document", () => {
