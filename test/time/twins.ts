@@ -36,7 +36,7 @@ export const twins: readonly TimeTwin[] = [
     "dropped-half-tick",
     "stamps that are rounded down are taken for exact: the estimate is half a tick early",
     ["100 ppm, 100 us ways", "root mean square"],
-    ["estimator/source", "{ offset: middle(together),", "{ offset: middle(together) - 0.5,"],
+    ["estimator/source", "{ offset: middle(proven),", "{ offset: middle(proven) - 0.5,"],
   ),
   twin(
     "dropped-tick",
@@ -198,7 +198,7 @@ export const twins: readonly TimeTwin[] = [
     "rate-limit-ignored",
     "the client ignores RATE",
     ["rate limit of 30 s", "keeps to the limit"],
-    ["estimator/source", "now >= this.#notBefore && now >= this.#askedAt + ", "0 * "],
+    ["estimator/source", "now >= this.#notBefore && now >= this.#requestedAt + ", "0 * "],
     [
       {
         file: "src/time/synchroniser.ts",

@@ -54,7 +54,7 @@ export const claims: readonly Twin[] = [
     file: "src/store/jobs/queues/queues.ts",
     find: "record.attempts + 1 >= mostAttempts(queue, record)",
     replace: "record.attempts >= mostAttempts(queue, record)",
-    expected: /\[J17\] a held claim.*never makes a job dead/,
+    expected: /\[J17\] a held claim leaves a job with one attempt/,
   },
   {
     ...replica,

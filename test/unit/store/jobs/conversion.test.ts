@@ -183,21 +183,24 @@ it("[J26] lists keys and rows as one, and deletes both in bulk", () => {
   copyOf(jobs);
 });
 
-it("[J26] [L7] a snapshot has the order of jobs although their old keys are compacted while it is read", () => {
-  const jobs = new Jobs({ limits: { ...smallLimits, snapshotPageRows: 1 } }).beforeUpgrade();
-  const [, job] = jobs.add({ delayMs: 5 }, { delayMs: 5 });
-  jobs.now += 5;
-  // The second job is ready by the row of the queue's state, but delayed by its old key.
-  jobs.upgrade().claim();
-  jobs.one(put("a", "1"));
-  // The key of the queue's state is sent. Then it is compacted, together with its deletion, which would come next.
-  const first = jobs.store.openSnapshot();
-  let [pages, page] = [0, first.page(null)];
-  for (; page.type === "page" && !page.rows.startsWith('[["k","ja'); pages += 1) page = first.page(page.next);
-  const copy = copyOf(jobs, (at) => (at === pages ? jobs.one(compact(jobs.store.revision)) : undefined));
-  expect(jobs.sql.all("SELECT mod FROM entries WHERE key = CAST(? AS BLOB)", stateKey(queue))).toEqual([]);
-  expect(copy.claim().jobs).toEqual([job]);
-});
+// With a delay, the second job is ready by the row of the queue's state, but delayed by its old key. Without, both list its group.
+it.for([5, 0])(
+  "[J26] [L7] a snapshot has the order of jobs although their old keys are compacted meanwhile (%i)",
+  (delayMs) => {
+    const jobs = new Jobs({ limits: { ...smallLimits, snapshotPageRows: 1 } }).beforeUpgrade();
+    const [, job] = jobs.add({ delayMs }, { delayMs });
+    jobs.now += delayMs;
+    jobs.upgrade().claim();
+    jobs.one(put("a", "1"));
+    // The key of the queue's state is sent. Then it is compacted, together with its deletion, which would come next.
+    const first = jobs.store.openSnapshot();
+    let [pages, page] = [0, first.page(null)];
+    for (; page.type === "page" && !page.rows.startsWith('[["k","ja'); pages += 1) page = first.page(page.next);
+    const copy = copyOf(jobs, (at) => (at === pages ? jobs.one(compact(jobs.store.revision)) : undefined));
+    expect(jobs.sql.all("SELECT mod FROM entries WHERE key = CAST(? AS BLOB)", stateKey(queue))).toEqual([]);
+    expect(copy.claim().jobs).toEqual([job]);
+  },
+);
 
 it.for([backToFormat3, backToFormat5])("[J26] a store of an earlier format keeps its order (%#)", (back) => {
   for (const isLoading of [false, true]) {
