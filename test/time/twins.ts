@@ -36,7 +36,7 @@ export const twins: readonly TimeTwin[] = [
     "dropped-half-tick",
     "stamps that are rounded down are taken for exact: the estimate is half a tick early",
     ["100 ppm, 100 us ways", "root mean square"],
-    ["estimator/source", "{ offset: middle(proven),", "{ offset: middle(proven) - 0.5,"],
+    ["estimator/source", "{ offset: middle(common),", "{ offset: middle(common) - 0.5,"],
   ),
   twin(
     "dropped-tick",
