@@ -64,6 +64,8 @@ export class JobHistory {
   readonly jobs: ReadonlyMap<string, readonly Version[]>;
   /** The log time at which each job of the queue `limited` was deleted. Its last version is the one before. */
   readonly deletedAt = new Map<string, number>();
+  /** The last revision of the batch that deleted it. */
+  readonly #deletedBy = new Map<string, number>();
   /** The revisions at which the settings of that queue were written, and whether they pause it. */
   readonly settings: { readonly revision: number; readonly paused: boolean }[] = [];
   /** Writes of clients' keys. */
@@ -115,6 +117,7 @@ export class JobHistory {
         if (store.get(recordKey("limited", job)) !== null) continue;
         limited.delete(job);
         this.deletedAt.set(jobId("limited", job), store.logTime);
+        this.#deletedBy.set(jobId("limited", job), store.revision);
       }
     }
     this.jobs = Map.groupBy(this.versions, ({ id }) => id);
@@ -146,6 +149,9 @@ export class JobHistory {
 
   isValid(id: string, token: number, revision: number): boolean {
     const job = this.at(id, revision);
-    return job?.state === "running" && job.token === token;
+    if (job?.state !== "running" || job.token !== token) return false;
+    // One command can end an overdue attempt and delete its job, which leaves no version.
+    const isOverdue = job.deadline > 0 && job.deadline <= (this.deletedAt.get(id) ?? 0);
+    return !(isOverdue && job === this.at(id) && revision >= (this.#deletedBy.get(id) ?? Infinity));
   }
 }

@@ -8,10 +8,11 @@ import { workflows } from "./workflows.ts";
 const area = "jobs in clusters";
 const check = "job simulation";
 
-function inCluster(name: string): Twin {
+/** @param also a rule whose check may see the mistake first. */
+function inCluster(name: string, also?: string): Twin {
   const twin = [...jobs, ...queues, ...workflows, ...schedules].find((one) => one.name === name);
   if (twin === undefined) throw new Error(`no twin is called ${name}`);
-  return { ...twin, name: `${name}-in-a-cluster`, area, check, expected: new RegExp(`\\[${twin.rule}\\]`) };
+  return { ...twin, name: `${name}-in-a-cluster`, area, check, expected: new RegExp(`\\[(${twin.rule}|${also ?? twin.rule})\\]`) };
 }
 
 export const jobClusters: readonly Twin[] = [
@@ -21,9 +22,9 @@ export const jobClusters: readonly Twin[] = [
   inCluster("forgets-the-jobs-of-a-dead-worker"),
   inCluster("starts-a-delayed-job-early"),
   inCluster("lets-a-job-overtake-a-retry"),
-  inCluster("takes-a-failed-attempt-for-a-failed-part"),
+  inCluster("takes-a-failed-attempt-for-a-failed-part", "J31"),
   inCluster("follows-the-newest-workflow"),
-  inCluster("hides-a-lost-worker-from-its-run"),
+  inCluster("hides-a-lost-worker-from-its-run", "J31"),
   inCluster("fires-an-outdated-plan"),
   inCluster("drops-a-due-time-when-a-schedule-is-set"),
   inCluster("catches-up-after-a-pause"),

@@ -103,7 +103,7 @@ export const serviceDiscovery: readonly Twin[] = [
     find: "{ ...standby, record }",
     replace: "standby",
     check,
-    expected: /\[S10\] .* dead since/,
+    expected: /\[S10\] .*(dead since|a standby runs)/,
   },
   {
     name: "keeps-the-states-of-missing-instances",

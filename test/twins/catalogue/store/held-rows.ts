@@ -13,7 +13,7 @@ export const heldRows: readonly Twin[] = [
     find: "if (this.#event.wrote) this.flush();",
     replace: "",
     check: "simulation",
-    expected: /\[(L1|L2|L3)\]/,
+    expected: /\[(L1|L2|L3|L13)\]/,
   },
   {
     name: "reads-past-held-rows",

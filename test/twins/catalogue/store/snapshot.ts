@@ -26,7 +26,7 @@ export const snapshot: readonly Twin[] = [
     find: `["lease", "session", "outcome"]`,
     replace: `["lease", "outcome"]`,
     check: "simulation",
-    expected: /\[(L2|X3|K1)\]/,
+    expected: /\[(L2|L13|X3|K1)\]/,
   },
   {
     name: "leaves-leases-out-of-snapshots",
