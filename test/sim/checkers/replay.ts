@@ -66,8 +66,11 @@ function comparable({ carried }: Replay, name: string, outcome: Outcome): string
   const command = carried.get(name)?.command;
   if (command === undefined || command.operation.type === "atomic") return canonical(outcome);
   const partAt = (index: number) => carried.get(nameOfCommand(`part/${index}/${command.id}`, command.fingerprint));
+  // A part that only renewed has changed nothing since its key's last revision.
+  const changedAt = ({ outcome: own, after }: AppliedCommand): number =>
+    own.type === "put" && own.renewedOnly ? own.revision : after;
   let parts = 1;
-  for (let part = partAt(parts); part !== undefined && part.after <= others; part = partAt(parts)) parts += 1;
+  for (let part = partAt(parts); part !== undefined && changedAt(part) <= others; part = partAt(parts)) parts += 1;
   return canonical(parts > 1 && partAt(parts) === undefined ? first : outcome);
 }
 
