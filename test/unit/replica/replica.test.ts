@@ -183,6 +183,28 @@ describe("a replica whose clock is set back by an hour", () => {
   });
 });
 
+describe("the age of a local read", () => {
+  const local: ClientRequest = { ...read, consistency: { type: "local", maxAgeMs: null } };
+
+  it("[R4] counts from the start of the last barrier", () => {
+    const harness = new ReplicaHarness(seededRandom(1), members);
+    harness.ask(1, read);
+    harness.now += 300;
+    harness.acceptorsHaveNothing();
+    harness.ask(2, local);
+    expect(harness.answer(2)).toMatchObject({ ageMs: 300 });
+  });
+
+  it("[R4] counts from the start of the lookup that found no namespace", () => {
+    const harness = new ReplicaHarness();
+    harness.ask(1, read);
+    harness.now += 300;
+    for (const region of regions) harness.identify(region, { type: "empty" });
+    harness.ask(2, local);
+    expect(harness.answer(2)).toMatchObject({ ageMs: 300 });
+  });
+});
+
 describe("a leader that has applied a batch", () => {
   const start = (): ReplicaHarness => {
     const harness = new ReplicaHarness(seededRandom(1), members, undefined, { keptSlots: 0, step: 1 });

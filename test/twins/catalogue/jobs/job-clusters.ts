@@ -12,7 +12,13 @@ const check = "job simulation";
 function inCluster(name: string, also?: string): Twin {
   const twin = [...jobs, ...queues, ...workflows, ...schedules].find((one) => one.name === name);
   if (twin === undefined) throw new Error(`no twin is called ${name}`);
-  return { ...twin, name: `${name}-in-a-cluster`, area, check, expected: new RegExp(`\\[(${twin.rule}|${also ?? twin.rule})\\]`) };
+  return {
+    ...twin,
+    name: `${name}-in-a-cluster`,
+    area,
+    check,
+    expected: new RegExp(`\\[(${twin.rule}|${also ?? twin.rule})\\]`),
+  };
 }
 
 export const jobClusters: readonly Twin[] = [

@@ -89,6 +89,18 @@ describe("a read barrier", () => {
     expect(start(20).sends).toHaveLength(3);
   });
 
+  it("[Q2] a late reply to an earlier barrier does not count for the next", () => {
+    barriers.join("early");
+    start(10);
+    for (const region of ["wnam", "enam"]) barriers.answered(region, 1, standing(0), applied(0));
+    barriers.met(applied(0));
+    barriers.join("late");
+    start(20);
+    barriers.answered("wnam", 2, standing(0), applied(0));
+    barriers.answered("weur", 1, standing(0), applied(0));
+    expect(barriers.met(applied(0))).toEqual([]);
+  });
+
   it("[Q1] one acceptor that answers twice is no majority", () => {
     barriers.join("a");
     start(10);
