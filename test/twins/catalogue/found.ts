@@ -68,8 +68,8 @@ export const found: readonly Twin[] = [
     file: "src/replica/reads/readers.ts",
     find: "    this.#applier.confirm(this.#asideAt);\n",
     replace: "",
-    check: "simulation",
-    expected: /\[R4\]/,
+    check: "test/unit/replica/replica.test.ts",
+    expected: /\[R4\] counts from the start of the lookup/,
   },
   {
     name: "lets-a-decision-hang",

@@ -16,8 +16,8 @@ export const identity: readonly Twin[] = [
     replace: `if (storedIdentity === null) return { admitted: true, persist: { cluster: "", namespace: address.namespace, region: address.region,
       incarnation: address.incarnation, open: true, retired: null,
       members: address.set.split(".").map((m) => ({ region: m.split(":")[0], incarnation: m.split(":")[1] })) } };`,
-    check: "simulation",
-    expected: /\[F2\]/,
+    check: "test/unit/paxos/identity.test.ts",
+    expected: /\[F1\] an acceptor that holds nothing/,
   },
   {
     name: "enrols-under-any-incarnation",
@@ -109,8 +109,8 @@ export const identity: readonly Twin[] = [
         replace: "",
       },
     ],
-    check: "simulation",
-    expected: /\[F5\]/,
+    check: "test/unit/workers/adapters/acceptor-storage.test.ts",
+    expected: /\[F5\] rows copied into another object/,
   },
   {
     name: "lets-copied-rows-in",

@@ -76,8 +76,8 @@ export const log: readonly Twin[] = [
     file: "src/store/store.ts",
     find: "const now = logTime(Math.max(this.logTime, batch.stamp));",
     replace: "const now = batch.stamp;",
-    check: "simulation",
-    expected: /\[(T1|L3|X1)\]/,
+    check: "test/unit/store/commands/exactly-once.test.ts",
+    expected: /\[T1\] log time never goes back/,
   },
   {
     name: "fills-a-hole-in-the-newest-form",

@@ -80,8 +80,8 @@ export const serviceDiscovery: readonly Twin[] = [
     file: "workers/operations/registry/registering.ts",
     find: "if (!known ||",
     replace: "if (silent.size > 0 || !known ||",
-    check,
-    expected: /\[S11\] \S+ misses a healthy/,
+    check: "test/unit/workers/operations/registering.test.ts",
+    expected: /\[S9\] registered instances are renewed/,
   },
   {
     name: "keeps-an-announcement-to-itself",

@@ -163,8 +163,8 @@ export const expiry: readonly Twin[] = [
     file: "src/store/leases/leases.ts",
     find: "if (this.get(id)?.granted === true) return;",
     replace: "",
-    check: "simulation",
-    expected: /\[(X1|L3|E1)\]/,
+    check: "test/unit/store/leases/granted-leases.test.ts",
+    expected: /stays when its last key is deleted/,
   },
   {
     name: "drops-a-lease-that-is-given-another-key",

@@ -35,8 +35,8 @@ export const reads: readonly Twin[] = [
     find: "const barrier = this.#active.find((b) => b.id === id);",
     replace:
       "const barrier = this.#active.findLast((b) => b.target === null) ?? this.#active.find((b) => b.id === id);",
-    check: "simulation",
-    expected: /\[R1\]/,
+    check: "test/unit/replica/reads/barriers.test.ts",
+    expected: /\[Q2\] a late reply/,
   },
   {
     name: "reads-before-its-target-is-applied",
@@ -117,8 +117,8 @@ export const reads: readonly Twin[] = [
     file: "src/replica/reads/readers.ts",
     find: "this.#applier.confirm(startedAt);",
     replace: "this.#applier.confirm(step.now);",
-    check: "simulation",
-    expected: /\[R4\]/,
+    check: "test/unit/replica/replica.test.ts",
+    expected: /\[R4\] counts from the start of the last barrier/,
   },
   {
     name: "any-applied-slot-confirms",

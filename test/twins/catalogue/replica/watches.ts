@@ -137,8 +137,8 @@ export const watches: readonly Twin[] = [
     file: shared,
     find: "JSON.stringify([puts, deletes, previous, ...[range, ...also].map(pairOf)]);",
     replace: "JSON.stringify([range, ...also].map(pairOf));",
-    check: "simulation",
-    expected: /\[N[12]\] watches/,
+    check: "test/unit/workers/replica-client/watching/shared-requests.test.ts",
+    expected: /do not share it with other filters/,
   },
   {
     name: "joins-a-question-whose-answer-is-lost",
