@@ -10,7 +10,7 @@ import { startCounted } from "./cost/counted.ts";
 import type { Counted } from "./cost/counted.ts";
 import { rowsByTable } from "./cost/counts.ts";
 import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
-import { measureBacklog, smallBacklog } from "./jobs/backlog.ts";
+import { measureBacklog } from "./jobs/backlog.ts";
 import { startBullMq } from "./jobs/bullmq.ts";
 import { data } from "./jobs/contender.ts";
 import type { Contender } from "./jobs/contender.ts";
@@ -193,7 +193,7 @@ async function main(): Promise<void> {
   const resources = await Resources.open();
   try {
     if (backlog === undefined) return await compare(resources, integerIn("--rounds", rounds, 1, 100), isShort, only);
-    const waiting = integerIn("--backlog", backlog, smallBacklog, limits.waitingJobs);
+    const waiting = integerIn("--backlog", backlog, 2_000, limits.waitingJobs);
     printHead(
       `npm run bench:jobs -- --backlog ${waiting}`,
       "Rows of all replicas and acceptors; medians of three requests.",

@@ -9,8 +9,9 @@ import { rowsReadIn, rowsWrittenIn } from "../cost/counts.ts";
 import { median, print, printTable } from "../report.ts";
 import { data, times } from "./contender.ts";
 
-export const smallBacklog = 2_000;
-/** The caches of a replica hold all of the small backlog. */
+/** Larger than the caches of a replica, which would otherwise answer without reading. */
+const smallBacklog = 20_000;
+/** What the caches still hold differs. */
 const mostGrowth = 3;
 const requests = [
   ["claim of 1", "/claims", { max: 1 }],
