@@ -60,8 +60,11 @@ export async function simulateJobs(options: RunOptions, usual: Tuning): Promise<
   const passDuring = async (task: () => Promise<void>): Promise<void> => {
     let isDone = false;
     driver.begin(async () => task().then(() => void (isDone = true)));
-    for (const end = world.now + 2 * drainMs; !isDone; await pass(500))
+    for (const end = world.now + 2 * drainMs; !isDone; await pass(500)) {
+      // Messages are lost from the start. With heavy loss, the first write hardly ever reaches all acceptors.
+      if (world.now > end - drainMs && !cluster.network.isCalm) heal(cluster);
       if (world.now > end) violated("liveness", "a healthy cluster does not answer");
+    }
   };
 
   let isOver = false;
