@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { treesOf } from "./compare/usage.ts";
 import { Client, inTurn, keysFrom } from "./cost/client.ts";
-import { countClearing } from "./cost/clearing.ts";
+import { countSteady, steadyBatches } from "./cost/clearing.ts";
 import { startCounted } from "./cost/counted.ts";
 import type { Counted } from "./cost/counted.ts";
 import {
@@ -173,26 +173,12 @@ try {
   }
   printTable([["for each write", "bytes at 3 acceptors", "bytes at 3 replicas"], ...sizes]);
 
-  print("With what is cleared later (an hour and 10,000 revisions on), for each put of an existing key:\n");
-  const cleared: string[][] = [];
-  for (const { size, history, batches } of await countClearing(synod, new Client(synod.url, "cleared"), [1, 10, 100])) {
-    const [operation, counts] =
-      written.find(([{ title }]) => title === `put, existing key, \`/batch\` of ${size}`) ?? [];
-    if (operation === undefined || counts === undefined) throw new Error("not counted before");
-    const before = rowsWrittenIn(counts) / operation.times;
-    // Each acceptor deletes each vote once.
-    const votes = (slotsIn(counts, replicas) * replicas) / operation.times;
-    const later = history + batches + votes;
-    const dollars = dollarsPerMillion(counts, operation.times) + later * prices.perMillion.rowsWritten;
-    cleared.push([
-      `\`/batch\` of ${size}`,
-      shown(before),
-      `${shown(later)} (history ${shown(history)}, batches ${shown(batches)}, votes ${shown(votes)})`,
-      shown(before + later),
-      dollars.toFixed(2),
-    ]);
-  }
-  printTable([["", "rows before", "rows cleared later", "rows in all", "$ for a million in all"], ...cleared]);
+  print("With a full history, of which as much is cleared as is written, for each put of an existing key:\n");
+  const whole: (readonly [Counting, Counts])[] = [];
+  for (const size of [1, 10, 100])
+    whole.push([{ title: `\`/batch\` of ${size}`, times: steadyBatches * size }, await countSteady(synod, size)]);
+  printCounted(whole);
+  printParts(whole);
   print("The life of a job with 300 bytes, with its deletion and that of the history. Adds have no idempotency key:\n");
   const steady = new SteadyNamespace(synod);
   await steady.fill();

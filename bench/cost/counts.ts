@@ -40,9 +40,9 @@ export const requestsIn = (counts: Counts): number =>
 export const rowsWrittenIn = (counts: Counts): number => sum(counts, ([what]) => what === "wrote" || what === "alarm");
 export const rowsReadIn = (counts: Counts): number => sum(counts, ([what]) => what === "read");
 export const workerRequestsIn = (counts: Counts): number => counts["worker"] ?? 0;
-/** Slots of the log: the rows of batches that one replica of `replicas` has written. */
+/** Slots of the log: the rows of batches that one replica of `replicas` has inserted or overwritten. */
 export const slotsIn = (counts: Counts, replicas: number): number =>
-  (counts[wrote("replica", "batches", "INSERT")] ?? 0) / replicas;
+  sum(counts, ([, , table, verb]) => table === "batches" && verb !== "DELETE") / replicas;
 
 /** Rows written by object kind and table, greatest first. */
 export function rowsByTable(counts: Counts): readonly (readonly [table: string, rows: number])[] {

@@ -77,7 +77,8 @@ export class SteadyNamespace {
       await this.drain(calls * batch, clients, batch);
     });
     for (const probe of probes) probe.close();
-    // Old batches and votes are deleted at a pace that depends on their size. In the long run each is deleted once.
+    // Old batches and votes are deleted at a pace that depends on their size. In the long run each inserted row is
+    // deleted once.
     const deleted = (kind: string, table: string): Counts => ({
       [wrote(kind, table, "DELETE")]: counts[wrote(kind, table, "INSERT")] ?? 0,
     });

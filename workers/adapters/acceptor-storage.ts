@@ -53,6 +53,9 @@ const schema = [
      id TEXT PRIMARY KEY, promised TEXT, ballot TEXT, value TEXT) WITHOUT ROWID`,
 ];
 
+const overwriteVote = `UPDATE votes SET slot = ?, counter = ?, ballot = ?, value = ?
+  WHERE slot = (SELECT min(slot) FROM votes) AND slot <= ? RETURNING slot`;
+
 const packBallot = (b: Ballot): string => JSON.stringify([b.round, b.proposer, b.incarnation]);
 function unpackBallot(text: string): Ballot {
   const [round, proposer, incarnation] = JSON.parse(text) as [number, string, string];
@@ -226,13 +229,7 @@ export class AcceptorStorage implements ChangeView {
           const { slot: at, value } = change.vote;
           const under = packVoteBallot(change.vote);
           if (change.subject === "log") {
-            this.#sql.all(
-              "INSERT OR REPLACE INTO votes (slot, counter, ballot, value) VALUES (?, ?, ?, ?)",
-              at,
-              counter,
-              under,
-              value,
-            );
+            this.#writeVote([at, counter, under, value], subjectState);
             subjectState = { ...subjectState, highest: slot(Math.max(subjectState.highest, at)) };
             counted = true;
           } else {
@@ -258,8 +255,15 @@ export class AcceptorStorage implements ChangeView {
       subjectState.floor !== this.#state.subjectState.floor;
     this.#state = { ...this.#state, counter, subjectState };
     if (rare || !counted) this.#writeState();
-    if (this.#leftToTrim) this.#trim(subjectState.floor);
+    if (this.#leftToTrim) this.#trim(subjectState.floor - limits.spareVotes);
     return counter;
+  }
+
+  /** L5: a new vote overwrites the lowest row if that is at or below the floor. A deletion would be billed as another row. */
+  #writeVote(row: readonly [at: Slot, counter: number, under: string, value: string], before: SubjectState): void {
+    const isNew = row[0] > before.highest;
+    if (isNew && before.floor > 0 && this.#sql.all(overwriteVote, ...row, before.floor).length > 0) return;
+    this.#sql.all("INSERT OR REPLACE INTO votes (slot, counter, ballot, value) VALUES (?, ?, ?, ?)", ...row);
   }
 
   #promiseDecision(subject: Subject, under: Ballot): void {
@@ -271,7 +275,7 @@ export class AcceptorStorage implements ChangeView {
   }
 
   #discard(): void {
-    this.#trim(slot(Number.MAX_SAFE_INTEGER));
+    this.#trim(Number.MAX_SAFE_INTEGER);
     this.#leftToTrim = false;
     this.#sql.all(
       "DELETE FROM decisions WHERE id IN (SELECT id FROM decisions WHERE id < ? ORDER BY id LIMIT ? + 0)",
@@ -280,7 +284,7 @@ export class AcceptorStorage implements ChangeView {
     );
   }
 
-  #trim(floor: Slot): void {
+  #trim(floor: number): void {
     const [row] = this.#sql.all("SELECT coalesce(min(slot), 0) AS lowest FROM votes");
     const lowest = row === undefined ? 0 : numberIn(row, "lowest");
     const upTo = Math.min(floor, lowest + limits.trimmedVotesPerEvent - 1);

@@ -11,17 +11,18 @@ import { briefMs } from "../store-limits.ts";
 import type { StoreTables } from "../tables.ts";
 import type { BatchPosition } from "./batch-position.ts";
 import type { RemoveRow } from "./changes.ts";
+import type { BatchContent, Clearing } from "./history.ts";
+
+/** Stores the row of an applied batch, and deletes some old rows. */
+export function appendBatch(tables: StoreTables, position: BatchPosition, content: BatchContent): void {
+  clean(tables, position, (clearing) => tables.history.append(position, content, clearing));
+}
 
 /**
  * @param position that of the newest batch.
- * @param isEarly true for a batch that may be cleared before its time.
  * @returns the number of batches and key rows that were deleted.
  */
-export function cleanHistory(
-  tables: StoreTables,
-  position: BatchPosition,
-  isEarly?: (batch: BatchPosition) => boolean,
-): number {
+function clean(tables: StoreTables, position: BatchPosition, clearBatches: (clearing: Clearing) => void): number {
   const { keys, history, compaction, clearedDeletions } = tables;
   let deleted = 0;
   const removeRow: RemoveRow = (key, mod, deletion) => {
@@ -31,13 +32,13 @@ export function cleanHistory(
     if (deletion) clearedDeletions.note(key, mod);
     deleted += 1;
   };
-  const beforeClearing = ({ slot: batch, stamp }: BatchPosition): void => {
+  const mayGo = ({ slot: batch, stamp }: BatchPosition): void => {
     // L9: all rows of this batch are written before it is cleared.
     if (batch > (keys.written?.slot ?? Infinity)) keys.settle(position);
     if (stamp + briefMs(tables.limits) >= position.stamp) keepOutcomes(tables, batch, position);
     deleted += 1;
   };
-  history.clear(removeRow, beforeClearing, isEarly);
+  clearBatches({ removeRow, mayGo });
   deleted += history.clearUnchanged();
   compaction.sweep(history, removeRow);
   clearedDeletions.flush();
@@ -67,7 +68,7 @@ export function reclaim(tables: StoreTables, keptMs: number): boolean {
   const isCompacted = (batch: BatchPosition): boolean =>
     batch.stamp + keptMs <= newest.stamp && compaction.covers(batch, newest.stamp);
   for (let [round, deleted] = [0, 0]; round < limits.reclaimRounds && deleted < limits.reclaimRows; round += 1) {
-    const cleaned = cleanHistory(tables, newest, isCompacted);
+    const cleaned = clean(tables, newest, (clearing) => history.clearEarly(isCompacted, clearing));
     const isSweeping = [outcomes.sweep(newest.stamp), sessions.sweep(newest.stamp)].includes(true);
     if (cleaned === 0 && !isSweeping) return false;
     deleted += cleaned;

@@ -1,14 +1,15 @@
 /**
  * One row for each applied batch. It records the newest applied slot, serves peers that catch up, and names the key
- * rows that the batch made history. Each new batch clears a few of the oldest ones and their superseded rows. Never
- * clears the newest row, because it defines the store's position. Used by the store.
+ * rows that the batch made history. A new batch overwrites the oldest row once that has expired, because a deletion would be
+ * billed as another row. It also deletes a few overdue ones. A batch's superseded key rows go with it. The newest row is
+ * never cleared, because it defines the store's position. Used by the store.
  */
 import { assert } from "../../support/assert.ts";
 import { revision, slot } from "../../support/brand.ts";
 import type { LogTime, Revision, Slot } from "../../support/brand.ts";
 import { utf8Length } from "../../support/bytes.ts";
 import { numberIn, textIn } from "../../support/sql.ts";
-import type { Sql } from "../../support/sql.ts";
+import type { Sql, SqlValue } from "../../support/sql.ts";
 import type { BriefOutcome } from "../commands/outcomes.ts";
 import { decodeBrief } from "../commands/outcomes.ts";
 import { decodeChanges, eachSuperseded } from "./changes.ts";
@@ -45,12 +46,31 @@ export interface AppliedBatch {
   readonly outcomes: string | null;
 }
 
+export interface BatchContent {
+  /** The first part of the changes. Further parts are inserted before the batch. */
+  readonly changes: string | null;
+  readonly outcomes: string | null;
+  readonly value: string;
+}
+
+export interface Clearing {
+  readonly removeRow: RemoveRow;
+  /** Called with each batch before it is cleared. */
+  readonly mayGo: (batch: BatchPosition) => void;
+}
+
 /** The progress of a sweep. */
 export interface Swept {
   readonly last: Slot;
   readonly more: boolean;
 }
 
+/** An expired batch is deleted instead of overwritten once it is this much beyond the limits of the history. */
+const overduePercent = 10;
+
+const columns = "slot, stamp, before, revision, outcomes, changes, value";
+const insertBatch = `INSERT OR REPLACE INTO batches (${columns}) VALUES (?, ?, ?, ?, ?, ?, ?)`;
+const overwriteBatch = `UPDATE batches SET (${columns}) = (?, ?, ?, ?, ?, ?, ?) WHERE slot = ?`;
 const selectPositions = "SELECT slot, stamp, before, revision FROM batches";
 
 export class History {
@@ -102,31 +122,26 @@ export class History {
     return revision(this.#oldest === null || this.#oldest.slot === 1 ? 0 : this.#oldest.before + 1);
   }
 
-  /** @param changes the first part of the changes. The other parts were inserted before. */
-  append(position: BatchPosition, outcomes: string | null, changes: string | null, value: string): void {
-    this.#insert(position, outcomes, changes, value);
-    this.#oldest ??= position;
+  /** Adds a batch, and clears old ones. This depends only on the applied log, so all replicas clear the same ones. */
+  append(position: BatchPosition, { outcomes, changes, value }: BatchContent, clearing: Clearing): void {
+    const row = [position.slot, position.stamp, position.before, position.revision, outcomes, changes, value];
     this.#newest = position;
     this.#latest.add({ slot: position.slot, value });
+    const oldest = this.#oldest;
+    this.#oldest ??= position;
+    const overwrites = oldest !== null && this.#hasExpired(oldest, 0);
+    if (overwrites) {
+      clearing.mayGo(oldest);
+      this.#clearOldest(clearing.removeRow, row);
+    } else this.#sql.all(insertBatch, ...row);
+    // The margin leaves rows for later batches to overwrite, although they arrive unevenly.
+    const isOverdue = (old: BatchPosition): boolean => this.#hasExpired(old, overduePercent);
+    this.#clearWhile(isOverdue, clearing, this.#limits.clearedBatchesPerApply - Number(overwrites));
   }
 
   /** Inserts a row from a snapshot. It has no batch, and its outcomes have their own rows. */
   insert(row: BatchRow): void {
-    this.#insert(row, null, row.changes, null);
-  }
-
-  #insert(at: BatchPosition, outcomes: string | null, changes: string | null, value: string | null): void {
-    this.#sql.all(
-      `INSERT OR REPLACE INTO batches (slot, stamp, before, revision, outcomes, changes, value)
-       VALUES (?, ?, ?, ?, ?, ?, ?)`,
-      at.slot,
-      at.stamp,
-      at.before,
-      at.revision,
-      outcomes,
-      changes,
-      value,
-    );
+    this.#sql.all(insertBatch, row.slot, row.stamp, row.before, row.revision, null, row.changes, null);
   }
 
   insertPart({ slot: at, part, rows }: ChangesPart): void {
@@ -151,20 +166,16 @@ export class History {
     }
   }
 
-  /**
-   * Clears batches that are no longer needed. Without `isEarly` this depends only on the applied log, so all
-   * replicas clear the same ones.
-   * @param mayGo called with each batch before it is cleared.
-   */
-  clear(
-    removeRow: RemoveRow,
-    mayGo: (batch: BatchPosition) => void,
-    isEarly?: (batch: BatchPosition) => boolean,
-  ): void {
-    for (let cleared = 0; cleared < this.#limits.clearedBatchesPerApply; cleared += 1) {
+  /** Clears a few batches without a new one. @param isEarly true for a batch that may go before it has expired. */
+  clearEarly(isEarly: (batch: BatchPosition) => boolean, clearing: Clearing): void {
+    const isDue = (old: BatchPosition): boolean => this.#hasExpired(old, 0) || isEarly(old);
+    this.#clearWhile(isDue, clearing, this.#limits.clearedBatchesPerApply);
+  }
+
+  #clearWhile(isDue: (batch: BatchPosition) => boolean, { removeRow, mayGo }: Clearing, atMost: number): void {
+    for (let cleared = 0; cleared < atMost; cleared += 1) {
       const oldest = this.#oldest;
-      if (oldest === null || oldest.slot === this.#newest?.slot) return;
-      if (!this.#mayClearOldest() && isEarly?.(oldest) !== true) return;
+      if (oldest === null || oldest.slot === this.#newest?.slot || !isDue(oldest)) return;
       mayGo(oldest);
       this.#clearOldest(removeRow);
     }
@@ -275,26 +286,30 @@ export class History {
     return broken.length === 0;
   }
 
-  #mayClearOldest(): boolean {
-    const [oldest, newest, limits] = [this.#oldest, this.#newest, this.#limits];
-    if (oldest === null || newest === null) return false;
+  /** @param percent prolongs each limit of the history. */
+  #hasExpired(old: BatchPosition, percent: number): boolean {
+    const [newest, limits] = [this.#newest, this.#limits];
+    const longer = (limit: number): number => limit + Math.floor((limit * percent) / 100);
     return (
-      oldest.revision <= newest.revision - limits.historyRevisions &&
-      oldest.stamp <= newest.stamp - limits.historyMs &&
-      oldest.slot <= newest.slot - limits.keptSlots &&
+      newest !== null &&
+      old.revision <= newest.revision - longer(limits.historyRevisions) &&
+      old.stamp <= newest.stamp - longer(limits.historyMs) &&
+      old.slot <= newest.slot - longer(limits.keptSlots) &&
       // Until then, the brief memory is restored from this row.
-      oldest.stamp + briefMs(limits) < newest.stamp
+      old.stamp + briefMs(limits) < newest.stamp
     );
   }
 
-  #clearOldest(removeRow: RemoveRow): void {
+  /** @param successor the values of a new batch, which takes the row. */
+  #clearOldest(removeRow: RemoveRow, successor?: readonly SqlValue[]): void {
     const oldest = this.#oldest;
     assert(oldest !== null, "there is a batch to clear");
     const old = this.#old.from(oldest.slot);
     assert(old?.position.slot === oldest.slot, "L1 the oldest batch has its row");
     if (old.more) this.#forgetChanges(oldest.slot, removeRow);
     else if (old.changes !== null) eachSuperseded(changesIn(old.changes), removeRow);
-    this.#sql.all("DELETE FROM batches WHERE slot = ?", oldest.slot);
+    if (successor === undefined) this.#sql.all("DELETE FROM batches WHERE slot = ?", oldest.slot);
+    else this.#sql.all(overwriteBatch, ...successor, oldest.slot);
     this.#oldest = this.#old.from(oldest.slot + 1)?.position ?? null;
     if (this.#firstKept <= oldest.slot) this.#firstKept = slot(oldest.slot + 1);
   }

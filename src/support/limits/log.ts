@@ -74,6 +74,8 @@ export const logLimits = {
   keptSlots: 1000,
   /** The floor moves in steps of this many slots, because each trimming writes an extra row. */
   trimStep: 100,
+  /** The slots up to the floor whose rows stay, for new votes to overwrite. A step can be larger than `trimStep`. */
+  spareVotes: 200,
   /** The votes that an acceptor deletes in one event: limits its duration. */
   trimmedVotesPerEvent: 200,
   /** The value with which a log restarts, in bytes. Every pointer to the restarted set contains it. */

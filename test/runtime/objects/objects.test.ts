@@ -63,6 +63,17 @@ describe("an acceptor", () => {
     expect(after).toEqual(before);
   });
 
+  it("overwrites a row under another slot as one written row", async () => {
+    const ns = freshNamespace();
+    await put(`${ns}/kv/a`, "0");
+    const written = await runInDurableObject(objectOf("ACCEPTOR", ns, "wnam"), (_, { storage: { sql } }) => {
+      sql.exec("INSERT INTO votes VALUES (1000, 0, '', '')");
+      const cursor = sql.exec("UPDATE votes SET slot = 2000, value = 'new' WHERE slot = 1000 RETURNING slot");
+      return [cursor.toArray(), cursor.rowsWritten];
+    });
+    expect(written).toEqual([[{ slot: 2000 }], 1]);
+  });
+
   it("[F1] [F2] that lost everything is not let in again, and the others go on without it", async () => {
     const ns = freshNamespace();
     await put(`${ns}/kv/a`, "1");

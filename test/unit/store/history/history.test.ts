@@ -104,6 +104,26 @@ describe("clearing history", () => {
     expect(driver.store.compactedRevision).toBe(10);
   });
 
+  test("a new batch overwrites an expired row, and only overdue rows are deleted", () => {
+    const lax = { historyRevisions: 0, keptSlots: 0, commandLifeMs: 0, stampAheadMs: 0 };
+    const driver = grown(100, 1, { ...lax, historyMs: 1000 });
+    const rows = (): unknown => driver.sql.all("SELECT count(*) AS n, min(slot) AS first FROM batches")[0];
+    const after = (ms: number): unknown => {
+      driver.now += ms;
+      driver.one(put("a", "x"));
+      return rows();
+    };
+    expect(after(900)).toEqual({ n: 101, first: 1 });
+    expect(after(1)).toEqual({ n: 101, first: 2 });
+    expect(after(101)).toEqual({ n: 101, first: 3 });
+    expect(after(2)).toEqual({ n: 100, first: 5 });
+    expect(after(500)).toEqual({ n: 97, first: 9 });
+    const digest = driver.store.digest();
+    driver.reopen();
+    expect([driver.store.digest(), driver.store.appliedSlot, driver.store.firstKeptSlot]).toEqual([digest, 105, 9]);
+    expect(driver.sql.all("SELECT count(*) AS n FROM entries")).toEqual([{ n: 98 }]);
+  });
+
   test("a lease that ends with very many keys needs more than one row to remember them", () => {
     const driver = new Driver({
       limits: { historyRevisions: 0, historyMs: 0, keptSlots: 0, commandLifeMs: 0, stampAheadMs: 0 },

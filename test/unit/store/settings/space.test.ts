@@ -56,6 +56,7 @@ describe("a store at its quota", () => {
 
   it("[O5] changes no logical row, and keeps recent outcomes over a restart and in a snapshot", () => {
     const [full, other] = [measured(), new Driver()];
+    other.semantics = SEMANTICS;
     other.one({ type: "quota", bytes: quotaBytes });
     for (const driver of [full, other]) {
       driver.one(put("kept", "1"), { id: "first" });

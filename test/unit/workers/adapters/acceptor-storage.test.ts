@@ -132,17 +132,38 @@ describe("an acceptor's storage", () => {
 
   it("[L5] [L6] trimming deletes votes a bounded number at a time, and the floor refuses what lies below at once", () => {
     const node = new Node().found();
-    const many = limits.trimmedVotesPerEvent + 50;
+    const many = limits.trimmedVotesPerEvent + limits.spareVotes + 50;
     for (let at = 1; at <= many; at += 1) node.ask(accept(at));
     node.ask(accept(many + 1, low, many));
+    expect(node.sql.all("SELECT count(*) AS n FROM votes WHERE slot <= ?", many)[0]?.["n"]).toBe(
+      limits.spareVotes + 50,
+    );
     expect(node.ask(accept(many))).toMatchObject({ body: { type: "trimmed", floor: many, highest: many + 1 } });
-    expect(node.sql.all("SELECT count(*) AS n FROM votes WHERE slot <= ?", many)[0]?.["n"]).toBeLessThanOrEqual(50);
+    expect(node.sql.all("SELECT count(*) AS n FROM votes WHERE slot <= ?", many)[0]?.["n"]).toBe(limits.spareVotes);
     node.ask(accept(many + 2));
-    expect(node.sql.all("SELECT count(*) AS n FROM votes WHERE slot <= ?", many)[0]?.["n"]).toBe(0);
     node.restart();
     expect(node.ask(prepare(high, many))).toMatchObject({ body: { type: "trimmed" } });
     expect(node.ask(prepare(high, many + 1))).toMatchObject({
       body: { votes: [{ slot: many + 1 }, { slot: many + 2 }] },
+    });
+  });
+
+  it("[L5] a new vote overwrites only rows at or below the floor, also after a restart", () => {
+    const node = new Node().found();
+    const stored = (): unknown[] => node.sql.all("SELECT slot FROM votes ORDER BY slot").map((row) => row["slot"]);
+    for (const at of [1, 2, 3]) node.ask(accept(at));
+    node.ask(accept(4, low, 2));
+    node.ask(accept(4, high, 2, "again"));
+    expect(stored()).toEqual([1, 2, 3, 4]);
+    node.ask(accept(6, high, 2, "six"));
+    expect(stored()).toEqual([2, 3, 4, 6]);
+    const { counter } = node.storage;
+    node.restart();
+    expect(node.storage.counter).toBe(counter);
+    for (const at of [5, 7, 8]) node.ask(accept(at, high, 2));
+    expect(stored()).toEqual([3, 4, 5, 6, 7, 8]);
+    expect(node.ask(prepare(high, 3))).toMatchObject({
+      body: { votes: [{ ballot: low }, { value: "again" }, { slot: 5 }, { value: "six", ballot: high }, {}, {}] },
     });
   });
 
