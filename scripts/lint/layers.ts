@@ -58,6 +58,7 @@ const layers: readonly Layer[] = [
   },
   { folder: "src/client/", mayImport: ["src/wire/", "src/time/", "src/support/"], packages: ["valibot"] },
   { folder: "src/cli/start.ts", mayImport: ["src/cli/", "src/launcher/launch.ts"], packages: [] },
+  { folder: "src/cli/etcd/", mayImport: ["src/cli/", "src/support/"], packages: ["@grpc/grpc-js", "node:"] },
   {
     folder: "src/cli/",
     mayImport: ["src/backup/", "src/access/", "src/client/", "src/dns/", "src/wire/", "src/time/", "src/support/"],

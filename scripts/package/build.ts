@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildConsole } from "../../src/launcher/console.ts";
-import { bundleClient, bundleCommand, bundleKeeper, bundleWorkerModule, licencesIn } from "./bundles.ts";
+import { bundleClient, bundleCommand, bundleEtcd, bundleKeeper, bundleWorkerModule, licencesIn } from "./bundles.ts";
 import { declarationsOf } from "./declarations.ts";
 
 /** Modules of `src/client` that users import. */
@@ -16,6 +16,7 @@ export async function buildPackage(dist: string): Promise<void> {
   const webConsole = await buildConsole();
   const bundles = await Promise.all([
     bundleCommand(join(dist, "synod.js")),
+    bundleEtcd(join(dist, "etcd.js")),
     bundleKeeper(join(dist, "keeper.js")),
     ...modules.map(async (name) => bundleClient(name, dist)),
     bundleWorkerModule(join(dist, "worker.js")),

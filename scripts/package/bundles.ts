@@ -32,17 +32,49 @@ const installed: Plugin = {
     ),
 };
 
-/** The command line: one file for Node. Only `synod start` needs more: `worker.js` and `keeper.js` beside it. */
+/** Leaves the gRPC server out of the command line, so that only `synod etcd` loads it. */
+const withoutGrpc: Plugin = {
+  name: "without-grpc",
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^\.\/server\.ts$/ }, ({ resolveDir }) =>
+      resolveDir === join(root, "src/cli/etcd") ? { path: "./etcd.js", external: true } : null,
+    ),
+};
+
+/** Keeps the package below 1 MB. Names stay, and lines stay short, so stack traces remain useful. */
+const compact = { minifyWhitespace: true, minifySyntax: true, lineLimit: 120 } as const satisfies BuildOptions;
+
+/**
+ * The command line: one file for Node. `synod start` also needs `worker.js` and `keeper.js` beside it, and `synod etcd`
+ * needs `etcd.js`.
+ */
 export async function bundleCommand(outfile: string): Promise<Metafile> {
   const pinned: Pinned = { version: manifest.devDependencies.workerd, compatibilityDate: compatibilityDate() };
   const { metafile } = await build({
     ...forNode,
     entryPoints: ["src/cli/main.ts"],
     outfile,
-    plugins: [installed],
+    ...compact,
+    plugins: [installed, withoutGrpc],
     define: { PINNED_RUNTIME: JSON.stringify(pinned) },
   });
   chmodSync(outfile, 0o755);
+  return metafile;
+}
+
+/** The gRPC server of `synod etcd`. */
+export async function bundleEtcd(outfile: string): Promise<Metafile> {
+  const { metafile } = await build({
+    ...forNode,
+    ...compact,
+    entryPoints: ["src/cli/etcd/server.ts"],
+    outfile,
+    minifyIdentifiers: true,
+    // The gRPC library loads it only for its own services, which the bridge does not offer.
+    external: ["@grpc/proto-loader"],
+    // The library is CommonJS.
+    banner: { js: 'import { createRequire } from "node:module"; const require = createRequire(import.meta.url);' },
+  });
   return metafile;
 }
 
@@ -72,9 +104,7 @@ export async function bundleWorkerModule(outfile: string): Promise<Metafile> {
     target: "es2024",
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*", "node:*"],
-    // Keeps the package below 1 MB. Names stay, and lines stay short, so stack traces remain useful.
-    minifyWhitespace: true,
-    lineLimit: 120,
+    ...compact,
   });
   return metafile;
 }

@@ -22,6 +22,7 @@ import { work } from "./coordination/work.ts";
 import { run, workflow } from "./coordination/workflows.ts";
 import { doctor } from "./doctor/command.ts";
 import { dns } from "./dns/command.ts";
+import { etcd } from "./etcd/command.ts";
 import { ntp } from "./ntp/command.ts";
 import { receipts } from "./receipts.ts";
 import { regions } from "./regions/command.ts";
@@ -67,6 +68,7 @@ export const commands: readonly Command[] = [
   doctor,
   ntp,
   dns,
+  etcd,
   receipts,
   completion(() => commands),
 ];

@@ -1,6 +1,6 @@
 /** Reads the input of a command from a file or from standard input. */
 import { createReadStream, readFileSync } from "node:fs";
-import { UsageError } from "./errors.ts";
+import { CommandError, UsageError } from "./errors.ts";
 import { log } from "./output.ts";
 
 /** @param file `-` is standard input. @throws {UsageError} as soon as there are more than `mostBytes`. */
@@ -31,3 +31,17 @@ export function asUtf8(bytes: Uint8Array): Uint8Array {
 
 /** The text of a file or descriptor, without a byte-order mark. */
 export const readText = (file: string | number): string => new TextDecoder().decode(asUtf8(readFileSync(file)));
+
+/** The API token of `--token-file`. */
+export function apiTokenIn(file: string | undefined): string | undefined {
+  if (file === undefined) return undefined;
+  let token: string;
+  try {
+    token = readText(file).trim();
+  } catch (error) {
+    throw new CommandError(`${file} cannot be read: ${(error as Error).message}`);
+  }
+  // The API token is sent in a header.
+  if (/^[!-~]+$/.test(token)) return token;
+  throw new CommandError(`${file} must hold the token and nothing else`);
+}

@@ -1,11 +1,11 @@
 /** `synod dns`: answers DNS queries over UDP and TCP from a deployment's registry, for `dig` and resolvers. */
-import { isIPv4 } from "node:net";
 import { ednsUdpBytes, messageBytes } from "../../dns/message.ts";
 import { command } from "../command.ts";
 import type { Invocation } from "../command.ts";
-import { CommandError, UsageError } from "../errors.ts";
+import { UsageError } from "../errors.ts";
 import { readEndpoint, readNamespace, readUrl, apiTokenOf } from "../flags.ts";
-import { readText } from "../input.ts";
+import { apiTokenIn } from "../input.ts";
+import { isLoopback } from "../listening.ts";
 import * as output from "../output.ts";
 import { untilStopSignal } from "../signals.ts";
 import { Bridge } from "./bridge.ts";
@@ -41,6 +41,7 @@ async function run({ values }: Invocation<keyof typeof flags>): Promise<number> 
   const bridge = new Bridge({
     ask: upstreamOf({ urls, token, log }),
     now: () => performance.now(),
+    // Datagrams on loopback are never fragmented.
     datagramBytes: isLoopback(listen.address) ? messageBytes : ednsUdpBytes,
   });
   const server = await serveDns(listen, bridge, log);
@@ -57,19 +58,3 @@ function upstreamsIn(text: string | undefined): readonly string[] {
   if (urls.length <= bridgeLimits.upstreams) return urls;
   throw new UsageError(`--from may name ${bridgeLimits.upstreams} deployments at most`);
 }
-
-function apiTokenIn(file: string | undefined): string | undefined {
-  if (file === undefined) return undefined;
-  let token: string;
-  try {
-    token = readText(file).trim();
-  } catch (error) {
-    throw new CommandError(`${file} cannot be read: ${(error as Error).message}`);
-  }
-  // The API token is sent in a header.
-  if (/^[!-~]+$/.test(token)) return token;
-  throw new CommandError(`${file} must hold the token and nothing else`);
-}
-
-/** Datagrams on loopback are never fragmented. */
-const isLoopback = (address: string): boolean => (isIPv4(address) ? address.startsWith("127.") : address === "::1");

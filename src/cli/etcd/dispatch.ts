@@ -1,0 +1,178 @@
+/**
+ * Runs the handlers of `services.ts` for calls of the gRPC library: chooses the API token (SPEC I3), converts messages and
+ * errors, ends calls that wait, and limits what a client may leave unread (SPEC I7).
+ */
+import type { Metadata, sendUnaryData, ServerDuplexStream, ServerUnaryCall } from "@grpc/grpc-js";
+import { setMaxListeners } from "node:events";
+import type { Method, Stream } from "./calls.ts";
+import { decode, encode } from "./codec.ts";
+import { codes, failing, RpcError } from "./errors.ts";
+import { etcdLimits } from "./limits.ts";
+import type { Majority } from "./majority.ts";
+import type { MessageName } from "./schema.ts";
+import { Unreachable } from "./upstream.ts";
+
+export type UnaryCall = ServerUnaryCall<Buffer, Buffer>;
+type StreamCall = ServerDuplexStream<Buffer, Buffer>;
+type StreamMethod = Extract<Method, { type: "stream" }>;
+
+export interface DispatchOptions {
+  /** The API token of clients that send none. */
+  readonly token: string | undefined;
+  readonly majority: Majority;
+  readonly clientUrls: (call: UnaryCall) => readonly string[];
+  readonly log: (line: string) => void;
+}
+
+export class Dispatcher {
+  readonly #options: DispatchOptions;
+  /** Ends each stream and each call that waits for a lock. */
+  readonly #waiting = new Set<(error: RpcError) => void>();
+  /** The bytes of unary responses that are not yet sent, by connection. */
+  readonly #unread = new Map<string, number>();
+
+  constructor(options: DispatchOptions) {
+    this.#options = options;
+  }
+
+  /** Ends the calls that would not end by themselves. */
+  stop(): void {
+    for (const end of this.#waiting) end(failing.stopped());
+  }
+
+  async unary(method: Exclude<Method, StreamMethod>, call: UnaryCall, respond: sendUnaryData<Buffer>): Promise<void> {
+    const { majority, clientUrls } = this.#options;
+    const { token, needsLeader } = this.#credentialsIn(call.metadata);
+    const ending = new AbortController();
+    const end = (error: RpcError): void => ending.abort(error);
+    // The library also reports this after a response.
+    const cancel = (): void => end(failing.cancelled());
+    call.on("cancelled", cancel);
+    if (method.type === "waiting") this.#waiting.add(end);
+    try {
+      if (needsLeader && majority.refuses(token)) throw failing.noLeader();
+      const caller = { token, needsLeader, signal: ending.signal, clientUrls: () => clientUrls(call) };
+      const response = encode(method.response, await method.handle(requestIn(method.request, call.request), caller));
+      this.#countUnread(call, response.length);
+      respond(null, response);
+    } catch (thrown) {
+      const error = this.#errorOf(ending.signal.aborted ? ending.signal.reason : thrown, call.getPath());
+      if (needsLeader && error.code === codes.unavailable) majority.doubt(token);
+      respond(needsLeader && error instanceof Unreachable ? failing.noLeader() : error);
+    } finally {
+      call.off("cancelled", cancel);
+      this.#waiting.delete(end);
+    }
+  }
+
+  async stream(method: StreamMethod, call: StreamCall): Promise<void> {
+    const { majority } = this.#options;
+    const credentials = this.#credentialsIn(call.metadata);
+    const ending = new AbortController();
+    setMaxListeners(0, ending.signal);
+    let unfollow = (): void => undefined;
+    const end = (error: RpcError | null): void => {
+      if (ending.signal.aborted) return;
+      ending.abort(error ?? failing.cancelled());
+      this.#waiting.delete(end);
+      unfollow();
+      if (call.cancelled) return;
+      // The library sends an `error` event as the status, after the messages that wait.
+      if (error === null) call.end();
+      else call.emit("error", error);
+    };
+    call.on("cancelled", () => end(null));
+    this.#waiting.add(end);
+    try {
+      if (credentials.needsLeader) {
+        if (majority.refuses(credentials.token)) throw failing.noLeader();
+        unfollow = majority.follow(credentials.token, () => end(failing.noLeader()));
+      }
+      await method.handle({ ...credentials, signal: ending.signal, ...messagesOf(method, call, ending.signal) });
+      end(null);
+    } catch (error) {
+      if (!ending.signal.aborted) end(this.#errorOf(error, call.getPath()));
+    }
+  }
+
+  /** A client's token is never replaced by the bridge's, also if it is wrong. */
+  #credentialsIn(metadata: Metadata): { readonly token: string | undefined; readonly needsLeader: boolean } {
+    const sent = metadata.get("token")[0] ?? metadata.get("authorization")[0];
+    const token = sent === undefined ? this.#options.token : String(sent).replace(/^Bearer +/i, "");
+    return { token, needsLeader: metadata.get("hasleader")[0] === "true" };
+  }
+
+  /** @throws {RpcError} if the client does not read. The call may have written, so its outcome is unknown. */
+  #countUnread(call: UnaryCall, bytes: number): void {
+    if (bytes <= etcdLimits.smallBytes || call.cancelled) return;
+    const peer = call.getPeer();
+    const add = (more: number): void => {
+      const sum = (this.#unread.get(peer) ?? 0) + more;
+      if (sum === 0) this.#unread.delete(peer);
+      else this.#unread.set(peer, sum);
+    };
+    if ((this.#unread.get(peer) ?? 0) >= etcdLimits.unreadBytes) throw failing.timedOut();
+    add(bytes);
+    call.once("cancelled", () => add(-bytes));
+  }
+
+  #errorOf(error: unknown, path: string): RpcError {
+    if (!(error instanceof RpcError)) {
+      this.#options.log(`${path} failed: ${error instanceof Error ? error.stack : String(error)}`);
+      return new RpcError(codes.internal, "etcdserver: internal error");
+    }
+    return error.code === codes.unimplemented ? new RpcError(error.code, `${error.message} (${path})`) : error;
+  }
+}
+
+function requestIn(name: MessageName, bytes: Buffer): never {
+  if (bytes.length > etcdLimits.requestBytes) throw failing.messageTooLarge(bytes.length, etcdLimits.requestBytes);
+  // `services.ts` pairs each handler with the name of its request.
+  return decode(name, bytes) as never;
+}
+
+function messagesOf(
+  method: StreamMethod,
+  call: StreamCall,
+  signal: AbortSignal,
+): Pick<Stream<never, object>, "requests" | "send" | "drained"> {
+  let [unsentBytes, hasLastRequest] = [0, false];
+  let waiters: (() => void)[] = [];
+  const changed = async (): Promise<void> => new Promise((resolve) => void waiters.push(resolve));
+  const wake = (): void => {
+    const woken = waiters;
+    waiters = [];
+    for (const resolve of woken) resolve();
+  };
+  const isFull = (): boolean => unsentBytes >= etcdLimits.streamBytes && !signal.aborted;
+  signal.addEventListener("abort", wake);
+  call.on("readable", wake).on("end", () => {
+    hasLastRequest = true;
+    wake();
+  });
+  // The stream's own iterator would destroy the responses at the end of the requests.
+  async function* requests(): AsyncGenerator<never, void> {
+    while (!signal.aborted && !hasLastRequest) {
+      const bytes = call.read() as Buffer | null;
+      if (bytes === null) await changed();
+      else yield requestIn(method.request, bytes);
+    }
+  }
+  return {
+    requests: requests(),
+    send(message) {
+      if (signal.aborted) return true;
+      const bytes = encode(method.response, message);
+      unsentBytes += bytes.length;
+      call.write(bytes, () => {
+        const wasFull = isFull();
+        unsentBytes -= bytes.length;
+        if (wasFull && !isFull()) wake();
+      });
+      return !isFull();
+    },
+    async drained() {
+      while (isFull()) await changed();
+    },
+  };
+}

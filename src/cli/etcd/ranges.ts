@@ -1,0 +1,240 @@
+/**
+ * Reads ranges of any size, alone or in a transaction that only reads. Synod returns one page for each request, and all
+ * pages of a call are read at one revision. Upholds I4.
+ */
+import type { Caller } from "./calls.ts";
+import { encode } from "./codec.ts";
+import { failing, isCompacted, isInFuture, isTooLarge } from "./errors.ts";
+import { etcdLimits } from "./limits.ts";
+import type { Header, KeyValue, RangeRequest, RangeResponse, RequestOp, TxnRequest, TxnResponse } from "./messages.ts";
+import type { Upstream } from "./upstream.ts";
+
+export const onlyReads = ({ success = [], failure = [] }: TxnRequest): boolean =>
+  [...success, ...failure].every((operation) => {
+    if (operation.request_txn !== undefined) return onlyReads(operation.request_txn);
+    return operation.request_range !== undefined && Object.keys(operation).length === 1;
+  });
+
+/** The revision that the bridge chose for a call was compacted before the last page. */
+class Overtaken extends Error {}
+
+export class Ranges {
+  readonly #upstream: Pick<Upstream, "call">;
+  #paging = 0;
+  /** Starts the calls that wait for their turn to read pages, oldest first. */
+  readonly #waiting = new Set<() => void>();
+
+  constructor(upstream: Pick<Upstream, "call">) {
+    this.#upstream = upstream;
+  }
+
+  /** @returns a `RangeResponse`, which may be encoded. */
+  async range(request: RangeRequest, caller: Caller): Promise<object> {
+    const isPaged = isInKeyOrder(request) && request.range_end !== undefined && request.count_only !== true;
+    const first = await this.#send<RangeResponse>("kv/range", isPaged ? pageOf(request) : request, caller).catch(
+      ifTooLarge,
+    );
+    if (first !== null && (!isPaged || isLast(first, first.kvs?.length ?? 0, limitOf(request)))) return first;
+    return this.#inTurn(caller, async (waited) => this.#whole(request, caller, waited ? null : first, undefined));
+  }
+
+  /** @param request must only read. @returns a `TxnResponse`, whose ranges may be encoded. */
+  async transaction(request: TxnRequest, caller: Caller): Promise<object> {
+    const whole = await this.#send<TxnResponse>("kv/txn", request, caller).catch(ifTooLarge);
+    if (whole !== null) return whole;
+    return this.#inTurn(caller, async () => {
+      const outline = await this.#send<TxnResponse>("kv/txn", withoutResults(request), caller);
+      return this.#filled(request, outline, outline.header?.revision ?? "0", caller);
+    });
+  }
+
+  async #send<T>(name: string, request: object, { token, signal }: Caller): Promise<T> {
+    return this.#upstream.call<T>(name, request, { token, signal, onlyReads: true });
+  }
+
+  /** @param read is told whether time has passed since the call began. It is repeated after a compaction. */
+  async #inTurn(caller: Caller, read: (waited: boolean) => Promise<object>): Promise<object> {
+    const mustWait = this.#paging >= etcdLimits.pagedRanges;
+    if (mustWait) await this.#turn(caller.signal);
+    else this.#paging += 1;
+    try {
+      for (let attempt = 1; attempt <= etcdLimits.rangeAttempts; attempt += 1) {
+        try {
+          return await read(mustWait || attempt > 1);
+        } catch (error) {
+          if (!(error instanceof Overtaken)) throw error;
+        }
+      }
+      throw failing.tooManyRequests();
+    } finally {
+      const [next] = this.#waiting;
+      if (next === undefined) this.#paging -= 1;
+      else next();
+    }
+  }
+
+  async #turn(signal: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const start = (): void => {
+        this.#waiting.delete(start);
+        signal.removeEventListener("abort", cancel);
+        resolve();
+      };
+      const cancel = (): void => {
+        this.#waiting.delete(start);
+        reject(failing.cancelled());
+      };
+      this.#waiting.add(start);
+      signal.addEventListener("abort", cancel);
+    });
+  }
+
+  /** Adds the results to the branch that the transaction took. */
+  async #filled(request: TxnRequest, outline: TxnResponse, revision: string, caller: Caller): Promise<object> {
+    const responses: object[] = [];
+    for (const [at, operation] of ((outline.succeeded === true ? request.success : request.failure) ?? []).entries()) {
+      const { response_range: range = {}, response_txn: nested = {} } = outline.responses?.[at] ?? {};
+      if (operation.request_txn === undefined) {
+        const part = { revision, header: range.header };
+        responses.push({ response_range: await this.#whole(operation.request_range ?? {}, caller, null, part) });
+      } else responses.push({ response_txn: await this.#filled(operation.request_txn, nested, revision, caller) });
+    }
+    return { ...outline, responses };
+  }
+
+  /**
+   * @param known the first page, if it was already read.
+   * @param part the revision and the header of a range in a transaction.
+   */
+  async #whole(
+    request: RangeRequest,
+    caller: Caller,
+    known: RangeResponse | null,
+    part: { readonly revision: string; readonly header: Header | undefined } | undefined,
+  ): Promise<Buffer> {
+    const named = Number(request.revision ?? 0) > 0 ? request.revision : undefined;
+    const read = async (page: RangeRequest): Promise<RangeResponse> =>
+      this.#send<RangeResponse>("kv/range", pageOf(page), caller).catch(async (error: unknown) => {
+        // A serializable page may reach a replica that is behind the one of the first page.
+        if (page.serializable === true && isInFuture(error)) return read({ ...page, serializable: false });
+        throw named === undefined && isCompacted(error) ? new Overtaken() : error;
+      });
+    const result = new Result(request);
+    const query = { ...result.query, revision: named ?? part?.revision ?? "0" };
+    const first = known ?? (await read(query));
+    const revision = named ?? part?.revision ?? first.header?.revision ?? "0";
+    const limit = limitOf(query);
+    let [page, count] = [first, 0];
+    for (;;) {
+      const { kvs = [] } = page;
+      result.add(kvs);
+      count += kvs.length;
+      if (isLast(page, count, limit)) break;
+      const rest = limit === Infinity ? "0" : String(limit - count);
+      page = await read({ ...query, key: successorOf(kvs.at(-1)), limit: rest, revision });
+    }
+    return result.finish(part?.header ?? first.header, page.more === true, first.count);
+  }
+}
+
+function ifTooLarge(error: unknown): null {
+  if (isTooLarge(error)) return null;
+  throw error;
+}
+
+const pageOf = (request: RangeRequest): object => ({ ...request, max_bytes: String(etcdLimits.pageBytes) });
+const successorOf = (entry: KeyValue | undefined): string =>
+  Buffer.concat([Buffer.from(entry?.key ?? "", "base64"), Buffer.alloc(1)]).toString("base64");
+const limitOf = ({ limit }: RangeRequest): number => (Number(limit ?? 0) > 0 ? Number(limit) : Infinity);
+const isLast = ({ more }: RangeResponse, count: number, limit: number): boolean => more !== true || count >= limit;
+
+/** etcd does not sort in an unknown order, and without an order it sorts upwards. Synod refuses an unknown target. */
+const isInKeyOrder = ({ sort_order: order, sort_target: target = "KEY" }: RangeRequest): boolean =>
+  typeof order === "number" || (target === "KEY" && order !== "DESCEND");
+
+/** The same transaction, but each range only counts its first key. */
+function withoutResults(request: TxnRequest): TxnRequest {
+  const emptied = ({ request_txn: nested, request_range: range }: RequestOp): RequestOp =>
+    nested === undefined
+      ? { request_range: { ...range, range_end: "", count_only: true } }
+      : { request_txn: withoutResults(nested) };
+  return { ...request, success: request.success?.map(emptied) ?? [], failure: request.failure?.map(emptied) ?? [] };
+}
+
+const fields = { VERSION: "version", CREATE: "create_revision", MOD: "mod_revision" } as const;
+
+interface Ranked {
+  /** The encoded entry, as a field of `RangeResponse`. */
+  readonly bytes: Buffer;
+  readonly rank: number | Buffer;
+}
+
+/** Collects entries that arrive in key order, and returns them in the order and up to the limit of a request. */
+class Result {
+  readonly #request: RangeRequest;
+  readonly #isSorted: boolean;
+  #parts: Ranked[] = [];
+  #bytes = 0;
+  #seen = 0;
+
+  constructor(request: RangeRequest) {
+    this.#request = request;
+    this.#isSorted = !isInKeyOrder(request);
+  }
+
+  /** What must be read in key order. */
+  get query(): RangeRequest {
+    const request = this.#request;
+    const byKey = { ...request, sort_order: "NONE", sort_target: "KEY" } as const;
+    if (!this.#isSorted) return byKey;
+    const { min_mod_revision, max_mod_revision, min_create_revision, max_create_revision } = request;
+    const bounds = [min_mod_revision, max_mod_revision, min_create_revision, max_create_revision];
+    // With a target but no order and no filter, etcd sorts only the first keys up to the limit, and one more.
+    const sortsFirstKeys = (request.sort_order ?? "NONE") === "NONE" && bounds.every((one) => Number(one ?? 0) === 0);
+    const limit = sortsFirstKeys && limitOf(request) < Number.MAX_SAFE_INTEGER ? limitOf(request) + 1 : 0;
+    return { ...byKey, limit: String(limit), keys_only: request.keys_only === true && request.sort_target !== "VALUE" };
+  }
+
+  /** @throws {RpcError} if no client could accept the response. */
+  add(kvs: readonly KeyValue[]): void {
+    if (this.#isSorted) for (const entry of kvs) this.#hold([this.#shown(entry)], this.#rankOf(entry));
+    else this.#hold(kvs, 0);
+    // Entries beyond the limit are dropped early, so that memory follows the response.
+    if (this.#isSorted && this.#parts.length > 2 * limitOf(this.#request)) this.#sort();
+    if (this.#bytes > etcdLimits.responseBytes) throw failing.responseTooLarge(this.#bytes, etcdLimits.responseBytes);
+  }
+
+  finish(header: Header | undefined, more: boolean, count: string | undefined): Buffer {
+    if (this.#isSorted) this.#sort();
+    const end = { more: (this.#isSorted ? this.#seen > limitOf(this.#request) : more) || undefined, count };
+    // Protobuf merges messages that follow each other.
+    const parts = this.#parts.map(({ bytes }) => bytes);
+    return Buffer.concat([encode("RangeResponse", { header }), ...parts, encode("RangeResponse", end)]);
+  }
+
+  #shown(entry: KeyValue): object {
+    return this.#request.keys_only === true ? { ...entry, value: undefined } : entry;
+  }
+
+  #hold(kvs: readonly object[], rank: Ranked["rank"]): void {
+    const bytes = encode("RangeResponse", { kvs });
+    this.#parts.push({ bytes, rank });
+    this.#bytes += bytes.length;
+    this.#seen += kvs.length;
+  }
+
+  #rankOf(entry: KeyValue): Ranked["rank"] {
+    const { sort_target: target = "KEY" } = this.#request;
+    if (target === "VALUE") return Buffer.from(entry.value ?? "", "base64");
+    return typeof target === "number" || target === "KEY" ? this.#seen : Number(entry[fields[target]] ?? 0);
+  }
+
+  /** The sort is stable, so equal entries stay in key order. */
+  #sort(): void {
+    const sign = this.#request.sort_order === "DESCEND" ? -1 : 1;
+    const compare = ({ rank: a }: Ranked, { rank: b }: Ranked): number =>
+      sign * (typeof a === "number" || typeof b === "number" ? Number(a) - Number(b) : a.compare(b));
+    this.#parts = this.#parts.toSorted(compare).slice(0, limitOf(this.#request));
+    this.#bytes = this.#parts.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  }
+}

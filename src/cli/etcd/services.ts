@@ -1,0 +1,135 @@
+/** The gRPC methods of `synod etcd`, each with its messages and its handler. Most are one request to `/v3`. */
+import type { Caller, Method, UnaryCaller } from "./calls.ts";
+import { KeepAlives } from "./keep-alives.ts";
+import type { Majority } from "./majority.ts";
+import type { RangeRequest, TxnRequest } from "./messages.ts";
+import { observe } from "./observe.ts";
+import { onlyReads, Ranges } from "./ranges.ts";
+import type { MessageName } from "./schema.ts";
+import type { Upstream } from "./upstream.ts";
+
+/** Kubernetes asks for the progress of watches only from this version on. */
+const version = "3.5.13";
+
+type Handler = (request: never, caller: UnaryCaller) => Promise<object>;
+type StreamHandler = Extract<Method, { type: "stream" }>["handle"];
+
+const unary = (request: MessageName, response: MessageName, handle: Handler): Method => ({
+  type: "unary",
+  request,
+  response,
+  handle,
+});
+
+const stream = (request: MessageName, response: MessageName, handle: StreamHandler): Method => ({
+  type: "stream",
+  request,
+  response,
+  handle,
+});
+
+/** By path. */
+export function methodsOf(upstream: Upstream, majority: Majority): Readonly<Record<string, Method>> {
+  const ranges = new Ranges(upstream);
+  const keepAlives = new KeepAlives(upstream);
+  const confirming = (response: object): object => {
+    majority.confirm();
+    return response;
+  };
+  const read =
+    <T extends object>(name: string) =>
+    async (request: object, { token, signal }: Caller): Promise<T> =>
+      upstream.call<T>(name, request, { token, signal, onlyReads: true });
+  const write =
+    (name: string) =>
+    async (request: object, { token, signal }: Caller): Promise<object> =>
+      confirming(await upstream.call<object>(name, request, { token, signal }));
+  const waiting = (request: MessageName, response: MessageName, name: string): Method => ({
+    type: "waiting",
+    request,
+    response,
+    handle: async (sent: object, { token, signal }) =>
+      upstream.call<object>(name, sent, { token, signal, waits: true }),
+  });
+  /** Synod has no users or roles, so these calls change nothing. */
+  const auth = (name: string, request: MessageName = "Empty"): Method =>
+    unary(request, "HeaderOnly", read(`auth/${name}`));
+
+  const services: Readonly<Record<string, Readonly<Record<string, Method>>>> = {
+    "etcdserverpb.KV": {
+      Range: unary("RangeRequest", "RangeResponse", async (request: RangeRequest, caller) => {
+        const response = await ranges.range(request, caller);
+        return request.serializable === true ? response : confirming(response);
+      }),
+      Put: unary("PutRequest", "PutResponse", write("kv/put")),
+      DeleteRange: unary("DeleteRangeRequest", "DeleteRangeResponse", write("kv/deleterange")),
+      Txn: unary("TxnRequest", "TxnResponse", async (request: TxnRequest, caller) =>
+        onlyReads(request) ? ranges.transaction(request, caller) : write("kv/txn")(request, caller),
+      ),
+      Compact: unary("CompactionRequest", "HeaderOnly", write("kv/compaction")),
+    },
+    "etcdserverpb.Watch": {},
+    "etcdserverpb.Lease": {
+      LeaseGrant: unary("LeaseGrantRequest", "LeaseResponse", write("lease/grant")),
+      LeaseRevoke: unary("LeaseId", "HeaderOnly", write("lease/revoke")),
+      LeaseKeepAlive: stream("LeaseId", "LeaseResponse", async (call) => keepAlives.serve(call)),
+      LeaseTimeToLive: unary("LeaseTimeToLiveRequest", "LeaseTimeToLiveResponse", read("lease/timetolive")),
+      LeaseLeases: unary("Empty", "LeaseLeasesResponse", read("lease/leases")),
+    },
+    "v3lockpb.Lock": {
+      Lock: waiting("LockRequest", "LockResponse", "lock/lock"),
+      Unlock: unary("UnlockRequest", "HeaderOnly", write("lock/unlock")),
+    },
+    "v3electionpb.Election": {
+      Campaign: waiting("CampaignRequest", "CampaignResponse", "election/campaign"),
+      Proclaim: unary("ProclaimRequest", "HeaderOnly", write("election/proclaim")),
+      Leader: unary("LeaderRequest", "LeaderResponse", read("election/leader")),
+      Observe: stream("LeaderRequest", "LeaderResponse", async (call) => observe(upstream, call)),
+      Resign: unary("ResignRequest", "HeaderOnly", write("election/resign")),
+    },
+    "etcdserverpb.Maintenance": {
+      Status: unary("Empty", "StatusResponse", async (request, caller) => ({
+        ...(await read("maintenance/status")(request, caller)),
+        version,
+      })),
+      Hash: unary("Empty", "HashResponse", read("maintenance/hash")),
+      HashKV: unary("HashKVRequest", "HashResponse", read("maintenance/hashkv")),
+      Alarm: unary("AlarmRequest", "HeaderOnly", read("maintenance/alarm")),
+      Defragment: unary("Empty", "HeaderOnly", read("maintenance/defragment")),
+    },
+    "etcdserverpb.Cluster": {
+      // Clients replace their endpoints with these URLs.
+      MemberList: unary("Empty", "MemberListResponse", async (request, caller) => {
+        const list = await read<{ readonly members?: readonly object[] }>("cluster/member/list")(request, caller);
+        return { ...list, members: list.members?.map((member) => ({ ...member, clientURLs: caller.clientUrls() })) };
+      }),
+    },
+    "etcdserverpb.Auth": {
+      // A client that logs in again still sends its previous token.
+      Authenticate: unary("AuthenticateRequest", "AuthenticateResponse", async (request, caller) =>
+        read("auth/authenticate")(request, { ...caller, token: undefined }),
+      ),
+      AuthStatus: unary("Empty", "AuthStatusResponse", read("auth/status")),
+      AuthEnable: auth("enable"),
+      AuthDisable: auth("disable"),
+      UserAdd: auth("user/add", "AuthName"),
+      UserGet: auth("user/get"),
+      UserList: auth("user/list"),
+      UserDelete: auth("user/delete"),
+      UserChangePassword: auth("user/changepw"),
+      UserGrantRole: auth("user/grant"),
+      UserRevokeRole: auth("user/revoke"),
+      RoleAdd: auth("role/add", "AuthName"),
+      RoleGet: auth("role/get"),
+      RoleList: auth("role/list"),
+      RoleDelete: auth("role/delete"),
+      RoleGrantPermission: auth("role/grant"),
+      RoleRevokePermission: auth("role/revoke"),
+    },
+  };
+  return Object.fromEntries(
+    Object.entries(services).flatMap(([service, methods]) =>
+      Object.entries(methods).map(([name, method]) => [`/${service}/${name}`, method]),
+    ),
+  );
+}

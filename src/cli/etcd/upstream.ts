@@ -1,0 +1,250 @@
+/**
+ * Sends requests to `/v3` of Synod, and turns each failure into an `RpcError`. Uses `node:http`, which costs less for each
+ * request than `fetch`. Never repeats a request that may write (SPEC I2).
+ */
+import * as http from "node:http";
+import * as https from "node:https";
+import { urlToHttpOptions } from "node:url";
+import { codes, failing, RpcError } from "./errors.ts";
+import { etcdLimits } from "./limits.ts";
+
+export interface CallOptions {
+  readonly token: string | undefined;
+  readonly signal?: AbortSignal;
+  /** The longest silence of Synod. */
+  readonly timeoutMs?: number;
+  /** The request changes nothing, so it is repeated once if a kept connection turns out to be closed. */
+  readonly onlyReads?: boolean;
+  /** The request may wait for long, so it gets a connection of its own. */
+  readonly waits?: boolean;
+}
+
+export interface StreamOptions extends Pick<CallOptions, "token" | "timeoutMs"> {
+  /** Closes the stream. */
+  readonly signal: AbortSignal;
+  /** Leaves the body open for `send`. */
+  readonly keepOpen?: boolean;
+}
+
+export interface UpstreamStream<T> {
+  /** Synod is read only as fast as this is. Ends with Synod's response. @throws {RpcError} */
+  readonly responses: AsyncIterable<T>;
+  send(message: object): void;
+}
+
+/** No connection was made, so the request was not applied. */
+export class Unreachable extends RpcError {
+  constructor() {
+    super(codes.unavailable, failing.timedOut().message);
+  }
+}
+
+class ClosedConnection extends RpcError {
+  constructor() {
+    super(codes.unavailable, failing.timedOut().message);
+  }
+}
+
+const withoutConnection = new Set(["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"]);
+
+interface Reply {
+  readonly status: number;
+  readonly text: string;
+}
+
+export class Upstream {
+  readonly #url: string;
+  readonly #log: (line: string) => void;
+  readonly #module: typeof http | typeof https;
+  readonly #target: http.RequestOptions;
+  readonly #prefix: string;
+  readonly #shortCalls: http.Agent;
+  readonly #longCalls: http.Agent;
+  #failure: string | null = null;
+
+  /** @param url of the deployment, with the namespace. @param log gets a line when Synod fails or responds again. */
+  constructor(url: string, log: (line: string) => void) {
+    const parsed = new URL(url);
+    const { hostname, port } = urlToHttpOptions(parsed);
+    const isSecure = parsed.protocol === "https:";
+    const pool = { keepAlive: true, timeout: isSecure ? etcdLimits.idleHttpsMs : etcdLimits.idleHttpMs };
+    this.#url = url;
+    this.#log = log;
+    this.#module = isSecure ? https : http;
+    this.#target = { hostname, port };
+    this.#prefix = parsed.pathname.replace(/\/$/, "");
+    this.#shortCalls = new this.#module.Agent({ ...pool, maxSockets: etcdLimits.upstreamConnections });
+    this.#longCalls = new this.#module.Agent(pool);
+  }
+
+  /** @param name such as `kv/range`. @throws {RpcError} */
+  async call<T>(name: string, request: object, options: CallOptions): Promise<T> {
+    const body = JSON.stringify(request);
+    const { status, text } = await this.#exchange(`/v3/${name}`, body, options).catch(async (error: unknown) => {
+      if (options.onlyReads !== true || !(error instanceof ClosedConnection)) throw error;
+      // The other kept connections may be closed, too.
+      return this.#exchange(`/v3/${name}`, body, { ...options, waits: true });
+    });
+    return this.#documentIn(status, text, options.token) as T;
+  }
+
+  /** False if Synod is unreachable or reports that no majority responds. */
+  async isReady(token: string | undefined, timeoutMs: number): Promise<boolean> {
+    const reply = await this.#exchange("/readyz", null, { token, timeoutMs, waits: true }).catch(() => null);
+    return reply !== null && reply.status < 500;
+  }
+
+  /** @param first one message, or several. */
+  stream<T>(name: string, first: object | readonly object[], options: StreamOptions): UpstreamStream<T> {
+    const request = this.#open("POST", `/v3/${name}`, options.token, this.#longCalls);
+    const response = new Promise<http.IncomingMessage>((resolve, reject) => {
+      request.on("response", resolve).on("error", reject);
+    });
+    // The caller may never read the responses.
+    response.catch(() => undefined);
+    const close = (): void => void request.destroy(failing.cancelled());
+    options.signal.addEventListener("abort", close);
+    request.on("close", () => options.signal.removeEventListener("abort", close));
+    const body = [first].flat().map(lineOf).join("");
+    if (options.signal.aborted) close();
+    else if (options.keepOpen === true) request.write(body);
+    else request.end(body);
+    return {
+      responses: this.#results<T>(request, response, options),
+      send: (message) => void (request.destroyed || request.write(lineOf(message))),
+    };
+  }
+
+  close(): void {
+    this.#shortCalls.destroy();
+    this.#longCalls.destroy();
+  }
+
+  #open(method: string, path: string, token: string | undefined, agent: http.Agent): http.ClientRequest {
+    const headers: http.OutgoingHttpHeaders = { "content-type": "application/json" };
+    if (token !== undefined) headers["authorization"] = `Bearer ${token}`;
+    return this.#module.request({ ...this.#target, method, path: this.#prefix + path, headers, agent });
+  }
+
+  async #exchange(path: string, body: string | null, options: CallOptions): Promise<Reply> {
+    const { token, signal, timeoutMs = etcdLimits.silenceMs, waits = false } = options;
+    if (signal?.aborted === true) throw failing.cancelled();
+    const request = this.#open(body === null ? "GET" : "POST", path, token, waits ? this.#longCalls : this.#shortCalls);
+    return new Promise((resolve, reject) => {
+      let isOver = false;
+      const end = (): void => {
+        isOver = true;
+        clearTimeout(timer);
+        signal?.removeEventListener("abort", cancel);
+      };
+      // A request that waits for a connection reports its destruction only when it gets one.
+      const fail = (error: Error): void => {
+        if (isOver) return;
+        end();
+        reject(this.#errorOf(error, request));
+        request.destroy();
+      };
+      const cancel = (): void => fail(failing.cancelled());
+      const timer = setTimeout(() => fail(silent()), timeoutMs);
+      signal?.addEventListener("abort", cancel);
+      request.on("error", fail).on("response", (response) => {
+        const chunks: Buffer[] = [];
+        response.on("error", fail).on("data", (chunk: Buffer) => {
+          timer.refresh();
+          chunks.push(chunk);
+        });
+        response.on("end", () => {
+          end();
+          resolve({ status: response.statusCode ?? 0, text: textOf(chunks) });
+        });
+      });
+      request.end(body);
+    });
+  }
+
+  async *#results<T>(
+    request: http.ClientRequest,
+    responded: Promise<http.IncomingMessage>,
+    { token, signal, timeoutMs = etcdLimits.streamSilenceMs }: StreamOptions,
+  ): AsyncGenerator<T, void> {
+    // Only the time in which the caller waits counts as silence.
+    const listen = (): NodeJS.Timeout => setTimeout(() => request.destroy(silent()), timeoutMs);
+    let timer = listen();
+    try {
+      const response = await responded;
+      const status = response.statusCode ?? 0;
+      let held: Buffer[] = [];
+      for await (const chunk of response as AsyncIterable<Buffer>) {
+        clearTimeout(timer);
+        let from = 0;
+        for (let end = chunk.indexOf("\n"); end >= 0 && status === 200; end = chunk.indexOf("\n", from)) {
+          const line = textOf([...held, chunk.subarray(from, end)]);
+          [held, from] = [[], end + 1];
+          yield (this.#documentIn(status, line, token) as { readonly result: T }).result;
+        }
+        if (from < chunk.length) held.push(chunk.subarray(from));
+        timer = listen();
+      }
+      const rest = textOf(held);
+      if (status !== 200 || rest.trim() !== "") this.#documentIn(status, rest, token);
+    } catch (error) {
+      throw signal.aborted ? failing.cancelled() : this.#errorOf(error as Error, request);
+    } finally {
+      clearTimeout(timer);
+      // After a complete exchange the connection is already free for other requests, and this does nothing.
+      request.destroy();
+    }
+  }
+
+  /** @throws {RpcError} if the text is an error, which it can be with any status, or if it is not from Synod. */
+  #documentIn(status: number, text: string, token: string | undefined): object {
+    const document = parsed(text);
+    const error = document === null ? null : errorIn(document);
+    if (document === null || (error === null && status !== 200)) {
+      this.#report(`responds with status ${status} and not as Synod does${status < 500 ? ": check --from" : ""}`);
+      throw failing.timedOut();
+    }
+    this.#report(null);
+    if (error === null) return document;
+    throw error.code === codes.unauthenticated && token === undefined ? failing.noToken() : error;
+  }
+
+  #errorOf(error: NodeJS.ErrnoException, request: http.ClientRequest): RpcError {
+    if (error instanceof RpcError) return error;
+    if (request.reusedSocket && ["ECONNRESET", "EPIPE"].includes(error.code ?? "")) return new ClosedConnection();
+    this.#report(`cannot be reached: ${causeOf(error)}`);
+    return withoutConnection.has(error.code ?? "") ? new Unreachable() : failing.timedOut();
+  }
+
+  /** Logs only the first failure of an outage, and its end. */
+  #report(failure: string | null): void {
+    if ((failure === null) !== (this.#failure === null)) this.#log(`${this.#url} ${failure ?? "responds again"}`);
+    this.#failure = failure;
+  }
+}
+
+const lineOf = (message: object): string => `${JSON.stringify(message)}\n`;
+const silent = (): Error => new Error("no response in time");
+const textOf = (chunks: readonly Buffer[]): string => String(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks));
+
+function causeOf({ code = "", message }: NodeJS.ErrnoException): string {
+  if (code === "EPROTO") return "it does not use TLS, so write http:// in --from";
+  const isUntrusted = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(code);
+  return isUntrusted ? `${message} (NODE_EXTRA_CA_CERTS adds an authority)` : message || code;
+}
+
+function parsed(text: string): object | null {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" ? value : null;
+  } catch {
+    return null;
+  }
+}
+
+/** A unary call's error has `code` and `message`. A stream has them in `error`, the code as `grpc_code`. */
+function errorIn({ error, code }: { readonly error?: unknown; readonly code?: unknown }): RpcError | null {
+  if (typeof error === "string" && typeof code === "number") return new RpcError(code, error);
+  const { grpc_code: inner, message } = (error ?? {}) as { readonly grpc_code?: unknown; readonly message?: unknown };
+  return typeof inner === "number" && typeof message === "string" ? new RpcError(inner, message) : null;
+}
