@@ -61,6 +61,8 @@ export interface Forward {
 /** Replica to leader: do you lead? Distinguishes a silent leader from a slow one. */
 export interface Ping {
   readonly type: "ping";
+  /** Leader to replica: the sender is slow by this many ms, and offers the leadership (L23). */
+  readonly slowMs?: number;
 }
 /** These values are chosen. Sent by the leader to all active replicas. */
 export interface Learn {

@@ -46,6 +46,9 @@ export function answerPeer(
       if (!request.relay && !leadership.acceptsCommands) return { type: "not-leader", leader: leadership.leader };
       return admission.forwarded(step, handle, from, request.commands, request.relay);
     case "ping": {
+      if (isMember) leadership.onPing(step, from, request.slowMs);
+      // A replica that has only learned slots must first look the acceptor set up.
+      if (isMember && request.slowMs !== undefined) barriers.join({ type: "locate" });
       const { leader } = leadership;
       const leading = leader === parts.region;
       return { type: "pong", leading, stalled: leadership.stalled(step.now), leader };

@@ -202,7 +202,7 @@ export class Replica {
         return this.#replicaAnswered(step, event.call, event.reply);
       case "wake":
         // A timer that fires late shows that this replica is busy.
-        this.#leadership.onTimer(event.lateMs ?? 0);
+        this.#leadership.onTimer(step, event.lateMs ?? 0);
         return this.#readers.onTimer(event.lateMs ?? 0);
       case "alarm":
         return this.#background.expiry.alarmFired(step, this.#leadership.leading);
@@ -282,6 +282,7 @@ export class Replica {
     this.#background.expiry.observe(purpose.region, body !== null, sentAt);
     if (reply?.type === "protocol") {
       this.#group.note(purpose.region, reply.counter);
+      this.#leadership.onAcceptorAnswer(step, purpose.region, sentAt);
       // Older versions report their clock only in some answers. `log.ts` reads those.
       if (!("clock" in reply.body))
         this.#group.clock.observe(purpose.region, clock ?? null, { sentAt, now: step.now, clock: step.clock });

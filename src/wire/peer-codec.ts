@@ -93,6 +93,7 @@ const round = v.object({
 const laterFields = v.object({
   round: v.exactOptional(round),
   atLeast: v.exactOptional(slotSchema),
+  slowMs: v.exactOptional(whole),
   state: v.exactOptional(v.object({ slot: slotSchema, reason: v.nullable(v.picklist(reloadReasons)) })),
 });
 

@@ -12,6 +12,7 @@ export class Network {
   readonly #delays = new Map<string, number>();
   readonly #cuts = new Set<string>();
   readonly #slow = new Map<string, number>();
+  readonly #lags = new Map<string, number>();
   #calm = false;
 
   constructor(world: World, regions: readonly string[], networkConditions: NetworkConditions) {
@@ -40,6 +41,21 @@ export class Network {
     this.#slow.set(region, factor);
   }
 
+  /** Adds this time to every round trip between this region and another one. `heal` does not end it. */
+  lag(region: string, ms: number): void {
+    this.#world.count("lagging-region", region);
+    this.#lags.set(region, ms);
+  }
+
+  get isLagging(): boolean {
+    return [...this.#lags.values()].some((ms) => ms > 0);
+  }
+
+  setRoundTrip(one: string, other: string, ms: number): void {
+    this.#delays.set(`${one}>${other}`, ms / 2);
+    this.#delays.set(`${other}>${one}`, ms / 2);
+  }
+
   heal(): void {
     this.#cuts.clear();
     this.#slow.clear();
@@ -52,6 +68,7 @@ export class Network {
   /** Permanently ends loss, duplication, cuts and slowness. */
   calm(): void {
     this.#calm = true;
+    this.#lags.clear();
     this.heal();
   }
 
@@ -73,6 +90,7 @@ export class Network {
   #travelMs(from: string, to: string): number {
     const factor = Math.max(this.#slow.get(from) ?? 1, this.#slow.get(to) ?? 1);
     const jitter = this.#world.random.next() * (this.#calm ? 1 : this.#networkConditions.jitterMs);
-    return ((this.#delays.get(`${from}>${to}`) ?? 0) + jitter) * factor;
+    const lagMs = from === to ? 0 : ((this.#lags.get(from) ?? 0) + (this.#lags.get(to) ?? 0)) / 2;
+    return ((this.#delays.get(`${from}>${to}`) ?? 0) + jitter) * factor + lagMs;
   }
 }

@@ -2,7 +2,7 @@
  * Remembers the leader of each namespace, as replicas reported it. Several simultaneous writes are sent directly to the
  * leader, because the nearest replica would decode, store and encode them again. Single writes go to the nearest
  * replica. It combines the writes of all gateways around it, and one object can serve only a limited number of calls
- * (docs/internals/decisions/0022). This is a hint: a replica that does not lead forwards what it gets.
+ * (docs/internals/decisions/0022). They go to the leader too while that replica is slow. This is a hint: a replica that does not lead forwards what it gets.
  */
 import { limits } from "../../src/support/limits.ts";
 import type { ClientRequest } from "../../src/replica/messages.ts";
@@ -11,10 +11,12 @@ import { Lru } from "../../src/support/lru.ts";
 interface Leader {
   readonly region: string;
   readonly until: number;
-  /** Until this time, writes of this namespace are expected to arrive in groups, each in its own request. */
+  /** Until this time, single writes are expected to arrive in groups, or the nearest replica to be slow. */
   readonly busyUntil: number;
   /** The moving average of the answer time in ms. Null before the first answer. */
   readonly tookMs: number | null;
+  /** How many calls with writes were slow in a row at replicas that do not lead. */
+  readonly slowCalls: number;
 }
 
 /** The assumed answer time of a new leader. */
@@ -33,8 +35,8 @@ export class Leaders {
   record(namespace: string, region: string, now: number): boolean {
     const known = this.#known.get(namespace);
     const tookMs = known?.region === region ? known.tookMs : null;
-    const busyUntil = known?.busyUntil ?? 0;
-    this.#known.set(namespace, { region, until: now + limits.leaderRememberedMs, busyUntil, tookMs });
+    const { busyUntil = 0, slowCalls = 0 } = known ?? {};
+    this.#known.set(namespace, { region, until: now + limits.leaderRememberedMs, busyUntil, tookMs, slowCalls });
     return known?.region !== region;
   }
 
@@ -45,11 +47,15 @@ export class Leaders {
   carried(namespace: string, region: string, writes: number, now: number, tookMs: number): void {
     const known = this.#known.get(namespace);
     if (known === null) return;
-    const busyUntil = writes < this.#several ? known.busyUntil : now + limits.busyRememberedMs;
+    const isForwarded = writes > 0 && region !== known.region;
+    const slowCalls = !isForwarded ? known.slowCalls : tookMs < limits.slowMs ? 0 : known.slowCalls + 1;
+    const busyMs = writes < this.#several ? -Infinity : limits.busyRememberedMs;
+    const straightMs = isForwarded && slowCalls >= limits.slowReplicaCalls ? limits.slowReplicaMs : busyMs;
+    const busyUntil = Math.max(known.busyUntil, now + straightMs);
     // The first answer may include the time of the takeover.
     const before = known.tookMs ?? Math.min(tookMs, usualMs);
     const average = known.region === region ? before + (tookMs - before) / 8 : known.tookMs;
-    this.#known.set(namespace, { ...known, busyUntil, tookMs: average });
+    this.#known.set(namespace, { ...known, busyUntil, tookMs: average, slowCalls });
   }
 
   /**

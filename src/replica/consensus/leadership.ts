@@ -16,7 +16,10 @@ import type { PendingCommands, Pending, StorePosition } from "../writes/pending-
 import type { Log, LogEvent } from "./log.ts";
 import type { PeerReply } from "../messages.ts";
 import type { AcceptorLatency } from "./acceptor-latency.ts";
+import { Invitation } from "./invitation.ts";
 import { LeaderPlacement } from "./leader-placement.ts";
+import { OwnDelay } from "./own-delay.ts";
+import { SlowLeader } from "./slow-leader.ts";
 import type { Start } from "../start.ts";
 import type { Calls, Purpose, Step } from "../step.ts";
 
@@ -58,6 +61,11 @@ export class Leadership {
   readonly #acceptorLatency: AcceptorLatency;
   readonly #random: Random;
   readonly #placement: LeaderPlacement;
+  readonly #delay: OwnDelay;
+  readonly #slow: SlowLeader;
+  readonly #invitation: Invitation;
+  /** The last phase 1 followed the offer of a slow leader. */
+  #relieves = false;
   /** The region that is assumed to lead, or null. */
   #leader: string | null = null;
   /** Whether a majority of acceptors has reported its promised ballots. */
@@ -82,10 +90,6 @@ export class Leadership {
   readonly #latency = new Map<string, number>();
   readonly #batches = new RequestPacing(limits.batchGapMs);
   readonly #forwards = new RequestPacing(limits.forwardGapMs);
-  /** True if the leader has just named this replica as its successor. */
-  #invited = false;
-  /** When this replica last asked the acceptors whether it could lead. */
-  #lookedAt = -Infinity;
   /** This replica led the previous set. It keeps the commands of its peers until the new set opens, so they do not compete. */
   #resumes = false;
 
@@ -104,6 +108,9 @@ export class Leadership {
     this.#acceptorLatency = acceptorLatency;
     this.#random = random;
     this.#placement = new LeaderPlacement(placement ?? null, self.region);
+    this.#delay = new OwnDelay(log);
+    this.#slow = new SlowLeader(self.region, calls, this.#delay);
+    this.#invitation = new Invitation(this.#delay);
   }
 
   get leader(): string | null {
@@ -126,7 +133,17 @@ export class Leadership {
     this.#placement.onCommands(region, commands, step.now);
     this.#batches.requestArrived(step);
   }
-  onTimer(lateMs: number): void {
+  onAcceptorAnswer({ now }: Step, region: string, sentAt: Instant): void {
+    this.#delay.acceptorAnswered(region, sentAt, now);
+  }
+  /** A peer has missed an answer of this replica, or a leader that is `slowMs` slow offers the leadership (L23). */
+  onPing({ now }: Step, leader: string, slowMs: number | undefined): void {
+    if (slowMs === undefined) this.#slow.suspect();
+    else if (!this.acceptsCommands) this.#invitation.receive(now, { leader, slowMs });
+  }
+  onTimer({ now }: Step, lateMs: number): void {
+    this.#delay.timerFired(lateMs, now);
+    if (lateMs >= limits.slowMs / 2) this.#slow.suspect();
     this.#batches.timerFired(lateMs);
     this.#forwards.timerFired(lateMs);
   }
@@ -180,11 +197,12 @@ export class Leadership {
     }
     if (this.#resumes && this.#queue.size > 0) this.#takeOver(step, reached);
     this.#resumes = false;
-    const invited = this.#invited;
-    this.#invited = false;
+    const invited = this.#invitation.accepted(step, reached.applied);
     if (this.#log.phase === "preparing") return "done";
-    if (invited && reached.caughtUp && step.now >= this.#backOffUntil && this.#mayInherit(step, reached)) {
+    // The acceptors have just reported their promises. Another replica may have taken over already.
+    if (invited !== null && invited.leader === this.#log.highestBallot?.proposer && reached.caughtUp) {
       this.#takeOver(step, reached);
+      this.#relieves = invited.slowMs !== null;
       return "done";
     }
     if (this.#queue.waiting === 0 && !closing) return "done";
@@ -202,18 +220,6 @@ export class Leadership {
     return "done";
   }
 
-  /**
-   * A region that reaches the leader but no majority of acceptors must not take over, because its phase 1 would only
-   * depose the leader. If this is unknown, the acceptors are asked. The leader's next answer names the successor again.
-   */
-  #mayInherit(step: Step, { applied }: Reached): boolean {
-    if (this.#log.reachesMajority(step.now)) return true;
-    if (step.now - this.#lookedAt < limits.majorityInquiryMs) return false;
-    this.#lookedAt = step.now;
-    this.#log.askWhoIsThere(step, applied);
-    return false;
-  }
-
   #lead(step: Step, reached: Reached): void {
     if (this.stalled(step.now)) {
       this.#queue.dropGroups(step, null, false);
@@ -228,6 +234,7 @@ export class Leadership {
       const commands = this.#queue.take();
       if (commands.length === 0) break;
       this.#batches.callSent(step.now);
+      this.#slow.proposed(commands);
       this.#log.propose(
         step,
         commands.map((c) => c.encoded),
@@ -239,6 +246,8 @@ export class Leadership {
     if (!waits && reached.unrecorded !== null && this.#log.nextSlot === reached.applied + 1) {
       this.#log.propose(step, [], reached.logTime, reached.unrecorded);
     }
+    // The probes ask for no votes, which may be large.
+    if (this.#placement.enabled) this.#slow.drive(step, this.#log.nextSlot ?? reached.applied);
     const oldest = this.#log.oldestInFlight;
     if (oldest !== null) step.wakeBy(Math.max(oldest, step.now - limits.askAgainMs) + limits.stalledMs + 1);
   }
@@ -250,12 +259,15 @@ export class Leadership {
 
   /** @param tookMs the time since the batch was sent, if known. */
   batchEnded({ now }: Step, tookMs: number | null): void {
-    if (tookMs !== null) this.#batches.callAnswered(now, tookMs);
+    if (tookMs === null) return;
+    this.#batches.callAnswered(now, tookMs);
+    if (tookMs >= limits.slowMs) this.#slow.suspect();
   }
 
   #takeOver(step: Step, reached: Reached): void {
     if (!reached.caughtUp) return;
     this.#leader = null;
+    this.#relieves = false;
     this.#notLeading.clear();
     this.#log.prepare(step, reached.applied);
   }
@@ -293,25 +305,25 @@ export class Leadership {
         { type: "forward", region, batch },
         { kind: "replica", region },
         { type: "forward", commands: commands.map((c) => c.encoded), relay },
-        relay ? limits.callMs : this.#silence(region, this.#timeoutFactor),
+        relay ? limits.callMs : this.#silence(step, region, this.#timeoutFactor),
       );
     }
   }
 
   /**
    * The time after which a silent leader is suspected: four times its measured answer time, within limits, and more for
-   * a leader that is known to be slow.
+   * a leader that is known to be slow. L25: this replica's own delay counts like the leader's.
    */
-  #silence(region: string, timeoutFactor: number): number {
+  #silence({ now }: Step, region: string, timeoutFactor: number): number {
     // A leader asks a majority before it answers. Before the first forward, its distance is the only estimate.
     const guessed = 2 * (this.#acceptorLatency.measured(region) ?? limits.silenceMaxMs / 16);
-    const measured = this.#latency.get(region) ?? guessed;
+    const measured = Math.max(this.#latency.get(region) ?? guessed, this.#delay.recentMs(now));
     return Math.min(limits.silenceMaxMs, Math.max(limits.silenceMinMs, 4 * measured) * timeoutFactor);
   }
 
   /** How long the leader may leave a slot open that readers wait for, before this replica takes over. */
-  get silenceMs(): number {
-    return this.leading || this.#leader === null ? limits.silenceMinMs : this.#silence(this.#leader, 1);
+  silenceMs(step: Step): number {
+    return this.leading || this.#leader === null ? limits.silenceMinMs : this.#silence(step, this.#leader, 1);
   }
 
   /**
@@ -379,7 +391,8 @@ export class Leadership {
     } else if (!relay) this.#detour = null;
     this.#unreachable = null;
     if (this.leading) return;
-    if (this.#placement.enabled && !relay && leader === this.#self.region) this.#invited = true;
+    if (this.#placement.enabled && !relay && leader === this.#self.region)
+      this.#invitation.receive(step.now, { leader: region, slowMs: null });
     else this.#leader = this.#log.regions.includes(leader ?? region) ? (leader ?? region) : null;
   }
 
@@ -409,7 +422,7 @@ export class Leadership {
       { type: "ping", region },
       { kind: "replica", region },
       { type: "ping" },
-      this.#silence(region, 1),
+      this.#silence(step, region, 1),
     );
   }
 
@@ -431,6 +444,8 @@ export class Leadership {
         return;
       case "leads":
         this.#placement.begin(step.now);
+        this.#slow.begin(step.now, this.#relieves);
+        this.#latency.clear();
         // The refusals are not reset here, because a competition between proposers is won in phase 2, not in phase 1.
         this.#leader = null;
         this.#unreachable = null;

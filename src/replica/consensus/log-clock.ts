@@ -99,13 +99,6 @@ export class LogClock {
     return this.#readings.has(region);
   }
 
-  /** True if a majority of acceptors has answered since then. */
-  hasMajoritySince(since: number): boolean {
-    return (
-      [...this.#readings.values()].filter(({ lastContactAt }) => lastContactAt >= since).length >= this.#majority()
-    );
-  }
-
   /**
    * The latest time that the clocks of a majority of acceptors have shown, or null. This time has passed, even if this
    * machine's clock and the other clocks are wrong.

@@ -261,11 +261,6 @@ export class Log {
     return clock.isDisputed(now) && (members ?? []).some(isOpen);
   }
 
-  /** True if a majority of acceptors has answered recently. A region without connection to them cannot lead. */
-  reachesMajority(now: Instant): boolean {
-    return this.#group.clock.hasMajoritySince(now - limits.majorityContactMs);
-  }
-
   /** Asks all acceptors, to find out which of them answer. */
   askWhoIsThere(step: Step, applied: Slot): void {
     for (const { region } of this.#group.members ?? []) {

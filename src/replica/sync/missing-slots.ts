@@ -48,7 +48,7 @@ export class MissingSlots {
       this.#catchUp.want(step, this.#leadership.leader);
     }
     // A leader that is far away needs longer to complete a slot.
-    if (stuckMs < Math.max(limits.openSlotWaitMs, this.#leadership.silenceMs)) return false;
+    if (stuckMs < Math.max(limits.openSlotWaitMs, this.#leadership.silenceMs(step))) return false;
     if (!this.#leadership.leading) return true;
     this.#log.fillTo(step, target, this.#store.logTime);
     return false;

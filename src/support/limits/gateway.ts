@@ -32,6 +32,9 @@ export const gatewayLimits = {
   straightWrites: 4,
   leaderRememberedMs: 5_000,
   busyRememberedMs: 1_000,
+  /** After this many slow calls (`slowMs`) of a replica that forwards, writes go straight to the leader for so many ms. */
+  slowReplicaCalls: 3,
+  slowReplicaMs: 10_000,
   /**
    * If the leader does not answer such a call, the nearest replica is asked too: after four times the usual duration,
    * within these bounds in ms. With the upper bound, that replica still has time to find the leader (`hedgeMs`).

@@ -1,5 +1,5 @@
 /** Limits of the replicated log: batches, messages between objects, and timeouts. */
-import { MiB } from "./sizes.ts";
+import { KiB, MiB } from "./sizes.ts";
 
 export const logLimits = {
   // --- the log ---
@@ -149,8 +149,31 @@ export const logLimits = {
   driftShare: 0.9,
   /** The shortest time between two moves, in ms. */
   driftRestMs: 20_000,
-  /** The new leader must have had replies from a majority of acceptors within this time, in ms. */
-  majorityContactMs: 1_000,
-  /** How often it may ask the acceptors for that, in ms. Each answer costs them a row. */
+  /** How often the invited region may measure its way to the acceptors, in ms. Each answer costs them a row. */
   majorityInquiryMs: 5_000,
+
+  // --- a slow leader (docs/internals/decisions/0059) ---
+  /** A replica is slow if it needs this long to reach a majority, in ms: more than a round trip between any two regions. */
+  slowMs: 400,
+  /** A leader offers the leadership after it was slow for this long, in ms. */
+  slowForMs: 1_500,
+  /** Its successor must be faster by this much, in ms. */
+  slowGainMs: 250,
+  /** The timer with which a probe begins, in ms. It shows a process that runs only now and then. */
+  probeGapMs: 50,
+  /** The pause between two series of probes, in ms. It doubles after each offer, up to the second value. */
+  slowPauseMs: 1_000,
+  slowRestMs: 30_000,
+  /** A successor that is slow itself within this time, in ms, keeps the leadership for `slowRestMs`. */
+  slowTrialMs: 3_000,
+  /** How long a replica remembers its own delay, in ms. */
+  ownDelayMs: 3_000,
+  /**
+   * A leader with late timers is overloaded, not slow, if its work explains this share of the time. The work is estimated
+   * for a slow host, in ms for each event and command, and by the bytes of commands.
+   */
+  overloadShare: 0.25,
+  eventWorkMs: 0.25,
+  commandWorkMs: 0.1,
+  workBytesPerMs: 6 * KiB,
 } as const;

@@ -44,3 +44,16 @@ export const slowRegion: Fault = {
     cluster.network.slow(anyRegion(cluster), cluster.world.pick([3, 10, 40]));
   },
 };
+
+/** The leader's region is slow for long enough to hand over (L23). Only a swarm that names this fault has it. */
+export const slowLeader: Fault = {
+  name: "slow-leader",
+  weight: 3,
+  inject(cluster) {
+    const { world, network } = cluster;
+    const region = cluster.voter(anyRegion(cluster)).storage.subjectState("log").promised?.proposer;
+    if (region === undefined || network.isLagging) return;
+    network.lag(region, world.pick([450, 700, 1_000]));
+    world.after(world.between(2_000, 5_000), () => network.lag(region, 0));
+  },
+};

@@ -354,6 +354,7 @@ export class ReplicaInstance {
     answer: Answer,
   ): void {
     const { world, region, wires, wireVersion, tuning } = this.#around;
+    if (port === "peer" && message.includes('"slowMs":')) world.count("leadership-offered", region);
     let open = true;
     const end = (reply: string | null): void => {
       if (!open) return;

@@ -46,6 +46,7 @@ import { remembered } from "./store/remembered.ts";
 import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
 import { serviceDiscovery } from "./registry/service-discovery.ts";
+import { slowLeader } from "./replica/slow-leader.ts";
 import { snapshot } from "./store/snapshot.ts";
 import { storage } from "./store/storage.ts";
 import { jobPermissions } from "./jobs/permissions.ts";
@@ -68,6 +69,7 @@ export const catalogue: readonly Twin[] = [
   ...learner,
   ...log,
   ...takeover,
+  ...slowLeader,
   ...reads,
   ...outcomes,
   ...order,

@@ -54,7 +54,7 @@ export const takeover: readonly Twin[] = [
     rule: "liveness",
     wrong: "Between regions that are far apart, each read deposes the leader, and writes fail.",
     file: "src/replica/sync/missing-slots.ts",
-    find: "this.#leadership.silenceMs",
+    find: "this.#leadership.silenceMs(step)",
     replace: "limits.silenceMinMs",
     check: "test/sim/far-regions.test.ts",
     expected: /leadership stays where it is/,

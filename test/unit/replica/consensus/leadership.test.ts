@@ -24,13 +24,14 @@ const key = commandKey({ id: requestId("a"), deadline: logTime(1) });
 
 const rule: PlacementRule = { windowMs: 1_000, commands: 4, share: 0.75, restMs: 3_000 };
 
+let log: Log;
 let queue: PendingCommands;
 let leadership: Leadership;
 let acceptorLatency: AcceptorLatency;
 let at: number;
 beforeEach(() => {
   const calls = new Calls();
-  const log = new Log(self, new AcceptorGroup(self, calls, firstSet(members)), "me", 0);
+  log = new Log(self, new AcceptorGroup(self, calls, firstSet(members)), "me", 0);
   queue = new PendingCommands();
   acceptorLatency = new AcceptorLatency("wnam");
   leadership = new Leadership({ self, random: seededRandom(1), placement: rule }, calls, log, queue, acceptorLatency);
@@ -106,23 +107,30 @@ describe("a replica that follows a leader", () => {
     expect(kinds(drive())[0]).toMatch(/^protocol acceptor/);
   });
 
-  it("takes over when the leader names it as the one that leads, and is caught up", () => {
-    for (const caughtUp of [false, true]) {
-      drive();
-      const step = new Step(instant(at));
-      const reply = { type: "results", outcomes: [], slot: slot(1), revision: revision(1), leader: "wnam" } as const;
-      leadership.forwardAnswered(
-        step,
-        { type: "forward", region: "enam", batch: caughtUp ? 2 : 1 },
-        reply,
-        instant(at),
-      );
-      leadership.drive(step, { ...reached, caughtUp }, false);
-      expect(kinds(step.sends)).toEqual(
-        caughtUp ? regions.toSorted().map((region) => `protocol acceptor ${region}`) : [],
-      );
-      queue.requeue();
-    }
+  it.each([
+    ["enam", true, true],
+    ["enam", false, false],
+    ["weur", true, false],
+  ])("[L24] is named by the leader; promise to %s, caught up: %s, takes over: %s", (promised, caughtUp, takesOver) => {
+    drive();
+    const reply = { type: "results", outcomes: [], slot: slot(1), revision: revision(1), leader: "wnam" } as const;
+    const purpose = { type: "forward", region: "enam", batch: 1 } as const;
+    leadership.forwardAnswered(new Step(instant(at)), purpose, reply, instant(at));
+    expect(drive()).toEqual([]);
+    at += limits.probeGapMs;
+    expect(drive().map(({ message }) => "body" in message && message.body.type)).toEqual(regions.map(() => "inquire"));
+    const step = new Step(instant(at + 10));
+    log.noteBallot(ballot(1, promised, "i"));
+    for (const region of ["wnam", "weur"]) leadership.onAcceptorAnswer(step, region, instant(at));
+    leadership.drive(step, { ...reached, caughtUp }, false);
+    expect(log.phase).toBe(takesOver ? "preparing" : "idle");
+  });
+
+  it("[L25] waits longer for the leader while it is slow itself", () => {
+    acceptorLatency.answered("enam", 1);
+    leadership.onTimer(new Step(instant(at)), 300);
+    expect(leadership.silenceMs(new Step(instant(at)))).toBe(1_200);
+    expect(drive().map(({ timeoutMs }) => timeoutMs)).toEqual([1_200]);
   });
 
   it("forwards again to a leader that lives and is only slow", () => {

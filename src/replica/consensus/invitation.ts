@@ -1,0 +1,47 @@
+/**
+ * A leader has named this replica as its successor, because of this region's writes or because the leader is slow. The
+ * replica first measures itself. One that is slow, or reaches no majority, would only depose a better leader. Used by
+ * `leadership.ts`. Affects liveness only. Upholds L24.
+ */
+import type { Instant, Slot } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
+import type { Step } from "../step.ts";
+import { probeAt } from "./own-delay.ts";
+import type { OwnDelay, Probe } from "./own-delay.ts";
+
+export interface Invited {
+  readonly leader: string;
+  /** The delay of a slow leader in ms. Null if the reason is this region's writes. */
+  readonly slowMs: number | null;
+}
+
+export class Invitation {
+  readonly #delay: OwnDelay;
+  #open: Invited | null = null;
+  /** It begins when the acceptor set is known. */
+  #probe: Probe | null = null;
+  #receivedAt = -Infinity;
+
+  constructor(delay: OwnDelay) {
+    this.#delay = delay;
+  }
+
+  /** Each reply of the leader repeats an invitation for the writes, so most of those are ignored. */
+  receive(now: Instant, invited: Invited): void {
+    if (invited.slowMs === null && now - this.#receivedAt < limits.majorityInquiryMs) return;
+    this.#receivedAt = now;
+    this.#open = invited;
+    this.#probe = null;
+  }
+
+  /** @returns the invitation, once, if this replica has proved fast enough. */
+  accepted(step: Step, applied: Slot): Invited | null {
+    const open = this.#open;
+    if (open === null || step.now - this.#receivedAt > limits.callMs) return null;
+    this.#probe ??= probeAt(step.now);
+    const ms = this.#delay.measure(step, this.#probe, applied);
+    if (ms === null) return null;
+    this.#open = null;
+    return ms < limits.slowMs && ms + limits.slowGainMs <= (open.slowMs ?? Infinity) ? open : null;
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Lets a leader find out that it is slow, and offer the leadership to another replica (docs/internals/decisions/0059).
+ * A slow batch or a late timer starts a series of probes. Those are small, so large batches do not count. Used by
+ * `leadership.ts` while this replica leads. Affects liveness only. Upholds L23.
+ */
+import type { Instant, Slot } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
+import type { Calls, Step } from "../step.ts";
+import type { Pending } from "../writes/pending-commands.ts";
+import { probeAt } from "./own-delay.ts";
+import type { OwnDelay, Probe } from "./own-delay.ts";
+
+/** Probes that follow each other for as long as they are slow. */
+interface Series {
+  readonly beganAt: Instant;
+  probe: Probe;
+  /** The results so far, in ms. */
+  readonly results: number[];
+}
+
+export class SlowLeader {
+  readonly #own: string;
+  readonly #calls: Calls;
+  readonly #delay: OwnDelay;
+  #series: Series | null = null;
+  #isSuspected = false;
+  /** Whether commands were proposed since the last series. Without them nothing is probed, so an idle leader rests. */
+  #hasProposed = false;
+  #notBefore = 0;
+  /** Slowness that begins before this time came with the leadership. */
+  #onTrialUntil = 0;
+  /** The offers since this leader was last found fast. */
+  #offers = 0;
+  /** An estimate of the processor time since the probe began, in ms. */
+  #workMs = 0;
+
+  constructor(own: string, calls: Calls, delay: OwnDelay) {
+    this.#own = own;
+    this.#calls = calls;
+    this.#delay = delay;
+  }
+
+  /** This replica has begun to lead. @param relieves it has taken over from a slow leader. */
+  begin(now: Instant, relieves: boolean): void {
+    this.#series = null;
+    this.#isSuspected = false;
+    this.#notBefore = 0;
+    this.#onTrialUntil = relieves ? now + limits.slowTrialMs : 0;
+    this.#offers = 0;
+  }
+
+  /** Something suggests that this leader is slow. */
+  suspect(): void {
+    this.#isSuspected = true;
+  }
+
+  proposed(commands: readonly Pick<Pending, "bytes">[]): void {
+    this.#hasProposed = true;
+    if (this.#series === null) return;
+    for (const { bytes } of commands) this.#workMs += limits.commandWorkMs + bytes / limits.workBytesPerMs;
+  }
+
+  /** Called once in each event. @param above the acceptors report only their votes above this slot. */
+  drive(step: Step, above: Slot): void {
+    const { now } = step;
+    if (this.#series === null && this.#isSuspected && this.#hasProposed && now >= this.#notBefore) {
+      this.#series = { beganAt: now, probe: probeAt(now), results: [] };
+      this.#workMs = 0;
+    }
+    this.#isSuspected = false;
+    const series = this.#series;
+    if (series === null) return;
+    this.#workMs += limits.eventWorkMs;
+    const ms = this.#delay.measure(step, series.probe, above);
+    if (ms === null) return;
+    // The load would follow the leadership. A slow network is the cause only if the timers are punctual.
+    const isOverloaded = this.#delay.wasLateSince(series.probe.beganAt) && this.#workMs >= limits.overloadShare * ms;
+    if (ms < limits.slowMs || ms === Infinity || isOverloaded) {
+      this.#offers = 0;
+      return this.#end(now, limits.slowPauseMs);
+    }
+    series.results.push(ms);
+    if (series.results.length > 1 && now - series.beganAt >= limits.slowForMs) return this.#offer(step, series);
+    series.probe = probeAt(now);
+    this.#workMs = 0;
+    this.#delay.measure(step, series.probe, above);
+  }
+
+  /** The other regions get an offer in turn, the nearest first. The pause grows, because all of them may be slow. */
+  #offer(step: Step, { beganAt, results }: Series): void {
+    if (beganAt < this.#onTrialUntil) return this.#end(step.now, limits.slowRestMs);
+    const others = this.#delay.nearest(step.now).filter((region) => region !== this.#own);
+    const region = others[this.#offers % others.length];
+    if (region !== undefined) {
+      const offer = { type: "ping", slowMs: Math.floor(Math.min(...results)) } as const;
+      this.#calls.send(step, { type: "ignored", region }, { kind: "replica", region }, offer, limits.callMs);
+    }
+    this.#end(step.now, Math.min(limits.slowRestMs, limits.slowPauseMs * 2 ** this.#offers));
+    this.#offers += 1;
+  }
+
+  #end(now: Instant, pauseMs: number): void {
+    this.#series = null;
+    this.#hasProposed = false;
+    this.#notBefore = now + pauseMs;
+  }
+}
