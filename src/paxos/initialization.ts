@@ -2,7 +2,7 @@
  * Initialization: how the acceptors of a namespace agree on one set of members, and how callers look that set up. Pure
  * functions, called by replicas and by the gateway. Initialization needs every acceptor: each mints an incarnation,
  * then each stores the complete set. Only then may a protocol message be sent. It can be repeated and resumed. A lookup
- * never initializes anything. Upholds F1-F3, F6, M13, M14.
+ * never initializes anything. Upholds F1-F3, F6, M13, M14, M29.
  */
 import { firstSet, incarnationOf, latestOf, majorityOf, membersOf } from "./membership.ts";
 import type { AcceptorSet, Members } from "./membership.ts";
@@ -101,7 +101,10 @@ export function stepInitialization(
   const [newest, ...earlier] = historyOf(identity)?.lists ?? [];
   if (newest !== undefined && earlier.length >= state.lists.length)
     return startInitialization(state.mode, state.cluster, newest, state.thorough, earlier);
-  const [first, ...others] = [...state.answers.values()].flatMap(setIn);
+  // M29: regions that have lost all pointers may hold a second namespace. The newest list decides between the two.
+  const [first, ...others] = state.regions
+    .flatMap((one) => setIn(state.answers.get(one) ?? null))
+    .toSorted((a, b) => namersOf(state, b).length - namersOf(state, a).length);
   if (first !== undefined) return found(state, latestOf(first, others));
   return state.mode === "lookup" ? lookUp(state) : initialize(state);
 }
@@ -112,18 +115,26 @@ function setIn(identity: Identity | null): readonly AcceptorSet[] {
   return identity?.type === "enrolled" && identity.open ? [firstSet(identity.members)] : [];
 }
 
+/** The regions of the newest list that have named a set of this one's origin. */
+const namersOf = ({ lists: [newest = []], answers }: Initialization, { origin }: AcceptorSet): readonly string[] =>
+  newest.filter((region) => setIn(answers.get(region) ?? null).some((set) => set.origin === origin));
+
 /**
  * M14: one pointer may name a set of which nothing is left. A majority of them includes the current one.
  */
 function found(state: Initialization, latest: AcceptorSet): InitializationStep {
-  const knows = (region: string): boolean => setIn(state.answers.get(region) ?? null).length > 0;
+  const [newest = []] = state.lists;
+  const knows = (region: string): boolean => namersOf(state, latest).includes(region);
   const step =
     latest.epoch === 0
       ? done(state, latest.members)
       : end(state, { type: "initialized", members: latest.members, set: latest });
   const hasPointer = [...state.answers.values()].some((identity) => identity?.type === "moved");
-  const isUsual = !hasPointer && step.result?.type === "initialized" && !state.thorough;
-  const isSettled = isMajorityOf(state.lists[0] ?? [], knows) || state.answers.size === state.regions.length;
+  const hasHeardNewest =
+    latest.members.every(({ region }) => newest.includes(region)) ||
+    isMajorityOf(newest, (one) => state.answers.has(one));
+  const isUsual = !hasPointer && hasHeardNewest && step.result?.type === "initialized" && !state.thorough;
+  const isSettled = isMajorityOf(newest, knows) || state.answers.size === state.regions.length;
   return isUsual || isSettled ? step : { state, send: [], result: null };
 }
 

@@ -6,8 +6,11 @@
 import type { Slot } from "../support/brand.ts";
 import type { Ballot } from "./ballot.ts";
 
-/** What the acceptors agree on: the namespace's log, one decision, or the set that replaces them. */
-export type Subject = "log" | "successor" | `decision/${string}`;
+/**
+ * What the acceptors agree on: the namespace's log, one decision, the set that replaces them, or whether the
+ * chosen successor of an epoch stays (M27).
+ */
+export type Subject = "log" | "successor" | `successor/${number}` | `decision/${string}`;
 export const LOG: Subject = "log";
 export const SUCCESSOR: Subject = "successor";
 export const decisionSubject = (id: string): Subject => `decision/${id}`;

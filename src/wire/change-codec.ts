@@ -2,7 +2,17 @@
 import * as v from "valibot";
 import { limits } from "../support/limits.ts";
 import type { Subject } from "../paxos/messages.ts";
-import { ballotSchema, name, objectsSchema, setSchema, slotSchema, text, valueSchema, voteSchema } from "./envelope.ts";
+import {
+  ballotSchema,
+  name,
+  objectsSchema,
+  setSchema,
+  slotSchema,
+  text,
+  valueSchema,
+  voteSchema,
+  whole,
+} from "./envelope.ts";
 
 const decision = v.pipe(
   text(limits.decisionIdBytes + 16),
@@ -38,9 +48,16 @@ export const changeRequestSchema = <Step extends v.GenericSchema>(step: Step) =>
   v.variant("type", [
     v.strictObject({ type: v.literal("inspect") }),
     v.strictObject({ type: v.literal("join"), set: setSchema }),
-    v.strictObject({ type: v.literal("choose"), set: name, origin: name, restart: v.boolean(), step }),
+    v.strictObject({
+      type: v.literal("choose"),
+      set: name,
+      origin: name,
+      restart: v.boolean(),
+      doubted: v.exactOptional(setSchema),
+      step,
+    }),
     v.strictObject({ type: v.literal("point"), set: setSchema }),
-    v.strictObject({ type: v.literal("seal"), set: setSchema, part }),
+    v.strictObject({ type: v.literal("seal"), set: setSchema, part, kept: v.exactOptional(v.literal(true)) }),
     v.strictObject({ type: v.literal("inherit"), set: name, page }),
     v.strictObject({ type: v.literal("discard"), set: setSchema }),
     v.strictObject({ type: v.literal("list"), set: name, after: decision }),
@@ -61,6 +78,7 @@ export const changeReplySchema = <Step extends v.GenericSchema>(step: Step) =>
       pointer: v.nullable(setSchema),
     }),
     v.strictObject({ type: v.literal("foreign") }),
+    v.strictObject({ type: v.literal("doubted"), set: setSchema, round: whole }),
     v.strictObject({ type: v.literal("voted"), step }),
     v.strictObject({ type: v.literal("page"), page, previous: v.nullable(objectsSchema) }),
     v.strictObject({ type: v.literal("discarded"), more: v.boolean() }),

@@ -196,13 +196,13 @@ export class AcceptorObjects {
     return result.set;
   }
 
-  choose(prepared: AcceptorSet, fate?: Fate, round = 1): Run {
-    return this.run(startChoice(this.place, prepared, ballot(round, "0", randomIdentity(this.#random))), fate);
+  choose(prepared: AcceptorSet, fate?: Fate, round = 1, lost: AcceptorSet | null = null): Run {
+    return this.run(startChoice(this.place, prepared, ballot(round, "0", randomIdentity(this.#random)), lost), fate);
   }
 
   /** A whole change. @returns the new set. */
   change(from: AcceptorSet, options: Partial<Plan> = {}, fate?: Fate): AcceptorSet {
-    const { chosen, result } = this.choose(this.prepare(from, options), fate);
+    const { chosen, result } = this.choose(this.prepare(from, options), fate, 1, options.lost);
     if (chosen === null) throw new Error(JSON.stringify(result));
     return chosen;
   }

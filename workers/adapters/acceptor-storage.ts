@@ -22,11 +22,12 @@ import type { Subject, Vote } from "../../src/paxos/messages.ts";
 
 /**
  * Format 7 has the tables of format 1, with a pointer or a later set in the identity, and inherited votes. An acceptor
- * gets it with the first of these, so older versions can open it until its set changes.
+ * gets it with the first of these, so older versions can open it until its set changes. Format 8 adds a doubt, which a
+ * version that knows only format 7 would ignore (M28).
  */
-const acceptorKind: StoredKind = { name: "acceptor", format: 7, migrations: [] };
+const acceptorKind: StoredKind = { name: "acceptor", format: 8, migrations: [] };
 const formatOf = (identity: StoredIdentity | null): number =>
-  identity?.pointer === undefined && identity?.set === undefined ? 1 : acceptorKind.format;
+  identity?.doubt !== undefined ? 8 : identity?.pointer === undefined && identity?.set === undefined ? 1 : 7;
 
 /** Version 0.1.0 reads no format. It must find a retired acceptor in rows of format 7, or a sealed one would vote. */
 const packIdentity = (identity: StoredIdentity): string =>

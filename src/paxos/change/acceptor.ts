@@ -1,6 +1,7 @@
 /**
  * An acceptor's part in a change of the set: it joins, votes on its successor, is sealed, hands its votes over, and
- * inherits. Called only by the acceptor's storage shell and by tests. Upholds M1, M3, M4, M6-M10, M14, M15, M17, M18, M26.
+ * inherits. Called only by the acceptor's storage shell and by tests. Upholds M1, M3, M4, M6-M10, M14, M15, M17, M18,
+ * M26-M28.
  */
 import { assertNever } from "../../support/assert.ts";
 import { nextSlot, slot } from "../../support/brand.ts";
@@ -102,10 +103,28 @@ const lacksDecisions = (stored: Stored): Inheriting | null =>
     ? { type: "inheriting", set: stored.set }
     : null;
 
+/** The register that names the successor, or what becomes of a doubted one. */
+const registerOf = (doubted: AcceptorSet | undefined): Subject =>
+  doubted === undefined ? SUCCESSOR : `successor/${doubted.epoch}`;
+
+const doubting = (view: AcceptorView, stored: Stored, set: AcceptorSet): ChangeOutcome =>
+  answer(stored, { type: "doubted", set, round: rowOf(view, registerOf(set)).promised.round });
+
+/** M28: the refusal to be sealed for `set` or to hand it a page, or null. */
+function refusalOf(view: AcceptorView, stored: Stored, set: AcceptorSet): ChangeOutcome | null {
+  const [doubt, own] = [stored?.doubt, ownSet(stored)];
+  if (doubt === undefined || own === null || !isLater(set, own)) return null;
+  if (isLater(set, doubt.set) || (doubt.isKept && set.epoch === doubt.set.epoch)) return null;
+  return isLater(stored?.pointer ?? own, set) ? report(stored) : doubting(view, stored, doubt.set);
+}
+
+const keeping = (stored: Stored, set: AcceptorSet): Stored =>
+  stored?.doubt?.set.epoch === set.epoch ? { ...stored, doubt: { set, isKept: true } } : stored;
+
 /** M26: the plan that callers are to complete, or null. Only an operator completes a restart. */
 export function abandonedPlan(view: AcceptorView, stored: Stored, clock: number): AbandonedPlan | null {
   if (stored?.proposedAt === undefined || Math.abs(clock - stored.proposedAt) < limits.abandonedPlanMs) return null;
-  const { promised, vote } = rowOf(view, SUCCESSOR);
+  const { promised, vote } = rowOf(view, registerOf(stored.doubt?.set));
   const set = vote === null ? null : successorIn(vote.value);
   return set === null || set.restart !== null ? null : { set, round: promised.round };
 }
@@ -131,7 +150,11 @@ export function stepChange(
     case "seal":
     case "discard": {
       if (isForeign(stored, request.set.origin)) return answer(stored, { type: "foreign" });
-      const pointing = pointed(stored ?? placeholder(where), request.set);
+      const known = request.type === "seal" && request.kept === true ? keeping(stored, request.set) : stored;
+      // Only a set that has opened discards, so it is beyond doubt.
+      const refusal = request.type === "discard" ? null : refusalOf(view, known, request.set);
+      if (refusal !== null) return refusal;
+      const pointing = pointed(known ?? placeholder(where), request.set);
       if (request.type === "seal") return handOver(view, pointing, request.set, request.part);
       return request.type === "point" ? report(pointing) : discard(view, pointing);
     }
@@ -161,19 +184,31 @@ function choose(
   view: ChangeView,
   stored: Stored,
   where: Where,
-  { set, restart, step }: ChangeRequest & { readonly type: "choose" },
+  { set, restart, doubted, step }: ChangeRequest & { readonly type: "choose" },
   clock: number,
 ): ChangeOutcome {
   const sealed = sealedBy(stored);
-  if (sealed !== null) return { identity: stored, persist: [], reply: sealed };
+  if (sealed !== null && (doubted === undefined || isLater(sealed.successor, doubted)))
+    return { identity: stored, persist: [], reply: sealed };
   // M16: a set chooses a successor only when a majority of it has inherited everything.
   const mayVote = memberOf(stored) === set && isComplete(stored?.missing ?? nothingMissing);
   if (!mayVote && !restart) return report(stored);
-  const { persist, reply } = stepAcceptor(view, { ...step, subject: SUCCESSOR }, 0);
-  const voter = stored ?? placeholder(where);
-  const isFirstVote = reply.type === "accepted" && voter.proposedAt === undefined;
-  return answer(isFirstVote ? { ...voter, proposedAt: clock } : voter, { type: "voted", step: reply }, persist);
+  const latest = stored?.doubt?.set;
+  if (latest !== undefined && !restart && latest.epoch > (doubted?.epoch ?? 0)) return doubting(view, stored, latest);
+  const subject = registerOf(doubted);
+  const voter = withDoubt(stored ?? placeholder(where), doubted);
+  const { persist, reply } = stepAcceptor(view, { ...step, subject }, 0);
+  // M27: the seal for a successor counts as a vote for it under the lowest ballot.
+  const body =
+    reply.type === "promise" && reply.votes.length === 0 && doubted !== undefined && voter.doubt?.isKept === true
+      ? { ...reply, votes: [{ slot: slot(1), ballot: lowestBallot, value: JSON.stringify(doubted) }] }
+      : reply;
+  const isFirstVote = reply.type === "accepted" && rowOf(view, subject).vote === null;
+  return answer(isFirstVote ? { ...voter, proposedAt: clock } : voter, { type: "voted", step: body }, persist);
 }
+
+const withDoubt = (stored: StoredIdentity, set: AcceptorSet | undefined): StoredIdentity =>
+  set === undefined ? stored : { ...stored, doubt: { set, isKept: stored.pointer?.epoch === set.epoch } };
 
 /** M14: a pointer only moves to later sets. A member needs none to its own set. */
 function pointed(stored: StoredIdentity, set: AcceptorSet): StoredIdentity {

@@ -1,6 +1,7 @@
 /**
  * Choice, the second task of a change: the current set decides its successor by single-decree Paxos (`decision.ts`).
- * Upholds M1, M2 and M26.
+ * If the acceptors of that successor are lost, a further decision keeps it, or puts another set in its place. Upholds M1,
+ * M2, M26 and M27.
  */
 import { assert } from "../../support/assert.ts";
 import type { Ballot } from "../ballot.ts";
@@ -17,20 +18,31 @@ export interface Choice {
   readonly proposed: AcceptorSet;
   readonly from: SetObjects;
   readonly attempt: Attempt;
-  /** The acceptors of `proposed` have just joined it. */
-  readonly isFresh: boolean;
-  /** The chosen set, while its acceptors are asked whether they still exist. */
-  readonly confirming: AcceptorSet | null;
+  /**
+   * `own`: the acceptors of `proposed` have just joined it. `abandoned`: its driver has died. `named`: callers follow it
+   * already, so there is no working set to protect.
+   */
+  readonly kind: "own" | "abandoned" | "named";
+  /** The chosen successor about which this attempt decides again. Null for the first decision. */
+  readonly doubted: AcceptorSet | null;
+  /** A chosen set, while its acceptors are asked whether they still exist. */
+  readonly confirming: { readonly set: AcceptorSet; readonly isDoubted: boolean } | null;
 }
 
 /** Only `startChoosing` writes this register. */
 export const successorIn = (value: string): AcceptorSet => JSON.parse(value) as AcceptorSet;
 
-export function startChoosing(proposed: AcceptorSet, ballot: Ballot, isFresh: boolean): Move<Choice> {
+/** @param doubted must be chosen. `proposed` is that set itself, or one of the next epoch that replaces it. */
+export function startChoosing(
+  proposed: AcceptorSet,
+  ballot: Ballot,
+  kind: Choice["kind"],
+  doubted: AcceptorSet | null,
+): Move<Choice> {
   const { previous: from } = proposed;
   assert(from !== null, "M1 the first set is not chosen");
   const first = startAttempt(SUCCESSOR, from.members, ballot, JSON.stringify(proposed));
-  return follow({ type: "choice", proposed, from, attempt: first.state, isFresh, confirming: null }, first);
+  return follow({ type: "choice", proposed, from, attempt: first.state, kind, doubted, confirming: null }, first);
 }
 
 export function stepChoice(task: Choice, round: Round): Move<Choice> {
@@ -43,6 +55,11 @@ export function stepChoice(task: Choice, round: Round): Move<Choice> {
     const isNext = successor.epoch === task.proposed.epoch;
     return isNext ? { task, chosen: successor } : { task, result: { type: "superseded", set: successor } };
   }
+  if (reply?.type === "change" && reply.body.type === "doubted") {
+    const { set } = reply.body;
+    if (set.epoch >= task.proposed.epoch) return inspect(task, set, true);
+    if (set.epoch + 1 === task.proposed.epoch) return startChoosing(task.proposed, task.attempt.ballot, task.kind, set);
+  }
   const vote = reply?.type === "change" && reply.body.type === "voted" ? reply.body.step : null;
   return follow(task, stepAttempt(task.attempt, region, vote));
 }
@@ -54,8 +71,9 @@ function follow(before: Choice, { state: attempt, send, result }: AttemptStep): 
     const { above, lost } = attempt;
     return { task, result: above === null ? { type: "stalled", regions: [...lost] } : { type: "contended", above } };
   }
-  const { from, proposed } = task;
-  const choose = { type: "choose", set: setDigest(from.members), origin: proposed.origin } as const;
+  const { from, proposed, doubted } = task;
+  const register = { set: setDigest(from.members), origin: proposed.origin, ...(doubted && { doubted }) };
+  const choose = { type: "choose", ...register } as const;
   const ask = send.flatMap(({ to: region, body: step }): readonly Ask[] =>
     step.type === "inquire"
       ? []
@@ -66,15 +84,26 @@ function follow(before: Choice, { state: attempt, send, result }: AttemptStep): 
 
 /** M26: an earlier plan may have lost its acceptors since. A restart goes on regardless, and replaces that set next. */
 function confirm(task: Choice, set: AcceptorSet): Move<Choice> {
-  const { proposed, isFresh } = task;
-  if ((isFresh && set.plan === proposed.plan) || proposed.restart !== null) return { task, chosen: set };
-  return { task: { ...task, confirming: set }, ask: askAll("new", set, { type: "inspect" }) };
+  const { proposed, kind, doubted } = task;
+  if (set.plan === doubted?.plan) return { task, chosen: set, isKept: true };
+  if ((kind === "own" && set.plan === proposed.plan) || proposed.restart !== null) return { task, chosen: set };
+  return inspect(task, set, false);
 }
 
-function confirmed(task: Choice, set: AcceptorSet, round: Round): Move<Choice> {
+function inspect(task: Choice, set: AcceptorSet, isDoubted: boolean): Move<Choice> {
+  if (task.kind === "named") return complete(task, set, isDoubted);
+  return { task: { ...task, confirming: { set, isDoubted } }, ask: askAll("new", set, { type: "inspect" }) };
+}
+
+/** A doubted set may have been replaced, so it is not named before the decision about it. */
+const complete = (task: Choice, set: AcceptorSet, isDoubted: boolean): Move<Choice> =>
+  isDoubted ? startChoosing(set, task.attempt.ballot, task.kind, set) : { task, chosen: set };
+
+function confirmed(task: Choice, { set, isDoubted }: NonNullable<Choice["confirming"]>, round: Round): Move<Choice> {
   const members = [...reportsOf(round, "new")].filter(([, { member }]) => member === setDigest(set.members));
   const present = members.map(([region]) => region);
-  if (isMajority(set.members, present)) return { task, chosen: set };
+  if (isMajority(set.members, present)) return complete(task, set, isDoubted);
   if (round.pending.length > 0) return { task };
-  return { task, result: { type: "stalled", regions: regionsOf(set).filter((region) => !present.includes(region)) } };
+  const regions = regionsOf(set).filter((region) => !present.includes(region));
+  return { task, result: { type: "lost", successor: set, regions } };
 }

@@ -62,13 +62,24 @@ const wholeLog = ({ floor }: AcceptorSet): Part => ({ kind: "log", after: floor 
 /** Prepares a new set. Ends with `prepared`, `refused` or `superseded`. */
 export const startPlan = (place: Place, plan: Plan): DriverStep => start(place, startPlanning(plan));
 
-/** Proposes a prepared set, and hands over to the set that is chosen. @param under must be new (B2). */
-export const startChoice = (place: Place, prepared: AcceptorSet, under: Ballot): DriverStep =>
-  start(place, startChoosing(prepared, under, true));
+/**
+ * Proposes a prepared set, and hands over to the set that is chosen.
+ * @param under must be new (B2). @param lost as in the set's plan.
+ */
+export const startChoice = (
+  place: Place,
+  prepared: AcceptorSet,
+  under: Ballot,
+  lost: AcceptorSet | null = null,
+): DriverStep => start(place, startChoosing(prepared, under, "own", lost));
 
 /** Proposes the plan of a driver that has died (M26), like `startChoice`. @param proposer 128 random bits (B2). */
 export const startCompletion = (place: Place, { set, round }: AbandonedPlan, proposer: string): DriverStep =>
-  start(place, startChoosing(set, ballot(round + 1, proposer, proposer), false));
+  start(place, startChoosing(set, ballot(round + 1, proposer, proposer), "abandoned", null));
+
+/** Proposes that a doubted successor stays (M28), like `startCompletion`. */
+export const startKeeping = (place: Place, { set, round }: AbandonedPlan, proposer: string): DriverStep =>
+  start(place, startChoosing(set, ballot(round + 1, proposer, proposer), "named", set));
 
 /** Completes the change to a chosen set (M2): one that an acceptor or a lookup has named. It is not the first set. */
 export const startHandover = (place: Place, chosen: AcceptorSet): DriverStep =>
@@ -97,8 +108,9 @@ export function stepDriver(before: Driver, { tag }: Pick<DriverCall, "tag">, rep
 
 function follow(state: Driver, move: Move<Task>): DriverStep {
   const { place, interrupted } = state;
-  const { task, ask, chosen, needs, result = null } = move;
-  if (chosen !== undefined) return { ...follow(state, startHandingOver(chosen, place, wholeLog(chosen))), chosen };
+  const { task, ask, chosen, isKept, needs, result = null } = move;
+  if (chosen !== undefined)
+    return { ...follow(state, startHandingOver(chosen, place, wholeLog(chosen), isKept)), chosen };
   if (needs !== undefined && task.type !== "choice")
     return follow({ ...state, interrupted: task, helped: true }, startHandingOver(needs, place, wholeLog(needs)));
   if (result !== null && interrupted !== null)

@@ -1,13 +1,13 @@
 /**
  * Handover, the last task of a change: seals the old acceptors, and copies their votes to the new ones, one page at a
  * time. The log comes first, at the pace of the fastest majority. Any number of drivers may run it at once, and each
- * continues where the acceptors are. Upholds M3, M4, M8, M10, M14, M15.
+ * continues where the acceptors are. Upholds M3, M4, M8, M10, M14, M15, M28.
  */
 import { assert } from "../../support/assert.ts";
 import { slot } from "../../support/brand.ts";
 import { isMajority, latestOf, majorityOf, setDigest } from "../membership.ts";
 import type { AcceptorSet, SetObjects } from "../membership.ts";
-import type { Missing, Part } from "./messages.ts";
+import type { AbandonedPlan, Missing, Part } from "./messages.ts";
 import { compareSubjects, isComplete, mergePages } from "./pages.ts";
 import { askAll, askFirstObjects, regionsOf, repliesOf, reportsOf, setsIn } from "./task.ts";
 import type { Ask, DriverResult, Move, Place, Round } from "./task.ts";
@@ -27,16 +27,27 @@ export interface Handover {
   /** Roles and regions that this run asks no more, because a call failed or the acceptor has lost its rows. */
   readonly absent: ReadonlySet<string>;
   readonly latest: AcceptorSet;
+  /** What an old acceptor has named when it refused the seal. */
+  readonly doubt: AbandonedPlan | null;
 }
 
-/** @param part a single decision, or the beginning of the log for the whole handover. */
-export function startHandingOver(set: AcceptorSet, place: Place, part: Part): Move<Handover> {
+/**
+ * @param part a single decision, or the beginning of the log for the whole handover.
+ * @param isKept the old acceptors have decided that this set stays, although it was doubted.
+ */
+export function startHandingOver(set: AcceptorSet, place: Place, part: Part, isKept = false): Move<Handover> {
   const { previous: old } = set;
   assert(old !== null, "M8 the first set inherits nothing");
-  const known = { missing: new Map(), pointing: new Set<string>(), absent: new Set<string>(), latest: set };
+  const known = {
+    missing: new Map(),
+    pointing: new Set<string>(),
+    absent: new Set<string>(),
+    latest: set,
+    doubt: null,
+  };
   const task: Handover = { type: "handover", set, old, before: null, stage: "seal", part, ...known };
   const ask = [
-    ...askAll("old", old, { type: "seal", set, part }),
+    ...askAll("old", old, { type: "seal", set, part, ...(isKept && { kept: true }) }),
     ...askAll("new", set, { type: "inspect" }),
     ...pointers(task, place),
   ];
@@ -79,6 +90,7 @@ function noted(task: Handover, round: Round): Handover {
     }
   }
   const [page] = repliesOf(round, "old", "page").values();
+  const [doubted] = repliesOf(round, "old", "doubted").values();
   return {
     ...task,
     missing,
@@ -86,6 +98,7 @@ function noted(task: Handover, round: Round): Handover {
     before: task.before ?? page?.previous ?? null,
     pointing: new Set([...task.pointing, ...reportsOf(round, "pointer").keys()]),
     latest: latestOf(task.latest, setsIn(round)),
+    doubt: doubted === undefined ? task.doubt : { set: doubted.set, round: doubted.round },
   };
 }
 
@@ -167,12 +180,13 @@ function finished(task: Handover, round: Round): Move<Handover> {
 }
 
 function resultOf(task: Handover): DriverResult {
-  const { set, old, latest, pointing, absent } = task;
+  const { set, old, latest, pointing, absent, doubt } = task;
   if (latest !== set) return { type: "superseded", set: latest };
   const complete = regionsWith(task, isComplete);
   const waiting = regionsOf(set).filter((region) => !complete.includes(region) || !pointing.has(region));
   if (isMajority(set.members, complete)) return { type: "done", set, waiting };
   const isAbsent = (region: string): boolean =>
     (["old", "new", "pointer"] as const).some((role) => absent.has(keyOf({ role, region })));
-  return { type: "stalled", regions: [...new Set([...regionsOf(old), ...regionsOf(set)])].filter(isAbsent).toSorted() };
+  const regions = [...new Set([...regionsOf(old), ...regionsOf(set)])].filter(isAbsent).toSorted();
+  return { type: "stalled", regions, ...(doubt && { doubt }) };
 }

@@ -60,19 +60,21 @@ export type ChangeRequest =
   | { readonly type: "join"; readonly set: AcceptorSet }
   /**
    * To the acceptors of the set with this digest: phase 1a or 2a for the register that names their successor (M1). For a
-   * restart, objects that have lost their rows vote too (M17).
+   * restart, objects that have lost their rows vote too (M17). With `doubted`, the register says whether that chosen
+   * successor stays, or which set takes its place (M27).
    */
   | {
       readonly type: "choose";
       readonly set: string;
       readonly origin: string;
       readonly restart: boolean;
+      readonly doubted?: AcceptorSet;
       readonly step: Prepare | Accept;
     }
   /** Names a chosen set. The receiver stores it as its pointer, which seals an acceptor of an earlier set (M3, M14). */
   | { readonly type: "point"; readonly set: AcceptorSet }
-  /** To the acceptors that `set` replaces: like `point`, and asks for a page (M4). */
-  | { readonly type: "seal"; readonly set: AcceptorSet; readonly part: Part }
+  /** To the acceptors that `set` replaces: like `point`, and asks for a page (M4). `kept` ends a doubt (M28). */
+  | { readonly type: "seal"; readonly set: AcceptorSet; readonly part: Part; readonly kept?: true }
   /** To the acceptors of the set with this digest: a page, merged from a majority of the sealed ones (M5, M6). */
   | { readonly type: "inherit"; readonly set: string; readonly page: Page }
   /** Like `point`, and deletes some of the votes, which no acceptor needs any more (M10). */
@@ -95,6 +97,8 @@ export type ChangeReply =
   | Report
   /** The object belongs to a namespace of the same name that was initialized separately. It has changed nothing. */
   | { readonly type: "foreign" }
+  /** The acceptor has changed nothing, because it doubts this chosen successor (M28). `round`: that of its promise. */
+  | { readonly type: "doubted"; readonly set: AcceptorSet; readonly round: number }
   | { readonly type: "voted"; readonly step: ProtocolReply }
   /** `previous`: the set that the sender's set has replaced. */
   | { readonly type: "page"; readonly page: Page; readonly previous: SetObjects | null }

@@ -21,6 +21,8 @@ export interface Plan {
   readonly floor: Slot;
   /** See `AcceptorSet`. */
   readonly restart: string | null;
+  /** The chosen successor of `from` that this plan is to replace (M27). */
+  readonly lost?: AcceptorSet;
 }
 
 export type Planning = { readonly type: "planning"; readonly plan: Plan } & (
@@ -118,10 +120,11 @@ const silentOf = (set: SetObjects, reports: Reports): readonly string[] =>
   regionsOf(set).filter((region) => !reports.has(region));
 
 function minted(task: Planning, round: Round): Move<Planning> {
-  const { from, regions, plan, floor, restart } = task.plan;
+  const { from, regions, plan, floor, restart, lost = from } = task.plan;
   const foreign = [...repliesOf(round, "pointer", "foreign").keys()];
   if (foreign.length > 0) return refused(task, "foreign", foreign);
-  const pointing = reportsOf(round, "pointer");
+  // An object with a doubt refuses the pointer, but is a member of the first set, so it does not look unused either.
+  const pointing = new Set([...reportsOf(round, "pointer").keys(), ...repliesOf(round, "pointer", "doubted").keys()]);
   const ready = round.answers.flatMap(({ region, reply }): readonly Member[] =>
     reply?.type === "identity" && reply.identity.type === "minted" && pointing.has(region)
       ? [{ region, incarnation: reply.identity.incarnation }]
@@ -131,7 +134,7 @@ function minted(task: Planning, round: Round): Move<Planning> {
   if (absent.length > 0) return refused(task, "unreachable", absent);
   const members = membersOf(ready);
   const set: AcceptorSet = {
-    epoch: from.epoch + (restart === null ? 1 : limits.restartEpochs),
+    epoch: lost.epoch + (restart === null ? 1 : limits.restartEpochs),
     plan,
     members,
     origin: from.origin,

@@ -5,7 +5,7 @@
 import type { Ballot } from "../ballot.ts";
 import type { AcceptorSet, SetObjects } from "../membership.ts";
 import type { AcceptorReply, CreateIncarnation, Identify } from "../messages.ts";
-import type { ChangeReply, ChangeRequest, Report } from "./messages.ts";
+import type { AbandonedPlan, ChangeReply, ChangeRequest, Report } from "./messages.ts";
 
 export interface Place {
   readonly cluster: string;
@@ -63,8 +63,13 @@ export type DriverResult =
   | { readonly type: "contended"; readonly above: Ballot }
   /** The plan has ended, and nothing was decided. */
   | { readonly type: "refused"; readonly why: Refusal; readonly regions: readonly string[] }
-  /** The choice or the handover needs some of these regions. It can be started again. */
-  | { readonly type: "stalled"; readonly regions: readonly string[] };
+  /** This successor is chosen, but no majority of it has answered. A plan that replaces it may be proposed (M27). */
+  | { readonly type: "lost"; readonly successor: AcceptorSet; readonly regions: readonly string[] }
+  /**
+   * The choice or the handover needs some of these regions. It can be started again. `doubt`: an old acceptor refuses
+   * the seal until `startKeeping` has decided about that successor (M28).
+   */
+  | { readonly type: "stalled"; readonly regions: readonly string[]; readonly doubt?: AbandonedPlan };
 
 /** What a task does next. With `ask` a new round begins, and further answers of the last one are ignored. */
 export interface Move<Task> {
@@ -72,6 +77,8 @@ export interface Move<Task> {
   readonly ask?: readonly Ask[];
   readonly result?: DriverResult;
   readonly chosen?: AcceptorSet;
+  /** The chosen set was doubted, and stays (M28). */
+  readonly isKept?: boolean;
   readonly opened?: AcceptorSet;
   /** The handover to this set is incomplete. The driver runs it once, and starts the task again. */
   readonly needs?: AcceptorSet;

@@ -1,14 +1,15 @@
 /**
  * Completes the change to one set of acceptors, in case the process that began it has died. Runs the driver of
  * `paxos/change` through the replica's calls. Every replica does so when it learns of the set. It also has the set choose a
- * successor whose driver died before the seal. Upholds M21 and M26.
+ * successor whose driver died before the seal. Upholds M21, M26 and M28.
  */
 import { limits } from "../../support/limits.ts";
 import { randomIdentity } from "../../support/random.ts";
 import type { Random } from "../../support/random.ts";
-import { startCompletion, startHandover, stepDriver } from "../../paxos/change/driver.ts";
+import { startCompletion, startHandover, startKeeping, stepDriver } from "../../paxos/change/driver.ts";
 import type { Driver, DriverCall, DriverStep, Place } from "../../paxos/change/driver.ts";
 import type { AbandonedPlan } from "../../paxos/change/messages.ts";
+import { isLater } from "../../paxos/membership.ts";
 import type { AcceptorSet } from "../../paxos/membership.ts";
 import type { AcceptorReply } from "../../paxos/messages.ts";
 import type { Calls, Step } from "../step.ts";
@@ -20,6 +21,8 @@ export class Handover {
   readonly #calls: Calls;
   readonly #retries = new Retries();
   #driver: Driver | null = null;
+  /** The doubt at which the last attempt has ended. The next one settles it first. */
+  #doubt: AbandonedPlan | null = null;
   #isWanted: boolean;
   #isDone: boolean;
   #isOpening: boolean;
@@ -54,10 +57,14 @@ export class Handover {
       this.#take(step, startCompletion(this.#place, plan, randomIdentity(random)));
   }
 
-  drive(step: Step): void {
+  drive(step: Step, random: Random): void {
     if (!this.#isWanted || this.#driver !== null || !this.#retries.isDue(step)) return;
     this.#isWanted = false;
-    this.#take(step, startHandover(this.#place, this.#set));
+    const [place, doubt] = [this.#place, this.#doubt];
+    this.#take(
+      step,
+      doubt === null ? startHandover(place, this.#set) : startKeeping(place, doubt, randomIdentity(random)),
+    );
   }
 
   /** @returns a later set, if the answer has shown one. */
@@ -67,7 +74,7 @@ export class Handover {
 
   #take(step: Step, { state, send, chosen, opened, result }: DriverStep): AcceptorSet | null {
     // The replica moves to the successor, and begins the handover there.
-    if (chosen !== null) return chosen;
+    if (chosen !== null && isLater(chosen, this.#set)) return chosen;
     // The answers to an ended driver must not count for the next one.
     if (result !== null) this.#calls.forget(({ type }) => type === "handover");
     for (const call of send) {
@@ -79,6 +86,7 @@ export class Handover {
     this.#isOpening &&= opened === null && result === null;
     if (result === null) return null;
     this.#retries.failed(step);
+    this.#doubt = result.type === "stalled" ? (result.doubt ?? null) : null;
     this.#isDone ||= result.type === "done";
     this.#isWanted = !this.#isDone;
     return "set" in result ? result.set : null;

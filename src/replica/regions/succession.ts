@@ -193,10 +193,12 @@ export class Succession {
 
   /** Called after each event. */
   drive(step: Step): void {
-    if (this.hasLeft && this.#store.exists) this.#departure?.drive(step, this.#store.appliedSlot);
     if (this.#handover === null) return;
+    // M27: a set that has not opened may be replaced by one that needs these rows.
+    if (this.hasLeft && this.#handover.isDone && this.#store.exists)
+      this.#departure?.drive(step, this.#store.appliedSlot);
     this.#announcements.drive(step);
-    this.#handover.drive(step);
+    this.#handover.drive(step, this.#random);
   }
 }
 

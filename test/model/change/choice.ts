@@ -30,7 +30,7 @@ interface Acceptor {
   readonly accepted: Readonly<Record<number, string>>;
 }
 
-interface Operator {
+export interface Operator {
   /** Null once the choice has ended. */
   readonly driver: Driver | null;
   /** Its calls to the old acceptors. */
@@ -43,7 +43,7 @@ interface State {
   readonly operators: readonly number[];
 }
 
-const place = { cluster: "c", namespace, regions };
+export const place = { cluster: "c", namespace, regions };
 const isRestart = (plan: string): boolean => plan === plan.toUpperCase();
 const setOf = (plan: string): AcceptorSet =>
   isRestart(plan)
@@ -56,7 +56,7 @@ const joined: AcceptorReply = {
 };
 
 /** The new acceptors answer at once. The choice reads only the latest answer, so the earlier ones are dropped. */
-function after(before: Operator, { state, send, chosen, result }: DriverStep): Operator {
+export function after(before: Operator, { state, send, chosen, result }: DriverStep): Operator {
   const sent = [...before.sent, ...send.filter(({ request }) => ["choose", "seal"].includes(request.body.type))];
   if (chosen !== null || result !== null) return { driver: null, sent, chosen: chosen?.plan ?? null };
   const [one, other] = send.filter(({ request }) => request.body.type === "inspect");

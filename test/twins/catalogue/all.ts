@@ -19,6 +19,7 @@ import { healthChecks } from "./registry/health-checks.ts";
 import { heldRows } from "./store/held-rows.ts";
 import { hostChecks } from "./registry/host-checks.ts";
 import { change } from "./paxos/change.ts";
+import { lostPlan } from "./paxos/lost-plan.ts";
 import { identity } from "./paxos/identity.ts";
 import { claims } from "./jobs/claims.ts";
 import { jobClusters } from "./jobs/job-clusters.ts";
@@ -76,6 +77,7 @@ export const catalogue: readonly Twin[] = [
   ...identity,
   ...regions,
   ...change,
+  ...lostPlan,
   ...snapshot,
   ...trimming,
   ...comparison,

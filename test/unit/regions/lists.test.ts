@@ -100,6 +100,31 @@ describe("with a newer list", () => {
   );
 });
 
+it.each(["wnam", "oc"])(
+  "[M29] a gateway in %s finds a moved namespace although the former regions hold a second one",
+  async (home) => {
+    const { deployment, gateway } = await initialized();
+    await gateway.must("PUT /decisions/d", "original");
+    await gateway.change(elsewhere);
+    await deployment.pass(20_000);
+    for (const region of first) deployment.wipe(region);
+    await deployment.gateway("wnam").must("PUT /decisions/d", "second");
+    for (const line of ["GET /decisions/d", "PUT /decisions/d"]) {
+      const { json } = await deployment.gateway(home, newer).must(line, line.startsWith("PUT") ? "third" : undefined);
+      expect(json).toMatchObject({ value: "original" });
+    }
+    expect((await deployment.gateway(home, newer).must("GET /kv/a")).text).toBe("1");
+  },
+);
+
+it("[M13] a namespace that moves after the deployment survives the loss of all former regions", async () => {
+  const { deployment } = await initialized();
+  deployment.regions = newer;
+  await deployment.gateway("wnam").change(elsewhere);
+  for (const region of first) deployment.wipe(region);
+  expect((await deployment.gateway("wnam").must("PUT /kv/a", "2")).headers.get("synod-revision")).toBe("3");
+});
+
 it("a list that replaces the earlier one without keeping it is refused if the two overlap", async () => {
   const { deployment } = await initialized();
   const { json } = await deployment.gateway("wnam", "wnam,eeur,oc").send("GET /decisions/d");

@@ -51,16 +51,26 @@ export async function changeRegions(context: RequestContext, request: ChangeRequ
   if (readiness.type === "refused") throw refusal(readiness.detail);
   if (readiness.type === "loading")
     return { state: "loading", set: from, waitingFor: readiness.regions, revision: readiness.revision };
-  const plan = request.id + randomIdentity(context.random).slice(0, attemptCharacters);
-  const { regions } = request;
-  const first = startPlan(placeOf(context), { from, regions, plan, floor: readiness.floor, restart: null });
-  const planned = await drive(context, first, until);
-  if (planned.type === "superseded") return finish(context, request, planned.set, until);
-  if (planned.type !== "prepared") {
-    throw refusal(planned.type === "refused" ? describeRefusal(planned) : "the previous change is not complete");
+  const wanted = { from, regions: request.regions, floor: readiness.floor, restart: null };
+  // M27: each chosen plan that has lost its acceptors gets one in its place.
+  for (let lost: AcceptorSet | null = null; ;) {
+    const plan = request.id + randomIdentity(context.random).slice(0, attemptCharacters);
+    const planned = await drive(
+      context,
+      startPlan(placeOf(context), { ...wanted, plan, ...(lost && { lost }) }),
+      until,
+    );
+    if (planned.type === "superseded") return finish(context, request, planned.set, until);
+    if (planned.type !== "prepared") {
+      const detail = planned.type === "refused" ? describeRefusal(planned) : "the previous change is not complete";
+      // The lost plan may be this request's own, and its acceptors may return.
+      throw lost === null ? refusal(detail) : new Problem("no-quorum", detail, { outcome: "unknown" });
+    }
+    if (!request.allowSharedDataCentre) await checkDataCentres(context, planned.set);
+    const { set, isLost } = await choose(context, planned.set, lost, until);
+    if (!isLost) return finish(context, request, set, until);
+    lost = set;
   }
-  if (!request.allowSharedDataCentre) await checkDataCentres(context, planned.set);
-  return finish(context, request, await choose(context, planned.set, until), until);
 }
 
 /** The set that the gateway remembers may have been replaced, also by an earlier attempt of this request. */
@@ -86,17 +96,23 @@ async function checkDataCentres(context: RequestContext, set: AcceptorSet): Prom
   }
 }
 
-/** @returns the chosen successor, which may be that of another plan, or a later set. */
-async function choose(context: RequestContext, prepared: AcceptorSet, until: number): Promise<AcceptorSet> {
+/** @returns the chosen successor, which may be that of another plan, or a later set. `isLost`: nothing is sealed for it. */
+async function choose(
+  context: RequestContext,
+  prepared: AcceptorSet,
+  lost: AcceptorSet | null,
+  until: number,
+): Promise<{ readonly set: AcceptorSet; readonly isLost: boolean }> {
   const proposer = randomIdentity(context.random);
   let silent: readonly string[] = [];
   for (let [attempt, round] = [1, 1]; context.now() < until && !isSpent(context); attempt += 1) {
     const winners: AcceptorSet[] = [];
     const watch = ({ chosen }: DriverStep): void => void (chosen !== null && winners.push(chosen));
-    const first = startChoice(placeOf(context), prepared, ballot(round, proposer, proposer));
+    const first = startChoice(placeOf(context), prepared, ballot(round, proposer, proposer), lost);
     const result = await drive(context, first, until, watch);
     const winner = winners[0] ?? (result.type === "superseded" ? result.set : undefined);
-    if (winner !== undefined) return winner;
+    if (winner !== undefined) return { set: winner, isLost: false };
+    if (result.type === "lost") return { set: result.successor, isLost: true };
     if (result.type === "stalled") silent = result.regions;
     round = 1 + (result.type === "contended" ? result.above.round : round);
     await pause(context, backOffMs(attempt, limits.askAgainMs, limits.backOffMaxMs, context.random));
@@ -116,7 +132,7 @@ async function finish(
   const result = set.epoch === 0 ? null : await drive(context, startHandover(placeOf(context), set), until);
   const [floor, statuses] = await Promise.all([floorOf(context, set), tellReplicas(context, set)]);
   const revision = highestRevision([...statuses.values()]);
-  if (set.epoch !== epoch + 1 || set.plan?.slice(0, -attemptCharacters) !== id) {
+  if (set.epoch <= epoch || set.plan?.slice(0, -attemptCharacters) !== id) {
     const now = `the namespace is at epoch ${set.epoch}, in ${regionsOf(set).join(", ")}`;
     const detail = set.epoch < epoch ? `epoch ${epoch} does not exist: ${now}` : `another change came first: ${now}`;
     // The request's own change may lie between the two epochs.

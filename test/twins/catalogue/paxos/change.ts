@@ -253,7 +253,7 @@ export const change: readonly Twin[] = [
     rule: "M14",
     wrong: "A lookup ends at a set of which nothing is left.",
     file: "src/paxos/initialization.ts",
-    find: "isMajorityOf(state.lists[0] ?? [], knows)",
+    find: "isMajorityOf(newest, knows)",
     replace: "true",
     check: plans,
     expected: /\[M14\]/,

@@ -1,0 +1,76 @@
+/** Twins of the replacement of a chosen plan. */
+import type { Twin } from "../../twin.ts";
+
+const area = "change";
+const acceptor = "src/paxos/change/acceptor.ts";
+const model = "test/model/lost-plan.test.ts";
+const deployments = "test/unit/regions/lost-plan.test.ts";
+
+export const lostPlan: readonly Twin[] = [
+  {
+    name: "replaces-a-plan-despite-its-seal",
+    area,
+    rule: "M27",
+    wrong: "A plan that has inherited works beside the one in its place.",
+    file: acceptor,
+    find: "voter.doubt?.isKept === true",
+    replace: "false",
+    check: model,
+    expected: /M28 a replaced plan never inherits/,
+  },
+  {
+    name: "seals-despite-a-doubt",
+    area,
+    rule: "M28",
+    wrong: "A replaced plan wakes up, inherits and votes.",
+    file: acceptor,
+    find: `request.type === "discard" ? null : refusalOf(view, known, request.set)`,
+    replace: "null",
+    check: model,
+    expected: /M28 a replaced plan never inherits/,
+  },
+  {
+    name: "doubts-for-ever",
+    area,
+    rule: "M28",
+    wrong: "With one seal and one doubt, neither set has a majority.",
+    file: acceptor,
+    find: "keeping(stored, request.set)",
+    replace: "stored",
+    check: model,
+    expected: /M28 any majority can go on/,
+  },
+  {
+    name: "leaves-a-doubt-unsettled",
+    area,
+    rule: "M28",
+    wrong: "The namespace stands still after an operator has died.",
+    file: "src/replica/regions/handover.ts",
+    find: "(result.doubt ?? null)",
+    replace: "null",
+    check: deployments,
+    expected: /\[M28\]/,
+  },
+  {
+    name: "leaves-before-the-set-opens",
+    area,
+    rule: "M22",
+    wrong: "The plan in the place of a lost one finds no replica with the data.",
+    file: "src/replica/regions/succession.ts",
+    find: "this.hasLeft && this.#handover.isDone",
+    replace: "this.hasLeft",
+    check: deployments,
+    expected: /\[M22, M27\]/,
+  },
+  {
+    name: "takes-the-first-namespace-that-answers",
+    area,
+    rule: "M29",
+    wrong: "Gateways near the former regions use a second namespace.",
+    file: "src/paxos/initialization.ts",
+    find: "!hasPointer && hasHeardNewest",
+    replace: "!hasPointer",
+    check: "test/unit/regions/lists.test.ts",
+    expected: /\[M29\]/,
+  },
+];

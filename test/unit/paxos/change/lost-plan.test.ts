@@ -1,0 +1,149 @@
+/** The second decision about a chosen plan whose acceptors are lost, with the real driver and real acceptors. */
+import { expect, test } from "vitest";
+import { ballot } from "../../../../src/paxos/ballot.ts";
+import { abandonedPlan } from "../../../../src/paxos/change/acceptor.ts";
+import { startCompletion, startHandover, startKeeping } from "../../../../src/paxos/change/driver.ts";
+import type { AcceptorSet } from "../../../../src/paxos/membership.ts";
+import { LOG } from "../../../../src/paxos/messages.ts";
+import { readableFormat } from "../../../../src/support/formats.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
+import { AcceptorObjects, firstRegions as all } from "../../../support/acceptor-objects.ts";
+import type { Fate } from "../../../support/acceptor-objects.ts";
+
+const elsewhere = ["apac", "oc", "sam"];
+const onlyChoosing: Fate = ({ request }) => (request.body.type === "choose" ? "delivered" : "late");
+const preparing =
+  (...regions: readonly string[]): Fate =>
+  ({ request: { body }, region }) =>
+    body.type === "choose" && body.step.type === "prepare" && regions.includes(region) ? "delivered" : "late";
+
+/** A first set with one vote, which has chosen a plan. Nothing is sealed. */
+function withChosenPlan() {
+  const objects = new AcceptorObjects();
+  objects.vote(objects.first, all, LOG, 1, ballot(1, "p", "p"), "v");
+  const lost = objects.change(objects.first, { regions: elsewhere }, onlyChoosing);
+  const seal = (region: string, set = lost) => {
+    const body = { type: "seal", set, part: { kind: "log", after: set.floor } } as const;
+    const reply = objects.call(region, null, { type: "change", namespace: "n", region, body });
+    return reply?.type === "change" ? reply.body.type : reply?.type;
+  };
+  const propose = (fate?: Fate, round = 1) =>
+    objects.choose(objects.prepare(objects.first, { lost }), fate, round, lost);
+  const complete = (set: AcceptorSet, round = 5) => objects.run(startCompletion(objects.place, { set, round }, "0"));
+  const keep = (set: AcceptorSet) => objects.run(startKeeping(objects.place, { set, round: 5 }, "0"));
+  return { objects, lost, seal, propose, complete, keep };
+}
+
+test("[M27] a plan takes the place of a lost one, inherits from the current set, and can be changed again", () => {
+  const { objects, lost } = withChosenPlan();
+  objects.wipe(...elsewhere);
+  const set = objects.change(objects.first, { lost });
+  expect(set).toMatchObject({ epoch: 2, previous: { plan: null } });
+  const next = objects.change(set);
+  expect(objects.state(next, "weur", LOG)).toMatchObject({ votes: [{ value: "v" }] });
+});
+
+test("[M28] the late driver of a replaced plan seals nothing, and is told of the plan in its place", () => {
+  const { objects, lost, seal } = withChosenPlan();
+  const set = objects.change(objects.first, { lost }, onlyChoosing);
+  const late = () => objects.run(startHandover(objects.place, lost));
+  expect(late()).toMatchObject({ opened: null, result: { type: "stalled", doubt: { set: lost, round: 1 } } });
+  expect(objects.state(objects.first, "enam", LOG)).toMatchObject({ votes: [{ value: "v" }] });
+  expect([seal("enam", set), seal("enam")]).toEqual(["page", "report"]);
+  expect(late()).toMatchObject({ opened: null, result: { type: "superseded", set } });
+});
+
+test("[M27] a plan that has sealed an acceptor of the majority stays", () => {
+  const { objects, lost, seal } = withChosenPlan();
+  const prepared = objects.prepare(objects.first, { lost });
+  seal("enam");
+  objects.down.add("wnam");
+  expect(objects.choose(prepared, undefined, 1, lost)).toMatchObject({ chosen: lost, opened: lost });
+});
+
+test("[M28] a seal and a doubt at the only two acceptors are settled, for the plan or for the one in its place", () => {
+  for (const isAccepted of [false, true]) {
+    const { objects, lost, seal, propose, keep } = withChosenPlan();
+    const accepting: Fate = (call) => (call.region === "weur" ? onlyChoosing(call) : preparing("wnam")(call));
+    propose(isAccepted ? accepting : preparing("weur", "wnam"));
+    objects.down.add("wnam");
+    expect([seal("enam"), seal("weur")]).toEqual(["page", "doubted"]);
+    expect(keep(lost).opened?.epoch).toBe(isAccepted ? 2 : 1);
+  }
+});
+
+test("[M28] callers that follow a replaced plan go on to the one in its place, also if that is silent", () => {
+  const { objects, lost, keep } = withChosenPlan();
+  const set = objects.change(objects.first, { lost, regions: elsewhere }, onlyChoosing);
+  for (const region of elsewhere) objects.down.add(region);
+  expect(keep(lost).chosen).toEqual(set);
+});
+
+test("[M27] a driver that meets a doubt names a plan only after the decision about it", () => {
+  const kept = withChosenPlan();
+  kept.propose(preparing(...all));
+  expect(kept.complete(kept.lost)).toMatchObject({ chosen: kept.lost, opened: kept.lost });
+  const { objects, lost, complete } = withChosenPlan();
+  const set = objects.change(objects.first, { lost }, onlyChoosing);
+  expect(complete(lost)).toMatchObject({ chosen: set, opened: set });
+});
+
+test("[M27] the plan in the place of a lost one can be lost too", () => {
+  const { objects, lost, seal, propose } = withChosenPlan();
+  const second = objects.change(objects.first, { lost, regions: elsewhere }, onlyChoosing);
+  objects.wipe(...elsewhere);
+  expect(objects.choose(objects.prepare(objects.first), undefined, 2).result).toMatchObject({ successor: lost });
+  expect(propose(undefined, 2).result).toMatchObject({ type: "lost", successor: second });
+  const third = objects.change(objects.first, { lost: second }, onlyChoosing);
+  expect([seal("enam"), seal("enam", second)]).toEqual(["doubted", "doubted"]);
+  expect(propose(undefined, 3).result).toMatchObject({ type: "lost", successor: second });
+  expect(objects.run(startHandover(objects.place, third)).opened?.epoch).toBe(3);
+});
+
+test("[M26] the plan in the place of a lost one is completed without its driver", () => {
+  const { objects, lost, propose, complete } = withChosenPlan();
+  const reported = () => {
+    const storage = new AcceptorStorage(objects.sql("enam", null));
+    return abandonedPlan(storage, storage.storedIdentity, limits.abandonedPlanMs);
+  };
+  objects.wipe(...elsewhere);
+  propose(preparing(...all));
+  expect(reported()).toBeNull();
+  const set = objects.prepare(objects.first, { lost });
+  objects.choose(set, onlyChoosing, 3, lost);
+  expect(reported()).toEqual({ set, round: 3 });
+  expect(complete(set, 3).opened).toEqual(set);
+});
+
+test("[M28] a doubt at a minority holds up neither the plan nor the next change", () => {
+  const { objects, lost, propose } = withChosenPlan();
+  propose(preparing("wnam"));
+  objects.down.add("sam");
+  expect(objects.run(startHandover(objects.place, lost)).result).toMatchObject({ type: "done" });
+  expect(objects.state(objects.first, "wnam", LOG)).toMatchObject({ votes: [{ value: "v" }] });
+  expect(objects.change(lost).epoch).toBe(2);
+  expect(objects.state(objects.first, "wnam", LOG)).toBe("sealed");
+});
+
+test("[M28] an acceptor with a doubt discards its votes when all of the plan have inherited", () => {
+  const { objects, lost, propose } = withChosenPlan();
+  propose(preparing("wnam"));
+  objects.run(startHandover(objects.place, lost));
+  expect(objects.rows(objects.first, "wnam")).toBe(0);
+});
+
+test("[M28] a version that knows no doubt cannot open an acceptor that has one", () => {
+  const { objects, propose } = withChosenPlan();
+  propose(preparing("wnam"));
+  const formatIn = (region: string) => readableFormat(objects.sql(region, null), { name: "acceptor", format: 7 });
+  expect(formatIn("enam")).toBe(1);
+  expect(() => formatIn("wnam")).toThrow(/format 8/);
+});
+
+test("[M17, M28] a doubt is no proof of a seal for a restart", () => {
+  const { objects, lost, propose } = withChosenPlan();
+  propose(preparing(...all));
+  objects.wipe(...elsewhere);
+  expect(objects.plan(lost, { restart: "first" })).toMatchObject({ type: "refused", why: "may-vote" });
+});
