@@ -1,6 +1,7 @@
 /**
  * Converts between protobuf and the messages of etcd's JSON gateway, by the table of `schema.ts`: 64-bit integers are
  * decimal strings, bytes are base64, and enums are names. It builds no objects in between, because every call passes here.
+ * Upholds I1.
  */
 import { failing } from "./errors.ts";
 import { etcdLimits } from "./limits.ts";

@@ -3,6 +3,7 @@
 export const codes = {
   cancelled: 1,
   invalidArgument: 3,
+  permissionDenied: 7,
   resourceExhausted: 8,
   unimplemented: 12,
   internal: 13,

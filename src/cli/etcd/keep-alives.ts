@@ -3,7 +3,7 @@
  * keep-alive is repeated while Synod is unavailable, and responses keep their order on each stream. Upholds I5.
  */
 import type { Stream } from "./calls.ts";
-import { failing, isTransient } from "./errors.ts";
+import { codes, failing, isTransient, RpcError } from "./errors.ts";
 import { etcdLimits } from "./limits.ts";
 import type { LeaseResponse } from "./messages.ts";
 import type { Upstream } from "./upstream.ts";
@@ -106,8 +106,11 @@ class Batcher {
       }
     } catch (error) {
       if (isTransient(error)) this.#pausedUntil = performance.now() + etcdLimits.retryMs;
-      // Any other error is about the next lease, such as one of another API token.
-      else for (const { reject } of unanswered.shift() ?? []) reject(error);
+      else {
+        // A missing permission is about the next lease. Other errors, such as a wrong API token, are about all.
+        const isAboutOne = error instanceof RpcError && error.code === codes.permissionDenied;
+        for (const { reject } of unanswered.splice(0, isAboutOne ? 1 : Infinity).flat()) reject(error);
+      }
     }
     this.#requests -= 1;
     this.#waiting = [...unanswered.flat(), ...this.#waiting];

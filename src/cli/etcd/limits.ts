@@ -29,6 +29,8 @@ export const etcdLimits = {
   upstreamConnections: 256,
   /** The longest silence of Synod in a unary call. Without a majority it responds earlier, and a waiting lock gets blanks. */
   silenceMs: 10_000,
+  /** The same for a hash, which reads the whole store. */
+  hashMs: 300_000,
   /** The same in a stream. Synod writes at least every 70 s. */
   streamSilenceMs: 90_000,
   /** An idle connection is closed before the other side does it: a local Synod after 5 s, proxies after 60 s or more. */
@@ -46,9 +48,9 @@ export const etcdLimits = {
 
   /** The least time between two requests with keep-alives. Clients renew after a third of the TTL, which is 2 s or more. */
   keepAliveGapMs: 100,
-  /** The leases of one request, and the concurrent requests of one API token. */
+  /** The leases of one request, and the concurrent requests of one API token. Synod may delay each for 1 s. */
   keepAliveBatch: 500,
-  keepAliveRequests: 8,
+  keepAliveRequests: 32,
   /** The keep-alives of one stream without a response. The stream is not read while it has so many. */
   keepAlivesPerStream: 1024,
   /** How long a keep-alive is repeated before its stream fails. */

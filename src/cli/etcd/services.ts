@@ -1,6 +1,7 @@
 /** The gRPC methods of `synod etcd`, each with its messages and its handler. Most are one request to `/v3`. */
 import type { Caller, Method, UnaryCaller } from "./calls.ts";
 import { KeepAlives } from "./keep-alives.ts";
+import { etcdLimits } from "./limits.ts";
 import type { Majority } from "./majority.ts";
 import type { RangeRequest, TxnRequest } from "./messages.ts";
 import { observe } from "./observe.ts";
@@ -37,9 +38,9 @@ export function methodsOf(upstream: Upstream, majority: Majority): Readonly<Reco
     return response;
   };
   const read =
-    <T extends object>(name: string) =>
+    <T extends object>(name: string, timeoutMs: number = etcdLimits.silenceMs) =>
     async (request: object, { token, signal }: Caller): Promise<T> =>
-      upstream.call<T>(name, request, { token, signal, onlyReads: true });
+      upstream.call<T>(name, request, { token, signal, timeoutMs, onlyReads: true });
   const write =
     (name: string) =>
     async (request: object, { token, signal }: Caller): Promise<object> =>
@@ -92,8 +93,8 @@ export function methodsOf(upstream: Upstream, majority: Majority): Readonly<Reco
         ...(await read("maintenance/status")(request, caller)),
         version,
       })),
-      Hash: unary("Empty", "HashResponse", read("maintenance/hash")),
-      HashKV: unary("HashKVRequest", "HashResponse", read("maintenance/hashkv")),
+      Hash: unary("Empty", "HashResponse", read("maintenance/hash", etcdLimits.hashMs)),
+      HashKV: unary("HashKVRequest", "HashResponse", read("maintenance/hashkv", etcdLimits.hashMs)),
       Alarm: unary("AlarmRequest", "HeaderOnly", read("maintenance/alarm")),
       Defragment: unary("Empty", "HeaderOnly", read("maintenance/defragment")),
     },

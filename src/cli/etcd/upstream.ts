@@ -22,14 +22,11 @@ export interface CallOptions {
 export interface StreamOptions extends Pick<CallOptions, "token" | "timeoutMs"> {
   /** Closes the stream. */
   readonly signal: AbortSignal;
-  /** Leaves the body open for `send`. */
-  readonly keepOpen?: boolean;
 }
 
 export interface UpstreamStream<T> {
   /** Synod is read only as fast as this is. Ends with Synod's response. @throws {RpcError} */
   readonly responses: AsyncIterable<T>;
-  send(message: object): void;
 }
 
 /** No connection was made, so the request was not applied. */
@@ -82,8 +79,7 @@ export class Upstream {
     const body = JSON.stringify(request);
     const { status, text } = await this.#exchange(`/v3/${name}`, body, options).catch(async (error: unknown) => {
       if (options.onlyReads !== true || !(error instanceof ClosedConnection)) throw error;
-      // The other kept connections may be closed, too.
-      return this.#exchange(`/v3/${name}`, body, { ...options, waits: true });
+      return this.#exchange(`/v3/${name}`, body, options);
     });
     return this.#documentIn(status, text, options.token) as T;
   }
@@ -94,8 +90,8 @@ export class Upstream {
     return reply !== null && reply.status < 500;
   }
 
-  /** @param first one message, or several. */
-  stream<T>(name: string, first: object | readonly object[], options: StreamOptions): UpstreamStream<T> {
+  /** @param messages one, or several. */
+  stream<T>(name: string, messages: object | readonly object[], options: StreamOptions): UpstreamStream<T> {
     const request = this.#open("POST", `/v3/${name}`, options.token, this.#longCalls);
     const response = new Promise<http.IncomingMessage>((resolve, reject) => {
       request.on("response", resolve).on("error", reject);
@@ -105,14 +101,9 @@ export class Upstream {
     const close = (): void => void request.destroy(failing.cancelled());
     options.signal.addEventListener("abort", close);
     request.on("close", () => options.signal.removeEventListener("abort", close));
-    const body = [first].flat().map(lineOf).join("");
     if (options.signal.aborted) close();
-    else if (options.keepOpen === true) request.write(body);
-    else request.end(body);
-    return {
-      responses: this.#results<T>(request, response, options),
-      send: (message) => void (request.destroyed || request.write(lineOf(message))),
-    };
+    else request.end([messages].flat().map(lineOf).join(""));
+    return { responses: this.#results<T>(request, response, options) };
   }
 
   close(): void {
