@@ -65,7 +65,7 @@ export const tableNames: readonly string[] = tables.map(([name]) => name);
 
 const stagedOf = (name: string): string => `staged_${name}`;
 
-/** These exist only during a restore: its pages as they arrived, and the tables that they fill. */
+/** These exist only during a restore: its first pages as they arrived, and the tables that they fill. */
 const restoreTables = ["restore_pages", ...tableNames.map(stagedOf)];
 const allTables = [...tableNames, ...restoreTables];
 
@@ -125,10 +125,15 @@ export function markIncomplete(sql: Sql): void {
   sql.all("INSERT OR REPLACE INTO store_meta (name, value) VALUES ('incomplete', '1')");
 }
 
+/** The store is empty afterwards if the snapshot fails. */
+export function dropTablesAside(sql: Sql): void {
+  for (const name of allTables) sql.all(`DROP TABLE IF EXISTS ${asideOf(name)}`);
+}
+
 /** The loaded tables become the store. The renamed ones are deleted, and so are keys that version 0.1.0 left. */
 export function markComplete(sql: Sql): void {
   sql.all("DELETE FROM store_meta WHERE name = 'incomplete'");
-  for (const name of allTables) sql.all(`DROP TABLE IF EXISTS ${asideOf(name)}`);
+  dropTablesAside(sql);
   sql.all("DROP TABLE IF EXISTS unused_kv");
 }
 

@@ -16,6 +16,7 @@ export interface StoreLimits {
   readonly snapshotPageRows: number;
   readonly snapshotPageBytes: number;
   readonly backupPageRows: number;
+  readonly keptRestorePages: number;
   readonly maxSkewMs: number;
   readonly endedJobs: number;
   readonly waitingJobs: number;

@@ -24,7 +24,15 @@ import type { StoreTables } from "./tables.ts";
 import { appendBatch } from "./history/cleaning.ts";
 import { hasValuesToMove, moveSomeValues } from "./migrations/0002-moving-large-values.ts";
 import { RegistryFormat } from "./registry-format.ts";
-import { createTables, markComplete, markIncomplete, prepareTables, putTablesBack, setTablesAside } from "./schema.ts";
+import {
+  createTables,
+  dropTablesAside,
+  markComplete,
+  markIncomplete,
+  prepareTables,
+  putTablesBack,
+  setTablesAside,
+} from "./schema.ts";
 import { noteReloaded, reloadReasonIn } from "./snapshot/reload.ts";
 import type { Reload, ReloadReason } from "./snapshot/reload.ts";
 import { loadRestoreRow, switchIfFinished } from "./restore/restorer.ts";
@@ -222,6 +230,17 @@ export class Store extends StoreReader {
     this.registryFormat.forget();
     this.#reopen();
     this.#load = new SnapshotLoad(this.tables, (row) => loadRestoreRow(this.tables, row));
+  }
+
+  /** True if the rest of a snapshot may not fit beside the old rows. L14 keeps wrong rows even then. */
+  get needsRoom(): boolean {
+    return this.loading && this.#reload === null && (this.#usedBytes?.() ?? 0) >= 2 * limits.reloadableBytes;
+  }
+
+  /** Deletes the rows from before `beginLoad`. The caller must know that nobody relies on them (L27). */
+  makeRoom(): void {
+    assert(this.needsRoom, "L27 old rows are only given up for room");
+    dropTablesAside(this.#sql);
   }
 
   /** Drops the snapshot and restores the store as it was before `beginLoad`. Rows that are wrong stay aside. */

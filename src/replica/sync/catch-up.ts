@@ -1,6 +1,6 @@
 /**
  * Fetches chosen values that this replica has missed from its peers, one page at a time. If a peer no longer has them,
- * it loads a snapshot. Applies nothing itself. Upholds L6 and L7.
+ * it loads a snapshot. Applies nothing itself. Upholds L6, L7 and L27.
  */
 import { nextSlot } from "../../support/brand.ts";
 import type { Slot } from "../../support/brand.ts";
@@ -18,7 +18,8 @@ export class CatchUp {
   readonly #peers: Peers;
   readonly #store: Store;
   #source: string | null = null;
-  #loading: { readonly id: string; readonly slot: Slot } | null = null;
+  /** `before` is the last slot of the rows that were set aside. */
+  #loading: { readonly id: string; readonly before: Slot } | null = null;
   /** Peers that could not help since the last success. */
   readonly #tried = new Set<string>();
   #exhausted = false;
@@ -107,6 +108,12 @@ export class CatchUp {
     else this.#failed(purpose.region);
   }
 
+  /** L27: the acceptors' floor may rest on this replica's rows, unless a majority has more without it. */
+  #makeRoom(before: Slot): void {
+    if (this.#peers.isOutrun(before)) this.#store.makeRoom();
+    else this.#peers.informAll();
+  }
+
   /** Handles the answer to a `snapshot` call. @returns true when the snapshot is complete. */
   pageAnswered(step: Step, purpose: Purpose & { readonly type: "snapshot" }, reply: PeerReply | null): boolean {
     if (this.#source !== purpose.region) return false;
@@ -120,9 +127,10 @@ export class CatchUp {
         this.#failed(purpose.region);
         return false;
       }
-      this.#loading = { id: reply.id, slot: reply.slot };
+      this.#loading = { id: reply.id, before: this.#store.appliedSlot };
       this.#store.beginLoad();
     }
+    if (this.#store.needsRoom) this.#makeRoom(this.#loading.before);
     if (this.#store.loadPage(reply.rows) !== null) {
       this.#failed(purpose.region);
       return false;

@@ -118,6 +118,11 @@ export class Peers {
     return applied[majorityOf(applied.length) - 1] ?? slot(0);
   }
 
+  /** True if a majority of the replicas, without this one, has durably applied a later slot. */
+  isOutrun(own: Slot): boolean {
+    return this.appliedByMajority(slot(0)) > own;
+  }
+
   /** The most advanced peer that is not in `except`, or else a former one. */
   best(except: ReadonlySet<string>): string | null {
     const candidates = [...this.#peers].filter(([region]) => !except.has(region));

@@ -55,7 +55,7 @@ export function replyOverQuota(store: Store, write: OverQuota): ClientReply {
 }
 
 function adviceFor(growth: Growth): string {
-  if (growth === "staged") return "a restore needs about three times the size of its backup, beside the present data";
+  if (growth === "staged") return "the backup does not fit beside the present data: restore it into an empty namespace";
   return growth === "outcome"
     ? "send this request without Idempotency-Key and Synod-Session, or ask for a higher quota"
     : "delete keys or jobs and then compact the history, or ask for a higher quota";

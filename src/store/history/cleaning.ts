@@ -65,10 +65,14 @@ export function reclaim(tables: StoreTables, keptMs: number): boolean {
   const { history, compaction, outcomes, sessions } = tables;
   const { newest } = history;
   if (newest === null) return false;
-  const isCompacted = (batch: BatchPosition): boolean =>
-    batch.stamp + keptMs <= newest.stamp && compaction.covers(batch, newest.stamp);
+  // Y12: the pages of a restore are batches that change no key.
+  const isRestoring = tables.restores.state.running !== null;
+  const isUnused = (batch: BatchPosition): boolean =>
+    (batch.revision <= compaction.compacted || (isRestoring && batch.before === batch.revision)) &&
+    batch.stamp + keptMs <= newest.stamp &&
+    !compaction.keeps(batch, newest.stamp);
   for (let [round, deleted] = [0, 0]; round < limits.reclaimRounds && deleted < limits.reclaimRows; round += 1) {
-    const cleaned = clean(tables, newest, (clearing) => history.clearEarly(isCompacted, clearing));
+    const cleaned = clean(tables, newest, (clearing) => history.clearEarly(isUnused, clearing));
     const isSweeping = [outcomes.sweep(newest.stamp), sessions.sweep(newest.stamp)].includes(true);
     if (cleaned === 0 && !isSweeping) return false;
     deleted += cleaned;

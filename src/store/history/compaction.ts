@@ -63,12 +63,12 @@ export class Compaction {
     this.#kept.set(state, now + forMs);
   }
 
-  /** O5: true if the whole batch is compacted, and no snapshot or backup needs it. */
-  covers(batch: BatchPosition, now: LogTime): boolean {
+  /** O5: true if a snapshot or backup needs the batch. */
+  keeps(batch: BatchPosition, now: LogTime): boolean {
     for (const [state, until] of this.#kept) {
-      if (now < until && state.revision >= this.#compacted && batch.slot >= state.slot) return false;
+      if (now < until && state.revision >= this.#compacted && batch.slot >= state.slot) return true;
     }
-    return batch.revision <= this.#compacted;
+    return false;
   }
 
   /** Sets the first revision that a snapshot contains. */

@@ -72,7 +72,7 @@ function begin(tables: StoreTables, command: Begin, at: Revision, now: LogTime):
 
 function addPage(tables: StoreTables, running: Running, rows: unknown, text: string): boolean {
   if (!stagePage(tables, running, rows)) return false;
-  tables.restores.keepPage(running.pages, text);
+  if (running.pages < tables.limits.keptRestorePages) tables.restores.keepPage(running.pages, text);
   tables.restores.change({ running: { ...running, pages: running.pages + 1 } });
   return true;
 }

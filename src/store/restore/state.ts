@@ -1,5 +1,5 @@
 /**
- * What the log has recorded about restores: the last one, the one under way, and its pages as they arrived. The pages are
+ * What the log has recorded about restores: the last one, the one under way, and its first pages as they arrived. These are
  * kept for snapshots, so that a replica that loads one during a restore stages the same rows as the others (SPEC L2).
  */
 import { assert } from "../../support/assert.ts";
@@ -71,7 +71,7 @@ export class Restores {
 
   page(page: number): string {
     const [row] = this.#sql.all("SELECT rows FROM restore_pages WHERE page = ?", page);
-    assert(row !== undefined, "Y7 a staged page is kept until its restore ends");
+    assert(row !== undefined, "Y12 the first pages are kept until their restore ends");
     return textIn(row, "rows");
   }
 }

@@ -177,7 +177,9 @@ export class Snapshot {
   }
 
   #hasLostStagedPages(at: Position): boolean {
-    const begin = this.#restores?.running?.begin;
+    const { begin, pages = 0 } = this.#restores?.running ?? {};
+    // Y12: the peer waits for the end of this restore.
+    if (pages > this.#tables.limits.keptRestorePages) return true;
     const isNeeded = begin !== undefined && (needsKeys(at) || at.type === "staged");
     return isNeeded && begin !== this.#tables.restores.state.running?.begin;
   }

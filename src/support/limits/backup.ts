@@ -27,6 +27,8 @@ export const backupLimits = {
   revisionsPerMs: 100,
   /** The batches before a restore that stay for replicas that are behind. Each may have 1 MiB, and one event copies them. */
   batchesKeptByRestore: 32,
+  /** The pages of a restore that a replica keeps for snapshots. A longer restore would otherwise need twice its space. */
+  keptRestorePages: 400,
   /** A cron run starts no further backup after this time, in ms. The platform ends it after 15 minutes. */
   scheduledBackupsMs: 600_000,
   /** The platform's limit for one cron run, in ms. */

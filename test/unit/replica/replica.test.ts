@@ -1,11 +1,12 @@
 /** The replica's whole core on a real store, one event at a time: the messages that it must and must not send. */
 import { describe, expect, it } from "vitest";
-import { requestId, slot } from "../../../src/support/brand.ts";
+import { logTime, requestId, slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import type { Random } from "../../../src/support/random.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
-import type { ClientRequest } from "../../../src/replica/messages.ts";
+import type { ClientRequest, PeerReply } from "../../../src/replica/messages.ts";
+import { batchText } from "../../support/batch-text.ts";
 import { ReplicaHarness, members, read, regions, write } from "./harness.ts";
 
 describe("a replica of an unfounded namespace", () => {
@@ -111,6 +112,29 @@ describe("a replica that loads a snapshot", () => {
     expect(harness.store.loading).toBe(true);
     harness.peerAnswers(null);
     expect([harness.store.loading, harness.store.exists, harness.sql.tables]).toEqual([false, false, ["formats"]]);
+  });
+
+  const full = 2 * limits.reloadableBytes;
+  it.each([
+    [full, 2, 0],
+    [full, 1, 1],
+    [full - 1, 2, 1],
+  ])("[L27] with %i bytes and the third replica at slot %i, returns to slot %i", (usedBytes, third, kept) => {
+    const harness = new ReplicaHarness();
+    harness.learn(batchText({ stamp: logTime(harness.now), commands: [] }));
+    harness.usedBytes = usedBytes;
+    const answer = (type: string, region: string, reply: PeerReply | null): void => {
+      const sent = harness.sent.findLast(({ to, message }) => message.type === type && to.region === region);
+      if (sent !== undefined) harness.step({ type: "replica-answer", call: sent.call, reply });
+    };
+    const page = { type: "snapshot-page", id: "s", slot: slot(9), rows: "[]", next: "more" } as const;
+    harness.step({ type: "peer", handle: 1, from: "enam", request: { type: "digest", applied: slot(9), knows: 1 } });
+    answer("catch-up", "enam", { type: "gone", applied: slot(9) });
+    answer("snapshot", "enam", page);
+    answer("digest", "weur", { type: "progress", applied: slot(third), knows: 1 });
+    answer("snapshot", "enam", page);
+    answer("snapshot", "enam", null);
+    expect([harness.store.loading, harness.store.appliedSlot]).toEqual([false, kept]);
   });
 });
 

@@ -45,7 +45,7 @@ export function backupWarnings(backup: BackupStatus | null, replicas: readonly o
       : [`the scheduled backup of ${new Date(failed.time).toISOString()} failed: ${failed.message}`]),
     // A replica that is behind still shows one that has ended.
     ...(replicas.filter((one) => "restoring" in one).length > replicas.length / 2
-      ? ["a restore has not finished, and its pages use space. If it was interrupted, run it again"]
+      ? ["a restore has not finished: it uses space, and can delay snapshots. If it was interrupted, run it again"]
       : []),
     ...(replicas.some((one) => "closed" in one)
       ? ["the namespace has new acceptors, and waits for synod restore"]

@@ -403,6 +403,19 @@ describe("replicas", () => {
     expect(() => loadFrom(source, () => run(source, commandsOf(backup).slice(0, 1)))).toThrow("gone");
   });
 
+  test("[Y12] one that needs a snapshot during a long restore gets it after the switch", () => {
+    const source = newStore({ keptRestorePages: 2 });
+    const commands = commandsOf(backUp(filled()));
+    run(source, commands.slice(0, 3));
+    expect(loadFrom(source).store.restores.running?.pages).toBe(2);
+    run(source, commands.slice(3, 4));
+    expect(() => loadFrom(source)).toThrow("gone");
+    expect(source.sql.all("SELECT page FROM restore_pages")).toEqual([{ page: 0 }, { page: 1 }]);
+    expect(() => backUp(source)).not.toThrow();
+    run(source, commands.slice(4));
+    expect(loadFrom(source).store.digest()).toBe(source.store.digest());
+  });
+
   test("one that is a little behind the switch still gets batches", () => {
     const target = newStore();
     for (let write = 0; write < 40; write += 1) target.one(put("k", "v"));

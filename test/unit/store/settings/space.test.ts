@@ -6,14 +6,17 @@ import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { NodeSql } from "../../../support/node-sql.ts";
 import { compact, Driver, key, loadFrom, put, remove, txn } from "../driver.ts";
+import { backUp, commandsOf, newStore, step } from "../restore/driver.ts";
 import { deleteStep, rangeFrom, transaction } from "../transactions/transactions.ts";
 
 const quotaBytes = 1_000_000;
 
+const usedPages = "SELECT (SELECT * FROM pragma_page_count) - (SELECT * FROM pragma_freelist_count) AS n";
+const bytesOf = (sql: NodeSql): number => 4096 * Number(sql.all(usedPages)[0]?.["n"]);
+
 function measured(bytes = quotaBytes): Driver {
   const sql = new NodeSql();
-  const pages = "SELECT (SELECT * FROM pragma_page_count) - (SELECT * FROM pragma_freelist_count) AS n";
-  const driver = new Driver({ usedBytes: () => 4096 * Number(sql.all(pages)[0]?.["n"]) }, sql);
+  const driver = new Driver({ usedBytes: () => bytesOf(sql) }, sql);
   driver.semantics = SEMANTICS;
   driver.one({ type: "quota", bytes });
   return driver;
@@ -52,6 +55,24 @@ describe("a store at its quota", () => {
     deleteAll(driver);
     rest(driver);
     expect(driver.store.usage.usedBytes).toBeLessThan(quotaBytes / 8);
+  });
+
+  it("[Y12] holds a long restore about once", () => {
+    const source = newStore();
+    const [keys, valueBytes] = [400, 10_000];
+    for (let at = 0; at < keys; at += 1) source.one(put(`a${at}`, "x".repeat(valueBytes)));
+    const sql = new NodeSql();
+    const usedBytes = (): number => limits.defaultQuotaBytes - 1_000_000 + bytesOf(sql);
+    const target = new Driver({ limits: { keptRestorePages: 2 }, usedBytes }, sql);
+    target.semantics = SEMANTICS;
+    let most = 0;
+    for (const command of commandsOf(backUp(source))) {
+      target.now += limits.reclaimKeptMs / 2;
+      expect(step(target, command)).toBe("ok");
+      most = Math.max(most, bytesOf(sql));
+    }
+    expect(most / (keys * valueBytes)).toBeLessThan(1.4);
+    expect(target.value("a399")).toHaveLength(valueBytes);
   });
 
   it("[O5] changes no logical row, and keeps recent outcomes over a restart and in a snapshot", () => {
