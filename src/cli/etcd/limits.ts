@@ -14,6 +14,10 @@ export const etcdLimits = {
   /** Connections of clients, and concurrent calls on each. */
   connections: 16_384,
   callsPerConnection: 10_000,
+  /** How long the library's greeting waits for a connection's first call. Clients expect it within 20 s. */
+  greetingMs: 5_000,
+  /** What a client may send until then. Flow control allows it 64 KiB besides headers. */
+  greetingBytes: 1 * MiB,
   /** While a client leaves this much of its responses unread, further ones above `smallBytes` are replaced by errors. */
   unreadBytes: 128 * MiB,
   smallBytes: 4096,

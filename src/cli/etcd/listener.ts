@@ -3,9 +3,11 @@ import { once } from "node:events";
 import { lstatSync, rmSync } from "node:fs";
 import { connect, createServer, isIPv6 } from "node:net";
 import type { AddressInfo, Server, Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { createServer as createTlsServer } from "node:tls";
 import type { TLSSocket } from "node:tls";
 import type { Endpoint } from "../flags.ts";
+import { greet } from "./greeting.ts";
 import { etcdLimits } from "./limits.ts";
 
 export type Address = Endpoint | { readonly path: string };
@@ -30,10 +32,16 @@ export interface Listener {
 export async function listen(
   address: Address,
   tls: Certificates | undefined,
-  accept: (socket: Socket) => void,
+  accept: (connection: Duplex) => void,
   log: (line: string) => void,
 ): Promise<Listener> {
   const sockets = new Map<string, Socket>();
+  const logged = new Set<string>();
+  const refuse = (cause: string): void => {
+    // Clients retry several times a second.
+    if (!logged.has(cause)) log(`a connection failed: ${cause}`);
+    logged.add(cause);
+  };
   let count = 0;
   const accepted = (socket: Socket): void => {
     count += 1;
@@ -44,9 +52,9 @@ export async function listen(
     sockets.set(peer, socket);
     socket.on("error", () => socket.destroy());
     socket.on("close", () => void (sockets.get(peer) === socket && sockets.delete(peer)));
-    accept(socket);
+    greet(socket.setNoDelay(), accept, refuse);
   };
-  const server = tls === undefined ? createServer(accepted) : secureServer(tls, accepted, log);
+  const server = tls === undefined ? createServer(accepted) : secureServer(tls, accepted, refuse);
   server.maxConnections = etcdLimits.connections;
   await bind(server, address);
   // Such as too many open files. The other connections go on.
@@ -59,7 +67,8 @@ export async function listen(
     urlFor(peer, authority) {
       if ("path" in address) return url;
       // The name fits the certificate, and the port may be a forwarded one. Some clients send no usable name.
-      if (/^([\w.-]+|\[[\da-f:]+\]):\d+$/i.test(authority)) return `${scheme}${authority}`;
+      const [, name] = /^(?:https?:__)?((?:[\w.-]+|\[[\da-f:]+\]):\d+)$/i.exec(authority) ?? [];
+      if (name !== undefined) return `${scheme}${name}`;
       return `${scheme}${hostOf(sockets.get(peer)?.localAddress ?? address.address)}:${port}`;
     },
     close: () => void server.close(),
@@ -72,14 +81,10 @@ function hostOf(address: string): string {
   return isIPv6(plain) ? `[${plain}]` : plain;
 }
 
-function secureServer(tls: Certificates, accept: (socket: Socket) => void, log: (line: string) => void): Server {
+function secureServer(tls: Certificates, accept: (socket: Socket) => void, refuse: (cause: string) => void): Server {
   const server = createTlsServer({ ...tls, requestCert: tls.ca !== undefined, ALPNProtocols: ["h2"] }, accept);
-  const logged = new Set<string>();
   server.on("tlsClientError", (error: NodeJS.ErrnoException, socket: TLSSocket) => {
-    const cause = whyRefused(error, socket);
-    // Clients retry several times a second.
-    if (!logged.has(cause)) log(`a TLS handshake failed: ${cause}`);
-    logged.add(cause);
+    refuse(whyRefused(error, socket));
     socket.destroy();
   });
   return server;

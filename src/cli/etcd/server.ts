@@ -59,7 +59,7 @@ export async function serveEtcd({
   for (const [path, method] of Object.entries(methodsOf(upstream, majority)))
     register(server, dispatcher, path, method);
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
-  const listener = await listen(address, tls, (socket) => injector.injectConnection(socket), log);
+  const listener = await listen(address, tls, (connection) => injector.injectConnection(connection), log);
   return {
     url: listener.url,
     async checkUpstream() {

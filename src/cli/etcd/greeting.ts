@@ -1,0 +1,90 @@
+/**
+ * Reads a new connection up to its first call, and then hands it to the gRPC library. If that call's `:authority`
+ * is valid, Node reads the connection directly, which is faster. All others pass through a filter that repairs it.
+ */
+import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import { framesIn, frameTypes, repaired } from "./authority.ts";
+import { etcdLimits } from "./limits.ts";
+
+const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+const emptySettings = Buffer.from([0, 0, 0, frameTypes.settings, 0, 0, 0, 0, 0]);
+const tlsHandshake = 0x16;
+const notHttp =
+  "HTTP/1.1 505 HTTP Version Not Supported\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n" +
+  "This port serves only gRPC. Send HTTP requests to Synod itself.\n";
+
+const isAcknowledgement = (frame: Buffer): boolean => frame[3] === frameTypes.settings && frame[4] === 1;
+const isSetUp = (frame: Buffer): boolean => frame[3] === frameTypes.settings || frame[3] === frameTypes.windowUpdate;
+
+/** @param refuse gets the cause if the client speaks another protocol. */
+export function greet(socket: Socket, accept: (connection: Duplex) => void, refuse: (cause: string) => void): void {
+  let received: Buffer = Buffer.alloc(0);
+  let isIdle = false;
+  let timer = setTimeout(() => {
+    isIdle = true;
+    // Without an acknowledgement the library never gets the connection, and so never pings it.
+    timer = setTimeout(() => socket.destroy(), etcdLimits.pingTimeoutMs);
+    decide();
+  }, etcdLimits.greetingMs);
+  const leave = (): void => {
+    clearTimeout(timer);
+    socket.off("data", take);
+  };
+
+  function take(chunk: Buffer): void {
+    const hadPreface = received.length >= preface.length;
+    received = Buffer.concat([received, chunk]);
+    const length = Math.min(received.length, preface.length);
+    if (received.length > etcdLimits.greetingBytes) return void socket.destroy();
+    if (received.compare(preface, 0, length, 0, length) !== 0) {
+      leave();
+      if (received[0] === tlsHandshake) refuse("the client uses TLS, which needs --cert-file and --key-file");
+      return void socket.end(notHttp, () => socket.destroy());
+    }
+    if (length < preface.length) return;
+    // Go's clients make no call before the server's settings. The library's own settings follow later.
+    if (!hadPreface) socket.write(emptySettings);
+    decide();
+  }
+
+  function decide(): void {
+    const { frames, rest } = framesIn(received.subarray(preface.length));
+    const acknowledgement = frames.find(isAcknowledgement);
+    const first = frames.find((frame) => !isSetUp(frame));
+    if (acknowledgement === undefined || (first === undefined && !isIdle)) return;
+    leave();
+    // The library did not send these settings, and would refuse their acknowledgement.
+    const others = frames.filter((frame) => frame !== acknowledgement);
+    const isValid = first?.[3] === frameTypes.headers && repaired(first) === first;
+    if (!isValid) return accept(filtered(socket, Buffer.concat([...others, rest])));
+    socket.pause().unshift(Buffer.concat([preface, ...others, rest]));
+    accept(socket);
+  }
+
+  socket.on("data", take).once("close", leave);
+}
+
+/** @param begun the frames that have already arrived. */
+function filtered(socket: Socket, begun: Buffer): Duplex {
+  const connection = new Duplex({
+    read: () => void socket.resume(),
+    write: (chunk: Buffer, _, written) => void socket.write(chunk, written),
+    final: (ended) => void socket.end(ended),
+    destroy(error, destroyed) {
+      socket.destroy();
+      destroyed(error);
+    },
+  });
+  let held: Buffer = Buffer.alloc(0);
+  const take = (chunk: Buffer): void => {
+    const { frames, rest } = framesIn(Buffer.concat([held, chunk]));
+    held = rest;
+    if (held.length > etcdLimits.greetingBytes) connection.destroy();
+    else if (frames.length > 0 && !connection.push(Buffer.concat(frames.map(repaired)))) socket.pause();
+  };
+  connection.push(preface);
+  take(begun);
+  socket.on("data", take).on("close", () => connection.destroy());
+  return connection;
+}
