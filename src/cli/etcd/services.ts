@@ -8,6 +8,7 @@ import { observe } from "./observe.ts";
 import { onlyReads, Ranges } from "./ranges.ts";
 import type { MessageName } from "./schema.ts";
 import type { Upstream } from "./upstream.ts";
+import { watchService } from "./watch/service.ts";
 
 /** Kubernetes asks for the progress of watches only from this version on. */
 const version = "3.5.13";
@@ -69,7 +70,7 @@ export function methodsOf(upstream: Upstream, majority: Majority): Readonly<Reco
       ),
       Compact: unary("CompactionRequest", "HeaderOnly", write("kv/compaction")),
     },
-    "etcdserverpb.Watch": {},
+    "etcdserverpb.Watch": { Watch: stream("WatchRequest", "WatchResponse", watchService(upstream)) },
     "etcdserverpb.Lease": {
       LeaseGrant: unary("LeaseGrantRequest", "LeaseResponse", write("lease/grant")),
       LeaseRevoke: unary("LeaseId", "HeaderOnly", write("lease/revoke")),

@@ -13,6 +13,45 @@ const kv = (name: string, created: number, modified: number, version: number, va
   value: b64(value),
 });
 
+describe("a watch with synod_once", () => {
+  /** All messages of the response, which must end by itself. */
+  async function once(ns: string, request: object): Promise<readonly unknown[]> {
+    const lines = await Lines.open(`${ns}/v3/watch`, { ...request, synod_once: true });
+    const results = [];
+    for (let line = await lines.next(); line !== null; line = await lines.next()) results.push(line["result"]);
+    return results;
+  }
+  const from = (start: number, fields: object = {}) => ({
+    create_request: { key: b64("a"), start_revision: start, ...fields },
+  });
+
+  it("[I17] gets the events so far, or the revision up to which there are none", async () => {
+    const ns = freshNamespace();
+    await put(`${ns}/kv/a`, "1");
+    await put(`${ns}/kv/b`, "1");
+    expect(await once(ns, from(2))).toEqual([{ header: header(3), events: [{ kv: kv("a", 2, 2, 1, "1") }] }]);
+    for (const start of [0, 3, 4, Number.MAX_SAFE_INTEGER]) {
+      expect(await once(ns, from(start))).toEqual([{ header: header(3) }]);
+    }
+    expect(await once(ns, { progress_request: {} })).toEqual([{ header: header(3), watch_id: "-1" }]);
+    await etcd(`${ns}/v3/kv/compaction`, { revision: 3 });
+    expect(await once(ns, from(2))).toEqual([{ header: {}, canceled: true, compact_revision: "3" }]);
+    expect(await once(ns, from(3, { range_end: b64("a") }))).toMatchObject([{ watch_id: "-1", canceled: true }]);
+  });
+
+  it("[I17] gets fragments until its first revision is complete", async () => {
+    const ns = freshNamespace();
+    const value = b64("v".repeat(160 * 1024));
+    const puts = Array.from({ length: 5 }, (_, at) => ({ request_put: { key: b64(`a${at}`), value } }));
+    for (let count = 0; count < 4; count += 1) await etcd(`${ns}/v3/kv/txn`, { success: puts });
+    const at = (...revisions: readonly number[]) => revisions.map((one) => ({ kv: { mod_revision: String(one) } }));
+    expect(await once(ns, from(3, { range_end: b64("b"), prev_kv: true, fragment: true }))).toMatchObject([
+      { header: header(3), fragment: true, events: at(3, 3, 3) },
+      { header: header(4), fragment: true, events: at(3, 3, 4) },
+    ]);
+  });
+});
+
 describe("a watch", () => {
   it("delivers the events since a revision, and continues", async () => {
     const ns = freshNamespace();

@@ -69,11 +69,12 @@ const needsOfCreate = (request: CreateRequest) => needsOfWatch({ range: rangeOf(
 /** @throws {EtcdError} if the first message is invalid. @throws {Problem} if its watch is forbidden. */
 export async function watch(call: Call, body: ReadableStream<Uint8Array> | null): Promise<Response> {
   const messages = incoming(call.context, body);
-  const first = await firstOf(messages, readWatchRequest);
+  const first = await firstOf(messages, (from) => ({ ...readWatchRequest(from), isOnce: from.flag("synod_once") }));
   // Many clients look only at the HTTP status. Later watches of the stream are cancelled one by one.
   permit(call.context, first?.type === "create" ? needsOfCreate(first.request) : []);
   const stream = new WatchStream(call);
-  if (first !== null) call.context.afterwards(stream.serve(first, messages));
+  if (first?.isOnce === true) call.context.afterwards(stream.serveOnce(first, messages));
+  else if (first !== null) call.context.afterwards(stream.serve(first, messages));
   return stream.response();
 }
 
@@ -107,6 +108,27 @@ class WatchStream {
     }
   }
 
+  /** Synod's extension for `synod etcd`: answers one request without waiting for events, and ends the response. */
+  async serveOnce(request: WatchRequest, messages: AsyncGenerator<Message, void>): Promise<void> {
+    try {
+      if (request.type === "create") await this.#readOnce(request.request);
+      else await this.#answer(request, await this.#now());
+      this.#lines.close();
+    } catch (error) {
+      await this.#lines.fail(error);
+    }
+    await messages.return();
+  }
+
+  /** It needs no majority if the request names a revision. There is no response `created`. */
+  async #readOnce(request: CreateRequest): Promise<void> {
+    const refused = this.#refused(request);
+    if (refused !== null) return this.#refuse(0, refused);
+    const now = request.start === 0 ? await this.#now() : 0;
+    const end = await this.#watchOf(request, request.id, now).runOnce();
+    if (end !== null) await this.#lines.write({ result: end });
+  }
+
   /** @param now the store's revision, read after the request arrived. */
   async #answer(request: WatchRequest, now: number): Promise<void> {
     switch (request.type) {
@@ -133,37 +155,37 @@ class WatchStream {
   }
 
   async #create(request: CreateRequest, now: number): Promise<void> {
-    const range = rangeOf(request);
-    const refused = this.#refused(request, range.end !== null && range.end <= range.key);
-    if (refused !== null) {
-      return this.#sendResult(now, { watch_id: "-1", created: true, canceled: true, cancel_reason: refused });
-    }
+    const refused = this.#refused(request);
+    if (refused !== null) return this.#refuse(now, refused);
     const id = request.id === 0n ? this.#freeId() : request.id;
+    const created = this.#watchOf(request, id, now);
+    this.#watches.set(id, created);
+    await this.#sendResult(now, { watch_id: String(id), created: true });
+    this.#call.context.afterwards(this.#run(id, created));
+  }
+
+  #watchOf(request: CreateRequest, id: bigint, now: number): Watch {
     const followed = {
-      range,
+      range: rangeOf(request),
       puts: !request.filters.includes(noPut),
       deletes: !request.filters.includes(noDelete),
       previous: request.previous,
     };
     const { fragments, progress, start } = request;
     const from = start === 0 ? startOf(now + 1) : positionOf(Math.max(0, start));
-    const created = new Watch(
-      this.#call.context,
-      this.#lines,
-      this.#buffer,
-      { id, followed, fragments, progress },
-      from,
-    );
-    this.#watches.set(id, created);
-    await this.#sendResult(now, { watch_id: String(id), created: true });
-    this.#call.context.afterwards(this.#run(id, created));
+    return new Watch(this.#call.context, this.#lines, this.#buffer, { id, followed, fragments, progress }, from);
   }
 
-  #refused(request: CreateRequest, empty: boolean): string | null {
+  async #refuse(now: number, reason: string): Promise<void> {
+    await this.#sendResult(now, { watch_id: "-1", created: true, canceled: true, cancel_reason: reason });
+  }
+
+  #refused(request: CreateRequest): string | null {
     const { id } = request;
+    const range = rangeOf(request);
     const denial = refusalOf(this.#call.context, needsOfCreate(request));
     if (denial !== null) return etcdErrorOf(denial).message;
-    if (empty) return "mvcc: watcher range is empty";
+    if (range.end !== null && range.end <= range.key) return "mvcc: watcher range is empty";
     if (id !== 0n && this.#watches.has(id)) return "mvcc: duplicate watch ID provided on the WatchStream";
     const most = limits.etcdWatches;
     return this.#watches.size < most ? null : `etcdserver: one stream has at most ${most} watches`;

@@ -88,6 +88,30 @@ export class Watch {
     return null;
   }
 
+  /**
+   * Sends one page of events without waiting for any, or else the revision up to which there are none (SPEC I17). It
+   * sends fragments until the first revision is complete.
+   * @returns the last message if the watch is cancelled. @throws {Problem} if no replica could answer.
+   */
+  async runOnce(): Promise<object | null> {
+    try {
+      for (let isLast = false; !isLast && !this.#over;) {
+        const from = this.#from;
+        const answer = await readEvents(this.#context, this.#wanted.followed, from, 0);
+        // A replica that is behind returns the same position.
+        isLast = answer.next.revision > from.revision || answer.next.index === from.index;
+        if (answer.events.length > 0) await this.#sendEvents(answer);
+        else if (isLast) await this.#sendProgress(answer);
+        this.#from = answer.next;
+      }
+      return null;
+    } catch (error) {
+      const end = this.#endOf(error);
+      if (end === null) throw error;
+      return end;
+    }
+  }
+
   /** @returns null if the watch should try again. */
   #endOf(error: unknown): object | null {
     const { id: watch } = this.#wanted;
@@ -162,9 +186,12 @@ export class Watch {
     this.#from = next;
   }
 
-  async #nothing({ next, revision: at }: EventPage): Promise<void> {
-    this.#from = next;
-    if (this.#over || !(this.#wanted.progress || this.#lines.tooSilent)) return;
+  async #nothing(answer: EventPage): Promise<void> {
+    this.#from = answer.next;
+    if (!this.#over && (this.#wanted.progress || this.#lines.tooSilent)) await this.#sendProgress(answer);
+  }
+
+  async #sendProgress({ next, revision: at }: EventPage): Promise<void> {
     const sentRevision = Math.min(at, next.revision - 1);
     const responseHeader = header(this.#context, this.#context.regions[0] ?? "", sentRevision);
     await this.#lines.write({ result: message({ header: responseHeader, watch_id: String(this.#wanted.id) }) });

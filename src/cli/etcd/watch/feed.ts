@@ -1,0 +1,182 @@
+/**
+ * A feed is one watch at Synod that serves many watches of clients. It continues after its last whole revision when
+ * its request ends (SPEC I10). It never waits for a client: it keeps recent events, and each subscriber takes them
+ * from its own position (I14).
+ */
+import { watchLimits } from "./limits.ts";
+import { enclosing, firstIndex, hasAnyKey, hasKey, includes } from "./scope.ts";
+import type { Scope } from "./scope.ts";
+import { isPassing, pause, sizeOf } from "./source.ts";
+import type { Event, Page, Source } from "./source.ts";
+
+export interface Subscriber {
+  readonly scope: Scope;
+  /** The first revision whose events it has not taken. The feed advances it over revisions without such events. */
+  next: number;
+  /** Called when there may be events for it, or when only `next` has advanced. Must not call the feed. */
+  changed(hasEvents: boolean): void;
+  /** Called when its API token has lost the permission. Must not call the feed. */
+  refused(reason: string): void;
+}
+
+export interface FeedOwner {
+  /** How many bytes of events a feed may keep. */
+  keptBytes(): number;
+  advanced(feed: Feed): void;
+  /** The API token may no longer read the whole scope. */
+  refused(feed: Feed): void;
+  failed(error: unknown): void;
+}
+
+const longer = (pauseMs: number): number => Math.min(2 * pauseMs, watchLimits.longestRetryMs);
+
+export class Feed {
+  readonly subscribers = new Set<Subscriber>();
+  readonly #source: Source;
+  readonly #owner: FeedOwner;
+  #scope: Scope;
+  /** `#pages` has all events from the revision `#from` through `#upTo`. */
+  #pages: Page[] = [];
+  #from: number;
+  #upTo: number;
+  #bytes = 0;
+  /** The highest revision that `reach` was called with. */
+  #wanted = 0;
+  #isReaching = false;
+  #request = new AbortController();
+  #isClosed = false;
+
+  /** @param upTo a revision of the store, after which the feed begins. */
+  constructor(source: Source, owner: FeedOwner, scope: Scope, upTo: number) {
+    this.#source = source;
+    this.#owner = owner;
+    this.#scope = scope;
+    this.#from = upTo + 1;
+    this.#upTo = upTo;
+    this.#follow().catch((error: unknown) => owner.failed(error));
+  }
+
+  get scope(): Scope {
+    return this.#scope;
+  }
+
+  get upTo(): number {
+    return this.#upTo;
+  }
+
+  /** True if the feed keeps all its events from this revision on. */
+  keeps(revision: number): boolean {
+    return revision >= this.#from;
+  }
+
+  /** The events for one message, in whole revisions. @returns null if the feed no longer has them. */
+  recent({ scope, next }: Subscriber): Page | null {
+    if (!this.keeps(next)) return null;
+    const events: Event[] = [];
+    let bytes = 0;
+    for (let index = firstIndex(this.#pages, ({ upTo }) => upTo >= next); index < this.#pages.length; index += 1) {
+      const more = this.#pages[index]?.events.filter(({ key, revision }) => revision >= next && hasKey(scope, key));
+      const [first] = more ?? [];
+      if (more === undefined || first === undefined) continue;
+      bytes += sizeOf(more);
+      if (events.length > 0 && bytes > watchLimits.messageBytes)
+        return { type: "page", events, upTo: first.revision - 1 };
+      for (const event of more) events.push(event);
+    }
+    return { type: "page", events, upTo: this.#upTo };
+  }
+
+  /**
+   * Advances to a revision of the store soon. The feed's own request would take seconds, if the writes were to other
+   * keys.
+   */
+  reach(revision: number): void {
+    this.#wanted = Math.max(this.#wanted, revision);
+    if (!this.#isReaching) void this.#readUntilWanted();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#request.abort();
+  }
+
+  /** Failures are left to `#follow`, whose request can be ahead of a compaction. */
+  async #readUntilWanted(): Promise<void> {
+    let pauseMs: number = watchLimits.retryMs;
+    this.#isReaching = true;
+    while (!this.#isClosed && this.#upTo < this.#wanted) {
+      const before = this.#upTo;
+      const reading = await this.#source.read(this.#scope, before + 1).catch(() => null);
+      if (reading?.type === "page") this.#accept(reading);
+      if (this.#upTo > before) continue;
+      await pause(pauseMs);
+      pauseMs = longer(pauseMs);
+    }
+    this.#isReaching = false;
+  }
+
+  async #follow(): Promise<void> {
+    let pauseMs: number = watchLimits.retryMs;
+    while (!this.#isClosed) {
+      this.#request = new AbortController();
+      try {
+        for await (const reading of this.#source.follow(this.#scope, this.#upTo + 1, this.#request)) {
+          if (this.#isClosed) return;
+          if (reading.type === "refused") return this.#owner.refused(this);
+          if (reading.type === "page") this.#accept(reading);
+          else this.#skipTo(reading.next);
+          pauseMs = 0;
+        }
+      } catch (error) {
+        if (!isPassing(error)) throw error;
+      }
+      if (pauseMs > 0) await pause(pauseMs);
+      pauseMs = Math.max(longer(pauseMs), watchLimits.retryMs);
+      this.#narrow();
+    }
+  }
+
+  /** Leaves out the keys of watches that have ended. */
+  #narrow(): void {
+    const [first, ...others] = [...this.subscribers].map(({ scope }) => scope);
+    const needed = others.reduce(enclosing, first ?? this.#scope);
+    if (includes(this.#scope, needed)) this.#scope = needed;
+  }
+
+  /** Pages of `#follow` and of `#readUntilWanted` overlap. Each begins at or before `#upTo + 1`. */
+  #accept({ events: all, upTo }: Page): void {
+    if (this.#isClosed) return;
+    this.#trim();
+    const before = this.#upTo;
+    if (upTo <= before) return;
+    const events = all.filter(({ revision }) => revision > before);
+    if (events.length > 0) this.#pages.push({ type: "page", events, upTo });
+    this.#bytes += sizeOf(events);
+    this.#upTo = upTo;
+    const keys = events.map(({ key }) => key).sort();
+    for (const subscriber of this.subscribers) {
+      if (subscriber.next <= before || subscriber.next > upTo) continue;
+      const hasEvents = hasAnyKey(subscriber.scope, keys);
+      if (!hasEvents) subscriber.next = upTo + 1;
+      subscriber.changed(hasEvents);
+    }
+    this.#owner.advanced(this);
+  }
+
+  #trim(): void {
+    const most = this.#owner.keptBytes();
+    while (this.#bytes > most) {
+      const oldest = this.#pages.shift();
+      if (oldest === undefined) return;
+      this.#bytes -= sizeOf(oldest.events);
+      this.#from = oldest.upTo + 1;
+    }
+  }
+
+  /** Each subscriber then reads its own range, and learns whether the missing revisions concern it. */
+  #skipTo(next: number): void {
+    if (next <= this.#upTo + 1) return;
+    [this.#pages, this.#bytes, this.#from, this.#upTo] = [[], 0, next, next - 1];
+    for (const subscriber of this.subscribers) subscriber.changed(true);
+  }
+}

@@ -1,0 +1,36 @@
+/** Limits and timeouts of the bridge's Watch service. */
+import { KiB, MiB } from "../../../support/limits/sizes.ts";
+
+export const watchLimits = {
+  /** The watches of one stream. Each page of events is compared with each watch. */
+  watches: 10_000,
+  /** The requests of one stream whose responses are not sent yet. Further requests are not read meanwhile. */
+  unanswered: 1_000,
+  /** No further revision joins a message above this size, in bytes. gRPC clients accept 4 MiB by default. */
+  messageBytes: 1 * MiB,
+  /** A watch with `fragment` gets a larger message in parts, in bytes. It is etcd's limit of a request. */
+  fragmentBytes: 1536 * KiB,
+  /** The events of one revision, in bytes. The bridge holds them in memory until it has all of them. */
+  revisionBytes: 128 * MiB,
+  /** The recent events of one feed, and of all feeds together, in bytes. Slower clients read Synod's history. */
+  feedBytes: 8 * MiB,
+  allFeedsBytes: 32 * MiB,
+  /** What an event takes in memory besides its encoding, in bytes. */
+  eventOverheadBytes: 256,
+  /** The pages of history that are requested or held for one stream, and that are requested with one API token. */
+  streamPages: 4,
+  tokenPages: 8,
+  /** How often a watch with `progress_notify` and without events gets its revision, in ms. */
+  notifyMs: 10_000,
+  /** A stream without a running watch ends with the first failure to create one after this time, in ms. */
+  createMs: 5_000,
+  /** The longest wait for the store's revision, in ms. A gateway gives up after 5 s. */
+  revisionMs: 10_000,
+  /** The longest silence of other responses, in ms. A gateway reports progress after at most 25 s. */
+  silenceMs: 30_000,
+  /** How long a response may take to end after its last message, in ms. Its connection is then used again. */
+  endMs: 1_000,
+  /** The pause after a failed request, in ms. A feed doubles it up to the maximum. */
+  retryMs: 250,
+  longestRetryMs: 2_000,
+} as const;

@@ -1,0 +1,52 @@
+/**
+ * etcd's Watch service. Each stream of a client (`client-stream.ts`, `delivery.ts`) takes events from the feeds of its
+ * API token (`sharing.ts`, `feed.ts`), which read Synod's `/v3/watch` (`source.ts`). Upholds I10-I16.
+ */
+import type { Upstream } from "../upstream.ts";
+import { ClientStream } from "./client-stream.ts";
+import type { WatchStream } from "./client-stream.ts";
+import { Sharing } from "./sharing.ts";
+import type { AllFeeds } from "./sharing.ts";
+import { Source } from "./source.ts";
+
+/** The streams of one API token. Each is the function that ends it with an error. */
+interface Group {
+  readonly sharing: Sharing;
+  readonly streams: Set<(error: unknown) => void>;
+}
+
+/** @returns the handler of a stream. It settles when the client has left, and throws the error that ends the stream. */
+export function watchService(upstream: Pick<Upstream, "stream">): (stream: WatchStream) => Promise<void> {
+  const groups = new Map<string | undefined, Group>();
+  const allFeeds: AllFeeds = new Set();
+
+  function groupFor(token: string | undefined): Group {
+    const streams: Group["streams"] = new Set();
+    const failAll = (error: unknown): void => {
+      for (const fail of streams) fail(error);
+    };
+    return { sharing: new Sharing(new Source(upstream, token), allFeeds, failAll), streams };
+  }
+
+  return (stream) =>
+    new Promise((resolve, reject) => {
+      const { token, signal } = stream;
+      if (signal.aborted) return resolve();
+      const group = groups.get(token) ?? groupFor(token);
+      const leave = (): void => {
+        if (!group.streams.delete(fail)) return;
+        client.close();
+        if (group.streams.size > 0) return;
+        groups.delete(token);
+        group.sharing.close();
+      };
+      const fail = (error: unknown): void => {
+        leave();
+        reject(error instanceof Error ? error : new Error(String(error)));
+      };
+      groups.set(token, group);
+      group.streams.add(fail);
+      const client = new ClientStream(stream, group.sharing, fail);
+      signal.addEventListener("abort", () => (leave(), resolve()), { once: true });
+    });
+}

@@ -1,0 +1,177 @@
+/**
+ * Reads events from Synod's `/v3/watch` with one API token, in pages of whole revisions (SPEC I11). A request has one
+ * message, because proxies do not pass on a body that stays open. Nothing is retried here.
+ */
+import { encode } from "../codec.ts";
+import { codes, failing, RpcError } from "../errors.ts";
+import type { Header } from "../messages.ts";
+import type { Upstream } from "../upstream.ts";
+import { watchLimits } from "./limits.ts";
+import type { EventJson, WatchResponse } from "./messages.ts";
+import { firstIndex, keyOf, requestOf } from "./scope.ts";
+import type { Scope } from "./scope.ts";
+
+export interface Event {
+  readonly key: string;
+  readonly revision: number;
+  readonly isDeletion: boolean;
+  /** The encoding with the previous entry, if that was requested. */
+  readonly bytes: Buffer;
+  /** The length of the part of `bytes` that encodes the event without the previous entry. */
+  readonly plainLength: number;
+}
+
+/** All events from the requested revision, or from the end of the last page, through the revision `upTo`. */
+export interface Page {
+  readonly type: "page";
+  readonly events: readonly Event[];
+  readonly upTo: number;
+}
+
+/** Why no further page follows. `next` is the first revision that can be requested instead. */
+export type Ending =
+  | { readonly type: "compacted"; readonly next: number }
+  | { readonly type: "too-large"; readonly next: number }
+  | { readonly type: "refused"; readonly reason: string };
+
+export type Reading = Page | Ending;
+
+type Response = WatchResponse<EventJson>;
+
+const permissionDenied = 7;
+
+export const isDenial = (error: unknown): error is RpcError =>
+  error instanceof RpcError && error.code === permissionDenied;
+
+/** Reading has no effect, so it is also repeated after an internal error. */
+export const isPassing = (error: unknown): boolean =>
+  error instanceof RpcError && (error.isTransient || error.code === codes.internal);
+
+export const pause = (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms).unref());
+
+export class Source {
+  readonly #upstream: Pick<Upstream, "stream">;
+  readonly #token: string | undefined;
+  readonly #open = new Set<AbortController>();
+  #isClosed = false;
+  #header: Header = {};
+
+  constructor(upstream: Pick<Upstream, "stream">, token: string | undefined) {
+    this.#upstream = upstream;
+    this.#token = token;
+  }
+
+  /** The ids that Synod sent last, with this revision. */
+  header(revision: number): Header {
+    return { ...this.#header, revision: String(revision) };
+  }
+
+  /** The store's revision, by a linearizable read. @throws {RpcError} */
+  async revision(): Promise<number> {
+    const request = new AbortController();
+    const responses = this.#responses({ progress_request: {}, synod_once: true }, watchLimits.revisionMs, request);
+    return revisionOf(await firstOf(responses, request));
+  }
+
+  /** One page, without waiting for events. From a replica that is behind, it ends before `from`. @throws {RpcError} */
+  async read(scope: Scope, from: number): Promise<Reading> {
+    const request = new AbortController();
+    const message = { ...creation(scope, from), synod_once: true };
+    return firstOf(readingsOf(this.#responses(message, watchLimits.silenceMs, request), from), request);
+  }
+
+  /** Pages until Synod ends the response, or `request` is aborted. @throws {RpcError} */
+  follow(scope: Scope, from: number, request: AbortController): AsyncIterable<Reading> {
+    return readingsOf(this.#responses(creation(scope, from), watchLimits.silenceMs, request), from);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const request of this.#open) request.abort();
+  }
+
+  async *#responses(message: object, silenceMs: number, request: AbortController): AsyncGenerator<Response, void> {
+    if (this.#isClosed) throw failing.stopped();
+    this.#open.add(request);
+    try {
+      const options = { token: this.#token, signal: request.signal, timeoutMs: silenceMs };
+      for await (const response of this.#upstream.stream<Response>("watch", message, options).responses) {
+        this.#header = response.header ?? this.#header;
+        yield response;
+      }
+    } catch (error) {
+      throw request.signal.aborted ? failing.stopped() : error;
+    } finally {
+      this.#open.delete(request);
+    }
+  }
+}
+
+const creation = (scope: Scope, from: number): object => ({
+  create_request: { ...requestOf(scope), start_revision: String(from), progress_notify: true, fragment: true },
+});
+
+const revisionOf = ({ header }: Response): number => Number(header?.revision ?? 0);
+
+/** Lets the response end by itself, so that its connection stays open for the next request. */
+async function firstOf<T>(items: AsyncGenerator<T, void>, request: AbortController): Promise<T> {
+  const first = await items.next();
+  if (first.done === true) throw failing.timedOut();
+  const timer = setTimeout(() => request.abort(), watchLimits.endMs);
+  void items
+    .next()
+    .then(() => items.return())
+    .catch(() => undefined)
+    .finally(() => clearTimeout(timer));
+  return first.value;
+}
+
+async function* readingsOf(responses: AsyncIterable<Response>, from: number): AsyncGenerator<Reading, void, void> {
+  // The events of a revision whose last fragment is still to come.
+  const partial: Event[] = [];
+  let partialBytes = 0;
+  let reached = from - 1;
+  try {
+    for await (const response of responses) {
+      if (response.canceled === true) return yield endingOf(response);
+      if (response.created === true) continue;
+      const upTo = revisionOf(response) - (response.fragment === true ? 1 : 0);
+      const arrived = (response.events ?? []).map(eventOf);
+      for (const event of arrived) partial.push(event);
+      const events = partial.splice(
+        0,
+        firstIndex(partial, ({ revision }) => revision > upTo),
+      );
+      partialBytes += sizeOf(arrived) - sizeOf(events);
+      if (partialBytes > watchLimits.revisionBytes) return yield { type: "too-large", next: upTo + 2 };
+      if (upTo > reached || partial.length === 0) yield { type: "page", events, upTo };
+      reached = Math.max(reached, upTo);
+    }
+  } catch (error) {
+    if (!isDenial(error)) throw error;
+    yield { type: "refused", reason: error.message };
+  }
+}
+
+function endingOf({ compact_revision: compacted, cancel_reason: reason = "" }: Response): Ending {
+  if (compacted !== undefined) return { type: "compacted", next: Number(compacted) };
+  const error = new RpcError(codes.resourceExhausted, reason);
+  if (error.isTransient) throw error;
+  return { type: "refused", reason };
+}
+
+/** Protocol buffers encode a message as its fields in a row, so one encoding serves with and without `prev_kv`. */
+function eventOf({ prev_kv: previous, ...event }: EventJson): Event {
+  const plain = encode("Event", event);
+  return {
+    key: keyOf(event.kv?.key),
+    revision: Number(event.kv?.mod_revision),
+    isDeletion: event.type === "DELETE",
+    bytes: previous === undefined ? plain : Buffer.concat([plain, encode("Event", { prev_kv: previous })]),
+    plainLength: plain.length,
+  };
+}
+
+/** The memory that events take. */
+export const sizeOf = (events: readonly Event[]): number =>
+  events.reduce((sum, { key, bytes }) => sum + key.length + bytes.length + watchLimits.eventOverheadBytes, 0);

@@ -1,0 +1,31 @@
+/** Runs requests to Synod in the order of their arrival, a limited number at a time. */
+import { watchLimits } from "./limits.ts";
+import { pause } from "./source.ts";
+
+export class Turns {
+  #free: number;
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(atOnce: number) {
+    this.#free = atOnce;
+  }
+
+  /** A turn that fails ends after a pause. So callers may try again at once, however many they are. */
+  async run<T>(work: () => Promise<T>): Promise<T> {
+    await new Promise<void>((begin) => {
+      if (this.#free === 0) return void this.#waiting.push(begin);
+      this.#free -= 1;
+      begin();
+    });
+    try {
+      return await work();
+    } catch (error) {
+      await pause(watchLimits.retryMs);
+      throw error;
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#free += 1;
+      else next();
+    }
+  }
+}
