@@ -24,7 +24,7 @@ import { since, used } from "./compare/system.ts";
 import type { System } from "./compare/system.ts";
 import { cells, head, spread } from "./compare/table.ts";
 import type { Row } from "./compare/table.ts";
-import { median, printHead, printTable } from "./report.ts";
+import { circumstances, median, printHead, printTable } from "./report.ts";
 import { printTokens } from "./compare/tokens.ts";
 
 const progress = (what: string): void => void process.stderr.write(`${what} ...\n`);
@@ -215,7 +215,7 @@ async function run(options: Options, resources: Resources): Promise<void> {
   if (options.only.has("tokens")) results.all.push(...(await printTokens(resources, options)));
   if (options.only.has("fairness")) await printFairness(resources, options, synod);
   if (options.json === undefined) return;
-  writeFileSync(options.json, `${JSON.stringify({ date: new Date().toISOString(), options, series: results.all })}\n`);
+  writeFileSync(options.json, `${JSON.stringify({ ...circumstances(), options, series: results.all })}\n`);
 }
 
 async function main(): Promise<void> {

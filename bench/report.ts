@@ -5,14 +5,21 @@ import { cpus } from "node:os";
 
 export const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** @param command what was run; `method` one or two sentences on how the figures come about. */
-export function printHead(command: string, method: string): void {
+export function circumstances(): Readonly<Record<"date" | "revision" | "machine", string>> {
   const revision = spawnSync("git", ["describe", "--always", "--dirty"], { encoding: "utf8" }).stdout.trim();
   const processors = cpus();
-  print(`${command}, ${new Date().toISOString().slice(0, 16)}Z, revision ${revision === "" ? "unknown" : revision}`);
-  print(
-    `${processors.length} cores (${processors[0]?.model.trim() ?? "unknown"}), Node ${process.version}, workerd ${workerd()}`,
-  );
+  return {
+    date: new Date().toISOString(),
+    revision: revision === "" ? "unknown" : revision,
+    machine: `${processors.length} cores (${processors[0]?.model.trim() ?? "unknown"})`,
+  };
+}
+
+/** @param command what was run; `method` one or two sentences on how the figures come about. */
+export function printHead(command: string, method: string): void {
+  const { date, revision, machine } = circumstances();
+  print(`${command}, ${date.slice(0, 16)}Z, revision ${revision}`);
+  print(`${machine}, Node ${process.version}, workerd ${workerd()}`);
   print(`${method}\n`);
 }
 

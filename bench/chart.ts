@@ -1,0 +1,16 @@
+/** `npm run bench:chart -- FILE`: prints the table of the performance page from a file of `npm run bench -- --json`, and redraws its chart. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { chartOf } from "./compare/chart.ts";
+import { summaryOf, tableOf } from "./compare/summary.ts";
+import type { Run } from "./compare/summary.ts";
+import { printTable } from "./report.ts";
+
+const [file] = process.argv.slice(2);
+if (file === undefined) {
+  console.error("name the file that `npm run bench -- --json FILE` has written");
+  process.exit(2);
+}
+const run = JSON.parse(readFileSync(file, "utf8")) as Run;
+const summary = summaryOf(run);
+printTable(tableOf(summary));
+writeFileSync(new URL("../docs/images/performance.svg", import.meta.url), chartOf(run, summary));
