@@ -79,7 +79,7 @@ export function turnOf(
   const turn = clients.admit(name, now, { after: requestTimer, afterwards });
   if (!clients.isShared(now)) return turn;
   // Larger bodies are refused.
-  const bytes = Math.min(Number(headers.get("content-length")), limits.operationsBodyBytes);
+  const bytes = Math.min(Number(headers.get("content-length")), limits.keysBodyBytes);
   const delayMs = clients.delayOf(name, now, bytes / limits.sharedBytesPerMs);
   return delayMs === 0 ? turn : new Promise((resolve) => void requestTimer(delayMs, resolve));
 }

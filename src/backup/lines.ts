@@ -11,7 +11,17 @@ import type { SnapshotRow } from "../store/snapshot/snapshot-rows.ts";
 import { assertNever } from "../support/assert.ts";
 import { leaseId, requestId, revision } from "../support/brand.ts";
 import type { ByteString } from "../support/brand.ts";
-import { base64Of, byteString, bytesOf, bytesOfBase64, isAscii, textOf, utf8, utf8Length } from "../support/bytes.ts";
+import {
+  base64Of,
+  byteString,
+  bytesOf,
+  bytesOfBase64,
+  hasManyEscapes,
+  isAscii,
+  textOf,
+  utf8,
+  utf8Length,
+} from "../support/bytes.ts";
 import { malformed, parseJson } from "../support/json-shape.ts";
 import type { Malformed } from "../support/json-shape.ts";
 import { limits } from "../support/limits.ts";
@@ -80,7 +90,9 @@ function keyJson(key: string): Pick<Extract<Line, { type: "key" }>, "key" | "key
 }
 
 function valueJson(bytes: Uint8Array): Pick<Extract<Line, { type: "key" }>, "value" | "encoding"> {
-  const readable = textOf(bytes);
+  // JSON can make text six times as long. A large value would then exceed the body of a restore.
+  const isTooLong = bytes.length > limits.earlierValueBytes && hasManyEscapes(bytes);
+  const readable = isTooLong ? null : textOf(bytes);
   return readable === null ? { value: base64Of(bytes), encoding: "base64" } : { value: readable };
 }
 

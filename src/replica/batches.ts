@@ -1,6 +1,7 @@
 /** Requests that came in one message. Each is processed under its own handle, and all answers are returned together. */
 import { limits } from "../support/limits.ts";
 import type { Entry } from "../store/keys/entry.ts";
+import type { TxnResponse } from "../store/transactions/transaction.ts";
 import type { BatchRequest, ClientReply, QueryResult, ReadRequest, WriteRequest } from "./messages.ts";
 import type { Step } from "./step.ts";
 
@@ -65,6 +66,12 @@ function bounded(batch: Open, reply: ClientReply): ClientReply {
   return reply;
 }
 
+/** A transaction that is read has only ranges. */
+function entriesIn(response: TxnResponse): readonly Entry[] {
+  if (response.type === "txn") return response.responses.flatMap(entriesIn);
+  return response.type === "range" ? response.entries : [];
+}
+
 function bytesRead(result: QueryResult): number {
   const sum = (entries: readonly Entry[]): number =>
     entries.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
@@ -76,7 +83,7 @@ function bytesRead(result: QueryResult): number {
     case "range":
       return sum(result.range.entries);
     case "transaction":
-      return limits.transactionResultBytes;
+      return sum(result.responses.flatMap(entriesIn));
     default:
       return 0;
   }

@@ -7,16 +7,8 @@ import { revision } from "../support/brand.ts";
 import type { ByteString, LeaseId, Revision } from "../support/brand.ts";
 import { equalBytes } from "../support/bytes.ts";
 import { limits } from "../support/limits.ts";
-import type {
-  ExpiryGuard,
-  Fence,
-  Operation,
-  Outcome,
-  OwnLease,
-  Parts,
-  Refusal,
-  Remainder,
-} from "./commands/command.ts";
+import type { ExpiryGuard, Fence, Operation, Outcome, OwnLease, Parts } from "./commands/command.ts";
+import type { Refusal, Remainder } from "./commands/command.ts";
 import type { Compaction } from "./history/compaction.ts";
 import { isJobLease } from "./jobs/keys.ts";
 import { JobOperations } from "./jobs/operations.ts";
@@ -28,6 +20,7 @@ import type { Lease } from "./leases/lease.ts";
 import type { StoreTables } from "./tables.ts";
 import { WaitListEntries } from "./locks/entries.ts";
 import { entryKey, fencingTokenOf } from "./locks/wait-list.ts";
+import { resultBytesAt } from "./commands/large-commands.ts";
 import { dueFallbacks, withFallbacks } from "./commands/record-match.ts";
 import { mayWait } from "./keys/recovery.ts";
 import { conditionFailed, holdEnd, isEnding, isMassExpiry, isOutdated, mayEnd, mayGetGrace } from "./leases/rules.ts";
@@ -292,7 +285,7 @@ export class Operations {
     const before = context.revision;
     if (looksAtTooMuch(view.ranges, before, transaction)) return this.#refused("too-many-keys", context);
     const chosen = choose(view, before, transaction);
-    const extent = check(view, before, chosen);
+    const extent = check(view, before, chosen, resultBytesAt(this.#tables.semantics.newest));
     if (typeof extent === "string") return this.#refused(extent, context);
     if (!hasRoom(context, extent)) return this.#refused("busy", context);
     context.resultBytes += extent.answered;

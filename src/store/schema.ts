@@ -4,6 +4,7 @@
  */
 import { forgetFormat, migrate, recordFormat } from "../support/formats.ts";
 import type { StoredKind } from "../support/formats.ts";
+import { LongTexts } from "../support/long-texts.ts";
 import { hasTable } from "../support/sql.ts";
 import type { Sql } from "../support/sql.ts";
 import { largeValuesApart } from "./migrations/0002-large-values-apart.ts";
@@ -65,9 +66,13 @@ export const tableNames: readonly string[] = tables.map(([name]) => name);
 
 const stagedOf = (name: string): string => `staged_${name}`;
 
+/** The tables of `LongTexts` for `batches` and `restore_pages`. They exist only after a text needed them. */
+export const batchPieces = "batch_pieces";
+export const pagePieces = "restore_page_pieces";
+
 /** These exist only during a restore: its first pages as they arrived, and the tables that they fill. */
-const restoreTables = ["restore_pages", ...tableNames.map(stagedOf)];
-const allTables = [...tableNames, ...restoreTables];
+const restoreTables = ["restore_pages", pagePieces, ...tableNames.map(stagedOf)];
+const allTables = [...tableNames, batchPieces, ...restoreTables];
 
 const asideOf = (name: string): string => `before_${name}`;
 
@@ -162,6 +167,7 @@ export const stagedSql = (sql: Sql): Sql => ({
 export function useStagedTables(sql: Sql, firstKept: number): void {
   const columns = "slot, stamp, before, revision, value";
   sql.all(`INSERT INTO ${stagedOf("batches")} (${columns}) SELECT ${columns} FROM batches WHERE slot >= ?`, firstKept);
+  new LongTexts(sql, batchPieces).remove(0, firstKept - 1);
   for (const name of tableNames) {
     sql.all(`DROP TABLE ${name}`);
     sql.all(`ALTER TABLE ${stagedOf(name)} RENAME TO ${name}`);

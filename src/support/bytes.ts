@@ -74,12 +74,15 @@ function escapedCharacters(bytes: Uint8Array): number {
   return extra;
 }
 
+/** True if the bytes would be longer as text in JSON than in base64. */
+export const hasManyEscapes = (bytes: Uint8Array): boolean => escapedCharacters(bytes) > bytes.length / 3;
+
 /**
  * Encodes bytes for JSON: `t` and the text if they are UTF-8, else `b` and base64. Text with many characters to escape
  * is encoded as base64 too, so that the result is never much longer than 4/3 of the bytes.
  */
 export function packBytes(bytes: Uint8Array): string {
-  const text = escapedCharacters(bytes) > bytes.length / 3 ? null : textOf(bytes);
+  const text = hasManyEscapes(bytes) ? null : textOf(bytes);
   return text === null ? `b${base64Of(bytes)}` : `t${text}`;
 }
 

@@ -9,8 +9,9 @@ import type { Slot } from "../../src/support/brand.ts";
 import { migrate, recordFormat } from "../../src/support/formats.ts";
 import type { StoredKind } from "../../src/support/formats.ts";
 import { limits } from "../../src/support/limits.ts";
+import { LongTexts } from "../../src/support/long-texts.ts";
 import { numberIn, textIn } from "../../src/support/sql.ts";
-import type { Sql, SqlRow } from "../../src/support/sql.ts";
+import type { Sql, SqlRow, SqlValue } from "../../src/support/sql.ts";
 import { emptySubjectState } from "../../src/paxos/acceptor.ts";
 import type { AcceptorChange, SubjectState } from "../../src/paxos/acceptor.ts";
 import { ballot, higherBallot } from "../../src/paxos/ballot.ts";
@@ -68,9 +69,9 @@ const ballotIn = (row: SqlRow, column: string): Ballot | null =>
 /** The ballot of an inherited vote has a fourth item. */
 const packVoteBallot = ({ ballot: b, inherited }: Vote): string =>
   inherited === true ? JSON.stringify([b.round, b.proposer, b.incarnation, true]) : packBallot(b);
-function voteIn(row: SqlRow): Vote {
+function voteIn(row: SqlRow, value = textIn(row, "value")): Vote {
   const packed = textIn(row, "ballot");
-  const vote = { slot: slot(numberIn(row, "slot")), ballot: unpackBallot(packed), value: textIn(row, "value") };
+  const vote = { slot: slot(numberIn(row, "slot")), ballot: unpackBallot(packed), value };
   return packed.endsWith("true]") ? { ...vote, inherited: true } : vote;
 }
 
@@ -85,11 +86,13 @@ interface StoredState {
 
 export class AcceptorStorage implements ChangeView {
   readonly #sql: Sql;
+  readonly #longVotes: LongTexts;
   #state: StoredState | null;
   #leftToTrim = false;
 
   constructor(sql: Sql) {
     this.#sql = sql;
+    this.#longVotes = new LongTexts(sql, "vote_pieces");
     this.#state = this.#load();
   }
 
@@ -180,7 +183,7 @@ export class AcceptorStorage implements ChangeView {
       // Reads few rows at a time: values may be large, and a page must not read far beyond its end.
       const rows = this.#sql.all("SELECT slot, ballot, value FROM votes WHERE slot >= ? ORDER BY slot LIMIT 8", at);
       for (const row of rows) {
-        const vote = voteIn(row);
+        const vote = voteIn(row, this.#longVotes.unpack(numberIn(row, "slot"), row, "value"));
         if (votes.length >= maxRows || (votes.length > 0 && bytes + vote.value.length > maxBytes))
           return { votes, next: vote.slot };
         votes.push(vote);
@@ -230,7 +233,7 @@ export class AcceptorStorage implements ChangeView {
           const { slot: at, value } = change.vote;
           const under = packVoteBallot(change.vote);
           if (change.subject === "log") {
-            this.#writeVote([at, counter, under, value], subjectState);
+            this.#writeVote([at, counter, under, this.#longVotes.pack(at, value)], subjectState);
             subjectState = { ...subjectState, highest: slot(Math.max(subjectState.highest, at)) };
             counted = true;
           } else {
@@ -261,7 +264,7 @@ export class AcceptorStorage implements ChangeView {
   }
 
   /** L5: a new vote overwrites the lowest row if that is at or below the floor. A deletion would be billed as another row. */
-  #writeVote(row: readonly [at: Slot, counter: number, under: string, value: string], before: SubjectState): void {
+  #writeVote(row: readonly [at: Slot, counter: number, under: string, value: SqlValue], before: SubjectState): void {
     const isNew = row[0] > before.highest;
     if (isNew && before.floor > 0 && this.#sql.all(overwriteVote, ...row, before.floor).length > 0) return;
     this.#sql.all("INSERT OR REPLACE INTO votes (slot, counter, ballot, value) VALUES (?, ?, ?, ?)", ...row);
@@ -290,6 +293,8 @@ export class AcceptorStorage implements ChangeView {
     const lowest = row === undefined ? 0 : numberIn(row, "lowest");
     const upTo = Math.min(floor, lowest + limits.trimmedVotesPerEvent - 1);
     if (lowest > 0 && lowest <= floor) this.#sql.all("DELETE FROM votes WHERE slot <= ?", upTo);
+    // Overwritten votes have left their pieces, too.
+    this.#longVotes.remove(0, Math.max(upTo, lowest - 1));
     this.#leftToTrim = upTo < floor;
   }
 

@@ -6,6 +6,7 @@
  * each request in its own context.
  */
 import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
+import { failed } from "../../src/replica/replies.ts";
 import { oldestSemantics } from "../../src/store/commands/command.ts";
 import { operationTable } from "../../src/store/commands/operation-table.ts";
 import type { Instant } from "../../src/support/brand.ts";
@@ -30,6 +31,8 @@ export function sendCoalesced(
 ): Promise<ClientReply | null> {
   const kind = kindOf(request);
   const body = encodeClientBody(request);
+  // A replica could not decode the message, and would count as unreachable.
+  if (body.length > limits.messageBytes - envelopeCharacters) return Promise.resolve(tooLarge(request));
   const encoded = { request, body };
   const goesAlone = !context.coalesces || kind === null || body.length > limits.coalescedBytes;
   if (goesAlone) return askAlone(context, region, encoded, timeoutMs);
@@ -38,6 +41,13 @@ export function sendCoalesced(
   // answered, and the runtime logs a warning for each answer to a cancelled request.
   context.afterwards(work);
   return work;
+}
+
+const envelopeCharacters = 1024;
+
+function tooLarge(request: ClientRequest): ClientReply {
+  const reply = failed("too-large", "not-applied", "the encoded request does not fit one message: send less at once");
+  return request.type === "batch" ? { type: "batch", replies: request.requests.map(() => reply) } : reply;
 }
 
 function coalesce(

@@ -99,9 +99,13 @@ export function refusedProblem(
     case "future":
       return new Problem("revision-in-future", "the revision does not exist yet", { headers });
     case "result-too-large":
-      return new Problem(why, `the answer to a transaction may have at most ${limits.transactionResultBytes} bytes`, {
-        headers,
-      });
+      return new Problem(
+        why,
+        `the answer to a transaction may have at most ${limits.transactionResultBytes} bytes, or ${limits.earlierResultBytes} until all regions are upgraded`,
+        {
+          headers,
+        },
+      );
     case "too-many-keys":
       return new Problem(
         why,

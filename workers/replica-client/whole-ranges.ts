@@ -23,6 +23,8 @@ export interface AtMost {
   /** Of keys and values. */
   readonly bytes: number;
   readonly tooLarge: () => Error;
+  /** A range in the order of keys ends with the page that reaches this size, and its caller continues it. */
+  readonly enoughBytes?: number;
 }
 
 export interface WholeRanges {
@@ -92,6 +94,7 @@ async function readOnce(
       ({ more } = page.result.range);
       bytes += sizeOf(page.result.range.entries);
       if (atMost !== null && bytes > atMost.bytes) throw atMost.tooLarge();
+      if (bytes >= (atMost?.enoughBytes ?? Infinity) && inKeyOrder(wanted)) break;
       position = positionAfter(query, entries);
     }
     ranges.push({ entries: query === wanted ? entries : sorted(entries, wanted.sort), more, count });

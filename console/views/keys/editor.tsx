@@ -18,7 +18,7 @@ import { putRequest, readKey } from "./entry.ts";
 import type { Stored } from "./entry.ts";
 
 /** The API's limit. A larger file is refused before it is read. */
-const maxValueBytes = 512 * 1024;
+const maxValueBytes = 1536 * 1024;
 
 type Draft =
   | { readonly form: "text"; readonly text: string; readonly lineEnd: string }

@@ -24,7 +24,7 @@ ${connectionNotes}`,
   run: async ({ values, words: [file = "-"] }) =>
     explained(async () => {
       const consistency = consistencyOf(values);
-      const body = asUtf8(await readInput(file, limits.operationsBodyBytes));
+      const body = asUtf8(await readInput(file, limits.keysBodyBytes));
       const isWriting = !onlyReads(body);
       const transport = transportOf(values, isWriting ? "always" : "never");
       const { json } = await transport

@@ -20,7 +20,8 @@ export async function* inBatches<Item extends Sized>(
   let batch: Item[] = [];
   let bytes = 0;
   for await (const item of items) {
-    if (batch.length === most || bytes + bytesOf(item) > limits.operationsBodyBytes) {
+    // A larger record is sent alone.
+    if (batch.length === most || (batch.length > 0 && bytes + bytesOf(item) > limits.operationsBodyBytes)) {
       yield batch;
       [batch, bytes] = [[], 0];
     }

@@ -30,8 +30,8 @@ const head = '{"requests":[';
 const callHead = '{"id":';
 const tail = "]}";
 const frameCharacters = limits.operationsBodyBytes - head.length - tail.length;
-/** The longest text of a call: it must fit in a frame of its own. */
-export const callCharacters = frameCharacters - callHead.length;
+/** The longest text of a call. It gets a frame of its own, which may be larger than a shared one. */
+export const callCharacters = limits.keysBodyBytes - head.length - tail.length - callHead.length;
 
 export class Connection {
   readonly #socket: PipelineSocket;
@@ -126,7 +126,7 @@ function callsPerFrame(waiting: readonly Call[], most: number): number {
   let size = -1;
   for (let count = 0; count < most; count += 1) {
     size += 1 + callHead.length + (waiting[count]?.text.length ?? 0);
-    if (size > frameCharacters) return count;
+    if (size > frameCharacters) return Math.max(1, count);
   }
   return Math.max(0, most);
 }

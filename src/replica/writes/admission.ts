@@ -4,7 +4,7 @@
  */
 import { instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
-import { encodeCommand, fitsBatch } from "../../store/commands/command-codec.ts";
+import { encodeCommand, semanticsOfLength } from "../../store/commands/command-codec.ts";
 import { semanticsOf } from "../../store/commands/operation-table.ts";
 import type { Store } from "../../store/store.ts";
 import { commandOf } from "../commands.ts";
@@ -53,13 +53,9 @@ export class Admission {
     const earlier = this.#store.remembered(requested.id);
     const known = this.#known.of(step, requested, earlier);
     if (known !== null) return step.reply(handle, outcomeReply(known, this.#store.revision));
-    const command = this.#forms.encodeForCluster(
-      step,
-      { handle, request, from },
-      requested,
-      earlier !== null,
-      sourceOf(this.#store, this.#leadership.leading),
-    );
+    const held = { handle, request, from };
+    const source = sourceOf(this.#store, this.#leadership.leading);
+    const command = this.#forms.encodeForCluster(step, held, requested, earlier !== null, source);
     if (command === null) return;
     const cost = this.#store.costOf(command.operation);
     if (cost === "too-large") {
@@ -68,9 +64,11 @@ export class Admission {
       return step.reply(handle, failed("too-large", "not-applied", detail));
     }
     const encoded = command === requested && request.encoded !== undefined ? request.encoded : encodeCommand(command);
-    if (!fitsBatch(encoded)) {
+    const forLength = semanticsOfLength(encoded);
+    if (forLength === null) {
       return step.reply(handle, failed("too-large", "not-applied", "a command must fit one batch of the log"));
     }
+    if (!this.#forms.admits(step, held, forLength, source)) return;
     const until = instant(step.now + limits.writeMs);
     const over = overQuota(this.#store, command, encoded.length);
     // U1: a copy that waits here may still be applied.
@@ -86,7 +84,7 @@ export class Admission {
       return this.#readers.ask(step, handle, over);
     }
     this.#leadership.onCommands(step, from, 1);
-    const queued = { encoded, semantics: semanticsOf(command) };
+    const queued = { encoded, semantics: Math.max(semanticsOf(command), forLength) };
     if (this.#queue.addClient(commandKey(command), queued, until, handle, cost) === "full") {
       step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
     } else this.#claims.follow(command.operation);

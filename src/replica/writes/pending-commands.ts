@@ -6,7 +6,12 @@ import type { Brand, Instant, LogTime, RequestId, Revision, Slot } from "../../s
 import { limits } from "../../support/limits.ts";
 import { unshared } from "../../support/memory-budget.ts";
 import type { MemoryShare } from "../../support/memory-budget.ts";
-import { batchOverheadBytes, commandBytes, decodeCommand, fitsBatch } from "../../store/commands/command-codec.ts";
+import {
+  batchOverheadBytes,
+  commandBytes,
+  decodeCommand,
+  semanticsOfLength,
+} from "../../store/commands/command-codec.ts";
 import type { EncodedCommand } from "../../store/commands/command-codec.ts";
 import { semanticsOf } from "../../store/commands/operation-table.ts";
 import type { Command, Operation, Outcome } from "../../store/commands/command.ts";
@@ -51,7 +56,8 @@ export function decodeCommands(encoded: readonly string[]): readonly Forwarded[]
   const decoded: Forwarded[] = [];
   for (const one of encoded) {
     const command = decodeCommand(one);
-    if ("type" in command || !fitsBatch(one)) return null;
+    const forLength = semanticsOfLength(one);
+    if ("type" in command || forLength === null) return null;
     const { id, fingerprint = null, deadline, operation } = command;
     decoded.push({
       key: commandKey(command),
@@ -60,7 +66,7 @@ export function decodeCommands(encoded: readonly string[]): readonly Forwarded[]
       deadline,
       operation,
       encoded: one,
-      semantics: semanticsOf(command),
+      semantics: Math.max(semanticsOf(command), forLength),
     });
   }
   return decoded;
@@ -232,6 +238,7 @@ export class PendingCommands {
       const pending = key === undefined ? undefined : this.#pending.get(key);
       if (pending === undefined || !pending.waiting) continue;
       if (taken.length > 0 && bytes + pending.bytes + 1 > limits.batchBytes) break;
+      if (pending.bytes > limits.batchBytes && this.#sentBytes() + pending.bytes > bytesInFlight) break;
       bytes += pending.bytes + 1;
       pending.waiting = false;
       pending.sends += 1;
@@ -240,6 +247,12 @@ export class PendingCommands {
     }
     this.#order.splice(0, at);
     return taken;
+  }
+
+  #sentBytes(): number {
+    let bytes = 0;
+    for (const pending of this.#pending.values()) if (!pending.waiting) bytes += pending.bytes;
+    return bytes;
   }
 
   /** Marks unanswered commands as waiting again, in order of arrival, because their leader was lost. */
@@ -344,6 +357,9 @@ export class PendingCommands {
     for (const group of pending.groups) this.#refuse(step, group, null);
   }
 }
+
+/** Each acceptor gets a copy of a batch. Large batches take no more memory together than full ones of the usual size. */
+const bytesInFlight = limits.slotsInFlight * limits.batchBytes;
 
 const misdated = "the request's deadline has passed or is too far ahead of the log's time";
 

@@ -87,8 +87,19 @@ export class VersionGate {
     const { author, ...anonymous } = command;
     if (author !== undefined) return this.encodeForCluster(step, held, anonymous, isLater, source);
     if (this.allSupport(semanticsOf(command))) return command;
-    step.reply(held.handle, failed("unknown-semantics", "not-applied", this.#explain(semanticsOf(command))));
+    this.#refuse(step, held, semanticsOf(command));
     return null;
+  }
+
+  /** For a write without an older form. @returns false if it has to wait or was refused. */
+  admits(step: Step, held: Held, needed: number, source: Source): boolean {
+    if (needed === oldestSemantics || this.allSupport(needed)) return true;
+    if (!this.#hold(step, source, held, needed)) this.#refuse(step, held, needed);
+    return false;
+  }
+
+  #refuse(step: Step, { handle }: Held, needed: number): void {
+    step.reply(handle, failed("unknown-semantics", "not-applied", this.#explain(needed)));
   }
 
   /** The command that ends a lease, in the newest form that every replica supports. */

@@ -7,6 +7,7 @@ import { logTime } from "../../support/brand.ts";
 import type { LogTime } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { SEMANTICS } from "./command.ts";
+import { sizeSemantics } from "./large-commands.ts";
 import { semanticsOf } from "./operation-table.ts";
 import type { Batch, Command } from "./command.ts";
 import { readCommand } from "./command-codec.ts";
@@ -29,12 +30,13 @@ export function encodeBatch(stamp: LogTime, commands: readonly string[], semanti
 
 export function decodeBatch(text: string): Batch | UnknownSemantics | Malformed {
   // The length in characters never exceeds the length in bytes, so this refuses no batch that a leader could propose.
-  if (text.length > limits.batchBytes) return malformed("batch too large");
+  if (text.length > limits.largeBatchBytes) return malformed("batch too large");
   const value = parseJson(text);
   if (!isList(value)) return malformed("a batch is an array");
   const [semantics, stamp, listed, ...rest] = value;
   if (!isWhole(semantics, 1, Number.MAX_SAFE_INTEGER)) return malformed("batch semantics");
   if (semantics > SEMANTICS) return { type: "unknown-semantics", semantics };
+  if (semantics < sizeSemantics && text.length > limits.batchBytes) return malformed("batch too large");
   if (rest.length > 0) return malformed("a batch has three parts");
   if (!isTime(stamp)) return malformed("batch stamp");
   if (!isList(listed) || listed.length > limits.batchCommands) return malformed("batch commands");

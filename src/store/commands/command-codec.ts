@@ -8,7 +8,9 @@ import { utf8Length } from "../../support/bytes.ts";
 import { isList, isTime, isTuple, isWhole, malformed, parseJson } from "../../support/json-shape.ts";
 import type { Malformed } from "../../support/json-shape.ts";
 import { limits } from "../../support/limits.ts";
+import { oldestSemantics } from "./command.ts";
 import type { Command, Fence } from "./command.ts";
+import { sizeSemantics } from "./large-commands.ts";
 import { operationCodec } from "./operation-table.ts";
 import { isAuthor, isName, isStoredKey } from "./stored-names.ts";
 
@@ -34,12 +36,17 @@ export const batchOverheadBytes = 64;
 /** The number of bytes that a command adds to a batch. */
 export const commandBytes = utf8Length;
 
-/** True if the command can be proposed. A batch that cannot be decoded would stop every replica. */
-export const fitsBatch = (encoded: string): boolean => {
-  const room = limits.batchBytes - batchOverheadBytes;
+/**
+ * The lowest semantics whose batches have room for the command (SPEC L16).
+ * @returns null if it cannot be proposed. A batch that cannot be decoded would stop every replica.
+ */
+export function semanticsOfLength(encoded: string): number | null {
   // A character has at most three bytes.
-  return 3 * encoded.length <= room || commandBytes(encoded) <= room;
-};
+  if (3 * encoded.length + batchOverheadBytes <= limits.batchBytes) return oldestSemantics;
+  const bytes = commandBytes(encoded) + batchOverheadBytes;
+  if (bytes <= limits.batchBytes) return oldestSemantics;
+  return bytes <= limits.largeBatchBytes ? sizeSemantics : null;
+}
 
 export function decodeCommand(text: string): Command | Malformed {
   return readCommand(parseJson(text));

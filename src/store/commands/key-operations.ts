@@ -9,6 +9,7 @@ import { limits } from "../../support/limits.ts";
 import { packTransaction, readTransaction } from "../transactions/transaction-codec.ts";
 import { costOfTransaction } from "../transactions/transaction-cost.ts";
 import type { Condition } from "./command.ts";
+import { semanticsOfTransaction, semanticsOfValue } from "./large-commands.ts";
 import { packNeeds, packOwnLease, readNeeds, readOwnLease } from "./lease-operations.ts";
 import { noCost } from "./operation-kind.ts";
 import type { OperationKind, OperationOf } from "./operation-kind.ts";
@@ -17,7 +18,7 @@ import { isLeaseName, isStoredKey } from "./stored-names.ts";
 export const put: OperationKind<"put"> = {
   tag: "p",
   since: 1,
-  fields: { key: 1, value: 1, text: 1, condition: 1, lease: 1, tie: 1, needs: 1, keepIfEqual: 1 },
+  fields: { key: 1, value: semanticsOfValue, text: 1, condition: 1, lease: 1, tie: 1, needs: 1, keepIfEqual: 1 },
   pack: packPut,
   read: readPut,
   cost: noCost,
@@ -37,7 +38,7 @@ export const deletion: OperationKind<"delete"> = {
 export const txn: OperationKind<"txn"> = {
   tag: "t",
   since: 1,
-  fields: { transaction: 1 },
+  fields: { transaction: semanticsOfTransaction },
   pack: ({ transaction }) => [packTransaction(transaction)],
   read: (parts) => {
     const transaction = isTuple(parts, 2) ? readTransaction(parts[1]) : null;

@@ -8,6 +8,7 @@ import { limits } from "../../support/limits.ts";
 import { isJobLease } from "../jobs/keys.ts";
 import { entryDigits } from "../locks/wait-list.ts";
 import type { ExpiryGuard, NeededLease, OwnLease, Remainder } from "./command.ts";
+import { semanticsOfValue } from "./large-commands.ts";
 import { noCost } from "./operation-kind.ts";
 import type { OperationKind, OperationOf } from "./operation-kind.ts";
 import { isLeaseName, isName, isStoredKey, isTtl } from "./stored-names.ts";
@@ -59,7 +60,13 @@ export const revoke: OperationKind<"revoke"> = {
 export const expire: OperationKind<"expire"> = {
   tag: "e",
   since: 1,
-  fields: { lease: (lease) => (isJobLease(lease) ? 2 : 1), renewal: 1, guard: 1, leaves: 2, atMost: 2 },
+  fields: {
+    lease: (lease) => (isJobLease(lease) ? 2 : 1),
+    renewal: 1,
+    guard: 1,
+    leaves: ({ value }) => Math.max(2, semanticsOfValue(value)),
+    atMost: 2,
+  },
   pack: packExpire,
   read: readExpire,
   cost: noCost,
@@ -69,7 +76,7 @@ export const expire: OperationKind<"expire"> = {
 export const join: OperationKind<"join"> = {
   tag: "q",
   since: 1,
-  fields: { waitList: 1, value: 1, lease: 1 },
+  fields: { waitList: 1, value: semanticsOfValue, lease: 1 },
   pack: ({ waitList, value, lease }) => [waitList, packValue(value), [lease.id, lease.ttlMs]],
   read: readJoin,
   cost: noCost,

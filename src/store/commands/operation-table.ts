@@ -12,6 +12,7 @@ import { restoreCommandCodec } from "../restore/command.ts";
 import { oldestSemantics } from "./command.ts";
 import type { Command, Operation } from "./command.ts";
 import { compact, deletion, put, txn } from "./key-operations.ts";
+import { semanticsOfRows } from "./large-commands.ts";
 import { join, expire, grace, grant, renew, revoke } from "./lease-operations.ts";
 import { noCost } from "./operation-kind.ts";
 import type { OperationKind, OperationOf } from "./operation-kind.ts";
@@ -37,7 +38,7 @@ export const operationTable: { readonly [Type in Operation["type"]]: OperationKi
   restore: {
     tag: "R",
     since: 5,
-    fields: { command: 5 },
+    fields: { command: (command) => (command.type === "rows" ? semanticsOfRows(command.rows) : 5) },
     pack: ({ command }) => [restoreCommandCodec.pack(command)],
     read: (parts) => {
       const command = isTuple(parts, 2) ? restoreCommandCodec.read(parts[1]) : null;

@@ -79,8 +79,9 @@ export function semanticsBy<Value>({ since, fields }: Versions<Value>, value: Pa
   let needed = since;
   for (const name in versions) {
     const version = versions[name] ?? since;
-    // Such a field is not read, because the value of a short put is computed on access.
     if (typeof version === "number" && version <= needed) continue;
+    // The value of a short put is no field of its own. It would be computed on access.
+    if (!Object.hasOwn(value, name)) continue;
     const field = (value as Readonly<Record<string, unknown>>)[name];
     if (field !== undefined) needed = Math.max(needed, typeof version === "number" ? version : version(field));
   }

@@ -20,7 +20,7 @@ export interface Change {
   readonly author?: string | undefined;
 }
 
-/** In characters. One part fits a row beside a batch of 1 MiB and its outcomes. */
+/** In characters. One part fits a row beside the first piece of a batch and its outcomes. */
 const partCharacters = 64 * 1024;
 
 /** Passes on parts in order as they fill up. The first one is stored in the batch's own row. */

@@ -8,6 +8,7 @@ import { assert } from "../../support/assert.ts";
 import { revision, slot } from "../../support/brand.ts";
 import type { LogTime, Revision, Slot } from "../../support/brand.ts";
 import { utf8Length } from "../../support/bytes.ts";
+import { LongTexts } from "../../support/long-texts.ts";
 import { numberIn, textIn } from "../../support/sql.ts";
 import type { Sql, SqlValue } from "../../support/sql.ts";
 import type { BriefOutcome } from "../commands/outcomes.ts";
@@ -20,6 +21,7 @@ import type { KeptBatch } from "./latest-batches.ts";
 import { positionIn } from "./batch-position.ts";
 import type { BatchPosition } from "./batch-position.ts";
 import { OldestBatches } from "./oldest-batches.ts";
+import { batchPieces } from "../schema.ts";
 import { briefMs } from "../store-limits.ts";
 import type { StoreLimits } from "../store-limits.ts";
 import { UnchangedBatches } from "./unchanged-batches.ts";
@@ -82,10 +84,12 @@ export class History {
   #unchanged: UnchangedBatches;
   #latest = new LatestBatches();
   readonly #old: OldestBatches;
+  readonly #longValues: LongTexts;
 
   constructor(sql: Sql, limits: StoreLimits, exists: boolean) {
     this.#sql = sql;
     this.#old = new OldestBatches(sql);
+    this.#longValues = new LongTexts(sql, batchPieces);
     this.#unchanged = new UnchangedBatches(sql, limits, false);
     this.#limits = limits;
     if (exists) this.reload();
@@ -124,7 +128,8 @@ export class History {
 
   /** Adds a batch, and clears old ones. This depends only on the applied log, so all replicas clear the same ones. */
   append(position: BatchPosition, { outcomes, changes, value }: BatchContent, clearing: Clearing): void {
-    const row = [position.slot, position.stamp, position.before, position.revision, outcomes, changes, value];
+    const packed = this.#longValues.pack(position.slot, value);
+    const row = [position.slot, position.stamp, position.before, position.revision, outcomes, changes, packed];
     this.#newest = position;
     this.#latest.add({ slot: position.slot, value });
     const oldest = this.#oldest;
@@ -160,7 +165,7 @@ export class History {
         slot: at,
         before: revision(numberIn(row, "before")),
         revision: revision(numberIn(row, "revision")),
-        value: row["value"] === null ? null : textIn(row, "value"),
+        value: row["value"] === null ? null : this.#longValues.unpack(at, row, "value"),
         outcomes: row["outcomes"] === null ? null : textIn(row, "outcomes"),
       };
     }
@@ -184,7 +189,10 @@ export class History {
   /** Clears batches that changed no key, which only replicas need that catch up. @returns how many were examined. */
   clearUnchanged(): number {
     if (this.#oldest === null || this.#newest === null) return 0;
-    return this.#unchanged.clear(this.#oldest, this.#newest, (batch) => this.#old.forget(batch));
+    return this.#unchanged.clear(this.#oldest, this.#newest, (batch) => {
+      this.#old.forget(batch);
+      this.#longValues.remove(batch, batch);
+    });
   }
 
   /** A peer reads the snapshot of this slot, and will need all batches after it. */
@@ -218,7 +226,7 @@ export class History {
   #valueOf(at: Slot): string {
     const [row] = this.#sql.all("SELECT value FROM batches WHERE slot = ?", at);
     assert(row !== undefined, "L1 batch rows are contiguous");
-    return textIn(row, "value");
+    return this.#longValues.unpack(at, row, "value");
   }
 
   /** The outcomes of the brief memory, oldest first, to restore it after a restart. */
@@ -310,6 +318,7 @@ export class History {
     else if (old.changes !== null) eachSuperseded(changesIn(old.changes), removeRow);
     if (successor === undefined) this.#sql.all("DELETE FROM batches WHERE slot = ?", oldest.slot);
     else this.#sql.all(overwriteBatch, ...successor, oldest.slot);
+    this.#longValues.remove(oldest.slot, oldest.slot);
     this.#oldest = this.#old.from(oldest.slot + 1)?.position ?? null;
     if (this.#firstKept <= oldest.slot) this.#firstKept = slot(oldest.slot + 1);
   }

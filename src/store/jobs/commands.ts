@@ -18,6 +18,7 @@ import {
 } from "../schedules/commands.ts";
 import type { ScheduleResult, ScheduleCommand } from "../schedules/commands.ts";
 import type { Transaction } from "../transactions/transaction.ts";
+import { semanticsOfTransaction } from "../commands/large-commands.ts";
 import { packTransaction, readTransaction } from "../transactions/transaction-codec.ts";
 import { packRunResult, readRunResult, runCommandCodec, semanticsOfRunCommand } from "../workflows/commands.ts";
 import type { RunResult, RunCommand } from "../workflows/commands.ts";
@@ -181,7 +182,11 @@ const jobCommands: CodecTable<JobCommand, Malformed> & VersionTable<JobCommand> 
   report: {
     tag: "r",
     since: 2,
-    fields: { reports: (all) => (all.some(({ update }) => update.type === "refused") ? 4 : 2), writes: 2, adds: 4 },
+    fields: {
+      reports: (all) => (all.some(({ update }) => update.type === "refused") ? 4 : 2),
+      writes: semanticsOfTransaction,
+      adds: 4,
+    },
     pack: ({ reports, writes, adds }) => [
       reports.map(({ queue, job, token, update }) => [queue, job, token, ...packUpdate(update)]),
       ...(writes === undefined && adds === undefined ? [] : [writes === undefined ? null : packTransaction(writes)]),

@@ -4,9 +4,11 @@
  */
 import { assert } from "../../support/assert.ts";
 import { isTime, isWhole } from "../../support/json-shape.ts";
+import { LongTexts } from "../../support/long-texts.ts";
 import { textIn } from "../../support/sql.ts";
 import type { Sql } from "../../support/sql.ts";
 import { isName } from "../commands/stored-names.ts";
+import { pagePieces } from "../schema.ts";
 import { restoreCommandCodec } from "./command.ts";
 import type { Begin } from "./command.ts";
 
@@ -35,10 +37,12 @@ const never: RestoreState = { last: null, running: null, isClosed: false };
 
 export class Restores {
   readonly #sql: Sql;
+  readonly #longPages: LongTexts;
   #state: RestoreState;
 
   constructor(sql: Sql, exists: boolean) {
     this.#sql = sql;
+    this.#longPages = new LongTexts(sql, pagePieces);
     const [row] = exists ? sql.all("SELECT value FROM store_meta WHERE name = 'restore'") : [];
     const state = row === undefined ? never : readRestoreState(JSON.parse(textIn(row, "value")));
     assert(state !== null, "the state of restores must be readable");
@@ -66,13 +70,14 @@ export class Restores {
   }
 
   keepPage(page: number, rows: string): void {
-    this.#sql.all("INSERT OR REPLACE INTO restore_pages (page, rows) VALUES (?, ?)", page, rows);
+    const packed = this.#longPages.pack(page, rows);
+    this.#sql.all("INSERT OR REPLACE INTO restore_pages (page, rows) VALUES (?, ?)", page, packed);
   }
 
   page(page: number): string {
     const [row] = this.#sql.all("SELECT rows FROM restore_pages WHERE page = ?", page);
     assert(row !== undefined, "Y12 the first pages are kept until their restore ends");
-    return textIn(row, "rows");
+    return this.#longPages.unpack(page, row, "rows");
   }
 }
 

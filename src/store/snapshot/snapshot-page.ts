@@ -22,7 +22,7 @@ export class SnapshotPageText {
     const bytes = this.#bytes + bytesInside(encoded) + 1;
     const { snapshotPageRows, snapshotPageBytes } = this.#limits;
     const full = this.#weight >= snapshotPageRows || bytes > snapshotPageBytes;
-    // The largest possible row takes slightly more than half a page: a value, its key and its lease, all escaped.
+    // A row with a large value exceeds a page, and travels alone.
     if (full && this.#rows.length > 0) return false;
     this.#rows.push(encoded);
     this.#bytes = bytes;

@@ -134,15 +134,18 @@ export interface Extent {
 /**
  * Checks the chosen steps against the state before them. @returns a refusal, or the upper limits. Values that earlier
  * steps put are added to the size of later answers.
+ * @param resultBytes the limit of the answers.
  */
-export function check(view: StoreView, at: Revision, chosen: Chosen): Refusal | Extent {
+export function check(view: StoreView, at: Revision, chosen: Chosen, resultBytes: number): Refusal | Extent {
+  // An answer with more entries is too large, whatever their size is.
+  const mostEntries = Math.ceil(resultBytes / entryBytes) + 1;
   const earlier: Earlier = { puts: [], deletes: [] };
   let [answered, deleted] = [0, 0];
   for (const step of flat(chosen)) {
     const refusal = stepRefused(view, at, step);
     if (refusal !== null) return refusal;
-    answered += bytesAnswered(view, at, step, earlier);
-    if (answered > limits.transactionResultBytes) return "result-too-large";
+    answered += bytesAnswered(view, at, step, earlier, mostEntries);
+    if (answered > resultBytes) return "result-too-large";
     if (step.type === "put") earlier.puts.push({ key: step.key, bytes: bytesPut(view, at, step) });
     if (step.type !== "delete") continue;
     const keys = view.ranges.count(step.range, at, limits.deletedKeys + 1);
@@ -153,10 +156,13 @@ export function check(view: StoreView, at: Revision, chosen: Chosen): Refusal | 
   return { answered, deleted };
 }
 
-/** An answer with more entries is too large, whatever their size is. */
-const mostEntries = Math.ceil(limits.transactionResultBytes / entryBytes) + 1;
-
-function bytesAnswered({ ranges }: StoreView, at: Revision, step: Step, { puts, deletes }: Earlier): number {
+function bytesAnswered(
+  { ranges }: StoreView,
+  at: Revision,
+  step: Step,
+  { puts, deletes }: Earlier,
+  mostEntries: number,
+): number {
   const query = readBy(step);
   if (query === null) return 0;
   const within = puts.filter(({ key }) => covers(query.range, key));

@@ -1,5 +1,6 @@
 /** Executes a transaction that only reads, outside of the log. Used by the store. */
 import type { Revision } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
 import type { Refusal } from "../commands/command.ts";
 import { withRows } from "../jobs/storage/row-reads.ts";
 import type { StoreTables } from "../tables.ts";
@@ -19,7 +20,7 @@ export function readTransaction(
   const view: StoreView = { ranges, unreadable, leaseExists: () => false };
   if (readsTooMuch(ranges, at, transaction)) return "too-many-keys";
   const chosen = choose(view, at, transaction);
-  const refused = check(view, at, chosen);
+  const refused = check(view, at, chosen, limits.transactionResultBytes);
   if (typeof refused === "string") return refused;
   return { succeeded: chosen.succeeded, responses: withRows(jobRows, chosen, execute(view, at, chosen, null)) };
 }

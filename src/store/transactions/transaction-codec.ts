@@ -199,7 +199,7 @@ function readPut(parts: readonly unknown[]): TxnOperation | null {
   const [, key, packed, tie, previous] = parts;
   if (!isStoredKey(key) || !flag(previous)) return null;
   const value = typeof packed === "string" ? unpackBytes(packed) : null;
-  if ((value === null) !== (packed === null) || (value !== null && value.length > limits.storedValueBytes)) return null;
+  if ((value === null) !== (packed === null) || (value !== null && value.length > limits.valueBytes)) return null;
   if (tie !== null && tie !== "" && !isLeaseName(tie)) return null;
   const lease = tie === null ? null : tie === "" ? "keep" : leaseId(tie);
   return { type: "put", key, value, lease, previous: previous === 1 };

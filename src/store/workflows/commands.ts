@@ -63,7 +63,7 @@ const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
     pack: ({ workflow, text }) => [workflow, text],
     read: (parts) => {
       const [, workflow, text] = parts;
-      const isValid = isTuple(parts, 3) && isQueueName(workflow) && isText(text, limits.valueBytes);
+      const isValid = isTuple(parts, 3) && isQueueName(workflow) && isText(text, limits.earlierValueBytes);
       return isValid ? { type: "define", workflow, text } : null;
     },
   },

@@ -8,7 +8,7 @@ export const backupLimits = {
   backupPageBytes: 640 * KiB,
   /** The decisions in one request of a restore. */
   restoredDecisions: 500,
-  /** The body with a page of a restore, in bytes. JSON can make one value six times as long. */
+  /** The body with a page of a restore, in bytes. JSON can make a value of 512 KiB six times as long. */
   restoreBodyBytes: 4 * MiB,
   /** A part of a backup ends after this many characters of lines. A Worker holds one part in its memory. */
   backupPartCharacters: 8 * MiB,
@@ -25,7 +25,7 @@ export const backupLimits = {
    * in a ms, and the product has 15 digits until the year 2286.
    */
   revisionsPerMs: 100,
-  /** The batches before a restore that stay for replicas that are behind. Each may have 1 MiB, and one event copies them. */
+  /** The batches before a restore that stay for replicas that are behind. One event copies their rows of up to 1 MiB. */
   batchesKeptByRestore: 32,
   /** The pages of a restore that a replica keeps for snapshots. A longer restore would otherwise need twice its space. */
   keptRestorePages: 400,

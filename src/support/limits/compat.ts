@@ -50,8 +50,17 @@ export const compatLimits = {
   // --- the etcd API ---
   /** A JSON message, in bytes: the largest command in base64, with a margin. etcd accepts 2 MiB before base64. */
   etcdBodyBytes: 3 * MiB,
+  /**
+   * The keys and values of a write, in bytes. etcd allows 1.5 MiB with the encoding. The margin is for the keys beside one
+   * of the largest values.
+   */
+  etcdWriteBytes: 1540 * KiB,
+  /** Above this many bytes, etcd's gRPC server refuses a request with an error of its own. */
+  etcdMessageBytes: 2 * MiB,
   /** The keys and values of one answer, in bytes. It is built in memory. etcd has no such limit. */
   etcdAnswerBytes: 16 * MiB,
+  /** The largest `max_bytes` of a range. The last page of a replica must still fit the answer. */
+  etcdPageBytes: 8 * MiB,
   /**
    * How often a space is sent to a client that waits for a lock or an election, in ms. That detects disconnected
    * clients.

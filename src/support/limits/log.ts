@@ -3,8 +3,15 @@ import { KiB, MiB } from "./sizes.ts";
 
 export const logLimits = {
   // --- the log ---
-  /** One encoded batch, in bytes. It fits one SQLite row (2 MB on the platform) and one message. */
+  /** An encoded batch of several commands, in bytes. Before log semantics 6, every batch. */
   batchBytes: 1 * MiB,
+  /**
+   * A batch of one large command, in bytes. Base64 and the escapes of keys make a request of 1.5 MiB longer. A message
+   * escapes the batch again, which can double it.
+   */
+  largeBatchBytes: 3.5 * MiB,
+  /** A longer vote, batch or page of a restore is stored in pieces of this size. A row has 2 MB on the platform. */
+  pieceBytes: 1 * MiB,
   /** The commands in one batch: limits the time of applying it. */
   batchCommands: 1000,
   /** The operations in one command. A registration in Consul's catalog needs the most. */

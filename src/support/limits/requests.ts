@@ -4,8 +4,10 @@ import { KiB, MiB } from "./sizes.ts";
 export const requestLimits = {
   /** A key, in bytes: long enough for any path, and short enough for a header and for the key of a row. */
   keyBytes: 1024,
-  /** A value, in bytes. Encoded in base64 it still fits one batch, and one row (2 MB on the platform). */
-  valueBytes: 512 * KiB,
+  /** A value, in bytes: etcd's default for a request. It fits one row (2 MB on the platform), though not in base64. */
+  valueBytes: 1536 * KiB,
+  /** A value in the versions before log semantics 6, in bytes. */
+  earlierValueBytes: 512 * KiB,
   /** A decision's id, in bytes. */
   decisionIdBytes: 256,
   /** A decision's value, in bytes. Each acceptor stores it, and each promise contains it. */
@@ -23,10 +25,12 @@ export const requestLimits = {
   /** The nesting of a JSON body: more than any valid body needs, and safe for every parser's stack. */
   jsonDepth: 64,
   /**
-   * The body of a request with several operations (`/txn`, `/batch`), in bytes. A transaction must fit one batch of the
-   * log.
+   * The body of a request with several jobs, services or results, in bytes. Clients also fill a `/batch` or a frame only
+   * up to this size, which every version accepts.
    */
   operationsBodyBytes: 1 * MiB,
+  /** The body of `/txn` and `/batch`, and a frame of a pipeline, in bytes: the largest value in base64, with a margin. */
+  keysBodyBytes: 3 * MiB,
   /** The operations of one `/batch`, which fit one batch of the log. */
   batchOperations: 1000,
   /** `Idempotency-Key`, in characters. */

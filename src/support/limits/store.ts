@@ -8,8 +8,6 @@ export const storeSizes = {
    * lock.
    */
   storedKeyBytes: 1024 + 64,
-  /** A stored value, in bytes. The same as `valueBytes`. */
-  storedValueBytes: 512 * KiB,
   /** The comparisons of a transaction, and the operations of each branch: etcd's default. */
   transactionOperations: 128,
   /** All of them together, including nested transactions. */
@@ -39,8 +37,10 @@ export const storeSizes = {
   examinedKeysPerEvent: 200_000,
   /** The same for reads. Further reads of ranges are refused: they would miss their deadline. */
   readKeysPerEvent: 1_000_000,
-  /** The result of a transaction, in bytes. Encoded in base64 it fits one row (2 MB on the platform). */
-  transactionResultBytes: 1 * MiB,
+  /** The result of a transaction, in bytes: two of the largest values. Encoded in base64 it fits one message. */
+  transactionResultBytes: 4 * MiB,
+  /** The same until the log has recorded semantics 6. */
+  earlierResultBytes: 1 * MiB,
   /** The results of all transactions in a batch, in bytes: limits memory, and the size of the leader's answer. */
   batchResultBytes: 4 * MiB,
   /** The outcomes in a batch's row, in bytes. Further ones get rows of their own. */
@@ -59,7 +59,7 @@ export const storeSizes = {
   /** The entries of one wait list, for a lock or an election. */
   waitListEntries: 1000,
   /** The entries that one request reads, in bytes: limits the memory of a gateway. */
-  waitListBytes: 4096 * KiB,
+  waitListBytes: 12 * MiB,
   /**
    * How long one request may wait for a lock or an election, in seconds. Proxies close silent connections soon after.
    */

@@ -77,9 +77,9 @@ export async function openTofu(tally: Tally, site: Site): Promise<void> {
   await tofu(/^0:.*Apply complete/s, "apply -auto-approve -no-color");
   await tofu(/^0: small$/, "output -raw text");
   // It splits a state when Consul refuses it with the words "too large".
-  configure(`${randomBytes(700_000).toString("hex")}end`);
+  configure(`${randomBytes(800_000).toString("hex")}end`);
   await tofu(/^0:.*Apply complete/s, "apply -auto-approve -no-color");
   tally.like("a large state has parts", await site.ask("GET", "/v1/kv/state/?keys"), holds(/tfstate\.\w+\/2$/));
-  await tofu(/^0: [0-9a-f]{1400000}end$/, "output -raw text");
+  await tofu(/^0: [0-9a-f]{1600000}end$/, "output -raw text");
   tally.like("its lock is released", holds(/\.lock/)(await site.ask("GET", "/v1/kv/state/?keys")), false);
 }

@@ -48,8 +48,8 @@ export async function keys(t: Tally, { kv }: Client): Promise<void> {
   t.like("kv.get after del", await kv.get("npm/a"), undefined);
   t.like("kv.del recurse", await kv.del({ key: "npm/", recurse: true }), true);
   await t.refused("kv.keys of nothing", async () => kv.keys("npm/"), /Not Found|not found/i);
-  const tooLarge = async (): Promise<unknown> => kv.set("npm/large", "x".repeat(512 * 1024 + 1));
-  await t.refused("kv.set above 512 KiB", tooLarge, /Request Entity Too Large|too large|Payload Too Large/i);
+  const tooLarge = async (): Promise<unknown> => kv.set("npm/large", "x".repeat(1536 * 1024 + 1));
+  await t.refused("kv.set above 1.5 MiB", tooLarge, /Request Entity Too Large|too large|Payload Too Large/i);
 }
 
 export async function sessions(t: Tally, { kv, session }: Client): Promise<void> {

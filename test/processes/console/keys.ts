@@ -134,8 +134,8 @@ it("refuses incomplete hex, and loads and downloads a file", async () => {
   await sees("two hexadecimal digits");
   const load = async (buffer: Buffer): Promise<void> =>
     page.getByLabel("Load a file").setInputFiles({ name: "a.bin", mimeType: "application/octet-stream", buffer });
-  await load(Buffer.alloc(512 * 1024 + 1));
-  await sees('The file "a.bin" is larger than the 512 KiB');
+  await load(Buffer.alloc(1536 * 1024 + 1));
+  await sees('The file "a.bin" is larger than the 1.5 MiB');
   const buffer = Buffer.alloc(512 * 1024, 0xfe);
   await load(buffer);
   await sees("The value has 512 KiB");

@@ -57,7 +57,7 @@ export async function rules(client: Client): Promise<void> {
   await client.send("empty key", "GET /kv/");
   await client.send("long key", `PUT /kv/${"k".repeat(1025)}`, "x");
   await client.send("longest key", `PUT /kv/${"k".repeat(1024)}`, "x");
-  await client.send("large value", "PUT /kv/large", "x".repeat(524_289));
+  await client.send("large value", "PUT /kv/large", "x".repeat(1_572_865));
   await client.send("compressed body", "PUT /kv/a", "x", { "content-encoding": "gzip" });
   await client.send("unknown route", "GET /kvs/a");
   await client.send("method that a key does not take", "POST /kv/a", "x");

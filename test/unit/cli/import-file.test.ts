@@ -127,7 +127,7 @@ it.for<readonly [string | Uint8Array, string]>([
   [`${good}{"key":"b",}`, "line 2: Expected"],
   [`${good}{"key":"","value":""}`, "line 2: the key has 0 bytes"],
   [`{"key":"${"é".repeat(512)}a","value":""}`, "line 1: the key has 1025 bytes"],
-  [`{"key":"a","value":"${"a".repeat(limits.valueBytes + 1)}"}`, 'line 1: the value of "a" has 524289 bytes'],
+  [`{"key":"a","value":"${"a".repeat(limits.valueBytes + 1)}"}`, 'line 1: the value of "a" has 1572865 bytes'],
   [
     `{"key":"a","value":"${"a".repeat(8 * limits.valueBytes)}`,
     "line 1: the object that begins here does not end within",
@@ -156,7 +156,8 @@ it("fills requests up to the limits of a batch", async () => {
     const batches = await collected(inBatches(Array.from({ length: count }, () => record)));
     const condition = { if: { revision: Number.MAX_SAFE_INTEGER }, lease: "9".repeat(19) };
     const operations = batches[0]?.map(({ key, value }) => op.put(key, value, condition).body);
-    expect(JSON.stringify({ operations }).length).toBeLessThanOrEqual(limits.operationsBodyBytes);
+    const most = operations?.length === 1 ? limits.keysBodyBytes : limits.operationsBodyBytes;
+    expect(JSON.stringify({ operations }).length).toBeLessThanOrEqual(most);
     return batches.map(({ length }) => length);
   };
   expect(await sizes(1001, 1, 1)).toEqual([1000, 1]);

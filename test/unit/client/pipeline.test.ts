@@ -158,7 +158,12 @@ describe("a pipeline", () => {
       client.close();
     }
     const client = pipeline();
-    const tooLong = client.put("k", "x".repeat(most - lengthOf(["k", 0]) + 1));
+    const longest = limits.keysBodyBytes - lengthOf(["k", 0]);
+    for (const length of [longest, 1]) void client.put("k", "x".repeat(length)).catch(() => undefined);
+    await turn();
+    sockets.at(-1)?.open();
+    expect(sockets.at(-1)?.lengths).toEqual([limits.keysBodyBytes, lengthOf(["k", 1])]);
+    const tooLong = client.put("k", "x".repeat(longest + 1));
     expect(await codeOf(tooLong)).toEqual(["too-large", "not-applied"]);
     client.close();
   });

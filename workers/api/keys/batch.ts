@@ -45,7 +45,7 @@ const batchRoute = route({
   parameters: consistencyParameters,
   headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
   precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers) }),
-  body: jsonBody(bodySchema, limits.operationsBodyBytes),
+  body: jsonBody(bodySchema, limits.keysBodyBytes),
   responses: {
     200: {
       about: "The result of each operation, in the order of the request",

@@ -100,8 +100,8 @@ export class Pipeline implements Conversation {
   take(frame: unknown): void {
     if (this.#closed) return;
     if (typeof frame !== "string") return this.#close(unsupportedData, "frames must be JSON text");
-    if (frame.length > limits.operationsBodyBytes) {
-      return this.#close(messageTooBig, `a frame may have at most ${limits.operationsBodyBytes} characters`);
+    if (frame.length > limits.keysBodyBytes) {
+      return this.#close(messageTooBig, `a frame may have at most ${limits.keysBodyBytes} characters`);
     }
     const parsed = strictJson(frame);
     if (!parsed.ok) return this.#close(invalidPayload, parsed.reason);
@@ -196,7 +196,7 @@ export class Pipeline implements Conversation {
   #drive(lane: Lane): void {
     if (lane.waiting.length === 0 || this.#isHeldUp()) return;
     for (let { room } = lane.window; lane.waiting.length > 0 && room > 0; { room } = lane.window) {
-      const coalesced = lane.waiting.splice(0, room);
+      const coalesced = lane.waiting.splice(0, fittingOf(lane.waiting, room));
       this.#context.afterwards(
         this.#carry(coalesced, lane.window.begin(coalesced.length)).finally(() => {
           if (!this.#closed) this.#drive(lane);
@@ -259,6 +259,16 @@ export class Pipeline implements Conversation {
     this.#closed = true;
     this.#sink.close(code, reason);
   }
+}
+
+/** How many of the first `most` requests share a call. Their values must fit one message, where escapes can double them. */
+function fittingOf(waiting: readonly Waiting[], most: number): number {
+  let bytes = 0;
+  for (let count = 0; count < Math.min(most, waiting.length); count += 1) {
+    bytes += waiting[count]?.size ?? 0;
+    if (bytes > limits.valueBytes) return count;
+  }
+  return most;
 }
 
 /** The bytes that one client may leave unread. The limit shrinks with the number of pipelines. */

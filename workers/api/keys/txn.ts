@@ -32,7 +32,7 @@ const transactionRoute = route({
   permission: withOwnLease(needs("body", "keys:read", "keys:write")),
   parameters: consistencyParameters,
   headers: writeHeaders,
-  body: jsonBody(transactionBody, limits.operationsBodyBytes),
+  body: jsonBody(transactionBody, limits.keysBodyBytes),
   responses: {
     200: {
       about: "The branch that was applied, and its results",

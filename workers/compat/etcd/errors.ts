@@ -113,9 +113,11 @@ export function etcdErrorOf(error: unknown): EtcdError {
   return known[problem.code]?.(problem) ?? new EtcdError(3, `etcdserver: ${problem.message}`);
 }
 
-/** Clients compare the text of an error, so further fields name the permission. */
+/** Clients compare the text of an error, so further fields name the permission, or the region to upgrade. */
 const missingIn = (error: unknown): object =>
-  error instanceof Problem && error.code === "forbidden" ? { detail: error.message, ...error.options.extra } : {};
+  error instanceof Problem && (error.code === "forbidden" || error.code === "unknown-semantics")
+    ? { detail: error.message, ...error.options.extra }
+    : {};
 
 export function errorDocument(error: unknown): object {
   const { code, message } = etcdErrorOf(error);

@@ -37,7 +37,8 @@ import type { RequestOp, TxnRequest } from "./transactions.ts";
 export async function range({ context }: Call, from: Message): Promise<object | Response> {
   const request = readRangeRequest(from);
   checkRange(request);
-  const found = await readRange(context, consistencyOf(request.serializable), rangeQuery(request));
+  const consistency = consistencyOf(request.serializable);
+  const found = await readRange(context, consistency, rangeQuery(request), from.count("max_bytes"));
   const responseHeader = header(context, found.region, found.revision);
   if (found.result.entries.length <= limits.entriesEncodedAtOnce)
     return rangeAnswer(request, found.result, responseHeader);
@@ -52,13 +53,19 @@ export interface FoundRange {
   readonly region: string;
 }
 
-/** Reads a whole range at one revision. @throws {EtcdError} if it is too large for one answer. */
+/**
+ * Reads a whole range at one revision.
+ * @param enoughBytes if above 0, a range in the order of keys ends with `more` soon after this size.
+ * @throws {EtcdError} if it is too large for one answer.
+ */
 export async function readRange(
   context: RequestContext,
   consistency: Consistency,
   query: RangeQuery,
+  enoughBytes = 0,
 ): Promise<FoundRange> {
-  const { ranges, revision: at, headers } = await readWhole(context, consistency, [query], atMost);
+  const bounds = enoughBytes > 0 ? { ...atMost, enoughBytes: Math.min(enoughBytes, limits.etcdPageBytes) } : atMost;
+  const { ranges, revision: at, headers } = await readWhole(context, consistency, [query], bounds);
   const [result] = ranges;
   assert(result !== undefined, "one range is read as one");
   return { result, revision: at, region: regionIn(headers) };

@@ -5,10 +5,11 @@
 import { leaseId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { userKey } from "../../../src/store/key-space.ts";
-import { changesKeyTwice, sizeOf } from "../../../src/store/transactions/transaction.ts";
+import { changesKeyTwice, onlyReads, sizeOf } from "../../../src/store/transactions/transaction.ts";
 import type {
   Compare,
   CompareResult,
+  KeyRange,
   Transaction,
   TxnOperation,
   TxnResponse,
@@ -175,9 +176,27 @@ export function checkedTransaction(request: TxnRequest): Transaction {
   const transaction = transactionOf(request);
   if (changesKeyTwice(transaction)) throw failing.duplicateKey();
   if (sizeOf(transaction).parts > limits.transactionParts) throw failing.tooManyOperations();
+  const bytes = bytesIn(transaction);
+  if (bytes > limits.etcdMessageBytes) throw failing.messageTooLarge(limits.etcdMessageBytes);
+  if (bytes > limits.etcdWriteBytes && !onlyReads(transaction)) throw failing.requestTooLarge();
   checkStorable(transaction);
   return transaction;
 }
+
+/** The bytes of all keys and values. etcd's encoding of the request is longer. */
+function bytesIn({ compares, success, failure }: Transaction): number {
+  let bytes = 0;
+  for (const { range, operand } of compares)
+    bytes += bytesOfRange(range) + (operand.type === "value" ? operand.value.length : 0);
+  for (const operation of [...success, ...failure]) {
+    if (operation.type === "txn") bytes += bytesIn(operation.transaction);
+    else if (operation.type === "put") bytes += operation.key.length + (operation.value?.length ?? 0);
+    else bytes += bytesOfRange(operation.type === "range" ? operation.query.range : operation.range);
+  }
+  return bytes;
+}
+
+const bytesOfRange = ({ key, end }: KeyRange): number => key.length + (end?.length ?? 0);
 
 /** Checks the store's own limits. etcd limits only whole requests. @throws {EtcdError} */
 function checkStorable({ success, failure }: Transaction): void {

@@ -130,7 +130,7 @@ describe("a batch that is not understood is refused as a whole:", () => {
     ["an unknown member", [{ get: { key: "a", prefix: "b" } }], 400, "invalid-body"],
     ["an empty key", [putOf("a"), putOf("")], 400, "invalid-key"],
     ["a key too long", [putOf("a"), putOf("k".repeat(1025))], 400, "invalid-key"],
-    ["a value too large", [putOf("a"), putOf("b", "v".repeat(512 * 1024 + 1))], 413, "body-too-large"],
+    ["a value too large", [putOf("a"), putOf("b", "v".repeat(1536 * 1024 + 1))], 413, "body-too-large"],
     ["malformed base64", [putOf("a"), { put: { key: "b", value: "?", encoding: "base64" } }], 400, "invalid-body"],
     ["an unknown condition", [{ put: { key: "a", value: "x", if: "perhaps" } }], 400, "invalid-body"],
     ["a revision as a float", [{ put: { key: "a", value: "x", if: { modRevision: 1.5 } } }], 400, "invalid-body"],

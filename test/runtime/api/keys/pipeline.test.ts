@@ -133,7 +133,7 @@ describe("a pipeline", () => {
       }),
       1007,
     ],
-    ["too large a frame", JSON.stringify({ requests: [putOf(1, "a", "x".repeat(limits.operationsBodyBytes))] }), 1009],
+    ["too large a frame", JSON.stringify({ requests: [putOf(1, "a", "x".repeat(limits.keysBodyBytes))] }), 1009],
   ])("closes with a reason after %s", async (_, frame, code) => {
     const client = await Client.open(freshNamespace());
     client.socket.send(frame);

@@ -196,7 +196,7 @@ describe("a transaction that is not understood changes nothing:", () => {
     ["an unknown member of a put", { then: [{ put: { key: "a", value: "x", ttl: 1 } }] }, 400, "invalid-body"],
     ["an empty key", { then: [putOf("")] }, 400, "invalid-key"],
     ["a key too long", { then: [putOf("k".repeat(1025))] }, 400, "invalid-key"],
-    ["a value too large", { then: [putOf("a", "v".repeat(512 * 1024 + 1))] }, 413, "body-too-large"],
+    ["a value too large", { then: [putOf("a", "v".repeat(1536 * 1024 + 1))] }, 413, "body-too-large"],
     ["a put without a value", { then: [{ put: { key: "a" } }] }, 400, "invalid-body"],
     ["a value to put and to keep", { then: [{ put: { key: "a", value: "x", keepValue: true } }] }, 400, "invalid-body"],
     ["malformed base64", { then: [{ put: { key: "a", value: "!", encoding: "base64" } }] }, 400, "invalid-body"],
@@ -293,7 +293,7 @@ describe("a transaction that is not understood changes nothing:", () => {
 
   it("one whose answer is too large", async () => {
     const ns = freshNamespace();
-    for (const key of ["a", "b", "c"]) await put(`${ns}/kv/${key}`, new Uint8Array(512 * 1024).fill(65));
+    for (const key of ["a", "b", "c"]) await put(`${ns}/kv/${key}`, new Uint8Array(1400 * 1024).fill(65));
     await expectProblem(await txn(ns, { then: [{ get: { prefix: "" } }] }), 413, "result-too-large", "not-applied");
     const writing = { then: [{ get: { prefix: "" } }, putOf("d")] };
     await expectProblem(await txn(ns, writing), 413, "result-too-large", "not-applied");

@@ -14,12 +14,12 @@ describe("words that clients look for", () => {
   });
 
   it("say that a value of a transaction is too large", async () => {
-    const Value = btoa("x".repeat(600_000));
+    const Value = btoa("x".repeat(1_600_000));
     const body = JSON.stringify([{ KV: { Verb: "set", Key: "state", Value } }]);
     const response = await send("PUT", `${freshNamespace()}/v1/txn`, { body });
     expect([response.status, await response.text()]).toEqual([
       413,
-      'Value for key "state" is too large (600000 > 524288 bytes)',
+      'Value for key "state" is too large (1600000 > 1572864 bytes)',
     ]);
   });
 

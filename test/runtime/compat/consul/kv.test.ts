@@ -272,13 +272,13 @@ describe("bad input", () => {
     expect((await send("OPTIONS", "/v1/kv/a")).headers.get("allow")).toBe("GET,PUT,DELETE");
   });
 
-  it("is a value of more than 512 KiB", async () => {
+  it("is a value of more than 1.5 MiB", async () => {
     const ns = freshNamespace();
-    const most = "v".repeat(524_288);
+    const most = "v".repeat(1_572_864);
     expect(await consul("PUT", `${ns}/v1/kv/a`, most)).toBe(true);
     const [status, text] = await consulError(await putText(`${ns}/v1/kv/a`, `${most}v`));
     expect(status).toBe(413);
-    expect(text).toContain("Request body(524289 bytes) too large, max size: 524288 bytes.");
+    expect(text).toContain("Request body(1572865 bytes) too large, max size: 1572864 bytes.");
   });
 
   it("is an invalid namespace, and a page of another origin", async () => {

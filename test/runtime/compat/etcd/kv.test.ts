@@ -102,8 +102,8 @@ describe("a put", () => {
   it.each([
     [1024, 1, 200],
     [1025, 1, 400],
-    [1, 512 * 1024, 200],
-    [1, 512 * 1024 + 1, 400],
+    [1, 1536 * 1024, 200],
+    [1, 1536 * 1024 + 1, 400],
   ])("of a key of %i and a value of %i bytes", async (keyBytes, valueBytes, status) => {
     const message = { key: b64("k".repeat(keyBytes)), value: b64("v".repeat(valueBytes)) };
     const response = await post(`${freshNamespace()}/v3/kv/put`, message);

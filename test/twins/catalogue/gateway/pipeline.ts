@@ -46,8 +46,9 @@ export const pipeline: readonly Twin[] = [
     rule: "U1",
     wrong: "Waiting requests are sent in two calls, and each call answers all of them.",
     file,
-    find: "const coalesced = lane.waiting.splice(0, room);",
-    replace: "const coalesced = this.#calls === 0 ? lane.waiting.slice() : lane.waiting.splice(0, room);",
+    find: "const coalesced = lane.waiting.splice(0, fittingOf(lane.waiting, room));",
+    replace:
+      "const coalesced = this.#calls === 0 ? lane.waiting.slice() : lane.waiting.splice(0, fittingOf(lane.waiting, room));",
     check: unit,
     expected: /\[(X1|U1)\]/,
   },

@@ -94,8 +94,9 @@ describe("commands and batches", () => {
     const key = userKey(new Uint8Array(limits.keyBytes).fill(0));
     const value = new Uint8Array(limits.valueBytes).fill(byte);
     const text = encodeCommand({ ...head, operation: { type: "put", key, value, condition } });
-    expect(commandBytes(text) + batchOverheadBytes).toBeLessThan(limits.batchBytes);
-    expect(decodeCommand(text)).toMatchObject({ operation: { value } });
+    expect(commandBytes(text) + batchOverheadBytes).toBeLessThan(limits.largeBatchBytes);
+    const read = decodeCommand(text);
+    expect("type" in read ? read : encodeCommand(read) === text).toBe(true);
   });
 
   test("[L4] newer semantics are distinguished from malformed text, whatever follows them", () => {

@@ -114,7 +114,7 @@ describe("nothing malformed gets through", () => {
     '[[],[["p","ka",0,null,0]],[]]',
     '[[],[["p","ka","t",0,0]],[]]',
     '[[],[["p","ka","t",null,2]],[]]',
-    `[[],[["p","ka","t${"x".repeat(limits.storedValueBytes + 1)}",null,0]],[]]`,
+    `[[],[["p","ka","t${"x".repeat(limits.valueBytes + 1)}",null,0]],[]]`,
     // Deletions, ranges and nested ones.
     `[[],[["d",${range}]],[]]`,
     `[[],[["d",${range},2]],[]]`,

@@ -21,7 +21,7 @@ const failing = (why: string): ConsulError => new ConsulError(400, `Failed to pa
 
 async function transact(call: Call): Promise<Response> {
   const modes = consistencyIn(call);
-  const steps = stepsIn(parsed(await call.body(limits.operationsBodyBytes), failing));
+  const steps = stepsIn(parsed(await call.body(limits.keysBodyBytes), failing));
   call.permit(...steps.flatMap(needsOfStep));
   if (steps.every(onlyReads)) {
     const seen = await readFor(call.context, modes.first, steps);

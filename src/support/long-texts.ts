@@ -1,0 +1,67 @@
+/**
+ * Stores texts that exceed the platform's row of 2 MB (SPEC L17). The owner's row holds the first piece as bytes, and a
+ * table that is created with the first such text holds the others. Older versions expect text in that column, so they
+ * fail on it and never take a piece for the whole. Used for votes, batches and the pages of a restore.
+ */
+import { assert } from "./assert.ts";
+import { textOf, utf8 } from "./bytes.ts";
+import { limits } from "./limits.ts";
+import { bytesIn, hasTable, textIn } from "./sql.ts";
+import type { Sql, SqlRow } from "./sql.ts";
+
+export class LongTexts {
+  readonly #sql: Sql;
+  readonly #table: string;
+  /** Whether the table exists, once that was needed. */
+  #exists: boolean | null = null;
+
+  constructor(sql: Sql, table: string) {
+    this.#sql = sql;
+    this.#table = table;
+  }
+
+  /** @returns the value for the column of the owner's row, which must be written in the same transaction. */
+  pack(id: number, text: string): string | Uint8Array {
+    const { pieceBytes } = limits;
+    // A character has at most three bytes.
+    const bytes = 3 * text.length <= pieceBytes ? null : utf8(text);
+    if (bytes === null || bytes.length <= pieceBytes) return text;
+    this.#sql.all(`CREATE TABLE IF NOT EXISTS ${this.#table} (id INTEGER PRIMARY KEY, bytes BLOB NOT NULL)`);
+    this.#exists = true;
+    this.remove(id, id);
+    for (let piece = 1; piece * pieceBytes < bytes.length; piece += 1) {
+      assert(piece < piecesOfOne, "L17 a text has fewer pieces than numbers are reserved for it");
+      const part = bytes.slice(piece * pieceBytes, (piece + 1) * pieceBytes);
+      this.#sql.all(`INSERT INTO ${this.#table} (id, bytes) VALUES (?, ?)`, id * piecesOfOne + piece, part);
+    }
+    return bytes.slice(0, pieceBytes);
+  }
+
+  /** The text for which `pack` has returned the value of this column. */
+  unpack(id: number, row: SqlRow, column: string): string {
+    const first = row[column];
+    if (!(first instanceof Uint8Array)) return textIn(row, column);
+    const others = this.#sql
+      .all(`SELECT bytes FROM ${this.#table} WHERE id BETWEEN ? AND ? ORDER BY id`, ...numbersOf(id, id))
+      .map((piece) => bytesIn(piece, "bytes"));
+    const whole = new Uint8Array(others.reduce((sum, piece) => sum + piece.length, first.length));
+    for (const [at, piece] of [first, ...others].entries()) whole.set(piece, at * first.length);
+    const text = others.length === 0 ? null : textOf(whole);
+    assert(text !== null, "L17 a long text has its pieces");
+    return text;
+  }
+
+  /** Deletes the pieces of the texts with these ids, both included. */
+  remove(from: number, upTo: number): void {
+    this.#exists ??= hasTable(this.#sql, this.#table);
+    if (this.#exists) this.#sql.all(`DELETE FROM ${this.#table} WHERE id BETWEEN ? AND ?`, ...numbersOf(from, upTo));
+  }
+}
+
+/** Pieces have one number as their key, because SQLite reads a whole row to compare any other kind of key. */
+const piecesOfOne = 8;
+
+const numbersOf = (from: number, upTo: number): readonly [number, number] => [
+  from * piecesOfOne,
+  (upTo + 1) * piecesOfOne - 1,
+];

@@ -1,0 +1,87 @@
+/** The largest value on its way through each API, with real objects. Its bytes are no text, so it travels in base64. */
+import { evictDurableObject, runInDurableObject } from "cloudflare:test";
+import { env } from "cloudflare:workers";
+import { expect, it } from "vitest";
+import { base64Of } from "../../../../src/support/bytes.ts";
+import { freshNamespace, get, patiently, put, send } from "../../api.ts";
+import { b64, etcd, etcdError, Lines, post } from "../../compat/etcd/client.ts";
+import { replicaOf } from "../../watching.ts";
+
+const bytes = new Uint8Array(1.5 * 1024 * 1024).map((_, at) => at % 251);
+const value = base64Of(bytes);
+const other = `AAAA${value.slice(4)}`;
+const key = b64("a");
+
+/** Replaces the two values with their names, so that a failure is readable. */
+const named = (json: unknown): unknown =>
+  JSON.parse(JSON.stringify(json, (_, one: unknown) => (one === value ? "value" : one === other ? "other" : one)));
+
+const write = async (ns: string, name = "a"): Promise<void> => {
+  const written = await patiently(async () => put(`${ns}/kv/${name}`, bytes, { "idempotency-key": name }));
+  expect(written.status).toBe(201);
+};
+
+it("[L17] /kv stores it without a row of 2 MB, and reads it after an eviction", async () => {
+  const ns = freshNamespace();
+  await write(ns);
+  await evictDurableObject(replicaOf(ns));
+  expect(named(base64Of(await (await get(`${ns}/kv/a`)).bytes()))).toBe("value");
+  const acceptor = env.ACCEPTOR.get(env.ACCEPTOR.idFromName(`${ns.slice("/ns/".length)}/wnam`));
+  const longest = async (object: DurableObjectStub, table: string): Promise<unknown> =>
+    runInDurableObject(
+      object,
+      (_, { storage }) => storage.sql.exec(`SELECT max(length(CAST(value AS BLOB))) AS n FROM ${table}`).one()["n"],
+    );
+  expect([await longest(acceptor, "votes"), await longest(replicaOf(ns), "batches")]).toEqual([2 ** 20, 2 ** 20]);
+});
+
+it("etcd's transactions replace it as Kubernetes does, and a watch has both values", async () => {
+  const ns = freshNamespace();
+  await etcd(`${ns}/v3/kv/put`, { key, value });
+  const replace = async (modRevision: number): Promise<unknown> =>
+    named(
+      await etcd(`${ns}/v3/kv/txn`, {
+        compare: [{ key, target: "MOD", mod_revision: modRevision }],
+        success: [{ request_put: { key, value: other, prev_kv: true } }],
+        failure: [{ request_range: { key } }],
+      }),
+    );
+  expect(await replace(1)).toMatchObject({ responses: [{ response_range: { kvs: [{ value: "value" }] } }] });
+  expect(await replace(2)).toMatchObject({ responses: [{ response_put: { prev_kv: { value: "value" } } }] });
+  const watch = await Lines.open(`${ns}/v3/watch`, { create_request: { key, start_revision: 3, prev_kv: true } });
+  expect(await watch.result()).toMatchObject({ created: true });
+  expect(named(await watch.result())).toMatchObject({
+    events: [{ kv: { value: "other" }, prev_kv: { value: "value" } }],
+  });
+  await watch.close();
+});
+
+it("etcd's clients get etcd's errors for larger requests", async () => {
+  const ns = freshNamespace();
+  const refusalOf = async (extraBytes: number): Promise<unknown> => {
+    const compare = [{ key, target: "VALUE", value: b64("x".repeat(extraBytes)) }];
+    return etcdError(await post(`${ns}/v3/kv/txn`, { compare, failure: [{ request_put: { key, value } }] }));
+  };
+  expect(await refusalOf(5000)).toEqual([400, 3, "etcdserver: request is too large"]);
+  expect(await refusalOf(600_000)).toEqual([429, 8, "grpc: received message larger than max (2097152)"]);
+});
+
+it("a range with max_bytes ends early, unless it is sorted otherwise", async () => {
+  const ns = freshNamespace();
+  for (const name of ["a", "b", "c"]) await put(`${ns}/kv/${name}`, "x".repeat(600_000));
+  const page = async (fields: object): Promise<unknown> => {
+    const { kvs, more, count } = await etcd(`${ns}/v3/kv/range`, { key, range_end: "AA==", ...fields });
+    return [(kvs as readonly unknown[]).length, more, count];
+  };
+  expect(await page({ max_bytes: 1 })).toEqual([1, true, "3"]);
+  expect(await page({ max_bytes: "700000", limit: 10 })).toEqual([2, true, "3"]);
+  expect(await page({ max_bytes: 1, key: b64("c") })).toEqual([1, undefined, "1"]);
+  expect(await page({ max_bytes: 1, sort_order: "DESCEND" })).toEqual([3, undefined, "3"]);
+});
+
+it("Consul's transaction writes it, and its listing has it", async () => {
+  const ns = freshNamespace();
+  const body = JSON.stringify([{ KV: { Verb: "set", Key: "a", Value: value, Flags: 7 } }]);
+  expect((await send("PUT", `${ns}/v1/txn`, { body })).status).toBe(200);
+  expect(named(await (await get(`${ns}/v1/kv/?recurse`)).json())).toMatchObject([{ Value: "value", Flags: 7 }]);
+});
