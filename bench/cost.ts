@@ -1,6 +1,7 @@
 /**
  * `npm run cost`: counts object requests, written and read rows, and stored bytes for each kind of operation, and
  * prices them. The production code runs in workerd, and the objects do the counting.
+ * `npm run cost -- fleet [CASE]` counts only the bill of 50 instances, for each kind of client.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -21,6 +22,7 @@ import {
 } from "./cost/counts.ts";
 import type { Counts } from "./cost/counts.ts";
 import { dollarsAwakeMonth, dollarsPerMillion, dollarsPerMillionMessages, prices } from "./cost/prices.ts";
+import { printFleet } from "./cost/fleet.ts";
 import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { reads, renewals, writes } from "./cost/operations.ts";
 import type { Operation } from "./cost/operations.ts";
@@ -116,6 +118,9 @@ printHead(
 Keys of 5 to 9 bytes, values of 1. Each operation in a namespace of its own, after its first write, until all objects have come to rest; divided by how often it was carried out.
 Prices as listed in ${prices.listed}, of what exceeds the plan: $${prices.perMillion.objectRequests} for a million requests to objects, $${prices.perMillion.workerRequests} to the Worker, $${prices.perMillion.rowsWritten} for rows written, $${prices.perMillion.rowsRead} for rows read.`,
 );
+const [part, only = ""] = process.argv.slice(2);
+await printFleet(part === "fleet" ? only : "library asked");
+if (part === "fleet") process.exit(0);
 const directory = mkdtempSync(join(tmpdir(), "synod-cost-"));
 const synod = await startCounted(join(directory, "data"));
 const onSignal = (): void => void synod.single.stop().finally(() => process.exit(1));

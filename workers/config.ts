@@ -36,6 +36,8 @@ export interface Variables {
   readonly SYNOD_MASS_EXPIRY_HOLD_TTLS?: string;
   /** How many calls of objects the platform allows one request. */
   readonly SYNOD_SUBREQUESTS?: string;
+  /** Which renewals may wait for others (SPEC E10): "asked", "all" or "never". */
+  readonly SYNOD_RENEWALS_WAIT?: string;
 }
 
 export { isLocationHint, locationHints };
@@ -58,6 +60,8 @@ export interface Config {
   readonly checkAddresses: boolean;
   /** How many calls one request may make. Long streams end before. */
   readonly subrequests: number;
+  /** Which renewals may wait for others: those whose clients ask for it, also those that say nothing, or none. */
+  readonly renewalsWait: "asked" | "all" | "never";
 }
 
 const configs = new WeakMap<Variables, Config>();
@@ -102,7 +106,15 @@ function configIn(env: Variables): Config {
     checkAddresses: env.SYNOD_CHECK_ADDRESSES === "true",
     // The limit of the free plan. A paid one allows 10,000, or as many as its configuration says.
     subrequests: wholeIn(env, "SYNOD_SUBREQUESTS", 1000, 2 * limits.reservedCalls, 10_000_000),
+    renewalsWait: renewalsWaitIn(env),
   };
+}
+
+/** @throws {Error} */
+function renewalsWaitIn({ SYNOD_RENEWALS_WAIT: given = "" }: Variables): Config["renewalsWait"] {
+  const text = given.trim().toLowerCase() || "asked";
+  if (text === "asked" || text === "all" || text === "never") return text;
+  throw new Error("SYNOD_RENEWALS_WAIT must be asked, all or never");
 }
 
 /** @throws {Error} */

@@ -77,6 +77,8 @@ export interface RequestContext {
   readonly random: Random;
   /** Small requests to one replica may share a call (`coalescing.ts`). */
   readonly coalesces: boolean;
+  /** The requests belong to a renewal that may wait for others (`replica-client/renewing.ts`). */
+  readonly mayWait?: boolean;
   /** Requests need no token. */
   readonly open: boolean;
   /**

@@ -15,7 +15,12 @@ export interface Reading {
   readonly counts: Counts;
   /** The pending timers of the Worker and its objects. */
   readonly timers: number;
+  /** For how long each object was awake, as in `worker/awake.ts`. */
+  readonly awakeMs: Counts;
 }
+
+/** A request with this header reaches a gateway that has these variables, as JSON, and that knows no leader. */
+export const variablesHeader = "counted-variables";
 
 /** The state of one object. It is requested after the measurement, because the request wakes the object. */
 export interface ObjectState {

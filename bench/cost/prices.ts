@@ -10,6 +10,7 @@ import type { Counts } from "./counts.ts";
 
 export const prices = {
   listed: "2026-11",
+  planMonth: 5,
   perMillion: {
     /** Calls and alarms of objects. Twenty WebSocket messages count as one request. */
     objectRequests: 0.15,
@@ -28,7 +29,14 @@ export const prices = {
   /** A million GB-s of awake objects, each billed as 128 MB. Only the platform can measure this time. */
   awakeGbSeconds: 12.5,
   /** The monthly amounts that the plan includes. */
-  included: { objectRequests: 1e6, rowsWritten: 50e6, rowsRead: 25e9, storedGb: 5, awakeGbSeconds: 400_000 },
+  included: {
+    workerRequests: 10e6,
+    objectRequests: 1e6,
+    rowsWritten: 50e6,
+    rowsRead: 25e9,
+    storedGb: 5,
+    awakeGbSeconds: 400_000,
+  },
 } as const;
 
 /** Dollars for a million operations. Ignores the included amounts and the time that objects are awake. */
@@ -47,3 +55,21 @@ export const dollarsPerMillionMessages = 3 * prices.perMillion.queueOperations;
 
 /** Dollars a month for one object that never sleeps. */
 export const dollarsAwakeMonth = (30 * 86_400 * 0.128 * prices.awakeGbSeconds) / 1e6;
+
+export interface MonthlyUse {
+  readonly workerRequests: number;
+  readonly objectRequests: number;
+  readonly rowsWritten: number;
+  /** The number of objects that are awake, on average. */
+  readonly awakeObjects: number;
+}
+
+/** Dollars for a month with the plan, less what that includes. */
+export function monthlyBill(use: MonthlyUse): number {
+  const { planMonth, included, perMillion, awakeGbSeconds } = prices;
+  const counted = (["workerRequests", "objectRequests", "rowsWritten"] as const).map(
+    (what) => (Math.max(0, use[what] - included[what]) * perMillion[what]) / 1e6,
+  );
+  const awake = Math.max(0, use.awakeObjects * dollarsAwakeMonth - (included.awakeGbSeconds * awakeGbSeconds) / 1e6);
+  return counted.reduce((sum, dollars) => sum + dollars, planMonth + awake);
+}

@@ -84,7 +84,7 @@ export const bundleKeeper = async (outfile: string): Promise<Metafile> =>
 
 /** Properties that only the library uses. No user, request or response may have one: the main module shortens them. */
 export const internalProperties =
-  /^(repeatable|lifetime|idempotencyKey|fence|steady|mayRetry|recognise|foreign|unreachable|jsonIn|isInDoubt|onExpiry|revisionAtStart|withOutcome|mayStart|isEmpty|settle|integer|string|strings|listOf|oneOf|either|final|stopping|received|confirm|track|hold|lose|reserve|idle|(timeout|wait|left|ttl|trusted|renewIn)Ms)$/;
+  /^(repeatable|lifetime|idempotencyKey|fence|steady|mayRetry|recognise|foreign|unreachable|jsonIn|isInDoubt|onExpiry|revisionAtStart|withOutcome|mayStart|isEmpty|settle|integer|string|strings|listOf|oneOf|either|final|stopping|received|confirm|track|hold|lose|reserve|idle|late|isOrdered|(timeout|wait|left|ttl|trusted|renewIn)Ms)$/;
 
 /** A module of the client, for every platform. A module that only Node or Workers have fails the build. */
 export async function bundleClient(name: string, outdir: string): Promise<Metafile> {

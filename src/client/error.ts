@@ -78,8 +78,7 @@ export class SynodError extends Error {
 
   /** True for the errors of every copy of this package. @param code only errors with this code. */
   static is(value: unknown, code?: ErrorCode): value is SynodError {
-    if (typeof value !== "object" || value === null || !Object.hasOwn(value, mark)) return false;
-    return code === undefined || (value as SynodError).code === code;
+    return Object.hasOwn(Object(value) as object, mark) && (code === undefined || (value as SynodError).code === code);
   }
 }
 
@@ -91,7 +90,7 @@ export const invalid = (message: string): SynodError =>
 export function problem(document: Readonly<Record<string, unknown>>): SynodError {
   const { code, detail, status, retryable, outcome, type: _type, title: _title, ...details } = document;
   const hint = code === "unauthorized" ? " (option `token`)" : "";
-  return new SynodError(code as ErrorCode, `${String(detail)}${hint}`, {
+  return new SynodError(code as ErrorCode, String(detail) + hint, {
     status: Number(status),
     retryable: retryable === true,
     outcome: outcome as Outcome | undefined,

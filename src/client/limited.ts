@@ -39,14 +39,13 @@ const longestTimerMs = 2 ** 31 - 1;
 
 /** Calls `run` after `ms`, however long that is. @returns a function that cancels the call. */
 export function after(ms: number, run: () => void): () => void {
-  let cancel = (): void => undefined;
+  let timer: ReturnType<typeof setTimeout> | undefined;
   const start = (leftMs: number): void => {
     const next = leftMs > longestTimerMs ? () => start(leftMs - longestTimerMs) : run;
-    const timer = setTimeout(next, Math.max(0, Math.min(leftMs, longestTimerMs)));
-    cancel = () => clearTimeout(timer);
+    timer = setTimeout(next, Math.max(0, Math.min(leftMs, longestTimerMs)));
   };
   if (ms !== Infinity) start(ms);
-  return () => cancel();
+  return () => clearTimeout(timer);
 }
 
 /** Calls `end` when the signal aborts or the client is closed. @returns a function that stops listening. */
@@ -99,12 +98,10 @@ export function checkOnRead(signal: AbortSignal, check: () => void): void {
 
 /** Resolves after `ms`. Rejects as `limited` does. */
 export async function pause(ms: number, lifetime: Lifetime, signal: AbortSignal | undefined): Promise<void> {
-  const done = Symbol("done");
-  try {
-    await limited({ lifetime, signal, ms, late: () => done }, async () => new Promise<never>(() => undefined));
-  } catch (error) {
-    if (error !== done) throw error;
-  }
+  const { promise, resolve } = withResolvers<void>();
+  await limited({ lifetime, signal, ms: Infinity, late: () => undefined }, async () => promise).finally(
+    after(ms, resolve),
+  );
 }
 
 export interface Resolvers<Result> {
@@ -115,13 +112,9 @@ export interface Resolvers<Result> {
 
 /** `Promise.withResolvers`, which Node 20 does not have. */
 export function withResolvers<Result>(): Resolvers<Result> {
-  let resolve: Resolvers<Result>["resolve"] = () => undefined;
-  let reject: Resolvers<Result>["reject"] = () => undefined;
-  const promise = new Promise<Result>((fulfil, refuse) => {
-    resolve = fulfil;
-    reject = refuse;
-  });
-  return { promise, resolve, reject };
+  const settlers = {} as Omit<Resolvers<Result>, "promise">;
+  const promise = new Promise<Result>((resolve, reject) => void Object.assign(settlers, { resolve, reject }));
+  return { promise, ...settlers };
 }
 
 /** A moment by both clocks. */

@@ -50,6 +50,11 @@ export class Renewal {
     return this.#renewed.trustedMs - msSince(this.#sent);
   }
 
+  /** A renewal may wait for others only if enough time is left to replace a failed leader after the wait. */
+  get headers(): Readonly<Record<string, string>> {
+    return { "synod-renewal": this.leftMs > 4_000 ? "wait" : "now" };
+  }
+
   /** A request that was sent at this moment has renewed it. */
   confirm(sent: Moment): void {
     if (this.#isOver || sent.steady < this.#sent.steady) return;
@@ -60,7 +65,6 @@ export class Renewal {
 
   /** Only the first reason counts. */
   end(reason: unknown): void {
-    if (this.#isOver) return;
     this.#isOver = true;
     this.#cancelExpiry();
     this.#cancelRenewal();

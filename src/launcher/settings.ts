@@ -22,6 +22,7 @@ const passedOn = [
   "SYNOD_ORIGINS",
   "SYNOD_SUBREQUESTS",
   "SYNOD_HIBERNATE",
+  "SYNOD_RENEWALS_WAIT",
   "SYNOD_TOKEN",
   "SYNOD_TOKEN_NEXT",
   "SYNOD_AUDIT",
@@ -45,6 +46,8 @@ export function settingsBindings({ checkPrivate, environment = {} }: Settings): 
     SYNOD_DATACENTER: datacenter,
     SYNOD_CHECK_ADDRESSES: "true",
     SYNOD_HIBERNATE: "false",
+    // Waiting only saves money, and nothing is billed here.
+    SYNOD_RENEWALS_WAIT: "never",
     ...(checkPrivate === true ? { SYNOD_CHECK_PRIVATE: "true" } : {}),
     ...Object.fromEntries(given),
   };

@@ -2,7 +2,7 @@
 import { limits } from "../support/limits.ts";
 import type { Entry } from "../store/keys/entry.ts";
 import type { TxnResponse } from "../store/transactions/transaction.ts";
-import type { BatchRequest, ClientReply, QueryResult, ReadRequest, WriteRequest } from "./messages.ts";
+import type { BatchRequest, ClientReply, ClientRequest, QueryResult, ReadRequest, WriteRequest } from "./messages.ts";
 import type { Step } from "./step.ts";
 
 /** More than the requests of one batch. */
@@ -15,6 +15,10 @@ interface Open {
   /** The size of the answers to its reads so far, in bytes. */
   bytes: number;
 }
+
+/** True for a write, and for a batch that begins with one. */
+export const isWrite = (request: ClientRequest): boolean =>
+  (request.type === "batch" ? request.requests[0] : request)?.type === "write";
 
 export class Batches {
   /**

@@ -19,11 +19,11 @@ import type { ReplicaIdentity } from "./consensus/acceptor-group.ts";
 import { Barriers } from "./reads/barriers.ts";
 import { Batches } from "./batches.ts";
 import { CatchUp } from "./sync/catch-up.ts";
-import { commandKey, PendingCommands, deadlineIn } from "./writes/pending-commands.ts";
-import type { StorePosition } from "./writes/pending-commands.ts";
+import { commandKey, PendingCommands } from "./writes/pending-commands.ts";
 import { JobTimers } from "./timers/job-timers.ts";
 import { withClaimedJobs } from "./writes/claimed-jobs.ts";
 import { HeldClaims } from "./writes/held-claims.ts";
+import { isRenewal } from "./writes/renewal-wait.ts";
 import { KnownOutcomes } from "./writes/known-outcomes.ts";
 import { Leadership } from "./consensus/leadership.ts";
 import { Log } from "./consensus/log.ts";
@@ -44,7 +44,7 @@ import { failed, refusal, regionHasLeft } from "./replies.ts";
 import { SnapshotServer } from "./sync/snapshot-server.ts";
 import type { Start, Trimming } from "./start.ts";
 import { Calls, Step } from "./step.ts";
-import type { Event, Purpose, StepEffects } from "./step.ts";
+import type { Event, StepEffects } from "./step.ts";
 import { positionOf, sourceOf, statusOf } from "./views.ts";
 import { BackgroundTasks } from "./timers/background-tasks.ts";
 import { Watches } from "./reads/watches.ts";
@@ -187,8 +187,8 @@ export class Replica {
     this.#reloader.receive(event);
     switch (event.type) {
       case "client":
-        this.#background.requested(step, "waitMs" in event.request ? event.request.waitMs : 0);
-        return this.#client(step, event.handle, event.request, event.from ?? this.#self.region);
+        this.#background.requested(step, event);
+        return this.#client(step, event.handle, event.request, event.from ?? this.#self.region, event.mayWait);
       case "peer": {
         const reply = answerPeer(this.#peerParts, step, event, this.#succession.isMember);
         return reply === null ? undefined : step.reply(event.handle, reply);
@@ -220,14 +220,14 @@ export class Replica {
     return successor === region ? successor : leader;
   }
 
-  #client(step: Step, handle: number, request: ClientRequest, from: string): void {
+  #client(step: Step, handle: number, request: ClientRequest, from: string, mayWait = false): void {
     if (this.#succession.hasLeft && request.type !== "status" && request.type !== "batch") {
       this.#succession.searchLater(step);
       return step.reply(handle, failed("catching-up", "not-applied", regionHasLeft));
     }
     switch (request.type) {
       case "write":
-        return this.#admission.write(step, handle, request, from);
+        return this.#admission.write(step, handle, request, from, mayWait);
       case "read":
         this.#readers.ask(step, handle, request, this.#succession.mayBeElsewhere(this.#applier.ageAt(step.now)));
         if (this.#group.set === null && this.#group.searching === null) this.#readers.confirmIfEmpty(step);
@@ -243,7 +243,7 @@ export class Replica {
         }
         return;
       case "batch":
-        for (const [own, one] of this.#batches.open(handle, request)) this.#client(step, own, one, from);
+        for (const [own, one] of this.#batches.open(handle, request)) this.#client(step, own, one, from, mayWait);
         return;
       case "status": {
         if (request.loadUpTo !== undefined) this.#succession.plan(step, request.loadUpTo);
@@ -256,10 +256,6 @@ export class Replica {
       default:
         return assertNever(request, "client request");
     }
-  }
-
-  #position(): StorePosition {
-    return positionOf(this.#store, this.#leadership);
   }
 
   #source(): Source {
@@ -309,7 +305,7 @@ export class Replica {
     const { purpose, sentAt } = taken;
     switch (purpose.type) {
       case "forward":
-        return this.#forwardAnswered(step, purpose, reply, sentAt);
+        return this.#queue.resolveForwarded(step, this.#leadership.forwardAnswered(step, purpose, reply, sentAt));
       case "ping":
         return this.#leadership.pingAnswered(purpose.region, reply);
       case "learn":
@@ -334,20 +330,6 @@ export class Replica {
       case "inquire":
         return;
     }
-  }
-
-  #forwardAnswered(
-    step: Step,
-    purpose: Purpose & { readonly type: "forward" },
-    reply: PeerReply | null,
-    sentAt: Instant,
-  ): void {
-    const results = this.#leadership.forwardAnswered(step, purpose, reply, sentAt);
-    if (results === null) return;
-    results.commands.forEach(({ key, encoded }, i) => {
-      const outcome = results.outcomes[i];
-      if (outcome !== undefined) this.#queue.resolve(step, key, outcome, results.position, () => deadlineIn(encoded));
-    });
   }
 
   #onMembersFound(step: Step, result: InitializationResult | null): void {
@@ -386,7 +368,7 @@ export class Replica {
     const closing = this.#missing.chaseTarget(step);
     // A replica with an incomplete snapshot cannot lead. It can still forward to another leader.
     if (this.#store.loading && this.#log.phase !== "idle") this.#log.stepDown();
-    if (this.#leadership.leading) this.#known.judgeRest(step, this.#queue, this.#position());
+    if (this.#leadership.leading) this.#known.judgeRest(step, this.#queue, positionOf(this.#store, this.#leadership));
     if (this.#group.members !== null) {
       const reached = {
         applied: this.#store.appliedSlot,
@@ -416,17 +398,26 @@ export class Replica {
   }
 
   #applyChosen(step: Step): void {
+    let onlyRenewed: boolean | undefined;
     const applied = this.#applier.apply(step, (command, outcome) => {
+      onlyRenewed = onlyRenewed !== false && isRenewal(outcome);
       // The sender of that deadline needs the log's time.
       if (outcome.type === "past-deadline") this.#group.clock.isPast(this.#store.logTime, step.now);
       if (this.#queue.size === 0 || !this.#queue.has(commandKey(command))) return;
       const whole = withClaimedJobs(step, this.#store, command.operation, outcome);
-      this.#queue.resolve(step, commandKey(command), whole, this.#position(), () => command.deadline);
+      this.#queue.resolve(
+        step,
+        commandKey(command),
+        whole,
+        positionOf(this.#store, this.#leadership),
+        () => command.deadline,
+      );
     });
     if (!applied) return;
     this.#leadership.progressed();
     this.#background.expiry.progressed();
-    this.#peers.activity(step);
+    // E14: a peer that lacks renewals gets them with its next barrier, which precedes the end of any lease.
+    if (this.#leadership.leading || onlyRenewed !== true) this.#peers.activity(step);
     if (this.#leadership.leading) {
       this.#leadership.batchEnded(step, this.#applier.ageAt(step.now));
       // M12: the replicas of a planned set may not have these slots.

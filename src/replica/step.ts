@@ -52,6 +52,8 @@ export type Event =
       readonly request: ClientRequest;
       /** The gateway's region, if it is another one. */
       readonly from?: string;
+      /** The request belongs to a renewal that may wait (E10). */
+      readonly mayWait?: boolean;
     }
   | {
       readonly type: "peer";

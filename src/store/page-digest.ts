@@ -89,8 +89,7 @@ export function rangesAfter(tables: StoreTables, cursors: readonly Cursor[], row
 /** Hashes the store's position and the first `rows` rows of each range. The store must have applied a batch. */
 export function pageDigest(tables: StoreTables, ranges: readonly RowRange[], rows: number): PageDigest {
   const hash = new Hash();
-  const { history, compaction, semantics, leases } = tables;
-  leases.settle();
+  const { history, compaction, semantics } = tables;
   const { slot = 0, revision = 0, stamp = 0 } = history.newest ?? {};
   hash.add(slot, revision, stamp, compaction.compacted, semantics.newest);
   const next = ranges.map((range, at) => {
@@ -151,12 +150,20 @@ function orderEntries({ jobOrder }: StoreTables, range: RowRange, limit: number)
   }
 }
 
-function addRows(hash: Hash, { sql, history }: StoreTables, table: Table, range: RowRange, limit: number): Cursor {
+function addRows(
+  hash: Hash,
+  { sql, history, leases }: StoreTables,
+  table: Table,
+  range: RowRange,
+  limit: number,
+): Cursor {
   const { name, primaryKey, others, valid } = table;
+  const [source, first] = name === "leases" ? leases.table : [name, []];
   const [where, bindings] = conditionOf(table, range);
   const rows = sql.all(
-    `SELECT ${[...primaryKey, ...others].join()} FROM ${name} WHERE ${where} AND ${valid ?? "1"}
+    `SELECT ${[...primaryKey, ...others].join()} FROM ${source} WHERE ${where} AND ${valid ?? "1"}
      ORDER BY ${primaryKey.join()} LIMIT ? + 0`,
+    ...first,
     ...bindings,
     ...(valid === undefined ? [] : [history.newest?.stamp ?? 0]),
     limit,

@@ -11,12 +11,13 @@ import { largeValuesApart } from "./migrations/0002-large-values-apart.ts";
 import { orderOfJobs } from "./migrations/0003-order-of-jobs.ts";
 import { noOlderVersions, refuseFirstVersion } from "./migrations/0005-no-older-versions.ts";
 import { rowsOfJobs } from "./migrations/0006-rows-of-jobs.ts";
+import { sharedRenewals } from "./migrations/0007-shared-renewals.ts";
 
 /** The name and the format number of the store's database. */
 export const storeKind: StoredKind = {
   name: "store",
-  format: 6,
-  migrations: [largeValuesApart, orderOfJobs, noOlderVersions, rowsOfJobs],
+  format: 7,
+  migrations: [largeValuesApart, orderOfJobs, noOlderVersions, rowsOfJobs, sharedRenewals],
 };
 
 const entryColumns =
@@ -38,7 +39,8 @@ const tables = [
   // Changes that do not fit the batch's row, because a lease may end with very many keys.
   ["changes", "slot INTEGER, part INTEGER, rows TEXT, PRIMARY KEY (slot, part)", true],
   // `granted` 0: the lease ends with its last key. `held_until` is set for suspects only. `group` is the lease group.
-  // The leases of recent claims are in `store_meta` instead: see `leases/recent-claims.ts`.
+  // The leases of recent claims are in `store_meta` instead: see `leases/recent-claims.ts`. So may be the last
+  // renewal of a lease: see `leases/recent-renewals.ts`.
   [
     "leases",
     "id TEXT PRIMARY KEY, ttl_ms INTEGER, renewal INTEGER, renewed_at INTEGER, granted INTEGER, herd TEXT, held_until INTEGER",

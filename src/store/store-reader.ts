@@ -259,6 +259,11 @@ export abstract class StoreReader {
     return this.hasTables ? this.tables.leases.nextCheckpoint(after, exactUpTo) : Infinity;
   }
 
+  /** As in `Leases`. */
+  nextNearEnd(now: number): number {
+    return this.hasTables ? this.tables.leases.nextNearEnd(now) : Infinity;
+  }
+
   /** Applied batches for a peer that catches up. Empty if it has all of them. */
   batchesFrom(from: Slot, maxBytes: number, maxRows: number): readonly KeptBatch[] | "gone" {
     if (from > this.appliedSlot) return [];

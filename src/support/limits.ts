@@ -12,6 +12,7 @@ import { logLimits } from "./limits/log.ts";
 import { memoryLimits } from "./limits/memory.ts";
 import { regionLimits } from "./limits/regions.ts";
 import { registryLimits } from "./limits/registry.ts";
+import { renewalLimits } from "./limits/renewals.ts";
 import { requestLimits } from "./limits/requests.ts";
 import { storeSizes } from "./limits/store.ts";
 import { timeLimits } from "./limits/time.ts";
@@ -22,6 +23,7 @@ export const limits = {
   ...requestLimits,
   ...registryLimits,
   ...storeSizes,
+  ...renewalLimits,
   ...jobLimits,
   ...logLimits,
   ...regionLimits,

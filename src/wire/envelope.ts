@@ -37,6 +37,8 @@ export type Decoded<T> =
       readonly regions?: string;
       /** See `withHops`. */
       readonly hops?: number;
+      /** See `withMayWait`. */
+      readonly mayWait?: true;
     }
   | { readonly ok: false; readonly why: Undecodable };
 
@@ -63,6 +65,9 @@ export const encode = (body: unknown, clock: number | null = null): string =>
 
 /** Adds how much longer the chain of calls of a request is than that of a client's (SPEC W2). Older versions ignore it. */
 export const withHops = (message: string, hops: number): string => `${message.slice(0, -1)},"hops":${hops}}`;
+
+/** Marks a request that belongs to a renewal which may wait (SPEC E10). Older versions ignore the mark. */
+export const withMayWait = (message: string): string => `${message.slice(0, -1)},"mayWait":true}`;
 
 /** Adds what a replica reports of its set: the regions for a gateway, all of it for a peer (SPEC M22). Older versions ignore them. */
 export const withRegions = (message: string, regions: string | null): string =>
@@ -97,6 +102,7 @@ export function decode<T>(schema: v.GenericSchema<unknown, T>, text: unknown): D
     if ("more" in envelope) decoded.more = envelope.more;
     if ("regions" in envelope && typeof envelope.regions === "string") decoded.regions = envelope.regions;
     if ("hops" in envelope && isWhole(envelope.hops, 0, Infinity)) decoded.hops = envelope.hops;
+    if ("mayWait" in envelope && envelope.mayWait === true) decoded.mayWait = true;
     return decoded;
   }
   const [issue] = result.issues;

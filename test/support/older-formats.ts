@@ -7,8 +7,22 @@ import type { Sql } from "../../src/support/sql.ts";
 
 const format1Tables = ["kv", "batches", "changes", "leases", "lease_keys", "outcomes", "sessions", "store_meta"];
 
+/** Each lease has its last renewal in its own row. */
+export function backToFormat6(sql: Sql): void {
+  for (const prefix of ["", "before_"].filter((one) => hasTable(sql, `${one}store_meta`))) {
+    const [row] = sql.all(`SELECT value FROM ${prefix}store_meta WHERE name = 'renewals'`);
+    for (const [id, renewal, at] of JSON.parse(String(row?.["value"] ?? "[]")) as [string, number, number][]) {
+      const statement = `UPDATE ${prefix}leases SET renewal = ?, renewed_at = ? WHERE id = ? AND renewal < ?`;
+      sql.all(statement, renewal, at, id, renewal);
+    }
+    sql.all(`DELETE FROM ${prefix}store_meta WHERE name = 'renewals'`);
+  }
+  sql.all("UPDATE formats SET number = 6 WHERE kind = 'store'");
+}
+
 /** One row of `job_order` for each entry, and no `job_rows`. The log must not have recorded semantics 4. */
 export function backToFormat5(sql: Sql): void {
+  backToFormat6(sql);
   for (const prefix of ["", "before_"].filter((one) => hasTable(sql, `${one}job_rows`))) {
     const table = `${prefix}job_order`;
     const rows = sql.all(`SELECT queue, list, grp, entries FROM ${table} WHERE entries IS NOT NULL`);

@@ -149,13 +149,13 @@ export class ReplicaExecutor {
     const decoded = decodeClientRequest(message);
     if (!decoded.ok) throw this.#refused(decoded.why);
     this.invocation.begin(decoded.hops);
-    const { body: request, region: from = address.region } = decoded;
+    const { body: request, region: from = address.region, mayWait = false } = decoded;
     const newer = this.#newerFormat(address);
     if (newer !== null) return answer(() => encodeClientReply(newer, null), from);
     this.#withFreshClock(decoded.clock, () =>
       this.request(
         address,
-        (handle) => ({ type: "client", handle, request, from }),
+        (handle) => ({ type: "client", handle, request, from, mayWait }),
         (body) => {
           const core = this.#running?.core;
           answer(

@@ -10,6 +10,7 @@ import { problemOf } from "../http/responses/problems.ts";
 import type { Problem } from "../http/responses/problems.ts";
 import { replicasOf } from "./current-regions.ts";
 import { askInLogTime } from "./deadlines.ts";
+import { withoutWaiting } from "./renewing.ts";
 import { failureOf, isFinal, isOpen } from "./replicas.ts";
 import type { RequestContext } from "../context.ts";
 import { permit, refusalOf } from "../http/access/permit.ts";
@@ -63,7 +64,7 @@ async function askAdmitted(
     // Each answer may report other regions.
     const replicas = replicasOf(context).filter((region) => !asked.includes(region));
     if (replicas.length === 0) break;
-    const round = await askRound(asked.length === 0 ? context : { ...context, replicas }, open, until);
+    const round = await askRound(asked.length === 0 ? context : { ...withoutWaiting(context), replicas }, open, until);
     if (round === null) break;
     for (const [at, part] of round.parts) parts[at] = part;
     ({ open } = round);

@@ -12,6 +12,7 @@ import { operationTable } from "../../src/store/commands/operation-table.ts";
 import type { Instant } from "../../src/support/brand.ts";
 import { limits } from "../../src/support/limits.ts";
 import { clientMessage, decodeClientReply, encodeClientBody } from "../../src/wire/client-codec.ts";
+import { withMayWait } from "../../src/wire/envelope.ts";
 import { queryTable } from "../../src/wire/query-table.ts";
 import { replicaName } from "../context.ts";
 import type { RequestContext } from "../context.ts";
@@ -142,7 +143,8 @@ async function send(
   const [nearest = region] = replicasOf(context);
   const bodies = requests.map(({ body }) => body);
   const message = clientMessage(bodies, region === nearest ? null : nearest, context.clock());
-  const text = await context.transport.call("client", context.address(region), message, timeoutMs);
+  const marked = context.mayWait === true ? withMayWait(message) : message;
+  const text = await context.transport.call("client", context.address(region), marked, timeoutMs);
   const decoded = text === null ? null : decodeClientReply(text);
   if (decoded?.ok !== true) return [];
   recordRegions(context, decoded.regions);
@@ -193,8 +195,9 @@ function remember(context: RequestContext, answered: Answered): void {
   if (clock !== undefined) logLeads.set(context.namespace, clock - answeredAt);
   const writes = requests[0]?.request.type === "write" ? requests.length : 0;
   const tookMs = answeredAt - startedAt;
-  // The duration of a waiting claim says nothing about the replica.
-  if (requests[0]?.request.type !== "claim") leaders.carried(context.namespace, region, writes, answeredAt, tookMs);
+  // The duration of a waiting claim or renewal says nothing about the replica.
+  if (requests[0]?.request.type !== "claim" && context.mayWait !== true)
+    leaders.carried(context.namespace, region, writes, answeredAt, tookMs);
   // A new leader may have been slow because it had to take over. Any other replica must answer quickly to count as
   // reachable again.
   if (unreachable.size > 0 && leader === region && (isNew || tookMs < limits.hedgeAgainMs))

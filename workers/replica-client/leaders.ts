@@ -71,6 +71,12 @@ export class Leaders {
     return request.type === "batch" || isClaim || known.busyUntil > now ? known.region : null;
   }
 
+  /** The leader's region, unless it is unknown or was reported long ago. */
+  current(namespace: string, now: number): string | null {
+    const known = this.#known.get(namespace);
+    return known === null || known.until <= now ? null : known.region;
+  }
+
   #holdsSeveral(requests: readonly ClientRequest[]): boolean {
     return requests.length >= this.#several && requests.filter(({ type }) => type === "write").length >= this.#several;
   }

@@ -9,6 +9,7 @@ import { resumeCleanUps } from "./clean-ups.ts";
 import { leavesWithOthers } from "./coalescing.ts";
 import { replicasOf } from "./current-regions.ts";
 import { askInKnownForm } from "./downgrade.ts";
+import { anyRead, isMarkedWrite, withoutWaiting } from "./renewing.ts";
 import { Copies } from "../http/responses/outcome.ts";
 import type { WriteOutcome } from "../http/responses/outcome.ts";
 import { Problem } from "../http/responses/problems.ts";
@@ -74,6 +75,8 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
   const waitMs = request.type === "watch" ? request.waitMs : 0;
   const arrivedAt = context.now();
   const until = Math.min(latest, arrivedAt + waitMs + limits.gatewayMs);
+  const mayWait = isMarkedWrite(context, request);
+  if (mayWait && context.memory.leaders.current(context.namespace, arrivedAt) === null) await findLeader(context);
   const leader = leaderFor(context, request);
   let replicas = replicasOf(context);
   let waiting = inOrder(context, leader);
@@ -88,17 +91,21 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
   const requested = new Map<string, Promise<Settled>>();
   const failures: Failed[] = [];
   const copies = new Copies();
+  let sender = context;
   const askNext = (): void => {
     const region = waiting.shift();
     const left = until - context.now();
     if (region === undefined || left <= 0) return;
     copies.sent();
-    requested.set(region, ask(context, region, request, left));
+    requested.set(region, ask(sender, region, request, left));
+    // E10: a further copy must not wait.
+    sender = withoutWaiting(context);
   };
   askNext();
   // If the leader has failed, the nearest replica needs enough time to detect that and take over.
   const hedgeDelays = [firstHedgeDelay(request)];
-  if (leader !== null) hedgeDelays.unshift(context.memory.leaders.hedgeDelayMs(context.namespace));
+  if (leader !== null)
+    hedgeDelays.unshift(mayWait ? limits.leaderHedgeMostMs : context.memory.leaders.hedgeDelayMs(context.namespace));
   while (requested.size > 0) {
     const hedgeAfterMs = waitMs + (hedgeDelays.shift() ?? limits.hedgeAgainMs);
     const left = until - context.now();
@@ -134,6 +141,12 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
   throw failureOf(failures.at(-1), copies.outcome);
 }
 
+/** A renewal that a follower forwards would get a batch of its own. One more call costs much less. */
+async function findLeader(context: RequestContext): Promise<void> {
+  const [nearest = ""] = inOrder(context, null);
+  if ((await askInKnownForm(context, nearest, anyRead, limits.localHedgeMs)) === null) avoid(context, nearest);
+}
+
 /**
  * Nearest first. Replicas that did not answer recently come last. The leader comes first if it should be asked
  * directly.
@@ -150,12 +163,10 @@ export const firstRegion = (context: RequestContext, request: ClientRequest): st
 
 /** The leader's region, if it should be asked directly and is not the nearest. */
 export function leaderFor(context: RequestContext, request: ClientRequest): string | null {
-  const leader = context.memory.leaders.best(
-    context.namespace,
-    request,
-    leavesWithOthers(context, request),
-    context.now(),
-  );
+  const { leaders } = context.memory;
+  const leader = isMarkedWrite(context, request)
+    ? leaders.current(context.namespace, context.now())
+    : leaders.best(context.namespace, request, leavesWithOthers(context, request), context.now());
   const isFarther = replicasOf(context).findIndex((region) => region === leader) > 0;
   return leader !== null && isFarther && !isAvoided(context, leader) ? leader : null;
 }

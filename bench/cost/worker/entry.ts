@@ -1,12 +1,18 @@
 /**
  * The production Worker with counters for every call, SQL statement and alarm. `bench/cost/counted.ts` starts it with
- * all regions in one process. The only change in behaviour is a clock that can be advanced to expire history.
+ * all regions in one process. The only changes in behaviour are a clock that can be advanced to expire history, and
+ * requests that choose their gateway's variables.
  */
 import worker, { Acceptor as A, Checker as Ch, Clock as C, Door, Replica as R } from "../../../workers/gateway.ts";
 import type { ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { Bindings } from "../../../workers/bindings.ts";
 import { configOf } from "../../../workers/config.ts";
-import { called, read, wrote } from "../counts.ts";
+import { Leaders } from "../../../workers/replica-client/leaders.ts";
+import { isolateMemory } from "../../../workers/replica-client/memory.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { awakeMs, awakeOf, running } from "./awake.ts";
+import type { Awake } from "./awake.ts";
+import { called, read, variablesHeader, wrote } from "../counts.ts";
 import type { Reading, ObjectState } from "../counts.ts";
 
 const counts: Record<string, number> = {};
@@ -14,22 +20,30 @@ const add = (what: string, by = 1): void => void (counts[what] = (counts[what] ?
 
 // --- timers and the clock, of all objects of this process ---
 
-const timers = new Set<unknown>();
+/** Each with the function that tells its object that it has ended. */
+const timers = new Map<unknown, (() => void) | undefined>();
 const [setLater, clear, now] = [globalThis.setTimeout, globalThis.clearTimeout, Date.now];
 let aheadMs = 0;
 Date.now = () => now() + aheadMs;
 globalThis.setTimeout = ((work: (...args: unknown[]) => void, ms?: number, ...args: unknown[]) => {
+  const { object } = running;
   const timer = setLater(() => {
-    timers.delete(timer);
+    forget(timer);
+    object?.enter();
     work(...args);
   }, ms);
-  timers.add(timer);
+  timers.set(timer, object?.begin());
   return timer;
 }) as typeof setTimeout;
 globalThis.clearTimeout = ((timer: number | null) => {
-  timers.delete(timer);
+  forget(timer);
   clear(timer);
 }) as typeof clearTimeout;
+
+function forget(timer: unknown): void {
+  timers.get(timer)?.();
+  timers.delete(timer);
+}
 
 // --- statements ---
 
@@ -77,13 +91,15 @@ async function weigh(kind: ObjectState["kind"], region: string, { storage }: Dur
 // --- the objects ---
 
 export class Acceptor extends A {
+  readonly #awake: Awake;
   constructor(ctx: DurableObjectState, env: Bindings) {
     countStorage("acceptor", ctx);
     super(ctx, env);
+    this.#awake = awakeOf("acceptor", ctx);
   }
   override receive(address: ObjectAddress, message: string): string {
     add(called("acceptor", "receive"));
-    return super.receive(address, message);
+    return this.#awake.call(() => super.receive(address, message));
   }
   override async status(address: ObjectAddress): Promise<string> {
     add(called("acceptor", "status"));
@@ -95,18 +111,20 @@ export class Acceptor extends A {
 }
 
 export class Replica extends R {
+  readonly #awake: Awake;
   constructor(ctx: DurableObjectState, env: Bindings) {
     countStorage("replica", ctx);
     super(ctx, env);
+    this.#awake = awakeOf("replica", ctx);
   }
   override async fromClient(address: ObjectAddress, message: string): Promise<string> {
     add(called("replica", "client"));
-    return super.fromClient(address, message);
+    return this.#awake.call(async () => super.fromClient(address, message));
   }
   override async fromPeer(address: ObjectAddress, message: string): Promise<string> {
     const [, type = "peer"] = /"request":\{"type":"([\w-]+)"/.exec(message.slice(0, 400)) ?? [];
     add(called("replica", type));
-    return super.fromPeer(address, message);
+    return this.#awake.call(async () => super.fromPeer(address, message));
   }
   override async place(): Promise<string> {
     add(called("replica", "place"));
@@ -122,7 +140,7 @@ export class Replica extends R {
   }
   override async alarm(): Promise<void> {
     add(called("replica", "alarm"));
-    return super.alarm();
+    return this.#awake.call(async () => super.alarm());
   }
   async weigh(region: string): Promise<ObjectState> {
     return weigh("replica", region, this.ctx);
@@ -174,12 +192,24 @@ async function weighAll(env: Bindings, namespace: string): Promise<readonly Obje
   return Promise.all(stubs.map(async ({ region, stub }) => stub.weigh(region)));
 }
 
+const gateways = new Map<string, Bindings>();
+
+function gatewayFor({ headers }: Request, env: Bindings): Bindings {
+  const variables = headers.get(variablesHeader);
+  if (variables === null) return env;
+  // On Cloudflare the renewals of a fleet reach many isolates.
+  Object.assign(isolateMemory, { leaders: new Leaders(limits.straightWrites) });
+  const gateway = gateways.get(variables) ?? { ...env, ...(JSON.parse(variables) as Partial<Bindings>) };
+  gateways.set(variables, gateway);
+  return gateway;
+}
+
 export default {
   async fetch(request: Request, env: Bindings, context: ExecutionContext): Promise<Response> {
     const { pathname, searchParams } = new URL(request.url);
     switch (pathname) {
       case "/counted":
-        return Response.json({ counts, timers: timers.size } satisfies Reading);
+        return Response.json({ counts, timers: timers.size, awakeMs: awakeMs() } satisfies Reading);
       case "/counted/weigh":
         return Response.json(await weighAll(env, searchParams.get("namespace") ?? "default"));
       case "/counted/forward":
@@ -187,7 +217,7 @@ export default {
         return Response.json({ aheadMs });
       default:
         add("worker");
-        return worker.fetch(request, env, context);
+        return worker.fetch(request, gatewayFor(request, env), context);
     }
   },
 };

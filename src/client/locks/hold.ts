@@ -86,7 +86,7 @@ export class Hold {
       path: this.#grant.path,
       repeatable: "same-effect",
       timeoutMs: this.#renewal.leftMs,
-      fence: { headers: {}, onError: this.onError },
+      fence: { headers: this.#renewal.headers, onError: this.onError },
       ...more,
       signal: more.signal ?? this.signal,
     });
@@ -94,8 +94,7 @@ export class Hold {
   }
 
   async release(): Promise<boolean> {
-    this.#releasing ??= this.#release();
-    return this.#releasing;
+    return (this.#releasing ??= this.#release());
   }
 
   #lose(why: string, cause?: unknown): void {
@@ -104,10 +103,9 @@ export class Hold {
   }
 
   async #release(): Promise<boolean> {
+    if (this.signal.aborted) return false;
     const { title, path } = this.#grant;
-    const wasHeld = !this.signal.aborted;
     this.#renewal.end(new SynodError("closed", `${title} was released`));
-    if (!wasHeld) return false;
     try {
       // The idempotency key makes a retry tell whether the first attempt found it. A late copy is harmless.
       const headers = { "idempotency-key": newIdentity() };

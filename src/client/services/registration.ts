@@ -82,11 +82,10 @@ export class Registration {
   constructor(
     transport: Transport,
     service: string,
-    options: RegisterOptions,
+    { instance, ttl = defaultTtl, onState }: RegisterOptions,
     put: (signal: AbortSignal) => Promise<Moment>,
     sent: Moment,
   ) {
-    const { instance, ttl = defaultTtl, onState } = options;
     this.service = service;
     this.instance = instance;
     this.#transport = transport;
@@ -129,7 +128,7 @@ export class Registration {
 
   async #renew(): Promise<void> {
     const { service, instance } = this;
-    const { signal, leftMs } = this.#renewal;
+    const { signal, leftMs, headers } = this.#renewal;
     let isGone = false;
     const renewed = await exchange(
       this.#transport,
@@ -140,6 +139,7 @@ export class Registration {
         repeatable: "same-effect",
         timeoutMs: leftMs > 0 ? leftMs : undefined,
         signal,
+        fence: { headers },
         accept: ({ json }) => {
           const [result] = (json as InstanceResultsJson).renew;
           if (result === undefined || !("problem" in result)) return;

@@ -9,10 +9,9 @@ import { backOffMs } from "../../support/back-off.ts";
 import { limits } from "../../support/limits.ts";
 import type { Random } from "../../support/random.ts";
 import { oldestSemantics } from "../../store/commands/command.ts";
-import type { Outcome } from "../../store/commands/command.ts";
 import type { ReplicaIdentity } from "./acceptor-group.ts";
 import { RequestPacing } from "./request-pacing.ts";
-import type { PendingCommands, Pending, StorePosition } from "../writes/pending-commands.ts";
+import type { ForwardResults, PendingCommands, Pending } from "../writes/pending-commands.ts";
 import type { Log, LogEvent } from "./log.ts";
 import type { PeerReply } from "../messages.ts";
 import type { AcceptorLatency } from "./acceptor-latency.ts";
@@ -40,13 +39,6 @@ export interface Reached {
   readonly wanted: boolean;
   /** Semantics that all replicas support, and that no applied batch has yet (L4). */
   readonly unrecorded: number | null;
-}
-
-/** The answer to a forwarded batch of commands. */
-export interface ForwardResults {
-  readonly commands: Forwarded["commands"];
-  readonly outcomes: readonly Outcome[];
-  readonly position: StorePosition;
 }
 
 const forwardsInFlight = 8;
@@ -230,11 +222,12 @@ export class Leadership {
     // T4: this is checked again when the other acceptors have answered or failed.
     const waits = this.#log.awaitsClocks(step.now);
     while (!waits && this.#queue.waiting > 0 && this.#log.slotsInFlight < limits.slotsInFlight) {
-      if (!this.#maySend(step, this.#batches, this.#log.slotsInFlight)) break;
+      if (this.#queue.holdsBack(step) || !this.#maySend(step, this.#batches, this.#log.slotsInFlight)) break;
       const commands = this.#queue.take();
       if (commands.length === 0) break;
       this.#batches.callSent(step.now);
       this.#slow.proposed(commands);
+      this.#queue.proposed(step.now);
       this.#log.propose(
         step,
         commands.map((c) => c.encoded),

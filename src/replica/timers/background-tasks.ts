@@ -18,7 +18,8 @@ import type { VersionGate } from "../writes/version-gate.ts";
 import type { Reader } from "../reads/readers.ts";
 import { RegistryMigration } from "./registry-migration.ts";
 import type { Start } from "../start.ts";
-import type { Step } from "../step.ts";
+import { isWrite } from "../batches.ts";
+import type { Event, Step } from "../step.ts";
 
 export class BackgroundTasks {
   readonly expiry: Expiry;
@@ -50,8 +51,11 @@ export class BackgroundTasks {
     this.#applier = applier;
   }
 
-  /** A client's request has arrived. @param waitMs for how long it may stay open. */
-  requested({ now }: Step, waitMs: number): void {
+  /** A client's request has arrived. */
+  requested({ now }: Step, { request, mayWait }: Event & { readonly type: "client" }): void {
+    // E14: the renewal that follows such a read sets the leader's timer, so this replica can sleep.
+    if (mayWait === true && !isWrite(request)) return;
+    const waitMs = "waitMs" in request ? request.waitMs : 0;
     this.#awakeUntil = Math.max(this.#awakeUntil, now + waitMs + limits.awakeMs);
   }
 

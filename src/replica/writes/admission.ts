@@ -19,6 +19,7 @@ import type { KnownOutcomes } from "./known-outcomes.ts";
 import { commandKey, decodeCommands } from "./pending-commands.ts";
 import type { PendingCommands } from "./pending-commands.ts";
 import { clockCommand, overQuota } from "./quota.ts";
+import { waitsUntil } from "./renewal-wait.ts";
 import type { VersionGate } from "./version-gate.ts";
 
 export class Admission {
@@ -48,7 +49,8 @@ export class Admission {
     this.#readers = readers;
   }
 
-  write(step: Step, handle: number, request: WriteRequest, from: string): void {
+  /** @param mayWait the gateway has marked the request (E10). */
+  write(step: Step, handle: number, request: WriteRequest, from: string, mayWait = false): void {
     const requested = commandOf(request, Math.max(step.logNow, this.#store.logTime));
     const earlier = this.#store.remembered(requested.id);
     const known = this.#known.of(step, requested, earlier);
@@ -85,7 +87,8 @@ export class Admission {
     }
     this.#leadership.onCommands(step, from, 1);
     const queued = { encoded, semantics: Math.max(semanticsOf(command), forLength) };
-    if (this.#queue.addClient(commandKey(command), queued, until, handle, cost) === "full") {
+    const waits = mayWait ? waitsUntil(this.#store, step, command.operation, this.#queue.latestWait) : 0;
+    if (this.#queue.addClient(commandKey(command), queued, until, handle, cost, waits) === "full") {
       step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
     } else this.#claims.follow(command.operation);
   }

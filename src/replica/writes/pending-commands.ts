@@ -103,6 +103,13 @@ export interface StorePosition {
   readonly successor?: string | null;
 }
 
+/** The answer to a forwarded batch of commands. */
+export interface ForwardResults {
+  readonly commands: readonly Pick<Pending, "key" | "encoded">[];
+  readonly outcomes: readonly Outcome[];
+  readonly position: StorePosition;
+}
+
 /** The parts of a command that decide whether it can be refused without the log. */
 export type Refusable = Pick<Command, "id" | "deadline"> & { readonly fingerprint?: string | null };
 
@@ -114,6 +121,9 @@ export class PendingCommands {
   #bytes = 0;
   #cost = 0;
   #waiting = 0;
+  /** E8: the time until which all waiting commands may wait. 0 if one of them may not. */
+  #waitsUntil = 0;
+  #proposedAt = -Infinity;
   readonly #memory: MemoryShare;
 
   constructor(memory: MemoryShare = unshared) {
@@ -170,8 +180,35 @@ export class PendingCommands {
     return pending;
   }
 
-  addClient(key: CommandKey, command: EncodedCommand, until: Instant, handle: number | null, cost = 0): Admission {
+  /** The leader has proposed a batch. */
+  proposed(now: Instant): void {
+    this.#proposedAt = now;
+    this.#waitsUntil = 0;
+  }
+
+  /** E8: the latest time until which a further renewal may wait. */
+  get latestWait(): number {
+    return this.#waiting === 0 ? this.#proposedAt + limits.renewalGapMs : this.#waitsUntil;
+  }
+
+  /** Asked by the leader before it takes a batch. @returns true if only renewals wait, and their time has not come. */
+  holdsBack(step: Step): boolean {
+    const holds = this.#waitsUntil > step.now && this.#waiting < limits.ampleBatch;
+    if (holds) step.wakeBy(this.#waitsUntil);
+    return holds;
+  }
+
+  /** @param waitsUntil for a renewal, at most `latestWait`. */
+  addClient(
+    key: CommandKey,
+    command: EncodedCommand,
+    until: Instant,
+    handle: number | null,
+    cost = 0,
+    waitsUntil = 0,
+  ): Admission {
     let pending = this.#pending.get(key);
+    this.#waitsUntil = pending === undefined ? waitsUntil : 0;
     if (pending === undefined) {
       const bytes = commandBytes(command.encoded);
       if (!this.#hasRoom(1, bytes)) return "full";
@@ -195,6 +232,7 @@ export class PendingCommands {
     position: StorePosition,
     from = "",
   ): Admission {
+    this.#waitsUntil = 0;
     if (!this.hasRoomFor(commands.map((c) => c.encoded))) return "full";
     const group: Group = { handle, from, keys: commands.map((c) => c.key), outcomes: new Map(), answered: false };
     for (const command of commands) {
@@ -257,6 +295,7 @@ export class PendingCommands {
 
   /** Marks unanswered commands as waiting again, in order of arrival, because their leader was lost. */
   requeue(keys: Iterable<CommandKey> = this.#pending.keys()): void {
+    this.#waitsUntil = 0;
     for (const key of keys) {
       const pending = this.#pending.get(key);
       if (pending === undefined || pending.waiting) continue;
@@ -292,6 +331,14 @@ export class PendingCommands {
       group.outcomes.set(key, outcome);
       this.#finish(step, group, position);
     }
+  }
+
+  /** @param results null if the leader has sent none. */
+  resolveForwarded(step: Step, results: ForwardResults | null): void {
+    results?.commands.forEach(({ key, encoded }, i) => {
+      const outcome = results.outcomes[i];
+      if (outcome !== undefined) this.resolve(step, key, outcome, results.position, () => deadlineIn(encoded));
+    });
   }
 
   /** X4: refuses all commands with a later deadline. */

@@ -1,11 +1,12 @@
 /**
  * Leases and the keys that are tied to them. A granted lease ends by a command. A lease of a put or a queue entry also
  * ends with its last key. No lease ends by this machine's clock (SPEC E1). If most of its group is missing, it is held
- * for a while (SPEC H1). All renewals of a batch are written as one row per lease. Used by the store.
+ * for a while (SPEC H1). The renewals of a batch share one row (SPEC E11). Used by the store.
  */
 import { leaseId } from "../../support/brand.ts";
 import type { ByteString, Instant, LeaseId, LogTime, Slot } from "../../support/brand.ts";
 import { byteString, bytesOf, isAscii } from "../../support/bytes.ts";
+import { limits } from "../../support/limits.ts";
 import { bytesIn, numberIn, textIn } from "../../support/sql.ts";
 import type { Sql, SqlRow, SqlValue } from "../../support/sql.ts";
 import type { BeforeChange } from "../snapshot/earlier-rows.ts";
@@ -13,7 +14,9 @@ import { LeaseGroups } from "./lease-groups.ts";
 import type { OwnLease } from "../commands/command.ts";
 import type { LeaseGroup } from "./lease.ts";
 import { RecentClaims } from "./recent-claims.ts";
-import { checkpointsOf, endOf, isEnding } from "./rules.ts";
+import { RecentRenewals } from "./recent-renewals.ts";
+import type { Source } from "./recent-renewals.ts";
+import { checkpointsOf, endOf, isEnding, nearEndOf } from "./rules.ts";
 import type { KeyRange } from "../transactions/transaction.ts";
 import type { Lease } from "./lease.ts";
 
@@ -34,12 +37,14 @@ export interface Tie {
   readonly key: ByteString;
 }
 
-const select = "SELECT id, ttl_ms, renewal, renewed_at, granted, herd, held_until FROM leases";
+const columns = "id, ttl_ms, renewal, renewed_at, granted, herd, held_until";
 /** The same as `endOf` in `rules.ts`. */
 const end = "max(renewed_at + ttl_ms, coalesce(held_until, 0))";
 /** The same as `checkpointsOf` there. A barrier also counts for a checkpoint that is a sixteenth of the ttl ahead. */
-const nextCheckpoint = `SELECT min(renewed_at + iif(renewed_at + ttl_ms * 7 / 16 > ?, ttl_ms / 2, ttl_ms * 7 / 8)) AS at
-  FROM leases WHERE held_until IS NULL AND renewed_at + ttl_ms * 13 / 16 > ?`;
+const checkpoint = "renewed_at + iif(renewed_at + ttl_ms * 7 / 16 > ?, ttl_ms / 2, ttl_ms * 7 / 8)";
+const hasCheckpoint = "WHERE held_until IS NULL AND renewed_at + ttl_ms * 13 / 16 > ?";
+/** The same as `nearEndOf` there. */
+const nearEnd = `${end} - min(ttl_ms / 3, ${limits.nearEndMs})`;
 
 /** The platform allows 100 bound values per statement. */
 const rowsAtOnce = 14;
@@ -55,16 +60,22 @@ export class Leases {
   /** The leases that the claims of the current batch have created. */
   readonly #claimed = new Set<LeaseId>();
   readonly #recent: RecentClaims;
+  /** The touched leases of which only `renewal` and `renewedAt` have changed. */
+  readonly #onlyRenewed = new Set<LeaseId>();
+  readonly #renewals: RecentRenewals;
   /** The counts of lease groups, if the current batch needed them. */
   #groups: LeaseGroups | null = null;
   /** No lease is due before this time. Null: there is no lease. Undefined: not determined yet. */
   #notBefore: number | null | undefined;
   /** The last result of `nextCheckpoint`, lowered by later renewals. */
   #nextCheckpoint = { after: -1, at: Infinity };
+  /** The same for `nextNearEnd`. */
+  #nextNearEnd = { readAt: -Infinity, at: 0 };
 
   constructor(sql: Sql, maxSkewMs: number, beforeChange: BeforeChange) {
     this.#sql = sql;
     this.#recent = new RecentClaims(sql);
+    this.#renewals = new RecentRenewals(sql);
     this.#beforeChange = beforeChange;
     this.#maxSkewMs = maxSkewMs;
   }
@@ -86,15 +97,19 @@ export class Leases {
     if (this.#claimed.has(id)) return null;
     const recent = this.#recent.get(id);
     if (recent !== undefined) return recent;
-    const [row] = this.#sql.all(`${select} WHERE id = ?`, id);
-    return row === undefined ? null : leaseIn(row);
+    const [row] = this.#sql.all(`SELECT ${columns} FROM leases WHERE id = ?`, id);
+    return row === undefined ? null : this.#renewals.merge(leaseIn(row));
   }
 
   /** Grants or renews the lease. @returns true if it was suspect. */
   renew(id: LeaseId, changes: Renewal, { slot, now }: { readonly slot: Slot; readonly now: LogTime }): boolean {
     const before = this.get(id);
     const { ttlMs, granted, group } = { ...newLease, ...before, ...changes };
-    this.#set(id, { id, ttlMs, renewal: slot, renewedAt: now, granted, group, heldUntil: null });
+    const lease = { id, ttlMs, renewal: slot, renewedAt: now, granted, group, heldUntil: null };
+    const isPlain = before !== null && (!this.#touched.has(id) || this.#onlyRenewed.has(id)) && isAlike(before, lease);
+    this.#set(id, lease);
+    if (isPlain) this.#onlyRenewed.add(id);
+    this.#nextNearEnd.at = Math.min(this.#nextNearEnd.at, nearEndOf(lease));
     this.#dueFrom(now + ttlMs);
     this.#nextCheckpoint.at = Math.min(this.#nextCheckpoint.at, ...checkpointsOf({ renewedAt: now, ttlMs }));
     return before !== null && before.heldUntil !== null;
@@ -125,12 +140,13 @@ export class Leases {
   #set(id: LeaseId, lease: Lease | null): void {
     this.#groups?.changed(this.get(id), lease);
     this.#touched.set(id, lease);
+    this.#onlyRenewed.delete(id);
   }
 
   #countGroups(now: LogTime): LeaseGroups {
     const rows = this.#search(
-      `SELECT herd, count(*) AS leases, sum(held_until IS NOT NULL OR 2 * (? - renewed_at) >= ttl_ms) AS missing
-       FROM leases WHERE herd IS NOT NULL GROUP BY herd`,
+      "herd, count(*) AS leases, sum(held_until IS NOT NULL OR 2 * (? - renewed_at) >= ttl_ms) AS missing",
+      "WHERE herd IS NOT NULL GROUP BY herd",
       now,
     );
     const counted = rows.map((row): readonly [string, LeaseGroup] => [
@@ -221,7 +237,7 @@ export class Leases {
     if (this.#notBefore !== undefined) this.#notBefore = Math.min(this.#notBefore ?? due, due);
   }
 
-  /** Ends every batch. Writes one row for the leases of recent claims, and one for each other lease that has changed. */
+  /** Ends every batch. Writes one row for recent claims, one for renewals, and one for each other lease that has changed. */
   flush(): void {
     const written: Lease[] = [];
     const ended: LeaseId[] = [];
@@ -230,11 +246,15 @@ export class Leases {
       // The shared row saves nothing for a single claim.
       const isRecent = this.#claimed.has(id) ? this.#claimed.size > 1 : this.#recent.get(id) !== undefined;
       if (isRecent) this.#recent.set(id, lease);
-      else if (lease !== null) written.push(lease);
-      else ended.push(id);
+      else if (lease === null || !this.#onlyRenewed.has(id) || !this.#renewals.add(lease)) {
+        this.#renewals.forget(id);
+        if (lease !== null) written.push(lease);
+        else ended.push(id);
+      }
     }
     if (this.#claimed.size > 1 && this.#recent.size > mostRecentClaims) this.settle();
     this.#recent.flush();
+    this.#renewals.flush();
     this.write(written);
     for (let at = 0; at < ended.length; at += rowsAtOnce) {
       const some = ended.slice(at, at + rowsAtOnce);
@@ -242,6 +262,7 @@ export class Leases {
     }
     this.#claimed.clear();
     this.#touched.clear();
+    this.#onlyRenewed.clear();
     this.#groups = null;
   }
 
@@ -250,9 +271,26 @@ export class Leases {
     this.#recent.moveTo((leases) => this.write(leases));
   }
 
-  #search(statement: string, ...bindings: readonly SqlValue[]): readonly SqlRow[] {
+  /** E12: all leases as a statement must read them. */
+  get table(): Source {
     this.settle();
-    return this.#sql.all(statement, ...bindings);
+    return this.#renewals.table;
+  }
+
+  /** @param bindings those of `results`, then those of `rest`. */
+  #search(results: string, rest: string, ...bindings: readonly SqlValue[]): readonly SqlRow[] {
+    const [table, first] = this.table;
+    return this.#sql.all(
+      `WITH merged AS (SELECT * FROM ${table}) SELECT ${results} FROM merged ${rest}`,
+      ...first,
+      ...bindings,
+    );
+  }
+
+  /** The lowest value of an expression, or null without a lease. */
+  #lowest(expression: string, rest = "", ...bindings: readonly SqlValue[]): number | null {
+    const [row] = this.#search(`min(${expression}) AS lowest`, rest, ...bindings);
+    return row === undefined || row["lowest"] === null ? null : numberIn(row, "lowest");
   }
 
   write(leases: readonly Lease[]): void {
@@ -281,10 +319,17 @@ export class Leases {
    */
   nextCheckpoint(after: number, exactUpTo: number): number {
     if (this.#nextCheckpoint.after !== after || this.#nextCheckpoint.at <= exactUpTo) {
-      const [row] = this.#search(nextCheckpoint, after, after);
-      this.#nextCheckpoint = { after, at: row === undefined || row["at"] === null ? Infinity : numberIn(row, "at") };
+      this.#nextCheckpoint = { after, at: this.#lowest(checkpoint, hasCheckpoint, after, after) ?? Infinity };
     }
     return this.#nextCheckpoint.at;
+  }
+
+  /** E9: a lower bound of the first time at which a lease is near its end. Reads the table at most once a second. */
+  nextNearEnd(now: number): number {
+    const { readAt, at } = this.#nextNearEnd;
+    if (at < now + limits.renewalGapMs && Math.abs(now - readAt) >= limits.renewalGapMs)
+      this.#nextNearEnd = { readAt: now, at: this.#lowest(nearEnd) ?? Infinity };
+    return this.#nextNearEnd.at;
   }
 
   /** Leases that are overdue by more than the maximum clock skew, the oldest first. */
@@ -293,8 +338,8 @@ export class Leases {
     if (bound === null || bound > now) return [];
     this.#notBefore = this.#earliest();
     const rows = this.#search(
-      `${select} WHERE ${end} <= ?
-       ORDER BY ${end}, id LIMIT ? + 0`,
+      columns,
+      `WHERE ${end} <= ? ORDER BY ${end}, id LIMIT ? + 0`,
       now - this.#maxSkewMs,
       limit,
     );
@@ -303,13 +348,14 @@ export class Leases {
 
   /** Leases that have not ended, after one, ordered by id. */
   listed(id: string, limit: number): readonly Lease[] {
-    const statement = `${select} WHERE id > ? AND held_until IS NOT 0 ORDER BY id LIMIT ? + 0`;
-    return this.#search(statement, id, limit).map(leaseIn);
+    return this.#search(columns, "WHERE id > ? AND held_until IS NOT 0 ORDER BY id LIMIT ? + 0", id, limit).map(
+      leaseIn,
+    );
   }
 
   /** All leases after one, ordered by id. */
   after(id: string, limit: number): readonly Lease[] {
-    return this.#search(`${select} WHERE id > ? ORDER BY id LIMIT ? + 0`, id, limit).map(leaseIn);
+    return this.#search(columns, "WHERE id > ? ORDER BY id LIMIT ? + 0", id, limit).map(leaseIn);
   }
 
   /** Pairs of leases and keys after one of them, ordered by lease and key. */
@@ -325,10 +371,14 @@ export class Leases {
   }
 
   #earliest(): number | null {
-    const [row] = this.#search(`SELECT min(${end}) AS due FROM leases`);
-    return row === undefined || row["due"] === null ? null : numberIn(row, "due") + this.#maxSkewMs;
+    const first = this.#lowest(end);
+    return first === null ? null : first + this.#maxSkewMs;
   }
 }
+
+/** Whether the rows of two states of a lease differ only in the last renewal. */
+const isAlike = (a: Lease, b: Lease): boolean =>
+  a.ttlMs === b.ttlMs && a.granted === b.granted && a.group === b.group && storedHold(a) === storedHold(b);
 
 /** The platform allows 100 bound values per statement. It binds text faster than bytes. */
 function* inStatements(keys: readonly ByteString[]): Generator<readonly SqlValue[], void> {

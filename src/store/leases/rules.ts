@@ -5,6 +5,7 @@ import type { Command, Condition, ExpiryGuard, Outcome, Refusal } from "../comma
 import type { KeyRow } from "../keys/row.ts";
 import type { LeaseGroup } from "./lease.ts";
 import { latestTime } from "../../support/json-shape.ts";
+import { limits } from "../../support/limits.ts";
 import type { Lease } from "./lease.ts";
 import type { Remembered } from "../commands/outcomes.ts";
 
@@ -31,6 +32,10 @@ export const isEvaluatedAgain = (command: Pick<Command, "again" | "deadline">, k
 /** The first log time at which a lease may end if it is not renewed. */
 export const endOf = ({ renewedAt, ttlMs, heldUntil }: Omit<Lease, "id">): number =>
   Math.max(renewedAt + ttlMs, heldUntil ?? 0);
+
+/** E9: from this log time on, a lease is near its end. The query in `leases.ts` has the same time. */
+export const nearEndOf = (lease: Lease): number =>
+  endOf(lease) - Math.min(Math.floor(lease.ttlMs / 3), limits.nearEndMs);
 
 /**
  * E5: the lease has ended, but some of its keys are not deleted yet. No lease is held until log time 0, so the value

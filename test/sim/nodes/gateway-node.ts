@@ -228,6 +228,7 @@ export class GatewayNode {
         checkPrivate: false,
         checkAddresses: true,
         subrequests: Infinity,
+        renewalsWait: "asked",
       },
       namespace: "default",
       principal: root,

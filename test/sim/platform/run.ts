@@ -16,6 +16,7 @@ import {
   outages,
 } from "./lease-episodes.ts";
 import type { Holder } from "./lease-episodes.ts";
+import { disturbances, fleet, removalBehindRenewal } from "./renewal-episodes.ts";
 import { Stage } from "./stage.ts";
 
 /** What must have happened in every run. */
@@ -35,6 +36,7 @@ const required = [
   "age-checked",
   "wait-until-ended",
   "clean-up-checked",
+  "renewal-waited",
 ];
 
 /** @param mixed runs the second cluster. @throws {Error} naming the broken rule. */
@@ -76,6 +78,8 @@ async function playEpisodes(stage: Stage): Promise<void> {
     // Late alarms of this episode ring, and its requests end.
     await stage.pass(65_000);
   }
+  await removalBehindRenewal(stage);
+  await fleet(stage, world.pick(Object.keys(disturbances) as (keyof typeof disturbances)[]));
 }
 
 /** Until the last replica is upgraded, a grace has the form of the previous version (L10). */

@@ -18,7 +18,9 @@ import type { World } from "../world.ts";
 export interface Call {
   readonly method: string;
   readonly path: string;
-  readonly body?: object;
+  /** An object is sent as JSON. */
+  readonly body?: object | string;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 export class Stage {
@@ -54,10 +56,15 @@ export class Stage {
   }
 
   /** Starts a request. In a region that is down it fails at once. */
-  send(region: string, { method, path, body }: Call, received: (answer: HttpAnswer | null) => void = () => {}): void {
+  send(
+    region: string,
+    { method, path, body, headers = {} }: Call,
+    received: (answer: HttpAnswer | null) => void = () => {},
+  ): void {
     if (!this.cluster.replica(region).up) return received(null);
-    const sent = body === undefined ? {} : { body: JSON.stringify(body) };
-    const request = new Request(`http://synod${path}`, { method, ...sent });
+    const isRaw = typeof body === "string" || body instanceof ReadableStream;
+    const sent = body === undefined ? {} : { body: isRaw ? body : JSON.stringify(body), duplex: "half" as const };
+    const request = new Request(`http://synod${path}`, { method, headers, ...sent });
     request.headers.delete("content-type");
     this.cluster.gateway(region).fetch(request, (result) => received(result?.type === "answer" ? result.answer : null));
   }

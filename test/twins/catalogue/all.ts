@@ -43,6 +43,7 @@ import { reads } from "./replica/reads.ts";
 import { registering } from "./registry/registering.ts";
 import { regions } from "./replica/regions.ts";
 import { registry } from "./registry/registry.ts";
+import { renewals } from "./replica/renewals.ts";
 import { remembered } from "./store/remembered.ts";
 import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
@@ -83,6 +84,7 @@ export const catalogue: readonly Twin[] = [
   ...comparison,
   ...expiry,
   ...grace,
+  ...renewals,
   ...transactions,
   ...locks,
   ...settings,

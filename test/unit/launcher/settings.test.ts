@@ -9,6 +9,7 @@ describe("the settings of a local Synod", () => {
       SYNOD_DATACENTER: "local",
       SYNOD_CHECK_ADDRESSES: "true",
       SYNOD_HIBERNATE: "false",
+      SYNOD_RENEWALS_WAIT: "never",
     });
   });
 
@@ -22,6 +23,7 @@ describe("the settings of a local Synod", () => {
       SYNOD_DATACENTER: "local",
       SYNOD_CHECK_ADDRESSES: "true",
       SYNOD_HIBERNATE: "false",
+      SYNOD_RENEWALS_WAIT: "never",
       SYNOD_CHECK_PRIVATE: "true",
       SYNOD_MASS_EXPIRY_PERCENT: "50",
       SYNOD_MASS_EXPIRY_HOLD_TTLS: "2",

@@ -23,6 +23,7 @@ export function contextWith(call: Transport["call"]): RequestContext {
       checkPrivate: false,
       checkAddresses: true,
       subrequests: Infinity,
+      renewalsWait: "asked",
     },
     namespace: "n",
     principal: root,

@@ -180,7 +180,7 @@ const speakRoute = route({
   segments: entrySegments,
   about: "proclaim a value; without a body, renew the leadership",
   permission: needs("path", "locks:write"),
-  headers: ["Idempotency-Key", "Synod-Session", "Synod-Sequence"],
+  headers: ["Idempotency-Key", "Synod-Session", "Synod-Sequence", "Synod-Renewal"],
   body: jsonOrNull(proclaimSchema),
   responses: { 200: { about: "The value is proclaimed", json: proclaimedSchema, headers: writeResponseHeaders } },
   problems: [...readCodes, ...writeCodes, "lock-lost", "lock-not-found"],

@@ -33,6 +33,7 @@ import { write } from "../../replica-client/writes.ts";
 import { userKeyBytes } from "../../../src/store/key-space.ts";
 import { leaseFor } from "../../replica-client/own-leases.ts";
 import { leasePage } from "../../operations/locks/lease-list.ts";
+import { renewing } from "../../replica-client/renewing.ts";
 
 const bodySchema = named(
   "LeaseRequest",
@@ -125,7 +126,7 @@ const renewRoute = route({
   segments,
   about: "renew a lease",
   permission: needs("own"),
-  headers: writeHeaders,
+  headers: [...writeHeaders, "Synod-Renewal"],
   body: noBody,
   responses: {
     200: {
@@ -176,9 +177,9 @@ async function grant({ request, body, context }: Call<typeof grantRoute>): Respo
 
 async function renew({ request, params, context }: Call<typeof renewRoute>): Responds<typeof renewRoute> {
   const lease = params.id;
-
+  const marked = renewing(context, request.headers);
   const requested = { method: "PUT", path: `/leases/${lease}`, condition: "always", body: new Uint8Array(0) };
-  const { outcome, headers } = await write(context, request.headers, requested, { type: "renew", lease }, "renewed");
+  const { outcome, headers } = await write(marked, request.headers, requested, { type: "renew", lease }, "renewed");
   return jsonResponse({ id: lease, ttl: outcome.ttlMs / 1000, revision: outcome.revision }, 200, headers);
 }
 

@@ -154,7 +154,7 @@ const extendRoute = route({
   segments: entrySegments,
   about: "renew a lock",
   permission: needs("path", "locks:write"),
-  headers: ["Idempotency-Key", "Synod-Session", "Synod-Sequence"],
+  headers: ["Idempotency-Key", "Synod-Session", "Synod-Sequence", "Synod-Renewal"],
   body: noBody,
   responses: {
     200: {

@@ -30,6 +30,7 @@ import { instanceAddressFields } from "./service-schemas.ts";
 import { permit, refusalOf } from "../../http/access/permit.ts";
 import { needsOfRegistering, permitReferences } from "../../operations/registry/permissions.ts";
 import type { Author } from "../../operations/registry/changes.ts";
+import { renewing } from "../../replica-client/renewing.ts";
 
 const refFields = { service: v.string(), instance: v.string() };
 const refSchema = v.strictObject(refFields);
@@ -73,7 +74,7 @@ const bulkRoute = route({
   path: "/services",
   about: "register, renew and remove many instances",
   permission: also(needs("body", "services:write", "services:check"), forAlias),
-  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
+  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Renewal"],
   precheck: (headers) => ({ guard: guardIn(headers), key: idempotencyKey(headers) }),
   body: jsonBody(bodySchema, limits.operationsBodyBytes),
   responses: { 200: { about: "The result of each instance, in the order of the request", json: resultsSchema } },
@@ -102,7 +103,9 @@ const bulkRoute = route({
 
 export const bulkServed: Served = served(bulkRoute, applyBulk);
 
-async function applyBulk({ checked, body, context }: Call<typeof bulkRoute>): Responds<typeof bulkRoute> {
+async function applyBulk(call: Call<typeof bulkRoute>): Responds<typeof bulkRoute> {
+  const { checked, body } = call;
+  const context = renewing(call.context, call.request.headers);
   const { guard, key } = checked;
   const { value } = body;
   const request = tasksIn(context, value);

@@ -50,6 +50,7 @@ import { checkSegment, instanceSegment, serviceSegment } from "./service-segment
 import { permit } from "../../http/access/permit.ts";
 import { onPrefix } from "../../../src/access/needs.ts";
 import { needsOfRegistering, permitReferences } from "../../operations/registry/permissions.ts";
+import { renewing } from "../../replica-client/renewing.ts";
 
 const reasonSchema = v.strictObject({ reason: v.pipe(v.string(), v.maxLength(limits.checkTextCharacters)) });
 const path = "/services/{service}/{instance}";
@@ -151,7 +152,7 @@ const putRoute = route({
   segments,
   about: "register or renew an instance",
   permission: also(needs("path", "services:write", "services:check"), forAlias),
-  headers: writeHeaders,
+  headers: [...writeHeaders, "Synod-Renewal"],
   body: jsonBody(instanceSchema),
   responses: {
     200: { about: "The instance existed", json: registeredSchema, headers: writeResponseHeaders },
@@ -244,7 +245,7 @@ const checkRoute = route({
   segments: { ...segments, check: checkSegment },
   about: "report the status of a check",
   permission: needs("path", "services:write"),
-  headers: writeHeaders,
+  headers: [...writeHeaders, "Synod-Renewal"],
   body: jsonBody(stateSchema),
   responses: { 200: { about: "The status was stored", json: reportedSchema, headers: writeResponseHeaders } },
   problems: [...readCodes, ...writeCodes, "instance-not-found", "check-not-found", "check-not-settable"],
@@ -312,7 +313,8 @@ async function put(call: Call<typeof putRoute>): Responds<typeof putRoute> {
   const context = permit(call.context, needsOfRegistering(ref.service, registration.record.checks));
   await permitReferences(context, ref, registration.record.checks);
   const author = authorOf(call, pathOf(ref), bytes);
-  const done = await applyTask({ ...call, context }, { type: "register", registration }, author);
+  const marked = renewing(context, call.request.headers);
+  const done = await applyTask({ ...call, context: marked }, { type: "register", registration }, author);
   const { revision: at, version, renewedOnly } = putIn(done);
   const { service, instance } = ref;
   const answerBody = {
@@ -355,7 +357,7 @@ async function reportCheck(call: Call<typeof checkRoute>): Responds<typeof check
   const author = authorOf(call, `${pathOf(ref)}/checks/${check}`, bytes);
   const { service, instance } = ref;
   const address = { node: agentNode, check, of: ref };
-  const done = await setCheck(context, address, state, author);
+  const done = await setCheck(renewing(context, call.request.headers), address, state, author);
   return jsonResponse({ service, instance, check, ...state, revision: done.revision }, 200, resultHeaders(done));
 }
 

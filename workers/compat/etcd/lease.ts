@@ -2,6 +2,7 @@
  * The service `Lease`. It shows granted leases only, with or without keys. Leases of services and of Synod's own locks
  * are hidden.
  */
+import { assert } from "../../../src/support/assert.ts";
 import { leaseId } from "../../../src/support/brand.ts";
 import type { LeaseId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -10,12 +11,18 @@ import { Problem } from "../../http/responses/problems.ts";
 import { newLeaseId } from "../../operations/locks/lease-ids.ts";
 import { read } from "../../replica-client/reads.ts";
 import { base64OfKey, header, message, regionIn } from "./responses.ts";
-import { writeFresh, writeOnce } from "./calls.ts";
+import { writeOnce } from "./calls.ts";
 import type { Call } from "./calls.ts";
 import { failing } from "./errors.ts";
 import type { Message } from "./message.ts";
 import { leaseFor } from "../../replica-client/own-leases.ts";
 import { leasePage } from "../../operations/locks/lease-list.ts";
+import type { RequestContext } from "../../context.ts";
+import { freshIdentity } from "../../http/identity.ts";
+import { inMessages } from "../../operations/registry/send-many.ts";
+import type { Part } from "../../replica-client/batches.ts";
+import { expectOutcome, writeAs, writeHeadersOf, writeRequest } from "../../replica-client/writes.ts";
+import type { Written } from "../../replica-client/writes.ts";
 
 /** The shortest time to live of etcd 3.4 with its default election timeout. Shorter ones are raised to it. */
 const leastSeconds = 2n;
@@ -71,18 +78,41 @@ export async function leases({ context }: Call): Promise<object> {
   }
 }
 
-/** One message of the stream `LeaseKeepAlive`. The answer for a lease that does not exist has no TTL. */
-export async function keepAlive({ context }: Call, from: Message): Promise<object> {
-  const lease = from.int64("ID");
-  try {
-    const { outcome, headers } = await writeFresh({ context }, { type: "renew", lease: idOf(lease) }, "renewed");
-    const responseHeader = header(context, regionIn(headers), outcome.revision);
-    return message({ header: responseHeader, ID: idToJson(lease), TTL: String(outcome.ttlMs / 1000) });
-  } catch (error) {
-    if (!(error instanceof Problem) || error.code !== "lease-not-found") throw error;
-    const responseHeader = header(context, regionIn(error.options.headers ?? {}), revisionIn(error));
-    return message({ header: responseHeader, ID: idToJson(lease) });
+/**
+ * Messages of the stream `LeaseKeepAlive` that have arrived together. They share a batch of the log.
+ * @returns the response to each, until one fails. That for a lease that does not exist has no TTL.
+ */
+export async function* keepAlive(context: RequestContext, leases: readonly bigint[]): AsyncGenerator<object, void> {
+  const renewalOf = (lease: bigint) =>
+    ({
+      identity: freshIdentity(context.random),
+      guard: null,
+      operation: { type: "renew", lease: idOf(lease) },
+    }) as const;
+  // A single write may share its call with those of other requests.
+  const together = leases.length > 1 ? leases.map((lease) => writeRequest(context, renewalOf(lease))) : [];
+  const parts = await inMessages(context, together);
+  for (const [at, lease] of leases.entries()) {
+    const part = parts[at];
+    try {
+      const { outcome, headers } =
+        part === undefined ? await writeAs(context, renewalOf(lease), "renewed") : renewedIn(part);
+      const responseHeader = header(context, regionIn(headers), outcome.revision);
+      yield message({ header: responseHeader, ID: idToJson(lease), TTL: String(outcome.ttlMs / 1000) });
+    } catch (error) {
+      if (!(error instanceof Problem) || error.code !== "lease-not-found") throw error;
+      const responseHeader = header(context, regionIn(error.options.headers ?? {}), revisionIn(error));
+      yield message({ header: responseHeader, ID: idToJson(lease) });
+    }
   }
+}
+
+/** @throws {Problem} if the lease was not renewed. */
+function renewedIn(part: Part): Written<"renewed"> {
+  if (part.type === "problem") throw part.problem;
+  const { reply, region, inDoubt } = part;
+  assert(reply.type === "outcome", "a write is answered with an outcome");
+  return expectOutcome(reply.outcome, "renewed", inDoubt, writeHeadersOf(region, reply.revision));
 }
 
 const revisionIn = ({ options }: Problem): number => Number(options.headers?.["synod-revision"] ?? 0);

@@ -11,7 +11,8 @@ import type { Need } from "./permissions.ts";
 
 interface Meaning {
   readonly about: string;
-  readonly code: ProblemCode;
+  /** Null: routes that do not declare the header ignore it. */
+  readonly code: ProblemCode | null;
   /** What a request with this header needs, besides the permission of its route. */
   readonly permission?: Need;
 }
@@ -63,6 +64,10 @@ const meanings = {
     about: "The position of this write in its session: 1, 2, 3 and so on",
     code: "invalid-header",
   },
+  "Synod-Renewal": {
+    about: "`wait`: a renewal may wait up to 1 s for others, which costs less. `now`: it must not",
+    code: null,
+  },
 } as const satisfies Readonly<Record<string, Meaning>>;
 
 export type RequestHeader = keyof typeof meanings;
@@ -80,14 +85,13 @@ export type Refused = readonly { readonly name: string; readonly code: ProblemCo
  */
 export function refusedHeaders(what: string, understood: readonly RequestHeader[], changesNothing: boolean): Refused {
   if (changesNothing) return [];
-  const taken = understood.length === 0 ? "" : `. It takes ${understood.join(", ")}`;
-  return all
-    .filter((name) => !understood.includes(name))
-    .map((name) => ({
-      name: name.toLowerCase(),
-      code: meanings[name].code,
-      detail: `${what} does not take the header ${name}${taken}`,
-    }));
+  const named = understood.filter((name) => meanings[name].code !== null);
+  const taken = named.length === 0 ? "" : `. It takes ${named.join(", ")}`;
+  return all.flatMap((name) => {
+    const { code } = meanings[name];
+    if (code === null || understood.includes(name)) return [];
+    return [{ name: name.toLowerCase(), code, detail: `${what} does not take the header ${name}${taken}` }];
+  });
 }
 
 /** @throws {Problem} for the first header that must be rejected. */

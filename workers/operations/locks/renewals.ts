@@ -12,18 +12,20 @@ import type { Written } from "../../replica-client/writes.ts";
 import { decodeEntry, encodeEntry } from "./entries.ts";
 import type { EntryValue } from "./entries.ts";
 import type { WaitList } from "./wait-list.ts";
+import { renewing } from "../../replica-client/renewing.ts";
 
 /**
  * Renews an entry for its full time to live, if it is the first.
  * @throws {Problem} `lock-not-found` if the entry does not exist, `lock-lost` if it is not the first.
  */
 export async function renew(
-  context: RequestContext,
+  given: RequestContext,
   headers: Headers,
   parts: RequestParts,
   waitList: WaitList,
   token: Revision,
 ): Promise<Written<"renewed">> {
+  const context = renewing(given, headers);
   const identity = await identityOf(headers, context, parts);
   const { lease } = await entryBy(context, waitList, token, identity);
   const guard = { key: waitList.prefix, token };

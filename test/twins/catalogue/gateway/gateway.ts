@@ -12,9 +12,9 @@ export const gateway: readonly Twin[] = [
     rule: "X1",
     wrong: "Two copies of one write count as different writes, and both are applied.",
     file,
-    find: "requested.set(region, ask(context, region, request, left));",
+    find: "requested.set(region, ask(sender, region, request, left));",
     replace:
-      'requested.set(region, ask(context, region, waiting.length === context.regions.length - 1 || request.type !== "write" ? request : { ...request, id: `${request.id}/${region}` }, left));',
+      'requested.set(region, ask(sender, region, waiting.length === context.regions.length - 1 || request.type !== "write" ? request : { ...request, id: `${request.id}/${region}` }, left));',
     check: "simulation",
     expected: /\[(X1|L3|R1)\]/,
   },
@@ -101,9 +101,9 @@ export const gateway: readonly Twin[] = [
     rule: "X1",
     wrong: "The copy with the latest deadline is applied once more after the outcome of the first was forgotten.",
     file,
-    find: "requested.set(region, ask(context, region, request, left));",
+    find: "requested.set(region, ask(sender, region, request, left));",
     replace:
-      'requested.set(region, ask(context, region, request.type === "write" ? ({ ...request, deadline: context.now() + limits.commandLifeMs } as never) : request, left));',
+      'requested.set(region, ask(sender, region, request.type === "write" ? ({ ...request, deadline: context.now() + limits.commandLifeMs } as never) : request, left));',
     check: "test/unit/workers/http/outcome.test.ts",
     expected: /\[X1\]/,
   },

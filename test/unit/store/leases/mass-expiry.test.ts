@@ -273,7 +273,7 @@ test("renewing a lease in a group writes no extra rows", () => {
         names(100).map((name) => join(name)),
       ),
     ),
-  ).toBe(101);
+  ).toBe(2);
   expect(
     driver.rowsWritten(() =>
       all(
@@ -281,7 +281,7 @@ test("renewing a lease in a group writes no extra rows", () => {
         names(100).map((name) => renew(name)),
       ),
     ),
-  ).toBe(101);
+  ).toBe(2);
 });
 
 /** @returns what was broken, or null. */

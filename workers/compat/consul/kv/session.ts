@@ -29,6 +29,8 @@ import { may } from "../../../http/access/permit.ts";
 import { ownLease, somewhere } from "../../../../src/access/needs.ts";
 import { onService } from "../../../operations/registry/permissions.ts";
 import { sessionIdOf } from "../../../../src/access/lease-owners.ts";
+import type { Consistency } from "../../../../src/replica/messages.ts";
+import { renewing } from "../../../replica-client/renewing.ts";
 
 export const sessionEndpoints = {
   "session/create": { PUT: create },
@@ -149,16 +151,21 @@ function idIn(call: Call): string {
   throw new ConsulError(500, "failed session lookup: index error: UUID must be 36 characters");
 }
 
-async function sessionNow(context: RequestContext, id: string): Promise<Session | null> {
-  const { ranges } = await snapshotOf(context, { type: "linearizable" }, [allOf(onlyKey(sessionKey(id)))]);
+async function sessionNow(
+  context: RequestContext,
+  id: string,
+  consistency: Consistency = { type: "linearizable" },
+): Promise<Session | null> {
+  const { ranges } = await snapshotOf(context, consistency, [allOf(onlyKey(sessionKey(id)))]);
   const [entry] = ranges[0] ?? [];
   return entry === undefined ? null : sessionOf(entry);
 }
 
 async function renew(call: Call): Promise<Response> {
   const id = idIn(call);
-  const context = call.permit(ownLease(sessionLease(id)));
-  const session = await sessionNow(context, id);
+  const context = renewing(call.permit(ownLease(sessionLease(id))), call.request.headers);
+  // The record of a session never changes, and the write fails if the session has ended.
+  const session = (await sessionNow(context, id, { type: "local", maxAgeMs: null })) ?? (await sessionNow(context, id));
   if (session !== null && (await renewed(context, session))) return call.json([sessionJson(session)]);
   throw new ConsulError(404, `Session id '${id}' not found`);
 }

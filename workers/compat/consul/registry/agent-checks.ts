@@ -18,6 +18,7 @@ import { changeChecks, instanceToChange, machineOf, permitChecks, withChecks } f
 import { byField, checkJson, instanceChecksJson, filterFields } from "./json-views.ts";
 import { somewhere } from "../../../../src/access/needs.ts";
 import { filterHeaders } from "../call.ts";
+import { renewing } from "../../../replica-client/renewing.ts";
 
 const says =
   (status: CheckStatus): Handler =>
@@ -112,7 +113,8 @@ async function set(call: Call, status: CheckStatus, output: string): Promise<Res
   if (check === null) throw withoutTtl(text);
   const state = stateOf(status, output.toWellFormed());
   try {
-    await setCheck(call.permit(somewhere("services:write")), { node: call.agent, check }, state, undefined, ["ttl"]);
+    const context = renewing(call.permit(somewhere("services:write")), call.request.headers);
+    await setCheck(context, { node: call.agent, check }, state, undefined, ["ttl"]);
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
     if (error.code === "check-not-found" || error.code === "instance-not-found") throw withoutTtl(text);

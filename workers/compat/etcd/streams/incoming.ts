@@ -8,14 +8,23 @@ import { EtcdError } from "../errors.ts";
 import { parseExactly, Values } from "../json.ts";
 import { Message } from "../message.ts";
 
-/**
- * The rest of the body is dropped when the caller stops reading. If the first message is refused, the gateway does that.
- * @throws {EtcdError} if a message is invalid.
- */
+/** As `incomingInChunks`, without the marks. */
 export async function* incoming(
   context: RequestContext,
   body: ReadableStream<Uint8Array> | null,
 ): AsyncGenerator<Message, void> {
+  for await (const message of incomingInChunks(context, body)) if (message !== null) yield message;
+}
+
+/**
+ * Null follows the last of the messages that have arrived together.
+ * The rest of the body is dropped when the caller stops reading. If the first message is refused, the gateway does that.
+ * @throws {EtcdError} if a message is invalid.
+ */
+export async function* incomingInChunks(
+  context: RequestContext,
+  body: ReadableStream<Uint8Array> | null,
+): AsyncGenerator<Message | null, void> {
   const values = new Values(limits.etcdBodyBytes);
   let isAccepted = false;
   const accepted = (text: string): Message => {
@@ -30,6 +39,7 @@ export async function* incoming(
         yield accepted(text);
         isAccepted = true;
       }
+      if (isAccepted) yield null;
     }
   } finally {
     if (isAccepted) await discardWhileSent(body);
@@ -39,10 +49,10 @@ export async function* incoming(
 }
 
 /** Reads the first message. If it is invalid, etcd's gateway reports a server error, and so does this function. */
-export async function firstOf<T>(messages: AsyncGenerator<Message, void>, read: (message: Message) => T) {
+export async function firstOf<T>(messages: AsyncGenerator<Message | null, void>, read: (message: Message) => T) {
   try {
     const first = await messages.next();
-    return first.done === true ? null : read(first.value);
+    return first.done === true || first.value === null ? null : read(first.value);
   } catch (error) {
     // Unlocks the body.
     await messages.return();

@@ -1,35 +1,49 @@
 /** The stream `LeaseKeepAlive`: each message in the body renews a lease. The answer ends when the body ends. */
 import { isSpent } from "../../../context.ts";
+import type { RequestContext } from "../../../context.ts";
+import { renewing } from "../../../replica-client/renewing.ts";
 import type { Call } from "../calls.ts";
 import { EtcdError } from "../errors.ts";
-import { firstOf, incoming } from "./incoming.ts";
+import { firstOf, incomingInChunks } from "./incoming.ts";
 import { keepAlive } from "../lease.ts";
 import { JsonStream } from "./json-stream.ts";
 import type { Message } from "../message.ts";
 
 /** @throws {EtcdError} if the first message is invalid. */
 export async function keepAliveStream(call: Call, body: ReadableStream<Uint8Array> | null): Promise<Response> {
-  const messages = incoming(call.context, body);
-  const first = await firstOf(messages, (message) => ({ message, id: message.int64("ID") }));
+  const marked = renewing(call.context, call.headers);
+  const messages = incomingInChunks(call.context, body);
+  const first = await firstOf(messages, (message) => message.int64("ID"));
   const lines = new JsonStream(call.context, call.signal);
-  const renewing = first === null ? null : renew(call, lines, first.message, messages);
-  if (renewing === null) lines.close();
-  else call.context.afterwards(renewing);
+  if (first === null) lines.close();
+  else call.context.afterwards(renew(call, marked, lines, first, messages));
   return lines.response();
 }
 
 async function renew(
   call: Call,
+  marked: RequestContext,
   lines: JsonStream,
-  first: Message,
-  more: AsyncGenerator<Message, void>,
+  first: bigint,
+  more: AsyncGenerator<Message | null, void>,
 ): Promise<void> {
+  const arrived = [first];
+  let context = marked;
+  const renewArrived = async (): Promise<void> => {
+    for await (const result of keepAlive(context, arrived.splice(0))) await lines.write({ result });
+    // E10: each wait would delay all later messages.
+    context = call.context;
+  };
   try {
-    await lines.write({ result: await keepAlive(call, first) });
-    for await (const message of more) {
-      if (lines.gone.aborted) return;
-      await lines.write({ result: await keepAlive(call, message) });
-      if (isSpent(call.context)) break;
+    try {
+      for await (const message of more) {
+        if (message !== null) arrived.push(message.int64("ID"));
+        else await renewArrived();
+        if (lines.gone.aborted || isSpent(context)) break;
+      }
+    } finally {
+      // The messages before the end of the body, or before an invalid one.
+      if (!lines.gone.aborted) await renewArrived();
     }
     lines.close();
   } catch (error) {

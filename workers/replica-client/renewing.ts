@@ -1,0 +1,38 @@
+/**
+ * Marks the requests of a renewal, so that the leader may let it wait for others (SPEC E10). Called by the routes that
+ * renew leases, and by `replicas.ts`.
+ */
+import { byteString, utf8 } from "../../src/support/bytes.ts";
+import { isWrite } from "../../src/replica/batches.ts";
+import type { ClientRequest, ReadRequest } from "../../src/replica/messages.ts";
+import type { RequestContext } from "../context.ts";
+import { Problem } from "../http/responses/problems.ts";
+
+/**
+ * @returns the context for the reads and the write of a renewal. They share no call with other requests, which would
+ * wait with them.
+ * @throws {Problem} if the header is invalid.
+ */
+export function renewing(context: RequestContext, headers: Headers): RequestContext {
+  const asked = headers.get("synod-renewal")?.toLowerCase() ?? null;
+  if (asked !== null && asked !== "wait" && asked !== "now") {
+    throw new Problem("invalid-header", "the header Synod-Renewal must be wait or now");
+  }
+  const { renewalsWait } = context.config;
+  const mayWait = asked === null ? renewalsWait === "all" : asked === "wait" && renewalsWait !== "never";
+  return mayWait ? { ...context, mayWait, coalesces: false } : context;
+}
+
+/** The context for each copy of a request after the first. */
+export const withoutWaiting = (context: RequestContext): RequestContext =>
+  context.mayWait === true ? { ...context, mayWait: false } : context;
+
+export const isMarkedWrite = ({ mayWait }: RequestContext, request: ClientRequest): boolean =>
+  mayWait === true && isWrite(request);
+
+/** A replica answers it alone. Like every reply, the reply names the leader. */
+export const anyRead: ReadRequest = {
+  type: "read",
+  consistency: { type: "local", maxAgeMs: null },
+  query: { type: "get", key: byteString(utf8("none")) },
+};
