@@ -24,8 +24,8 @@ export interface Listener {
   readonly url: string;
   /** The URL for a client of this connection that called the bridge by this name. */
   urlFor(peer: string, authority: string): string;
-  /** Accepts no more connections. */
-  close(): void;
+  /** Accepts no more connections. Settles when the last one has ended. */
+  close(): Promise<void>;
   disconnect(): void;
 }
 
@@ -71,7 +71,7 @@ export async function listen(
       if (name !== undefined) return `${scheme}${name}`;
       return `${scheme}${hostOf(sockets.get(peer)?.localAddress ?? address.address)}:${port}`;
     },
-    close: () => void server.close(),
+    close: async () => new Promise((resolve) => void server.close(() => resolve())),
     disconnect: () => sockets.forEach((socket) => socket.destroy()),
   };
 }

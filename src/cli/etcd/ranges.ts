@@ -11,8 +11,8 @@ import type { Upstream } from "./upstream.ts";
 
 export const onlyReads = ({ success = [], failure = [] }: TxnRequest): boolean =>
   [...success, ...failure].every((operation) => {
-    if (operation.request_txn !== undefined) return onlyReads(operation.request_txn);
-    return operation.request_range !== undefined && Object.keys(operation).length === 1;
+    if (Object.keys(operation).length !== 1) return false;
+    return operation.request_txn === undefined ? operation.request_range !== undefined : onlyReads(operation.request_txn);
   });
 
 /** The revision that the bridge chose for a call was compacted before the last page. */

@@ -1,6 +1,7 @@
 /** The gRPC server of `synod etcd`. Only this file loads the gRPC library, and only that command loads this file. */
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import type { handleBidiStreamingCall, handleUnaryCall } from "@grpc/grpc-js";
+import { setTimeout } from "node:timers/promises";
 import type { Method } from "./calls.ts";
 import { Dispatcher } from "./dispatch.ts";
 import { RpcError } from "./errors.ts";
@@ -72,13 +73,10 @@ export async function serveEtcd({
       });
     },
     async stop() {
-      listener.close();
       dispatcher.stop();
-      await new Promise<void>((resolve) => {
-        setTimeout(resolve, etcdLimits.stopMs).unref();
-        server.tryShutdown(() => resolve());
-      });
-      server.forceShutdown();
+      // Each connection ends with its last call. The library's own callback comes before that.
+      server.tryShutdown(() => undefined);
+      await Promise.race([listener.close(), setTimeout(etcdLimits.stopMs, undefined, { ref: false })]);
       listener.disconnect();
       upstream.close();
     },
