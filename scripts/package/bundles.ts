@@ -41,8 +41,8 @@ const withoutGrpc: Plugin = {
     ),
 };
 
-/** Keeps the package below 1 MB. Names stay, and lines stay short, so stack traces remain useful. */
-const compact = { minifyWhitespace: true, minifySyntax: true, lineLimit: 120 } as const satisfies BuildOptions;
+/** Keeps the package below 1 MB. Names stay, so stack traces remain useful. Shorter lines would compress worse. */
+const compact = { minifyWhitespace: true, minifySyntax: true, lineLimit: 1000 } as const satisfies BuildOptions;
 
 /**
  * The command line: one file for Node. `synod start` also needs `worker.js` and `keeper.js` beside it, and `synod etcd`

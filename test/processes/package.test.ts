@@ -15,6 +15,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
+import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { extname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -30,6 +31,9 @@ import { openDataDirectory } from "../../src/launcher/data-directory.ts";
 import { RuntimeProcess } from "../../src/launcher/process.ts";
 import { Synod } from "../../src/client/index.ts";
 import { programUsing, readCommands } from "../released/commands.ts";
+import { EtcdCalls } from "../support/etcd-calls.ts";
+import { startBridge } from "../support/etcd-bridge.ts";
+import { served } from "../support/served.ts";
 import { released } from "../released/versions.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -125,6 +129,20 @@ describe("synod start", () => {
     expect([second.status, second.stderr]).toEqual([1, expect.stringContaining("another Synod is running")]);
     first.kill("SIGTERM");
     expect(await once(first, "close")).toEqual([0, null]);
+  });
+});
+
+describe("synod etcd", () => {
+  it("serves gRPC from the package, and no other command loads the library", async () => {
+    const synod = await served(createServer((_, response) => response.end('{"count":"2"}')));
+    onTestFinished(synod.stop);
+    const bridge = await startBridge(synod.url, [], [process.execPath, join(installed, "dist/synod.js")]);
+    onTestFinished(async () => void (await bridge.stop()));
+    const client = new EtcdCalls(bridge.url);
+    expect(await client.call("Range").finally(() => client.close())).toEqual({ count: "2" });
+    expect(await bridge.stop()).toBe(0);
+    expect(readFileSync(join(installed, "dist/synod.js"), "utf8")).not.toContain("grpc.max_receive_message_length");
+    expect(readFileSync(join(installed, "dist/LICENCES.txt"), "utf8")).toMatch(/^@grpc\/grpc-js$/m);
   });
 });
 

@@ -7,7 +7,9 @@ import { methodsOf } from "../../src/cli/etcd/services.ts";
 import { Upstream } from "../../src/cli/etcd/upstream.ts";
 
 type Fields = Readonly<Record<string, string>>;
-const methods = Object.entries(methodsOf(new Upstream("http://127.0.0.1:1", () => undefined), new Majority(async () => true)));
+const methods = Object.entries(
+  methodsOf(new Upstream("http://127.0.0.1:1", () => undefined), new Majority(async () => true)),
+);
 
 /** @param name such as `Put`, or the whole path of an unknown method. */
 function methodOf(name: string) {
@@ -33,7 +35,11 @@ export class EtcdCalls {
   readonly #client: Client;
 
   constructor(url: string, security: ChannelCredentials = credentials.createInsecure(), options: object = {}) {
-    const own = { "grpc.max_receive_message_length": -1, "grpc.enable_http_proxy": 0, "grpc.use_local_subchannel_pool": 1 };
+    const own = {
+      "grpc.max_receive_message_length": -1,
+      "grpc.enable_http_proxy": 0,
+      "grpc.use_local_subchannel_pool": 1,
+    };
     this.#client = new Client(url.replace(/^https?:\/\//, ""), security, { ...own, ...options });
   }
 

@@ -12,7 +12,9 @@ import type { Upstream } from "./upstream.ts";
 export const onlyReads = ({ success = [], failure = [] }: TxnRequest): boolean =>
   [...success, ...failure].every((operation) => {
     if (Object.keys(operation).length !== 1) return false;
-    return operation.request_txn === undefined ? operation.request_range !== undefined : onlyReads(operation.request_txn);
+    return operation.request_txn === undefined
+      ? operation.request_range !== undefined
+      : onlyReads(operation.request_txn);
   });
 
 /** The revision that the bridge chose for a call was compacted before the last page. */

@@ -17,7 +17,12 @@ it.each([
   ["in Huffman code", `8286 41 ${url} 84`, `8286 41 ${repairedUrl} 84`, 4],
   ["without indexing", `01 ${raw("#a=[/b]")}`, `01 ${raw("_a=[_b]")}`, 4],
   ["with a code of 12 bits", "11 83 ffa1ff", `11 ${raw("_a")}`, 4],
-  ["after other fields", `3fe11f ff01 ${newName} 7f00 ${url} 0f2f ${url} 41 ${url}`, `3fe11f ff01 ${newName} 7f00 ${url} 0f2f ${url} 41 ${repairedUrl}`, 4],
+  [
+    "after other fields",
+    `3fe11f ff01 ${newName} 7f00 ${url} 0f2f ${url} 41 ${url}`,
+    `3fe11f ff01 ${newName} 7f00 ${url} 0f2f ${url} 41 ${repairedUrl}`,
+    4,
+  ],
   ["between priority and padding", `02 4141414141 41 ${url} 0000`, `02 4141414141 41 ${repairedUrl} 0000`, 0x2c],
   ["of 300 characters", `41 7fad01 ${"2f".repeat(300)}`, `41 7fad01 ${"5f".repeat(300)}`, 4],
   ["of 127 characters", `41 7f00 ${"2f".repeat(127)}`, `41 7f00 ${"5f".repeat(127)}`, 4],
@@ -40,5 +45,8 @@ it.each([
 it("splits off complete frames only", () => {
   const [first, second] = [frame("82"), frame("")];
   expect(framesIn(Buffer.concat([first, second]))).toEqual({ frames: [first, second], rest: Buffer.alloc(0) });
-  expect(framesIn(Buffer.concat([second, first]).subarray(0, 18))).toEqual({ frames: [second], rest: first.subarray(0, 9) });
+  expect(framesIn(Buffer.concat([second, first]).subarray(0, 18))).toEqual({
+    frames: [second],
+    rest: first.subarray(0, 9),
+  });
 });

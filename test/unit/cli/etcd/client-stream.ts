@@ -20,7 +20,10 @@ export class ClientStream<In extends object, Out> implements Stream<In, Out> {
       this.status = status;
       this.cancel();
     };
-    handle(this).then(() => end("ok"), (error: unknown) => end((error as Error).message));
+    handle(this).then(
+      () => end("ok"),
+      (error: unknown) => end((error as Error).message),
+    );
   }
 
   write(...messages: readonly In[]): this {

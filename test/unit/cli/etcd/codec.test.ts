@@ -43,7 +43,8 @@ describe("the table of fields", () => {
       const [, service = "", name = ""] = path.split("/");
       // That client has no definitions of locks and elections. `etcdctl` and Go's client check them.
       if (!service.startsWith("etcdserverpb.")) return [];
-      const { resolvedRequestType, resolvedResponseType, responseStream } = root.lookupService(service).methods[name] ?? {};
+      const { resolvedRequestType, resolvedResponseType, responseStream } =
+        root.lookupService(service).methods[name] ?? {};
       expect(responseStream === true, path).toBe(type === "stream");
       const requests = compare(request, resolvedRequestType as protobuf.Type, seen);
       return [...requests, ...compare(response, resolvedResponseType as protobuf.Type, seen)];

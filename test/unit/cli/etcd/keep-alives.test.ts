@@ -34,7 +34,8 @@ function bridge(renew: (id: string, position: number) => Promise<unknown> = asyn
   return { requests, open };
 }
 
-const idsOf = ({ received }: { readonly received: readonly LeaseResponse[] }): string => received.map(({ ID }) => ID).join();
+const idsOf = ({ received }: { readonly received: readonly LeaseResponse[] }): string =>
+  received.map(({ ID }) => ID).join();
 const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, at) => at + 1);
 
 it("[I5] 1,001 streams share three requests, and each gets its own response", async () => {

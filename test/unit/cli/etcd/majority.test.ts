@@ -18,7 +18,10 @@ function followed(isReady: boolean) {
 it("checks every 5 s with a stream's token, not while calls succeed, and not without streams", async () => {
   const { check, majority, unfollow } = followed(true);
   await pass(14_900);
-  expect(check.mock.calls).toEqual([["token", 5000], ["token", 5000]]);
+  expect(check.mock.calls).toEqual([
+    ["token", 5000],
+    ["token", 5000],
+  ]);
   for (let second = 0; second < 20; second += 1) {
     majority.confirm();
     await pass(1000);

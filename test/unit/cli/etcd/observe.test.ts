@@ -32,7 +32,12 @@ class Election {
 
   async call<T>(_: string, request: object): Promise<T> {
     if (this.failure !== null) throw this.failure;
-    expect(request).toMatchObject({ key: btoa("e/"), range_end: btoa("e0"), sort_order: "ASCEND", sort_target: "CREATE" });
+    expect(request).toMatchObject({
+      key: btoa("e/"),
+      range_end: btoa("e0"),
+      sort_order: "ASCEND",
+      sort_target: "CREATE",
+    });
     const now = this.#history.length - 1;
     const at = Number((request as { readonly revision: string }).revision) || now;
     if (at < this.compacted) throw new RpcError(11, "etcdserver: mvcc: required revision has been compacted");
@@ -65,9 +70,12 @@ class Election {
 function observed(...revisions: readonly string[]) {
   const election = new Election();
   election.change(...revisions);
-  const stream = new ClientStream<{ name?: string }, { header: Header; kv: KeyValue }>(async (one) => observe(election, one));
+  const stream = new ClientStream<{ name?: string }, { header: Header; kv: KeyValue }>(async (one) =>
+    observe(election, one),
+  );
   stream.write({ name: btoa("e") });
-  const seen = (): string => stream.received.map(({ header, kv }) => `${kv.key}=${kv.value}@${header.revision}`).join(" ");
+  const seen = (): string =>
+    stream.received.map(({ header, kv }) => `${kv.key}=${kv.value}@${header.revision}`).join(" ");
   return { election, stream, seen };
 }
 

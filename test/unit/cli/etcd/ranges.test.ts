@@ -22,7 +22,12 @@ function store(before: (request: RangeRequest, count: number) => Promise<unknown
       const value = btoa(String(Number(request.revision ?? 0) || now));
       const keys = ["a", "a\0", "b", "c", "d"].filter((key) => key >= atob(request.key ?? ""));
       const kvs = keys.slice(0, Math.min(2, Number(request.limit ?? 0) || 2)).map((key) => ({ key: btoa(key), value }));
-      return { header: { revision: String(now) }, kvs, more: kvs.length < keys.length, count: String(keys.length) } as T;
+      return {
+        header: { revision: String(now) },
+        kvs,
+        more: kvs.length < keys.length,
+        count: String(keys.length),
+      } as T;
     },
   });
   const read = async (request: RangeRequest, by: Caller = caller): Promise<string> => {
@@ -66,12 +71,18 @@ it("[I7] pages through four ranges at a time, and forgets a cancelled one that w
   const gate = Promise.withResolvers<void>();
   const { read, requests } = store(async ({ key }) => key !== all.key && gate.promise);
   const gone = new AbortController();
-  const results = [1, 2, 3, 4, 5, 6].map(async (at) => read(all, at === 5 ? callerWith(gone.signal) : caller).catch(String));
+  const results = [1, 2, 3, 4, 5, 6].map(async (at) =>
+    read(all, at === 5 ? callerWith(gone.signal) : caller).catch(String),
+  );
   await settled();
   expect(requests).toHaveLength(6 + 4);
   gone.abort();
   gate.resolve();
-  expect((await Promise.all(results)).slice(3)).toEqual(["44444 of 5 at 4", "RpcError: context canceled", expect.stringMatching(/^(\d+)\1{4} of 5 at \1$/)]);
+  expect((await Promise.all(results)).slice(3)).toEqual([
+    "44444 of 5 at 4",
+    "RpcError: context canceled",
+    expect.stringMatching(/^(\d+)\1{4} of 5 at \1$/),
+  ]);
   const before = requests.length;
   await Promise.all([1, 2, 3, 4].map(async () => read(all)));
   expect(requests.length - before).toBe(4 * 3);

@@ -37,7 +37,12 @@ async function bridged(script: Script = (response) => response.end("{}"), option
   );
   const lines: string[] = [];
   const log = (line: string): void => void lines.push(line.replace(synod.url, "URL"));
-  const bridge = await serveEtcd({ listen: { address: "127.0.0.1", port: 0 }, from: `${synod.url}/ns/a`, log, ...options });
+  const bridge = await serveEtcd({
+    listen: { address: "127.0.0.1", port: 0 },
+    from: `${synod.url}/ns/a`,
+    log,
+    ...options,
+  });
   const client = new EtcdCalls(bridge.url);
   onTestFinished(async () => {
     client.close();
@@ -98,12 +103,22 @@ describe("errors", () => {
   });
 
   it("another server's response is an outage, which is logged once", async () => {
-    const bodies = [[404, "<html>"], [200, "null"], [502, "{}"], [200, "{}"]] as const;
+    const bodies = [
+      [404, "<html>"],
+      [200, "null"],
+      [502, "{}"],
+      [200, "{}"],
+    ] as const;
     let at = 0;
-    const { client, lines } = await bridged((response) => response.writeHead(bodies[at]?.[0] ?? 0).end(bodies[at]?.[1]));
+    const { client, lines } = await bridged((response) =>
+      response.writeHead(bodies[at]?.[0] ?? 0).end(bodies[at]?.[1]),
+    );
     for (; at < 3; at += 1) await expect(client.call("Put")).rejects.toThrow(timedOut);
     await client.call("Put");
-    expect(lines).toEqual(["URL/ns/a responds with status 404 and not as Synod does: check --from", "URL/ns/a responds again"]);
+    expect(lines).toEqual([
+      "URL/ns/a responds with status 404 and not as Synod does: check --from",
+      "URL/ns/a responds again",
+    ]);
   });
 
   it.each([
@@ -118,7 +133,9 @@ describe("errors", () => {
     ["Txn", { success: [{ request_range: {} }] }, 2],
     ["LeaseTimeToLive", {}, 2],
   ])("[I2] %s %j is sent %i times when its connection breaks", async (name, request, count) => {
-    const { client, seen } = await bridged((response, path) => (path.endsWith("/status") ? response.end("{}") : response.destroy()));
+    const { client, seen } = await bridged((response, path) =>
+      path.endsWith("/status") ? response.end("{}") : response.destroy(),
+    );
     await client.call("Status");
     await expect(client.call(name, request, needsLeader)).rejects.toThrow(timedOut);
     expect(seen.filter(({ path }) => path.includes("/v3/")).length - 1).toBe(count);
@@ -127,7 +144,9 @@ describe("errors", () => {
   it("[I7] a silent Synod gives UNAVAILABLE, also to calls that wait for a connection", async () => {
     limit({ silenceMs: 200, upstreamConnections: 2 });
     const { client, lines } = await bridged(() => undefined);
-    const errors = await Promise.all(["Put", "Range", "Put", "Put", "Lock"].map(async (name) => client.call(name).catch(String)));
+    const errors = await Promise.all(
+      ["Put", "Range", "Put", "Put", "Lock"].map(async (name) => client.call(name).catch(String)),
+    );
     expect(new Set(errors)).toEqual(new Set([`Error: ${timedOut}`]));
     expect(lines).toEqual(["URL/ns/a cannot be reached: no response in time"]);
   });
@@ -135,7 +154,8 @@ describe("errors", () => {
 
 describe("hasleader", () => {
   it("a write that cannot have arrived gets no leader", async () => {
-    const { client, lines } = await bridged(undefined, { from: "http://127.0.0.1:1" });
+    const { client, lines, synod } = await bridged();
+    await synod.stop();
     await expect(client.call("Put")).rejects.toThrow(timedOut);
     await expect(client.call("Put", {}, needsLeader)).rejects.toThrow("14 etcdserver: no leader");
     expect(lines).toEqual([expect.stringContaining("cannot be reached: connect ECONNREFUSED")]);
@@ -144,7 +164,9 @@ describe("hasleader", () => {
   it("[I6] without a majority only streams and calls with it are refused, until it is back", async () => {
     limit({ majorityCheckMs: 500, majorityLostMs: 500, retryMs: 50 });
     let status = 503;
-    const { client, seen } = await bridged((response, path) => response.writeHead(path.endsWith("/readyz") ? status : 200).end("{}"));
+    const { client, seen } = await bridged((response, path) =>
+      response.writeHead(path.endsWith("/readyz") ? status : 200).end("{}"),
+    );
     const plain = client.open("LeaseKeepAlive", []);
     const stream = client.open("LeaseKeepAlive", [], needsLeader);
     expect(await stream.status).toBe("14 etcdserver: no leader");
@@ -162,7 +184,9 @@ describe("the end of calls", () => {
   it("a lock waits beyond the pool of connections, and its cancellation reaches Synod", async () => {
     limit({ upstreamConnections: 1 });
     let closed = 0;
-    const { client, seen } = await bridged((response, path) => (path.endsWith("/put") ? response.end("{}") : response.on("close", () => (closed += 1)).write(" ")));
+    const { client, seen } = await bridged((response, path) =>
+      path.endsWith("/put") ? response.end("{}") : response.on("close", () => (closed += 1)).write(" "),
+    );
     const cancelling = new AbortController();
     const calls = ["Lock", "Campaign"].map(async (name) => client.call(name, {}, {}, cancelling.signal).catch(String));
     await expect.poll(() => seen.length).toBe(2);
@@ -180,7 +204,10 @@ describe("the end of calls", () => {
     const [lock, put] = ["Lock", "Put"].map(async (name) => client.call(name).catch(String));
     await expect.poll(() => held.size).toBe(3);
     const stopped = bridge.stop();
-    expect([await stream.status, await lock]).toEqual(["14 etcdserver: server stopped", "Error: 14 etcdserver: server stopped"]);
+    expect([await stream.status, await lock]).toEqual([
+      "14 etcdserver: server stopped",
+      "Error: 14 etcdserver: server stopped",
+    ]);
     held.get("/ns/a/v3/kv/put")?.end('{"header":{"revision":"2"}}');
     expect(await put).toEqual({ header: { revision: "2" } });
     await stopped;
@@ -190,7 +217,11 @@ describe("the end of calls", () => {
 describe("connections", () => {
   /** A call of `Range` that reads nothing unless the test does. @returns the stream and its early status. */
   async function rangeOn(session: ClientHttp2Session): Promise<readonly [ClientHttp2Stream, string | undefined]> {
-    const stream = session.request({ ":method": "POST", ":path": "/etcdserverpb.KV/Range", "content-type": "application/grpc" });
+    const stream = session.request({
+      ":method": "POST",
+      ":path": "/etcdserverpb.KV/Range",
+      "content-type": "application/grpc",
+    });
     stream.on("error", () => undefined).end(Buffer.alloc(5));
     const [headers] = (await once(stream, "response")) as [Readonly<Record<string, string>>];
     return [stream, headers["grpc-status"]];
@@ -228,7 +259,10 @@ describe("connections", () => {
     const field = (name: number, value: string): string => `${String.fromCharCode(name, value.length)}${value}`;
     const fields = [field(0x44, "/etcdserverpb.Cluster/MemberList"), field(0x5f, "application/grpc")];
     const call = (id: number, host: string): Buffer =>
-      Buffer.concat([frame(1, 4, id, `\x83\x86${field(0x41, `http://${host}`)}${fields.join("")}`), frame(0, 1, id, "\0\0\0\0\0")]);
+      Buffer.concat([
+        frame(1, 4, id, `\x83\x86${field(0x41, `http://${host}`)}${fields.join("")}`),
+        frame(0, 1, id, "\0\0\0\0\0"),
+      ]);
     const socket = connect(port, "127.0.0.1");
     let received = Buffer.alloc(0);
     socket.on("data", (chunk: Buffer) => (received = Buffer.concat([received, chunk])));
@@ -236,7 +270,10 @@ describe("connections", () => {
     await once(socket, "data");
     socket.write(frame(4, 1, 0, ""));
     await expect.poll(() => framesIn(received).frames.length).toBeGreaterThan(isIdle ? 1 : 0);
-    for (const [id, host] of [[1, "one:1"], [3, "two:2"]] as const) {
+    for (const [id, host] of [
+      [1, "one:1"],
+      [3, "two:2"],
+    ] as const) {
       socket.write(call(id, host));
       await expect.poll(() => String(received)).toContain(`http://${host}`);
     }
@@ -249,7 +286,10 @@ describe("connections", () => {
     [{}, { "grpc.default_authority": "etcd-endpoints" }, "http://127.0.0.1:PORT"],
     [{ clientUrls: ["https://a.test:1"] }, {}, "https://a.test:1"],
   ])("members have the bridge's URL (%j, %j)", async (options, channel, expected) => {
-    const { bridge, port } = await bridged((response) => response.end('{"members":[{"name":"a","clientURLs":["x"]}]}'), options);
+    const { bridge, port } = await bridged(
+      (response) => response.end('{"members":[{"name":"a","clientURLs":["x"]}]}'),
+      options,
+    );
     const client = new EtcdCalls(bridge.url, undefined, channel);
     const clientURLs = [expected.replace("PORT", String(port))];
     expect(await client.call("MemberList")).toEqual({ members: [{ name: "a", clientURLs }] });
