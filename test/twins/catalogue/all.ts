@@ -8,6 +8,7 @@ import { compaction } from "./store/compaction.ts";
 import { comparison } from "./replica/comparison.ts";
 import { decisions } from "./paxos/decisions.ts";
 import { entryCache } from "./gateway/entry-cache.ts";
+import { etcdWatch } from "./etcd-watch.ts";
 import { executors } from "./replica/executors.ts";
 import { expiry } from "./replica/expiry.ts";
 import { found } from "./found.ts";
@@ -128,6 +129,7 @@ export const catalogue: readonly Twin[] = [
   ...tokens,
   ...pages,
   ...library,
+  ...etcdWatch,
 ];
 
 /** Changes no behaviour. It must survive, which shows that the runner does not report every twin as caught. */

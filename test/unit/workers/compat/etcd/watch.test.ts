@@ -67,6 +67,18 @@ it("[N2] waits for a replica that is behind, and reports the whole revision", as
   expect(pauses.filter((ms) => ms === 250)).toHaveLength(3);
 });
 
+it.each([
+  ["skips pages without events", [behind, { ...behind, next: { revision: at, index: 2000 } }, last], 1],
+  ["ends at a replica that is behind", [behind, behind], 0],
+])("[I17] a read with synod_once %s", async (_, answers, events) => {
+  const { watch, lines, asked } = fixture((number) => answers[number - 1] ?? last);
+  const text = lines.response().text();
+  await watch.runOnce();
+  lines.close();
+  const { result } = JSON.parse(await text) as { readonly result: { readonly events?: unknown[] } };
+  expect([asked(), result.events?.length ?? 0]).toEqual([answers.length, events]);
+});
+
 it("asks no more once the client has left", async () => {
   const { watch, client, asked } = fixture((number) => {
     if (number === 4) client.abort();
