@@ -17,6 +17,7 @@ import { Applier } from "./writes/applier.ts";
 import { AcceptorGroup } from "./consensus/acceptor-group.ts";
 import type { ReplicaIdentity } from "./consensus/acceptor-group.ts";
 import { Barriers } from "./reads/barriers.ts";
+import { BatchReads } from "./reads/batch-reads.ts";
 import { Batches } from "./batches.ts";
 import { CatchUp } from "./sync/catch-up.ts";
 import { commandKey, PendingCommands } from "./writes/pending-commands.ts";
@@ -99,7 +100,8 @@ export class Replica {
     this.#comparison = new Comparison(start, this.#group);
     this.#applier = new Applier(store, this.#log, (step) => this.#comparison.applied(step));
     this.#background = new BackgroundTasks(start, this.#group, this.#barriers, this.#queue, this.#forms, this.#applier);
-    this.#readers = new Readers(store, this.#applier, this.#barriers, this.#leadership, this.#background.expiry);
+    const waits = { barriers: this.#barriers, batchReads: new BatchReads<Reader>(this.#log, this.#queue) };
+    this.#readers = new Readers(store, this.#applier, waits, this.#leadership, this.#background.expiry);
     this.#watches = new Watches(store);
     this.#claims = new HeldClaims(store);
     this.#admission = new Admission(

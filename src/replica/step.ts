@@ -101,7 +101,7 @@ export interface StepEffects {
   readonly dropsRows: boolean;
   /**
    * True if the rows that this replica has applied must be durable, too. Otherwise they may be written later, because
-   * the only answers are outcomes of writes. Those are as durable as the votes that chose them (D1).
+   * the only answers are outcomes of writes and linearizable reads of a key. Those are as durable as the votes (D1).
    */
   readonly restsOnRows: boolean;
   readonly send: readonly Send[];
@@ -127,8 +127,10 @@ export class Step {
   replies: { readonly handle: number; readonly body: ClientReply | PeerReply }[] = [];
   /** The pacers that have counted this step's message. */
   readonly counted: object[] = [];
-  /** True if a message depends on applied rows in a way that `outcome` cannot detect. */
+  /** True if a message depends on applied rows in a way that `restsOnVotes` cannot detect. */
   restsOnRows = false;
+  /** R8: this step's message has brought a write that the next batch will carry. */
+  hasQueuedWrite = false;
   /** L11: the keys that batches, and that reads, have examined in this event. */
   examined = 0;
   examinedByReads = 0;
@@ -166,7 +168,7 @@ export class Step {
       dropsRows,
       restsOnRows:
         keeps ||
-        this.replies.some(({ body }) => !isOutcome(body)) ||
+        this.replies.some(({ body }) => !restsOnVotes(body)) ||
         this.sends.some(({ message }) => message.type === "digest"),
       send: this.sends,
       reply: this.replies,
@@ -176,8 +178,8 @@ export class Step {
   }
 }
 
-/** True if the answer contains only outcomes of writes, or failures. */
-function isOutcome(body: ClientReply | PeerReply): boolean {
+/** True if the answer contains only outcomes of writes, single keys, or failures. */
+function restsOnVotes(body: ClientReply | PeerReply): boolean {
   switch (body.type) {
     case "outcome":
     case "failed":
@@ -185,8 +187,10 @@ function isOutcome(body: ClientReply | PeerReply): boolean {
     case "not-leader":
     case "busy":
       return true;
+    case "result":
+      return body.result.type === "entry";
     case "batch":
-      return body.replies.every(isOutcome);
+      return body.replies.every(restsOnVotes);
     default:
       return false;
   }

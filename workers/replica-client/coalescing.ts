@@ -17,7 +17,7 @@ import { queryTable } from "../../src/wire/query-table.ts";
 import { replicaName } from "../context.ts";
 import type { RequestContext } from "../context.ts";
 import { recordRegions, replicasOf } from "./current-regions.ts";
-import type { EncodedRequest } from "./lane.ts";
+import type { EncodedRequest, Kind } from "./lane.ts";
 import { PendingRequest, Lane } from "./lane.ts";
 
 /**
@@ -37,7 +37,8 @@ export function sendCoalesced(
   const encoded = { request, body };
   const goesAlone = !context.coalesces || kind === null || body.length > limits.coalescedBytes;
   if (goesAlone) return askAlone(context, region, encoded, timeoutMs);
-  const work = coalesce(context, region, kind, encoded, timeoutMs);
+  const isMixed = kind === "read" && mixingLeader(context, request) === region;
+  const work = coalesce(context, region, isMixed ? "write" : kind, encoded, timeoutMs);
   // The platform cancels the work of a client that disconnects. Other requests may depend on this call until it is
   // answered, and the runtime logs a warning for each answer to a cancelled request.
   context.afterwards(work);
@@ -54,14 +55,14 @@ function tooLarge(request: ClientRequest): ClientReply {
 function coalesce(
   context: RequestContext,
   region: string,
-  kind: string,
+  kind: Kind,
   encoded: EncodedRequest,
   timeoutMs: number,
 ): Promise<ClientReply | null> {
   const { body } = encoded;
   // Requests with another nearest replica are sent separately, because their answers are cached for that replica.
   const [nearest = region] = replicasOf(context);
-  const lane = laneOf(context, `${kind} ${nearest} ${replicaName(context, region)}`);
+  const lane = laneOf(context, `${kind} ${nearest} ${replicaName(context, region)}`, kind);
   const now = context.now();
   lane.pace.requestsArrived(now);
   const [first] = lane.waiting;
@@ -113,10 +114,10 @@ async function answerTo(
   }
 }
 
-function laneOf({ memory: { lanes } }: RequestContext, name: string): Lane {
+function laneOf({ memory: { lanes } }: RequestContext, name: string, kind: Kind): Lane {
   const known = lanes.get(name);
   if (known !== null) return known;
-  const lane = new Lane();
+  const lane = new Lane(kind);
   lanes.set(name, lane);
   return lane;
 }
@@ -188,12 +189,22 @@ const showsWrites = (reply: ClientReply): boolean =>
 /** Stores what the answers reveal about replicas and keys, for later requests. */
 function remember(context: RequestContext, answered: Answered): void {
   const { region, leader, clock, requests, replies, startedAt, requestedAt } = answered;
-  const { entries, leaders, logLeads, unreachable } = context.memory;
+  const { entries, leaders, logLeads, mixedCalls, unreachable } = context.memory;
   if (replies.some(showsWrites)) context.onInitialized?.(context);
   const answeredAt = context.now();
   const isNew = leader !== undefined && leaders.record(context.namespace, leader, answeredAt);
   if (clock !== undefined) logLeads.set(context.namespace, clock - answeredAt);
-  const writes = requests[0]?.request.type === "write" ? requests.length : 0;
+  const writes = requests.reduce((sum, { request }) => sum + Number(request.type === "write"), 0);
+  const kind = requests[0] === undefined || !context.coalesces ? null : kindOf(requests[0].request);
+  if (leader !== undefined && (kind === "read" || kind === "write"))
+    mixedCalls.record(context.namespace, {
+      region,
+      leader,
+      reads: requests.length - writes,
+      writes,
+      startedAt,
+      answeredAt,
+    });
   const tookMs = answeredAt - startedAt;
   // The duration of a waiting claim or renewal says nothing about the replica.
   if (requests[0]?.request.type !== "claim" && context.mayWait !== true)
@@ -207,7 +218,8 @@ function remember(context: RequestContext, answered: Answered): void {
   const [nearest = region] = replicasOf(context);
   const nearestReplica = replicaName(context, nearest);
   // Of several writes, only the newest revision matters to the cache.
-  const relevant: readonly ClientReply[] = writes > 1 && replies.length > 0 ? [{ type: "batch", replies }] : replies;
+  const isOnlyWrites = writes > 1 && writes === replies.length;
+  const relevant: readonly ClientReply[] = isOnlyWrites ? [{ type: "batch", replies }] : replies;
   relevant.forEach((reply, at) => {
     const encoded = requests[at];
     if (encoded === undefined) return;
@@ -230,7 +242,8 @@ async function askFor(
   timeoutMs: number,
 ): Promise<ClientReply | null> {
   const allPending = lane.take();
-  const { toSend, toInfer } = partition(context, region, allPending, own !== null);
+  const { toSend, toInfer } =
+    lane.kind === "read" ? partition(context, region, allPending, own !== null) : { toSend: allPending, toInfer: [] };
   const requests: EncodedRequest[] = own === null ? [...toSend] : [...toSend, own];
   const ended = lane.begin(context.now(), timeoutMs, allPending.length + (own === null ? 0 : 1));
   const work = send(context, region, requests, timeoutMs).then((replies) => {
@@ -311,10 +324,17 @@ function repliesIn(reply: ClientReply, request: number): readonly ClientReply[] 
 export const leavesWithOthers = (context: RequestContext, request: ClientRequest): boolean =>
   context.coalesces && kindOf(request) === "write";
 
+/** The leader's region, if this request belongs in a call of both writes and linearizable reads. */
+export function mixingLeader(context: RequestContext, request: ClientRequest): string | null {
+  const kind = context.coalesces ? kindOf(request) : null;
+  if (kind !== "read" && kind !== "write") return null;
+  return context.memory.mixedCalls.leaderFor(context.namespace, kind, replicasOf(context)[0] ?? "", context.now());
+}
+
 /**
  * The group of requests that can share a call, or null. Their answers are short, and none of them waits for an event.
  */
-function kindOf(request: ClientRequest): string | null {
+function kindOf(request: ClientRequest): Kind | null {
   if (request.type === "write") return operationTable[request.operation.type].coalesces ? "write" : null;
   if (request.type !== "read" || !queryTable[request.query.type].coalesces) return null;
   const { consistency } = request;

@@ -10,6 +10,9 @@ interface LaneReply {
   readonly coalesced: number;
 }
 
+/** Writes, linearizable reads and local reads. A lane of writes also takes linearizable reads (`mixed-calls.ts`). */
+export type Kind = "write" | "read" | "local";
+
 /** A request with its encoded form. */
 export interface EncodedRequest {
   readonly request: ClientRequest;
@@ -42,11 +45,16 @@ export class PendingRequest implements EncodedRequest {
  * request of its call.
  */
 export class Lane {
+  readonly kind: Kind;
   waiting: PendingRequest[] = [];
   bytes = 0;
   readonly pace = new CallPacing(limits.coalescingMs);
   /** For each open call, the time at which it is given up. */
   readonly #underWay = new Set<{ readonly until: number }>();
+
+  constructor(kind: Kind) {
+    this.kind = kind;
+  }
 
   /** @param more requests that would join the waiting ones. @returns when the next call may leave. */
   nextAt(now: number, more: number): number {

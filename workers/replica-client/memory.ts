@@ -9,6 +9,7 @@ import type { Lane } from "./lane.ts";
 import type { Decided } from "../../src/wire/decision-value.ts";
 import { EntryCache } from "./entry-cache.ts";
 import { Leaders } from "./leaders.ts";
+import { MixedCalls } from "./mixed-calls.ts";
 import { Lru } from "../../src/support/lru.ts";
 import type { SharedRequest } from "./watching/open-request.ts";
 import type { EventPage } from "./watching/event-page.ts";
@@ -47,6 +48,8 @@ export class Memory {
   readonly entries: EntryCache;
   /** The leader of each namespace. */
   readonly leaders: Leaders;
+  /** The namespaces whose reads share the calls of their writes. */
+  readonly mixedCalls: MixedCalls;
   /** The regions of the namespaces for which replicas have reported them. */
   readonly regions = new Lru<ReportedRegions>(limits.rememberedObjects);
   /** Acceptor sets by cluster and namespace. */
@@ -98,6 +101,7 @@ export class Memory {
   constructor(quietMs: number = limits.quietStoreMs, several: number = limits.straightWrites) {
     this.entries = new EntryCache(quietMs);
     this.leaders = new Leaders(several);
+    this.mixedCalls = new MixedCalls(limits.mixedCallWrites);
   }
 }
 

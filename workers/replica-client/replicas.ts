@@ -6,7 +6,7 @@
 import { limits } from "../../src/support/limits.ts";
 import type { ClientReply, ClientRequest, Failure } from "../../src/replica/messages.ts";
 import { resumeCleanUps } from "./clean-ups.ts";
-import { leavesWithOthers } from "./coalescing.ts";
+import { leavesWithOthers, mixingLeader } from "./coalescing.ts";
 import { replicasOf } from "./current-regions.ts";
 import { askInKnownForm } from "./downgrade.ts";
 import { anyRead, isMarkedWrite, withoutWaiting } from "./renewing.ts";
@@ -166,7 +166,8 @@ export function leaderFor(context: RequestContext, request: ClientRequest): stri
   const { leaders } = context.memory;
   const leader = isMarkedWrite(context, request)
     ? leaders.current(context.namespace, context.now())
-    : leaders.best(context.namespace, request, leavesWithOthers(context, request), context.now());
+    : (leaders.best(context.namespace, request, leavesWithOthers(context, request), context.now()) ??
+      mixingLeader(context, request));
   const isFarther = replicasOf(context).findIndex((region) => region === leader) > 0;
   return leader !== null && isFarther && !isAvoided(context, leader) ? leader : null;
 }

@@ -1,7 +1,9 @@
 /**
  * Read barriers: they ensure, without a leader, that a replica has applied everything that was acknowledged before a
  * read began. A barrier asks the nearest majority of acceptors for their votes above the applied slot, and the others
- * if one of these is late. The highest slot that the majority reports is the target. Upholds R1, R2, R4.
+ * if one of these is late. The highest slot that the majority reports is the target. If its votes do not show that it is
+ * chosen, near acceptors are asked too: they have voted for it, or make a majority with a lower target. Upholds R1, R2,
+ * R4, R7.
  */
 import { slot } from "../../support/brand.ts";
 import type { Instant, Slot } from "../../support/brand.ts";
@@ -18,7 +20,8 @@ interface Barrier<Reader> {
   readonly id: number;
   readonly startedAt: Instant;
   readonly readers: readonly Reader[];
-  readonly answers: Map<string, { readonly highest: Slot; readonly floor: Slot }>;
+  /** The highest slot that each acceptor has voted for or trimmed. */
+  readonly answers: Map<string, Slot>;
   readonly failed: Set<string>;
   readonly contacted: Set<string>;
   /** The time at which the remaining acceptors are asked. */
@@ -33,6 +36,9 @@ export interface Completed<Reader> {
   /** Null if no majority answered. */
   readonly startedAt: Instant | null;
 }
+
+/** An id that no call has. */
+const ended = -1;
 
 export class Barriers<Reader> {
   readonly #group: AcceptorGroup;
@@ -110,7 +116,8 @@ export class Barriers<Reader> {
   /** M20: the set has changed. Barriers without answers from a majority begin again, so two sets never add up. */
   moved(): void {
     const open = this.#active.filter(({ target }) => target === null);
-    this.#active = this.#active.filter(({ target }) => target !== null);
+    // The others keep their target, and no further answer counts for them.
+    this.#active = this.#active.filter(({ target }) => target !== null).map((b) => ({ ...b, id: ended }));
     this.#waiting = [...open.flatMap(({ readers }) => readers), ...this.#waiting];
     this.#stuck = null;
   }
@@ -129,6 +136,22 @@ export class Barriers<Reader> {
       for (const region of others) barrier.contacted.add(region);
       barrier.othersAt = Infinity;
       this.inquire(step, barrier.id, applied, others);
+    }
+  }
+
+  /**
+   * Asks further acceptors for barriers whose target is a slot that the leader is still completing. Only those that answer
+   * sooner than the leader sends its chosen values.
+   */
+  askAboutOpenSlots(step: Step, applied: Slot): void {
+    if (this.#log.phase !== "idle") return;
+    for (const { id, target, contacted } of this.#active) {
+      if (id === ended || target === null || target <= applied || target > applied + limits.slotsInFlight) continue;
+      const near = this.#everybody.filter(
+        (region) => !contacted.has(region) && (this.#acceptorLatency.measured(region) ?? Infinity) < limits.learnGapMs,
+      );
+      for (const region of near) contacted.add(region);
+      this.inquire(step, id, applied, near);
     }
   }
 
@@ -164,13 +187,17 @@ export class Barriers<Reader> {
       for (const vote of reply.votes) this.#log.countVote(region, vote, applied);
     }
     const barrier = this.#active.find((b) => b.id === id);
-    if (members === null || barrier === undefined || barrier.target !== null) return "nothing";
+    if (members === null || barrier === undefined) return "nothing";
+    const isFirst = barrier.target === null;
     if (reply?.type === "standing") {
-      barrier.answers.set(region, { highest: reply.highest, floor: reply.floor });
+      barrier.answers.set(region, slot(Math.max(reply.highest, reply.floor)));
       if (!isMajority(members, barrier.answers.keys())) return "nothing";
-      barrier.target = slot(Math.max(...[...barrier.answers.values()].map((a) => Math.max(a.highest, a.floor))));
-      return "answered";
+      // R7: any majority will do, so the one with the lowest reports counts.
+      const reports = [...barrier.answers.values()].toSorted((a, b) => a - b);
+      barrier.target = reports[majorityOf(members.length) - 1] ?? barrier.target;
+      return isFirst ? "answered" : "nothing";
     }
+    if (!isFirst) return "nothing";
     barrier.failed.add(region);
     if (barrier.othersAt < Infinity) barrier.othersAt = -Infinity;
     if (members.length - barrier.failed.size >= majorityOf(members.length)) return "nothing";
@@ -200,12 +227,13 @@ export class Barriers<Reader> {
 
   /** Removes and returns all readers for which `isOver` returns true. It also gets the slot that the reader waits for. */
   drop(isOver: (reader: Reader, target: Slot | null) => boolean): readonly Reader[] {
+    if (this.#waiting.length === 0 && this.#active.length === 0) return [];
     const over: Reader[] = this.#waiting.filter((r) => isOver(r, null));
     this.#waiting = this.#waiting.filter((r) => !isOver(r, null));
     this.#active = this.#active.map((b) => {
-      const ended = b.readers.filter((r) => isOver(r, b.target));
-      over.push(...ended);
-      return ended.length === 0 ? b : { ...b, readers: b.readers.filter((r) => !isOver(r, b.target)) };
+      const gone = b.readers.filter((r) => isOver(r, b.target));
+      over.push(...gone);
+      return gone.length === 0 ? b : { ...b, readers: b.readers.filter((r) => !isOver(r, b.target)) };
     });
     this.#active = this.#active.filter((b) => b.readers.length > 0);
     return over;

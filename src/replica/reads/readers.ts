@@ -1,6 +1,6 @@
 /**
  * Reads that wait until the state is fresh enough, and the replica's own uses of a barrier. Each is served or refused.
- * Upholds R1-R4 and F6.
+ * Upholds R1-R4, R8 and F6.
  */
 import { instant } from "../../support/brand.ts";
 import type { Instant } from "../../support/brand.ts";
@@ -10,6 +10,7 @@ import type { Applier } from "../writes/applier.ts";
 import { replyOverQuota } from "../writes/quota.ts";
 import type { OverQuota } from "../writes/quota.ts";
 import type { Barriers, Completed } from "./barriers.ts";
+import type { BatchReads } from "./batch-reads.ts";
 import { RequestPacing } from "../consensus/request-pacing.ts";
 import type { Expiry } from "../timers/expiry.ts";
 import type { JobTimers } from "../timers/job-timers.ts";
@@ -42,6 +43,7 @@ export class Readers {
   readonly #store: Store;
   readonly #applier: Applier;
   readonly #barriers: Barriers<Reader>;
+  readonly #batchReads: BatchReads<Reader>;
   readonly #leadership: Leadership;
   readonly #expiry: Expiry;
   /** Readers that wait for the lookup of the acceptor set. */
@@ -50,10 +52,17 @@ export class Readers {
   /** When that lookup was sent. */
   #asideAt = instant(0);
 
-  constructor(store: Store, applier: Applier, barriers: Barriers<Reader>, leadership: Leadership, expiry: Expiry) {
+  constructor(
+    store: Store,
+    applier: Applier,
+    { barriers, batchReads }: { readonly barriers: Barriers<Reader>; readonly batchReads: BatchReads<Reader> },
+    leadership: Leadership,
+    expiry: Expiry,
+  ) {
     this.#store = store;
     this.#applier = applier;
     this.#barriers = barriers;
+    this.#batchReads = batchReads;
     this.#leadership = leadership;
     this.#expiry = expiry;
   }
@@ -66,11 +75,13 @@ export class Readers {
     if (this.#store.loading) return this.#fail(step, handle, "catching-up", halfLoaded);
     if (request.type === "read" && !mayBeElsewhere && this.#freshEnough(step.now, request))
       return this.#serve(step, handle, request);
-    if (this.#barriers.readers >= limits.waitingReads) {
+    if (this.#barriers.readers + this.#batchReads.size >= limits.waitingReads) {
       return this.#fail(step, handle, "overloaded", "too many reads are waiting at this replica");
     }
+    const reader = { type: "client", handle, request, until: instant(step.now + limits.readMs) } as const;
+    if (request.type === "read" && step.hasQueuedWrite && this.#batchReads.hold(reader)) return;
     this.#pacing.requestArrived(step);
-    this.#barriers.join({ type: "client", handle, request, until: instant(step.now + limits.readMs) });
+    this.#barriers.join(reader);
   }
 
   /** M22: an empty replica may have lost its rows. Weak reads alone would never show that, if no peer writes to it. */
@@ -93,7 +104,9 @@ export class Readers {
     }
   }
 
-  #serve(step: Step, handle: number, { query }: ReadRequest): void {
+  #serve(step: Step, handle: number, { query, consistency }: ReadRequest): void {
+    // D1: after a restart, a weak read at this replica must not find an older state than this one.
+    if (consistency.type !== "linearizable") step.restsOnRows = true;
     const { revision, examined } = this.#store;
     const result =
       step.examinedByReads < limits.readKeysPerEvent
@@ -116,19 +129,26 @@ export class Readers {
 
   /** Starts a barrier for all waiting readers, if one may start. */
   start(step: Step): void {
+    if (this.#batchReads.isInVain(step.now)) this.#leaveBatches();
     this.#barriers.askOthers(step, this.#store.appliedSlot);
+    this.#barriers.askAboutOpenSlots(step, this.#store.appliedSlot);
     const { waiting, unanswered } = this.#barriers;
     if (waiting === 0 || !this.#pacing.maySend(step, unanswered)) return;
     this.#barriers.start(step, this.#store.appliedSlot);
     this.#pacing.callSent(step.now);
   }
 
+  #leaveBatches(): void {
+    for (const reader of this.#batchReads.takeAll()) this.#barriers.join(reader);
+  }
+
   /**
-   * Serves all readers whose barrier is met.
+   * Serves all readers whose barrier is met, or whose batch is chosen.
    * @param othersMayHelp false if no peer could supply what this replica lacks. Then only readers make it ask the acceptors.
    */
   finish(step: Step, othersMayHelp: boolean): void {
     if (this.#store.loading) {
+      this.#leaveBatches();
       const clients = this.#barriers.drop((reader) => reader.type === "client");
       return this.#endAll(step, clients, "catching-up", halfLoaded);
     }
@@ -140,6 +160,7 @@ export class Readers {
       this.#expiry.progressed();
       for (const reader of readers) this.#confirmed(step, reader);
     }
+    for (const reader of this.#batchReads.takeConfirmed(this.#applier.confirmedSlot)) this.#confirmed(step, reader);
     if (!othersMayHelp) return;
     this.#sendElsewhere(step);
   }
@@ -181,6 +202,7 @@ export class Readers {
 
   /** The set is known, so these readers need a barrier. */
   rejoin(): void {
+    this.#leaveBatches();
     for (const reader of this.#takeAside()) this.#barriers.join(reader);
   }
 
@@ -204,6 +226,7 @@ export class Readers {
   }
 
   failEverybody(step: Step, failure: Failure, detail: string): void {
+    this.#leaveBatches();
     const everybody = this.#barriers.drop(() => true);
     this.#endAll(step, [...this.#takeAside(), ...everybody], failure, detail);
   }

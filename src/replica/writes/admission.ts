@@ -90,7 +90,10 @@ export class Admission {
     const waits = mayWait ? waitsUntil(this.#store, step, command.operation, this.#queue.latestWait) : 0;
     if (this.#queue.addClient(commandKey(command), queued, until, handle, cost, waits) === "full") {
       step.reply(handle, failed("overloaded", "not-applied", "too many writes are waiting at this replica"));
-    } else this.#claims.follow(command.operation);
+      return;
+    }
+    step.hasQueuedWrite = true;
+    this.#claims.follow(command.operation);
   }
 
   /** @returns the reply, or null if it follows when the commands are applied. */

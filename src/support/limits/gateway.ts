@@ -35,6 +35,8 @@ export const gatewayLimits = {
   /** After this many slow calls (`slowMs`) of a replica that forwards, writes go straight to the leader for so many ms. */
   slowReplicaCalls: 3,
   slowReplicaMs: 10_000,
+  /** With this many writes for each call of linearizable reads, on average, the reads join the calls of the writes. */
+  mixedCallWrites: 0.75,
   /**
    * If the leader does not answer such a call, the nearest replica is asked too: after four times the usual duration,
    * within these bounds in ms. With the upper bound, that replica still has time to find the leader (`hedgeMs`).

@@ -1,7 +1,9 @@
 /**
  * Sends bursts of simultaneous reads to one gateway. The gateway then answers some from its entry cache, and shares one
- * linearizable read among several clients (SPEC R5).
+ * linearizable read among several clients (SPEC R5). Other reads share a message with a write that changes nothing (R8).
  */
+import { logTime, requestId } from "../../../src/support/brand.ts";
+import { limits } from "../../../src/support/limits.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { userKey } from "../../../src/store/key-space.ts";
@@ -37,14 +39,16 @@ export class Crowds {
       if (!this.#running) return;
       const region = world.pick(this.#cluster.regions);
       for (let reader = 0; reader < readers; reader += 1) this.#read(`reader${context}.${reader}`, region);
+      this.#read(`reader${context}.${readers}`, world.pick(this.#cluster.regions), true);
       this.#later(context + 1);
     });
   }
 
-  #read(client: string, region: string): void {
+  #read(client: string, region: string, withWrite = false): void {
     const { world } = this.#cluster;
     const key = world.pick(keyNames);
-    const consistency: Consistency = world.chance(0.7) ? { type: "linearizable" } : { type: "local", maxAgeMs: null };
+    const consistency: Consistency =
+      withWrite || world.chance(0.7) ? { type: "linearizable" } : { type: "local", maxAgeMs: null };
     const operation: Operation = {
       client,
       asked: { type: "get", key },
@@ -59,9 +63,19 @@ export class Crowds {
     };
     this.history.push(operation);
     const request = { type: "read", consistency, query: { type: "get", key: userKey(utf8(key)) } } as const;
-    this.#cluster.gateway(region).ask(request, (received) => {
+    const gateway = this.#cluster.gateway(region);
+    const write = {
+      type: "write",
+      id: requestId(client),
+      deadline: logTime(gateway.deadline(limits.commandLifeMs)),
+      operation: { type: "delete", key: userKey(utf8("absent")), condition: { type: "always" } },
+    } as const;
+    gateway.ask(withWrite ? { type: "batch", requests: [request, write] } : request, (received) => {
       operation.returnedAt = world.now;
-      if (received?.type === "answer") operation.reply = received.answer;
+      if (received?.type !== "answer") return;
+      const reply = received.answer.type === "batch" ? received.answer.replies[0] : received.answer;
+      if (reply?.type === "result") operation.reply = reply;
+      if (reply?.type === "result" && withWrite) world.count("read-with-write");
     });
   }
 }

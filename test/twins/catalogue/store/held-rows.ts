@@ -32,7 +32,7 @@ export const heldRows: readonly Twin[] = [
     rule: "L5",
     wrong: "Acceptors delete votes that this replica has applied only in memory.",
     file: "src/replica/step.ts",
-    find: "this.replies.some(({ body }) => !isOutcome(body)) ||",
+    find: "this.replies.some(({ body }) => !restsOnVotes(body)) ||",
     replace: "",
     check: "simulation",
     expected: /\[L5\]/,

@@ -161,6 +161,65 @@ describe("a read barrier", () => {
     expect(asked(start(30))).toHaveLength(2);
   });
 
+  /** Starts barrier 2, which asks wnam and enam. Only enam has voted for `open`. */
+  function halfVoted(open: number, thirdMs = 2): void {
+    for (const region of regions) acceptorLatency.answered(region, region === "weur" ? thirdMs : 1);
+    barriers.join("first");
+    start(10);
+    barriers.join("second");
+    start(20);
+    barriers.answered("wnam", 2, standing(0), applied(0));
+    barriers.answered("enam", 2, standing(open, [open]), applied(0));
+  }
+  const askedAgain = (upTo = 0): readonly string[] => {
+    const step = new Step(instant(21));
+    barriers.askAboutOpenSlots(step, applied(upTo));
+    return asked(step);
+  };
+
+  it("[R7] asks a further acceptor once about an open slot, and takes the majority with the lowest reports", () => {
+    halfVoted(1);
+    expect(askedAgain(1)).toEqual([]);
+    expect([askedAgain(), askedAgain()]).toEqual([["weur"], []]);
+    expect(barriers.answered("weur", 2, standing(0), applied(0))).toBe("nothing");
+    expect(barriers.met(applied(0))).toEqual([{ readers: ["second"], startedAt: 20 }]);
+  });
+
+  it("[R7] [R1] still waits for a slot that two of three acceptors report", () => {
+    halfVoted(1);
+    barriers.answered("weur", 2, standing(2, [1, 2]), applied(0));
+    expect(barriers.target).toBe(1);
+  });
+
+  it("[R7] keeps its target if further acceptors fail", () => {
+    halfVoted(1);
+    for (const region of ["weur", "wnam"]) expect(barriers.answered(region, 2, null, applied(0))).toBe("nothing");
+    expect(barriers.met(applied(1))).toHaveLength(1);
+  });
+
+  it("[R7] [M20] counts no acceptor of a later set", () => {
+    halfVoted(1);
+    barriers.moved();
+    expect(askedAgain()).toEqual([]);
+    barriers.answered("weur", 2, standing(0), applied(0));
+    expect(barriers.target).toBe(1);
+  });
+
+  it.each([
+    [limits.slotsInFlight, limits.learnGapMs - 1, ["weur"]],
+    [limits.slotsInFlight + 1, 2, []],
+    [1, limits.learnGapMs, []],
+  ])("[R7] about slot %i, an acceptor that takes %i ms is asked: %j", (open, ms, expected) => {
+    halfVoted(open, ms);
+    expect(askedAgain()).toEqual(expected);
+  });
+
+  it("[R7] asks no further acceptor while its own proposer completes the slots", () => {
+    halfVoted(1);
+    log.prepare(new Step(instant(20)), applied(0));
+    expect(askedAgain()).toEqual([]);
+  });
+
   it("says how long a target has been waited for without progress", () => {
     barriers.join("a");
     start(10);

@@ -1,0 +1,52 @@
+/**
+ * Reads that reach the leader in one message with a write. The reply to that message waits for the next batch anyway, so
+ * the votes on that batch take the place of a barrier: a majority has then had no higher promise after the read began, and
+ * everything that was acknowledged earlier is in a lower slot. Used by `readers.ts`. Upholds R8.
+ */
+import type { Instant, Slot } from "../../support/brand.ts";
+import { limits } from "../../support/limits.ts";
+import type { Log } from "../consensus/log.ts";
+import type { PendingCommands } from "../writes/pending-commands.ts";
+
+export class BatchReads<Reader> {
+  readonly #log: Pick<Log, "nextSlot" | "oldestInFlight">;
+  readonly #queue: Pick<PendingCommands, "waiting">;
+  /** Each reader with the first slot that was not sent when it arrived. */
+  #held: { readonly reader: Reader; readonly from: Slot }[] = [];
+
+  constructor(log: Pick<Log, "nextSlot" | "oldestInFlight">, queue: Pick<PendingCommands, "waiting">) {
+    this.#log = log;
+    this.#queue = queue;
+  }
+
+  get size(): number {
+    return this.#held.length;
+  }
+
+  /** @returns false if this replica does not lead. The reader then needs a barrier. */
+  hold(reader: Reader): boolean {
+    const from = this.#log.nextSlot;
+    if (from !== null) this.#held.push({ reader, from });
+    return from !== null;
+  }
+
+  /** Removes and returns the readers that may be served. @param confirmed as `Applier.confirmedSlot`. */
+  takeConfirmed(confirmed: Slot): readonly Reader[] {
+    if (this.#held.length === 0) return [];
+    const served = this.#held.filter(({ from }) => from <= confirmed);
+    if (served.length > 0) this.#held = this.#held.filter(({ from }) => from > confirmed);
+    return served.map(({ reader }) => reader);
+  }
+
+  /** True if readers wait, and no votes can be expected for them. */
+  isInVain(now: Instant): boolean {
+    if (this.#held.length === 0) return false;
+    const { nextSlot, oldestInFlight } = this.#log;
+    if (nextSlot === null) return true;
+    return oldestInFlight === null ? this.#queue.waiting === 0 : now - oldestInFlight > limits.stalledMs;
+  }
+
+  takeAll(): readonly Reader[] {
+    return this.#held.splice(0).map(({ reader }) => reader);
+  }
+}

@@ -1,0 +1,141 @@
+/** Reads that reach a replica in one message with a write, and the rows that a read waits for. */
+import { describe, expect, it } from "vitest";
+import { logTime, requestId, slot } from "../../../../src/support/brand.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { seededRandom } from "../../../../src/support/random.ts";
+import { ballot } from "../../../../src/paxos/ballot.ts";
+import type { ProtocolReply } from "../../../../src/paxos/messages.ts";
+import type { BatchRequest, ReadRequest, WriteRequest } from "../../../../src/replica/messages.ts";
+import type { Send, StepEffects } from "../../../../src/replica/step.ts";
+import { batchText } from "../../../support/batch-text.ts";
+import { ReplicaHarness, members, read, write } from "../harness.ts";
+
+const put = (id: string): WriteRequest => ({ ...write, id: requestId(id) });
+const batch = (...requests: readonly (WriteRequest | ReadRequest)[]): BatchRequest => ({ type: "batch", requests });
+const typeOf = ({ message }: Send): string => (message.type === "protocol" ? message.body.type : message.type);
+const count = (sends: readonly Send[], type: string): number => sends.filter((send) => typeOf(send) === type).length;
+
+/** A leader that has applied slot 1, with the write `first`. */
+function leader(): ReplicaHarness {
+  const harness = new ReplicaHarness(seededRandom(1), members);
+  harness.ask(1, put("first"));
+  harness.acceptorsHaveNothing();
+  harness.acceptorsPromise();
+  harness.acceptorsVote();
+  harness.sent.length = 0;
+  return harness;
+}
+
+function answerAll(harness: ReplicaHarness, type: string, body: ProtocolReply): readonly StepEffects[] {
+  const open = harness.sent.splice(0).filter((send) => typeOf(send) === type);
+  return open.map(({ call }) =>
+    harness.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 9, body } }),
+  );
+}
+
+describe("a read in one message with a write", () => {
+  it("[R8] needs no barrier at the leader, and keeps its place in the reply", () => {
+    const harness = leader();
+    const { send } = harness.ask(2, batch(read, put("second"), read));
+    expect([count(send, "accept"), count(send, "inquire")]).toEqual([3, 0]);
+    expect(harness.answer(2)).toBeNull();
+    harness.now += 7;
+    expect(harness.acceptorsVote()).toMatchObject({ restsOnRows: false });
+    const result = { type: "result", revision: 3, ageMs: 7 };
+    expect(harness.answer(2)).toMatchObject({ replies: [result, { type: "outcome" }, result] });
+    expect(count(harness.sent, "inquire")).toBe(0);
+  });
+
+  it("[R8] is not confirmed by votes on a batch that left before it arrived", () => {
+    const harness = leader();
+    harness.ask(2, put("second"));
+    harness.ask(3, batch(put("third"), read));
+    harness.acceptorsVote();
+    harness.now += limits.batchGapMs;
+    harness.step({ type: "wake" });
+    harness.acceptorsVote();
+    expect(harness.answer(3)).toMatchObject({ replies: [{ revision: 4 }, { type: "result", revision: 4 }] });
+  });
+
+  it("[R8] is not confirmed by a slot that a peer reports as chosen", () => {
+    const harness = leader();
+    const { send } = harness.ask(2, batch(put("second"), read));
+    const [{ message } = { message: null }] = send.filter((one) => typeOf(one) === "accept");
+    if (message?.type !== "protocol" || message.body.type !== "accept") throw new Error("nothing was proposed");
+    expect(count(harness.learn(message.body.value).send, "inquire")).toBeGreaterThan(1);
+    expect(harness.answer(2)).toBeNull();
+    harness.acceptorsHaveNothing();
+    expect(harness.answer(2)).toMatchObject({ replies: [{ type: "outcome" }, { type: "result" }] });
+  });
+
+  it("gets a barrier when the leadership is lost", () => {
+    const harness = leader();
+    harness.ask(2, batch(put("second"), read));
+    const outranked = {
+      type: "outranked",
+      promised: ballot(9, "enam", "x"),
+      floor: slot(0),
+      highest: slot(1),
+    } as const;
+    const [first] = answerAll(harness, "accept", outranked);
+    expect(count(first?.send ?? [], "inquire")).toBeGreaterThan(1);
+  });
+
+  it("gets a barrier when the votes do not come", () => {
+    const harness = leader();
+    harness.ask(2, batch(put("second"), read));
+    harness.now += limits.stalledMs;
+    expect(count(harness.step({ type: "wake" }).send, "inquire")).toBe(0);
+    harness.now += 1;
+    expect(count(harness.step({ type: "wake" }).send, "inquire")).toBeGreaterThan(1);
+  });
+
+  it("gets a barrier at once if the write needs no batch, or the replica does not lead", () => {
+    expect(count(leader().ask(2, batch(put("first"), read)).send, "inquire")).toBeGreaterThan(1);
+    const follower = new ReplicaHarness(seededRandom(1), members);
+    follower.ask(1, batch(put("first"), read));
+    follower.acceptorsHaveNothing();
+    follower.acceptorsPromise();
+    follower.acceptorsVote();
+    expect(follower.answer(1)).toMatchObject({ replies: [{ type: "outcome" }, { type: "result", revision: 1 }] });
+  });
+
+  it("fails with the others when the replica stops", () => {
+    const harness = leader();
+    harness.ask(2, batch(put("second"), read));
+    harness.learn("not a batch");
+    expect(harness.answer(2)).toMatchObject({ replies: [{ type: "failed" }, { failure: "unknown-semantics" }] });
+  });
+
+  it("counts among the reads that may wait", () => {
+    const harness = leader();
+    const reads = Array<ReadRequest>(512).fill(read);
+    const calls = limits.waitingReads / reads.length;
+    for (let at = 0; at < calls; at += 1) harness.ask(10 + at, batch(put(`w${at}`), ...reads));
+    harness.ask(2, read);
+    expect(harness.answer(2)).toMatchObject({ failure: "overloaded" });
+  });
+});
+
+describe("the rows of a replica", () => {
+  const afterBarrier = (request: ReadRequest): StepEffects | undefined => {
+    const harness = new ReplicaHarness(seededRandom(1), members);
+    harness.learn(batchText({ stamp: logTime(1), commands: [] }));
+    harness.ask(1, request);
+    const standing = {
+      type: "standing",
+      promised: null,
+      votes: [],
+      next: null,
+      floor: slot(0),
+      highest: slot(1),
+    } as const;
+    return answerAll(harness, "inquire", standing).find(({ reply }) => reply.length > 0);
+  };
+
+  it("[D1] need not be written for a linearizable read of a key, but for any other read", () => {
+    expect(afterBarrier(read)?.restsOnRows).toBe(false);
+    expect(afterBarrier({ ...read, query: { type: "position" } })?.restsOnRows).toBe(true);
+    expect(afterBarrier({ ...read, consistency: { type: "local", maxAgeMs: 0 } })?.restsOnRows).toBe(true);
+  });
+});

@@ -1,0 +1,67 @@
+/**
+ * Decides when a gateway sends its linearizable reads to the leader, in the calls of its writes. The votes on the writes
+ * then confirm the reads (SPEC R8), which saves a call and a barrier (docs/internals/decisions/0058). This needs a
+ * leader that is near, and so many writes that nearly every call has one: otherwise batches wait for calls that never come.
+ * It is a hint: any replica serves such a call correctly.
+ */
+import { limits } from "../../src/support/limits.ts";
+import { Lru } from "../../src/support/lru.ts";
+
+interface Traffic {
+  leader: string;
+  /** The shortest duration of a call of this leader, in ms. Null before the first. */
+  quickestMs: number | null;
+  /** The writes since the last call with reads, and the moving average of that number at each such call. */
+  writes: number;
+  writesPerCall: number;
+  /** Until this time, further writes are expected. */
+  writingUntil: number;
+}
+
+/** An answered call with small writes or linearizable reads. */
+export interface AnsweredCall {
+  readonly region: string;
+  /** The leader that the answer names. */
+  readonly leader: string;
+  readonly reads: number;
+  readonly writes: number;
+  readonly startedAt: number;
+  readonly answeredAt: number;
+}
+
+export class MixedCalls {
+  readonly #enough: number;
+  readonly #traffic = new Lru<Traffic>(limits.rememberedObjects);
+
+  /** @param enough the writes for each call with reads, from which on they share calls. */
+  constructor(enough: number) {
+    this.#enough = enough;
+  }
+
+  record(namespace: string, { region, leader, reads, writes, startedAt, answeredAt }: AnsweredCall): void {
+    let traffic = this.#traffic.get(namespace);
+    if (traffic?.leader !== leader) {
+      traffic = { leader, quickestMs: null, writes: 0, writesPerCall: 0, writingUntil: 0 };
+      this.#traffic.set(namespace, traffic);
+    }
+    if (region === leader) traffic.quickestMs = Math.min(traffic.quickestMs ?? Infinity, answeredAt - startedAt);
+    // Counted from the start of the call, so reads do not join writes that are slow.
+    if (writes > 0) traffic.writingUntil = Math.max(traffic.writingUntil, startedAt + limits.quietStoreMs);
+    traffic.writes += writes;
+    if (reads === 0) return;
+    // A single client has nothing to share, and one burst is not enough.
+    const counted = reads + writes > 1 ? Math.min(traffic.writes, 4 * this.#enough) : 0;
+    traffic.writesPerCall += (counted - traffic.writesPerCall) / 16;
+    traffic.writes = 0;
+  }
+
+  /** @returns the leader's region if a request of this kind belongs in a mixed call, otherwise null. */
+  leaderFor(namespace: string, kind: "read" | "write", nearest: string, now: number): string | null {
+    const traffic = this.#traffic.get(namespace);
+    if (traffic === null || traffic.writesPerCall < this.#enough || traffic.writingUntil <= now) return null;
+    const { leader, quickestMs } = traffic;
+    // A write must reach the leader in any case, so it measures the distance.
+    const isNear = quickestMs === null ? kind === "write" : quickestMs <= limits.coalescingMs;
+    return isNear || leader === nearest ? leader : null;
+  }
+}
