@@ -21,7 +21,7 @@ const distances = [
   { title: "none", rtt: {} },
   { title: "60, 80 and 100 ms", rtt: { "wnam-enam": 60, "enam-weur": 80, "wnam-weur": 100 } },
 ];
-const ms = (value: number): string => `${value.toFixed(0)} ms`;
+const ms = (value: number): string => (Number.isNaN(value) ? "no write" : `${value.toFixed(0)} ms`);
 
 async function inCluster<Result>(
   rtt: Record<string, unknown>,

@@ -64,23 +64,36 @@ function hopsOf({ headers }: Request): number {
 
 const tokens = tokenMemoryOf({ memory: isolateMemory });
 
-/** @returns null if the request may start now, or a promise of its turn. */
-export function turnOf(
+/** Calls `respond` when it is the request's turn. */
+export function inTurn(
   request: Request,
   execution: Pick<ExecutionContext, "waitUntil">,
   secretOf: (request: Request) => string | null,
-): Promise<void> | null {
+  respond: () => Promise<Response>,
+): Promise<Response> {
   const { headers } = request;
-  const afterwards = (work: Promise<unknown>): void => execution.waitUntil(work);
   const { clients } = isolateMemory;
   // Only a secret that is known to be valid names its token, or a stranger could use up that token's turns.
   const principal = tokens.isUsed ? tokens.get(secretOf(request) ?? "")?.principal : null;
   const [name, now] = [clientOf(headers, principal ?? root), time.arrived(Date.now())];
-  const turn = clients.admit(name, now, { after: requestTimer, afterwards });
-  if (!clients.isShared(now)) return turn;
+  const answered = clients.activity.arrived(name, now);
+  const turn = clients.isShared(name, now) ? turnOf(headers, name, now, execution) : null;
+  const response = turn === null ? respond() : turn.then(respond);
+  return answered === null ? response : response.finally(() => answered(time.reader()(Date.now())));
+}
+
+/** @returns null if the request may start now, or a promise of its turn. */
+function turnOf(
+  headers: Headers,
+  name: string,
+  now: number,
+  execution: Pick<ExecutionContext, "waitUntil">,
+): Promise<void> | null {
+  const { clients } = isolateMemory;
+  const turn = clients.admit(name, now, { after: requestTimer, afterwards: (work) => execution.waitUntil(work) });
   // Larger bodies are refused.
   const bytes = Math.min(Number(headers.get("content-length")), limits.keysBodyBytes);
-  const delayMs = clients.delayOf(name, now, bytes / limits.sharedBytesPerMs);
+  const delayMs = clients.delayOf(name, "bytes", now, bytes / limits.sharedBytesPerMs);
   return delayMs === 0 ? turn : new Promise((resolve) => void requestTimer(delayMs, resolve));
 }
 

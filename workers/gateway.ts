@@ -1,6 +1,6 @@
 /** The main module of the Worker: the gateway, which handles all requests, and the classes of the Durable Objects. */
 import { answering } from "./app.ts";
-import { turnOf } from "./arrival.ts";
+import { inTurn } from "./arrival.ts";
 import { authenticate, secretOf } from "./authentication.ts";
 import { isEtcdStream } from "./compat/etcd/routes.ts";
 import { consoleResponse } from "./console/serve.ts";
@@ -22,8 +22,8 @@ export default {
   scheduled,
   fetch(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> | Response {
     // Like shared calls, turns need requests that resume each other.
-    const turn = env.SYNOD_GATHER === "false" ? null : turnOf(request, execution, secretOf);
-    return turn === null ? respond(request, env, execution) : turn.then(async () => respond(request, env, execution));
+    if (env.SYNOD_GATHER === "false") return respond(request, env, execution);
+    return inTurn(request, execution, secretOf, () => respond(request, env, execution));
   },
 };
 

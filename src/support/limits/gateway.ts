@@ -73,8 +73,15 @@ export const gatewayLimits = {
   stampCharacters: 64,
 
   // --- fairness ---
-  /** A client counts as active for this long after a request, in ms: one that sends once a second is always active. */
+  /**
+   * A client counts as active for `activeClientMs` after a request that followed its last request or response within
+   * `activeGapMs`. So a probe that arrives once a second does not. Together, `crowdClients` clients count with any request.
+   */
   activeClientMs: 2_000,
+  activeGapMs: 500,
+  crowdClients: 3,
+  /** A pipeline counts writes of others as activity if they are this few of its calls apart, however long those take. */
+  activeGapCalls: 4,
   /** The requests that one of several clients may start in a turn of the event loop. Others wait for so many at each step. */
   requestsPerTurn: 6,
   /** A request starts after this time in any case, in ms: well below the timeouts of clients. */

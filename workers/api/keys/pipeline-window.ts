@@ -1,7 +1,7 @@
 /**
  * How many requests a pipeline sends at once. A large batch is cheaper, but every other client waits until it is applied. So
- * batches are small while others are active: while this gateway gets other requests, or the store has revisions that the
- * pipeline did not make. Used by `pipeline.ts`, for each kind of request. No safety rule depends on it.
+ * batches are small while others are active: while this gateway has active clients, or the store gets frequent revisions that
+ * the pipeline did not make. Used by `pipeline.ts`, for each kind of request. No safety rule depends on it.
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { RequestContext } from "../../context.ts";
@@ -16,6 +16,8 @@ export class PipelineWindow {
   #sent = 0;
   /** The number of the last answered call, and its last revision. */
   #last: { readonly call: number; readonly revision: number } | null = null;
+  /** When a revision of another client was last noticed, and when one closely followed another. */
+  #foreign = { at: -Infinity, call: -Infinity };
   #othersWroteAt = -Infinity;
   #quickestMs = Infinity;
 
@@ -36,7 +38,7 @@ export class PipelineWindow {
   }
 
   #isShared(): boolean {
-    const { lastAt } = this.#context.memory.clients;
+    const lastAt = this.#context.memory.clients.activity.lastAt(null);
     const seenAt = Math.max(lastAt, this.#othersWroteAt);
     return seenAt > this.#openedAt && this.#context.now() < seenAt + limits.activeClientMs;
   }
@@ -64,8 +66,16 @@ export class PipelineWindow {
         if (part.type === "answer" && part.reply.type === "outcome") revision = Math.max(revision, part.reply.revision);
       }
       if (revision === 0) return;
-      if (this.#last?.call === call - 1 && revision - this.#last.revision > requests) this.#othersWroteAt = now;
+      if (this.#last?.call === call - 1) this.#noteForeign(revision - this.#last.revision - requests, call, now);
       this.#last = { call, revision };
     };
+  }
+
+  /** Single revisions that are far apart are those of a probe. */
+  #noteForeign(revisions: number, call: number, now: number): void {
+    if (revisions <= 0) return;
+    const isClose = now - this.#foreign.at < limits.activeGapMs || call - this.#foreign.call <= limits.activeGapCalls;
+    if (revisions > 1 || isClose) this.#othersWroteAt = now;
+    this.#foreign = { at: now, call };
   }
 }

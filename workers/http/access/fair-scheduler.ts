@@ -2,10 +2,11 @@
  * Shares the gateway's thread among clients. While several clients are active, each may start only a few requests in one
  * turn of the event loop. So a client with many connections waits behind its own requests, and the others do not. Large
  * bodies and batches are also spread over time. Called for each request. Never refuses a request, and never delays a
- * client that is alone.
+ * client that is alone, or beside a probe (`activity.ts`).
  */
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/lru.ts";
+import { Activity } from "./activity.ts";
 import { addressOf } from "./time-rate-limit.ts";
 
 /** The timers of one request. The platform cancels them when the request ends, unless `afterwards` keeps it alive. */
@@ -27,28 +28,18 @@ export const clientOf = (headers: Headers, { root, id }: { readonly root: boolea
 
 export class FairScheduler {
   readonly #clients = new Lru<Client>(limits.rememberedObjects);
-  /** For each client, when its next large request may start. */
+  /** For each client and limit, when its next large request may start. */
   readonly #largeAt = new Lru<number>(limits.rememberedObjects);
-  #lastClient = "";
-  #lastAt = -Infinity;
-  #sharedUntil = -Infinity;
+  readonly activity = new Activity();
 
-  /** When the last request arrived. */
-  get lastAt(): number {
-    return this.#lastAt;
-  }
-
-  /** Whether several clients are active. */
-  isShared(now: number): boolean {
-    return now < this.#sharedUntil;
+  /** Whether other clients than this one are active. */
+  isShared(name: string, now: number): boolean {
+    return now < this.activity.lastAt(name) + limits.activeClientMs;
   }
 
   /** @returns null if the request may start now. Otherwise it may start when the promise is resolved. */
   admit(name: string, now: number, timers: Timers): Promise<void> | null {
-    if (name !== this.#lastClient) this.#sharedUntil = this.#lastAt + limits.activeClientMs;
-    this.#lastClient = name;
-    this.#lastAt = now;
-    if (!this.isShared(now)) return null;
+    if (!this.isShared(name, now)) return null;
     const client = this.#clients.get(name) ?? { started: 0, waiting: new Set() };
     if (client.started >= limits.requestsPerTurn) {
       const turn = waitForTurn(client, timers);
@@ -66,10 +57,11 @@ export class FairScheduler {
    * @param gapMs the time between this request and the client's next large one. Below 1 ms a request is not large.
    * @returns how long this request must wait, in ms.
    */
-  delayOf(name: string, now: number, gapMs: number): number {
-    if (!(gapMs >= 1) || !this.isShared(now)) return 0;
-    const delayMs = Math.min(limits.largeRequestWaitMs, Math.max(0, (this.#largeAt.get(name) ?? now) - now));
-    this.#largeAt.set(name, now + delayMs + gapMs);
+  delayOf(name: string, kind: "bytes" | "operations", now: number, gapMs: number): number {
+    if (!(gapMs >= 1) || !this.isShared(name, now)) return 0;
+    const key = `${kind} ${name}`;
+    const delayMs = Math.min(limits.largeRequestWaitMs, Math.max(0, (this.#largeAt.get(key) ?? now) - now));
+    this.#largeAt.set(key, now + delayMs + gapMs);
     return delayMs;
   }
 }

@@ -281,6 +281,17 @@ export const greedyClients: readonly Twin[] = [
     expected: /starts a few requests/,
   },
   {
+    name: "takes-a-waiting-client-for-a-probe",
+    area,
+    rule: "liveness",
+    wrong: "A client whose requests take long beside a greedy one sends rarely, and so never gets its share.",
+    file: "workers/http/access/activity.ts",
+    find: "|| now - seen.answeredAt < limits.activeGapMs",
+    replace: "",
+    check: "test/unit/workers/http/fair-scheduler.test.ts",
+    expected: /closely follows its last request or response/,
+  },
+  {
     name: "overlooks-writers-at-other-gateways",
     area,
     rule: "bounds",

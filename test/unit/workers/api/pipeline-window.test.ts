@@ -10,7 +10,8 @@ let now: number;
 let context: RequestContext;
 let window: PipelineWindow;
 
-const request = () => void context.memory.clients.admit("other", now, context);
+const probe = () => void context.memory.clients.activity.arrived("other", now);
+const request = () => [1, 2].forEach(probe);
 
 beforeEach(() => {
   now = 0;
@@ -42,13 +43,27 @@ it("are large while the pipeline is alone", () => {
   expect(fill()).toEqual([500, 500]);
 });
 
-it("are small after a revision of another client", () => {
+it("are small after a revision of another client and one more", () => {
   call(5, 110);
-  call(5, 121);
+  call(5, 122);
   expect(fill()).toEqual([100]);
 });
 
-it("are small for a while after another request at the gateway", () => {
+it.each([
+  [5, 100, 500],
+  [5, 99, 100],
+  [4, 1_000, 100],
+])("beside a single revision after %i calls of %i ms have %i requests", (calls, tookMs, room) => {
+  for (let at = 1; at <= 2 * calls; at += 1) call(tookMs, 10 * at + Math.floor(at / calls));
+  expect(window.room).toBe(room);
+});
+
+it("stay large beside a probe at the gateway", () => {
+  for (now = 1_000; now <= 3_000; now += 1_000) probe();
+  expect(window.room).toBe(500);
+});
+
+it("are small for a while after frequent requests at the gateway", () => {
   now += 1;
   request();
   expect(window.room).toBe(100);

@@ -19,7 +19,12 @@ function admit(name: string, now = 0): Promise<void> | null {
     timers.set(then, ms);
     return () => void timers.delete(then);
   };
+  queue.activity.arrived(name, now);
   return queue.admit(name, now, { after, afterwards: () => undefined });
+}
+
+function beActive(name: string): void {
+  expect([admit(name), admit(name)]).toEqual([null, null]);
 }
 
 function flood(count: number, now = 0): void {
@@ -38,13 +43,13 @@ async function fire(due: readonly (() => void)[]): Promise<void> {
 }
 
 it("never delays a client that is alone", () => {
-  expect(admit("other")).toBeNull();
+  beActive("other");
   flood(100, limits.activeClientMs);
   expect([started.length, timers.size]).toEqual([100, 0]);
 });
 
 it("starts a few requests of a greedy client in each turn, and those of another client at once", async () => {
-  expect(admit("other")).toBeNull();
+  beActive("other");
   flood(2 * perTurn + 1);
   expect(started).toHaveLength(perTurn);
   expect(admit("other")).toBeNull();
@@ -56,7 +61,7 @@ it("starts a few requests of a greedy client in each turn, and those of another 
 });
 
 it("continues if the platform has cancelled the timer of a turn", async () => {
-  expect(admit("other")).toBeNull();
+  beActive("other");
   flood(perTurn + 3);
   for (const then of timersOf(0)) timers.delete(then);
   await fire(timersOf(limits.turnWaitMs).slice(0, 1));
@@ -66,12 +71,39 @@ it("continues if the platform has cancelled the timer of a turn", async () => {
 });
 
 it("spreads large requests over time, but only beside another client", () => {
-  const delays = (...gaps: number[]) => gaps.map((gapMs) => queue.delayOf("greedy", 0, gapMs));
+  const delays = (...gaps: number[]) => gaps.map((gapMs) => queue.delayOf("greedy", "bytes", 0, gapMs));
   flood(1);
   expect(delays(100, 100)).toEqual([0, 0]);
-  expect(admit("other")).toBeNull();
+  beActive("other");
   expect(delays(100, 0.5, Number.NaN, 9_000, 1)).toEqual([0, 0, 0, 100, limits.largeRequestWaitMs]);
-  expect(queue.delayOf("other", 0, 100)).toBe(0);
+  expect([queue.delayOf("other", "bytes", 0, 100), queue.delayOf("greedy", "operations", 0, 100)]).toEqual([0, 0]);
+});
+
+/** Other clients send a request each at these times. @returns whether the greedy client is then delayed. */
+function isDelayedBeside(names: readonly string[], times: readonly number[], tookMs = 0): boolean {
+  queue = new FairScheduler();
+  for (const at of times) {
+    for (const name of names) {
+      queue.activity.arrived("greedy", at);
+      queue.activity.arrived(name, at)?.(at + tookMs);
+    }
+  }
+  const now = times.at(-1) ?? 0;
+  queue.activity.arrived("greedy", now);
+  expect(queue.isShared("greedy", now + limits.activeClientMs)).toBe(false);
+  return [1, 2].map(() => queue.delayOf("greedy", "bytes", now + limits.activeClientMs - 1, 100))[1] === 100;
+}
+
+it("does not delay a client beside two probes that arrive once a second, but beside three", () => {
+  expect(isDelayedBeside(["a", "b"], [0, 1_000, 2_000], 500)).toBe(false);
+  expect(isDelayedBeside(["a", "b", "c"], [0])).toBe(true);
+  expect(isDelayedBeside(["a", "b", "c", "d", "e"], [0])).toBe(true);
+});
+
+it("delays a client beside one whose request closely follows its last request or response", () => {
+  expect(isDelayedBeside(["a"], [0, limits.activeGapMs])).toBe(false);
+  expect(isDelayedBeside(["a"], [0, limits.activeGapMs - 1])).toBe(true);
+  expect(isDelayedBeside(["a"], [0, 3_000], 3_000 - limits.activeGapMs + 1)).toBe(true);
 });
 
 it("distinguishes clients by address and program", () => {
