@@ -125,6 +125,7 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
     requested.delete(region);
     if (reply !== null && !isOpen(reply)) copies.settled();
     if (reply !== null && reply.type !== "failed") {
+      outlast(context, requested);
       resumeCleanUps(context);
       return { region, reply, inDoubt: copies.inDoubt };
     }
@@ -138,6 +139,7 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
     }
     askNext();
   }
+  outlast(context, requested);
   throw failureOf(failures.at(-1), copies.outcome);
 }
 
@@ -145,6 +147,16 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
 async function findLeader(context: RequestContext): Promise<void> {
   const [nearest = ""] = inOrder(context, null);
   if ((await askInKnownForm(context, nearest, anyRead, limits.localHedgeMs)) === null) avoid(context, nearest);
+}
+
+/**
+ * A copy that shares the call of another request has no I/O of its own. The runtime takes a request without any for hung,
+ * and cancels it despite `afterwards`. So a timer keeps this request alive until its copies are answered.
+ */
+function outlast(context: RequestContext, copies: ReadonlyMap<string, Promise<Settled>>): void {
+  if (copies.size === 0 || !context.coalesces) return;
+  const cancel = context.after(limits.sharedCallMs, () => undefined);
+  void Promise.allSettled(copies.values()).then(cancel);
 }
 
 /**

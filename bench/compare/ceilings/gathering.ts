@@ -26,12 +26,8 @@ export class Gathering<Item> {
     this.#pace = new CallPacing(gapMs);
   }
 
-  /** @param send sends all waiting items. @param stay keeps the call alive if this request is cancelled. */
-  async carry(
-    item: Item,
-    send: (items: readonly Item[]) => Promise<void>,
-    stay: (work: Promise<void>) => void,
-  ): Promise<void> {
+  /** @param send sends all waiting items. A request must stay alive until the result is settled. */
+  async carry(item: Item, send: (items: readonly Item[]) => Promise<void>): Promise<void> {
     const since = Date.now();
     this.#pace.requestsArrived(since);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -40,7 +36,7 @@ export class Gathering<Item> {
     const [first = mine] = this.#waiting;
     while (this.#waiting[0] === mine && this.#nextAt() > Date.now()) await pause(1);
     const waitsOn = first !== mine && since <= first.since + lostMs && this.#nextAt() > since;
-    if (!waitsOn && this.#waiting.includes(mine)) return this.#leave(send, stay);
+    if (!waitsOn && this.#waiting.includes(mine)) return this.#leave(send);
     const timer = setTimeout(() => undefined, longMs);
     return promise.finally(() => clearTimeout(timer));
   }
@@ -49,7 +45,7 @@ export class Gathering<Item> {
     return this.#pace.nextAt(this.#underWay, this.#waiting.length);
   }
 
-  async #leave(send: (items: readonly Item[]) => Promise<void>, stay: (work: Promise<void>) => void): Promise<void> {
+  async #leave(send: (items: readonly Item[]) => Promise<void>): Promise<void> {
     const waiters = this.#waiting;
     this.#waiting = [];
     const leftAt = Date.now();
@@ -60,7 +56,7 @@ export class Gathering<Item> {
       const now = Date.now();
       this.#pace.callAnswered(now, now - leftAt, this.#waiting.length);
     };
-    const work = send(waiters.map(({ item }) => item)).then(
+    return send(waiters.map(({ item }) => item)).then(
       () => {
         ended();
         for (const waiter of waiters) waiter.carried();
@@ -71,7 +67,5 @@ export class Gathering<Item> {
         throw error;
       },
     );
-    stay(work);
-    return work;
   }
 }

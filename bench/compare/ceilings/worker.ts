@@ -108,7 +108,10 @@ export class Replicate extends WorkerEntrypoint<Env> {
       if (this.env.LEADS === "true") await only(this.env.LEADER).put(text);
       else await this.env.PEER_1.put(text);
     };
-    await gathering.carry(await putOf(request), send, (work) => this.ctx.waitUntil(work));
+    const work = gathering.carry(await putOf(request), send);
+    // Other requests depend on this one, or settle its promise, even if its client disconnects.
+    this.ctx.waitUntil(work);
+    await work;
     return answer();
   }
 }
@@ -135,11 +138,7 @@ export class Leader extends DurableObject<Env> {
   }
 
   async put(puts: string): Promise<void> {
-    await this.#rounds.carry(
-      puts,
-      (all) => this.#round(JSON.stringify(all)),
-      () => undefined,
-    );
+    await this.#rounds.carry(puts, (all) => this.#round(JSON.stringify(all)));
   }
 
   async #round(round: string): Promise<void> {

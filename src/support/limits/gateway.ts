@@ -21,6 +21,8 @@ export const gatewayLimits = {
    */
   coalescingMs: 25,
   coalescingWaitMs: 200,
+  /** The longest wait for the call of another request, in ms: it may be repeated once. */
+  sharedCallMs: 10_000,
   /** The largest request that gathers, in characters, and the most requests and characters in one call. */
   coalescedBytes: 8 * KiB,
   coalescedRequests: 256,
