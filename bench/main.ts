@@ -18,6 +18,7 @@ import { pipelinedPuts } from "./compare/pipeline.ts";
 import { help, readOptions } from "./compare/options.ts";
 import type { Options } from "./compare/options.ts";
 import { prepare, warmUp } from "./compare/prepare.ts";
+import { printProbed } from "./compare/probed.ts";
 import { Resources } from "./compare/resources.ts";
 import { startSynodCluster, startSynodSingle } from "./compare/synod.ts";
 import { since, used } from "./compare/system.ts";
@@ -26,6 +27,7 @@ import { cells, head, spread } from "./compare/table.ts";
 import type { Row } from "./compare/table.ts";
 import { circumstances, median, printHead, printTable } from "./report.ts";
 import { printTokens } from "./compare/tokens.ts";
+import { printWatched } from "./compare/watched.ts";
 
 const progress = (what: string): void => void process.stderr.write(`${what} ...\n`);
 
@@ -214,6 +216,8 @@ async function run(options: Options, resources: Resources): Promise<void> {
   printProcesses(results.all, compared);
   if (options.only.has("tokens")) results.all.push(...(await printTokens(resources, options)));
   if (options.only.has("fairness")) await printFairness(resources, options, synod);
+  if (options.only.has("watched")) await printWatched(options, synod);
+  if (options.only.has("probe")) await printProbed(resources, options, synod);
   if (options.json === undefined) return;
   writeFileSync(options.json, `${JSON.stringify({ ...circumstances(), options, series: results.all })}\n`);
 }
@@ -239,6 +243,7 @@ generator shares the cores with what it measures. Ceilings stand in the columns 
   } finally {
     await resources.end();
   }
+  resources.log.check();
 }
 
 await main().catch((error: unknown) => {

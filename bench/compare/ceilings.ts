@@ -75,7 +75,7 @@ export async function startCeilings(resources: Resources): Promise<Readonly<Reco
     const storageDirectory = resources.subdirectory(`ceiling/objects-${index}`);
     const { keeper } = resources;
     const sockets = [...steps.map(({ name }) => name), "door"];
-    const log = (line: string): void => void process.stderr.write(`ceiling: ${line}\n`);
+    const log = (line: string): void => resources.log.add(`ceiling: ${line}`);
     const runtime = await RuntimeProcess.start({ configFile, storageDirectory, sockets, keeper, log });
     resources.add(() => runtime.stop());
     await untilAnswering(`http://127.0.0.1:${runtime.port("object")}`, runtime);

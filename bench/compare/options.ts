@@ -10,13 +10,17 @@ export const help = `Synod beside etcd and beside the runtime's own limits, on t
   --seconds N          how long a turn is (2)
   --connections A,B    1, or multiples of 3 (1,15,63,255)
   --watchers N         of the fan-out (500)
-  --only A,B           of puts, linearizable, local, mixed, batch, fan-out, disk, fairness, tokens (all)
+  --only A,B           of puts, linearizable, local, mixed, batch, fan-out, disk, fairness, tokens (these by default),
+                       watched, probe
   --json FILE          every round, for programs
 `;
 
 const parts = ["puts", "linearizable", "local", "mixed", "batch", "fan-out", "disk", "fairness", "tokens"] as const;
+/** These run only if they are named. */
+const extras = ["watched", "probe"] as const;
+const known = [...parts, ...extras];
 
-export type Part = (typeof parts)[number];
+export type Part = (typeof known)[number];
 
 export interface Options {
   readonly rounds: number;
@@ -76,7 +80,7 @@ function connectionCount(text: string): number {
 }
 
 function part(text: string): Part {
-  const found = parts.find((one) => one === text);
-  if (found === undefined) throw new TypeError(`--only knows ${parts.join(", ")}`);
+  const found = known.find((one) => one === text);
+  if (found === undefined) throw new TypeError(`--only knows ${known.join(", ")}`);
   return found;
 }

@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Keeper } from "../../src/launcher/keeper-client.ts";
+import { RuntimeLog } from "./runtime-log.ts";
 
 /** How long a process may take to end by itself before it is killed. */
 const stopTimeoutMs = 5_000;
@@ -15,6 +16,7 @@ const stopTimeoutMs = 5_000;
 export class Resources {
   readonly directory: string;
   readonly keeper: Keeper;
+  readonly log = new RuntimeLog();
   readonly #undo: (() => void | Promise<void>)[] = [];
   #ending: Promise<void> | undefined;
 

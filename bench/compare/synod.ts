@@ -26,8 +26,9 @@ export async function startSynodCluster(resources: Resources, root?: string, tok
   ];
   const env = { ...process.env, SYNOD_TOKEN: token };
   // A cluster that asks for tokens prints an audit line for each write.
-  const errors = token === undefined ? "inherit" : "ignore";
+  const errors = token === undefined ? "pipe" : "ignore";
   const child = resources.spawn(process.execPath, [started, ...flags], ["ignore", "pipe", errors], "SIGINT", env);
+  resources.log.follow(child.stderr);
   if (child.stdout === null || child.pid === undefined) throw new Error("the cluster has no output");
   const regions: { readonly region: string; readonly url: string; readonly pid: number }[] = [];
   for await (const line of createInterface({ input: child.stdout })) {
@@ -49,7 +50,8 @@ export async function startSynodCluster(resources: Resources, root?: string, tok
 
 export async function startSynodSingle(resources: Resources): Promise<System> {
   const flags = ["--port", "0", "--data", resources.subdirectory("single")];
-  const child = resources.spawn(process.execPath, [script("start"), ...flags], ["ignore", "pipe", "inherit"], "SIGINT");
+  const child = resources.spawn(process.execPath, [script("start"), ...flags], ["ignore", "pipe", "pipe"], "SIGINT");
+  resources.log.follow(child.stderr);
   if (child.stdout === null || child.pid === undefined) throw new Error("npm start has no output");
   const lines = createInterface({ input: child.stdout });
   const [line] = (await Promise.race([once(lines, "line"), once(child, "close")])) as [unknown];
