@@ -48,7 +48,10 @@ function openSocket(url: string, onReady: () => void): void {
 
 const open = kind === "WebSockets" ? openSocket : openStream;
 for (let first = 0; first < keyCount; first += opening) {
-  const urls = Array.from({ length: opening }, (_, at) => `${bases[(first + at) % bases.length]}/watch?key=${keyOf(first + at)}`);
+  const urls = Array.from(
+    { length: opening },
+    (_, at) => `${bases[(first + at) % bases.length]}/watch?key=${keyOf(first + at)}`,
+  );
   await Promise.all(urls.map(async (url) => new Promise<void>((resolve) => open(url, resolve))));
 }
 parentPort?.postMessage("ready");

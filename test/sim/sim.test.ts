@@ -73,6 +73,7 @@ const happened = [
   "lease-revoked",
   "watch-checked",
   "watch-shared",
+  "watch-feed",
   "watch-delay-checked",
   "watch-revision-compacted",
   "bookmark-checked",

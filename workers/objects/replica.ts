@@ -47,6 +47,8 @@ export class Replica extends DurableObject<Bindings> {
   /** The applied slot up to which all watches were sent their events. */
   #sentSlot = 0;
   #willSendEvents = false;
+  #sentAt = 0;
+  #willSave = false;
   #willRetry = false;
   /** When to check for missed changes, while there are WebSockets. */
   #nextCheckAt: number;
@@ -92,7 +94,8 @@ export class Replica extends DurableObject<Bindings> {
         console.error(JSON.stringify({ message: "replica stops", event, row, error: String(error) }));
         ctx.abort("a replica's invariant broke; it starts again from storage");
       },
-      othersReadRows: () => this.#sockets.size > 0,
+      // With many sockets, the rows are written before each pass.
+      othersReadRows: () => this.#sockets.size > 0 && this.#sockets.size <= limits.watchSocketsNotifiedAtOnce,
       onStarted: ({ store }) => {
         // M23: the rows were deleted, and the pusher and the watches belong to them.
         if (this.#hasStarted) this.#sockets.closeAll("the namespace is being restored; reconnect");
@@ -171,6 +174,7 @@ export class Replica extends DurableObject<Bindings> {
       case "nothing":
         return;
       case "unblocked":
+        this.#executor.write(running);
         if (this.#sockets.sendEventsTo(socket, running.store, Date.now())) this.#sendEventsSoon(running);
         return this.#retryForMemory(running);
       case "progress": {
@@ -261,16 +265,29 @@ export class Replica extends DurableObject<Bindings> {
     this.#retryForMemory(running);
     if (this.#sentSlot === running.store.appliedSlot) return;
     // With many sockets the events are sent after the answers, because sending takes long.
-    if (this.#sockets.size > limits.watchSocketsNotifiedAtOnce) this.#sendEventsSoon(running);
+    if (this.#sockets.size > limits.watchSocketsNotifiedAtOnce) this.#sendEventsSoon(running, this.#restLeftMs());
     else this.#sendEvents(running);
   }
 
   /** The runtime sends these messages only after the applied rows are durable (D1). */
   #sendEvents(running: Running): void {
     this.#sentSlot = running.store.appliedSlot;
+    this.#sentAt = Date.now();
+    if (running.rows.hasBuffered) this.#executor.write(running);
     const more = this.#executor.runOrRestart("send-events", () => this.#sockets.sendEvents(running.store, Date.now()));
     if (more) this.#sendEventsSoon(running);
     this.#retryForMemory(running);
+    this.#savePositionsSoon();
+  }
+
+  /** The timer keeps the object awake, so it cannot hibernate with old positions. */
+  #savePositionsSoon(): void {
+    if (this.#willSave || !this.#sockets.hasOldPositions) return;
+    this.#willSave = true;
+    setTimeout(() => {
+      this.#willSave = false;
+      this.#sockets.savePositions();
+    }, limits.watchPositionMs);
   }
 
   #retryForMemory(running: Running): void {
@@ -283,12 +300,18 @@ export class Replica extends DurableObject<Bindings> {
     }, limits.memoryRetryMs);
   }
 
-  #sendEventsSoon(running: Running): void {
+  /** Each pass visits every socket. So passes keep a distance, in which changes accumulate and writes go on. */
+  #restLeftMs(): number {
+    const restMs = Math.min(limits.sharedWatchRestMs, this.#sockets.size / limits.sharedWatchRepliesPerMs);
+    return Math.min(restMs, Math.max(0, this.#sentAt + restMs - Date.now()));
+  }
+
+  #sendEventsSoon(running: Running, afterMs = 0): void {
     if (this.#willSendEvents) return;
     this.#willSendEvents = true;
     setTimeout(() => {
       this.#willSendEvents = false;
       this.#sendEvents(running);
-    }, 0);
+    }, afterMs);
   }
 }

@@ -6,7 +6,7 @@
  */
 import { limits } from "../../src/support/limits.ts";
 import type { MemoryShare } from "../../src/support/memory-budget.ts";
-import { isFollowed, startOf } from "../../src/store/history/events.ts";
+import { isTouched, startOf } from "../../src/store/history/events.ts";
 import type { EventPosition, EventQuery } from "../../src/store/history/events.ts";
 import type { Touched } from "../../src/store/history/change-log.ts";
 import type { Store } from "../../src/store/store.ts";
@@ -81,6 +81,7 @@ export class WatchSockets {
   #unackedSize = 0;
   /** A watch is blocked because the limit for all sockets is reached. */
   #isLimitReached = false;
+  #hasOldPositions = false;
 
   /** @param awake gets the events of new sockets. If it is null, they hibernate and the platform delivers the events. */
   constructor(ctx: DurableObjectState, memory: MemoryShare, awake: SocketHandlers | null) {
@@ -176,7 +177,9 @@ export class WatchSockets {
         const freed = window.unacked.length < watcher.window.unacked.length;
         this.#change(watcher, window);
         this.#save(watcher);
-        return freed ? "unblocked" : "nothing";
+        // A watch that the last pass has served waits for the next one, and shares its reads.
+        const isBehind = this.#isLimitReached || this.#sentTo === null || isBefore(window.next, this.#sentTo);
+        return freed && isBehind ? "unblocked" : "nothing";
       }
     }
   }
@@ -279,14 +282,25 @@ export class WatchSockets {
   }
 
   /**
-   * Moves a watch on without events. Its attachment is only updated now and then, but before the position is compacted.
+   * Moves a watch on without events. Its attachment is updated by `savePositions`, or before the position is compacted.
    * Otherwise a restarted object would report a loss of events that never existed.
    */
   #moveTo(watcher: Watcher, to: EventPosition, { revision, compactedRevision }: Store): void {
     this.#change(watcher, movedTo(watcher.window, to));
     const { saved } = watcher;
-    if (saved.revision < compactedRevision || saved.revision + limits.watchPositionRevisions < revision)
-      this.#save(watcher);
+    if (saved.revision < compactedRevision) this.#save(watcher);
+    else this.#hasOldPositions ||= saved.revision + limits.watchPositionRevisions < revision;
+  }
+
+  /** Whether a restarted object would read many revisions again. */
+  get hasOldPositions(): boolean {
+    return this.#hasOldPositions;
+  }
+
+  savePositions(): void {
+    this.#hasOldPositions = false;
+    for (const watcher of this.#watchers.values())
+      if (isBefore(watcher.saved, watcher.window.next)) this.#save(watcher);
   }
 
   #sendPages(watcher: Watcher, round: Pass): void {
@@ -368,7 +382,7 @@ function refuseCompacted(socket: WebSocket, { from }: EventQuery, { revision, co
   close(socket, closing.compacted, `compacted; next=${compactedRevision}`);
 }
 
-/** The keys that changed since a position; null if there are too many. */
+/** The keys that changed since a position, in order; null if there are too many. */
 function touchedFrom(store: Store, from: EventPosition): Touched {
   const query = { range: allKeys, from, puts: true, deletes: true, previous: false };
   const read = store.events(query, {
@@ -377,11 +391,11 @@ function touchedFrom(store: Store, from: EventPosition): Touched {
     changes: limits.watchEvents,
   });
   if (read.type === "compacted" || read.next.revision <= store.revision) return null;
-  return read.events.map(({ entry }) => entry.key);
+  return read.events.map(({ entry }) => entry.key).toSorted();
 }
 
 const concerns = (touched: Touched, { window }: Watcher): boolean =>
-  touched === null || touched.some((key) => isFollowed(window.query, key));
+  touched === null || isTouched(window.query, touched);
 
 /** Reads one page. Watches with the same query and position share it. */
 function read({ kind, window }: Watcher, round: Pass): Page | "compacted" {

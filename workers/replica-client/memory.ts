@@ -13,6 +13,7 @@ import { MixedCalls } from "./mixed-calls.ts";
 import { Lru } from "../../src/support/lru.ts";
 import type { SharedRequest } from "./watching/open-request.ts";
 import type { EventPage } from "./watching/event-page.ts";
+import type { Feed } from "./watching/feed.ts";
 import type { Bucket } from "../http/access/time-rate-limit.ts";
 import { ConnectionLimit } from "../http/streams/connection-limit.ts";
 import { FairScheduler } from "../http/access/fair-scheduler.ts";
@@ -72,6 +73,9 @@ export class Memory {
   readonly rests = new Lru<number>(limits.rememberedObjects, limits.sharedAnswerBytes);
   /** Recent answers to them, by position, namespace and filter. */
   readonly answers = new Lru<EventPage>(limits.sharedAnswers, limits.sharedAnswerBytes);
+  /** The requests that watchers of different keys share, by namespace, and how many filters start one. */
+  readonly feeds = new Lru<Feed>(limits.rememberedObjects);
+  readonly feedFilters: number;
   /** The last position of round-robin lookups, by namespace and service. */
   readonly turns = new Lru<number>(limits.rememberedObjects);
   /** The time until which a replica is not asked again to confirm its state, by namespace. */
@@ -98,7 +102,12 @@ export class Memory {
   };
 
   /** @param quietMs as in `EntryCache`. @param several as in `Leaders`. */
-  constructor(quietMs: number = limits.quietStoreMs, several: number = limits.straightWrites) {
+  constructor(
+    quietMs: number = limits.quietStoreMs,
+    several: number = limits.straightWrites,
+    feedFilters: number = limits.feedFilters,
+  ) {
+    this.feedFilters = feedFilters;
     this.entries = new EntryCache(quietMs);
     this.leaders = new Leaders(several);
     this.mixedCalls = new MixedCalls(limits.mixedCallWrites);

@@ -27,7 +27,11 @@ const changesPerAnswer = 10_000;
 
 export class Watches {
   readonly #store: Store;
-  #waiting: readonly Waiting[] = [];
+  #waiting: Waiting[] = [];
+  /** When the first wait ends. */
+  #until = Infinity;
+  /** The revision at which all waiting watches were last examined. */
+  #revision = -1;
 
   constructor(store: Store) {
     this.#store = store;
@@ -49,7 +53,8 @@ export class Watches {
     else if (this.#waiting.length >= limits.waitingWatches) {
       fail(step, handle, "too-many-watches", `this replica has ${limits.waitingWatches} waiting watches, its limit`);
     } else {
-      this.#waiting = [...this.#waiting, waiting];
+      this.#waiting.push(waiting);
+      this.#until = Math.min(this.#until, waiting.until);
       return ageMs === null || ageMs > limits.watchConfirmMs;
     }
     return false;
@@ -60,28 +65,32 @@ export class Watches {
     const touched = this.#store.takeTouched();
     if (this.#waiting.length === 0) return;
     if (this.#store.loading) return this.failAll(step, "catching-up", halfLoaded);
+    const quiet = touched !== null && touched.length === 0;
+    // Most events change nothing. Their cost must not grow with the number of watches.
+    if (quiet && this.#revision === this.#store.revision && step.now < this.#until) return step.wakeBy(this.#until);
     const sorted = touched?.toSorted() ?? null;
     const concerns = ({ request }: Waiting): boolean => sorted === null || isTouched(request.query, sorted);
-    const quiet = touched !== null && touched.length === 0;
+    const end = startOf(this.#store.revision + 1);
     const left: Waiting[] = [];
     for (const waiting of this.#waiting) {
       if (!quiet && concerns(waiting)) {
         if (this.#sendEvents(step, waiting, ageMs)) continue;
-      } else this.#passOver(waiting);
+      } else this.#passOver(waiting, end);
       if (waiting.until <= step.now) this.#answerNothing(step, waiting, ageMs);
       else left.push(waiting);
     }
     this.#waiting = left;
-    const next = Math.min(...left.map(({ until }) => until));
-    if (left.length > 0) step.wakeBy(next);
+    this.#revision = this.#store.revision;
+    this.#until = left.reduce((first, { until }) => Math.min(first, until), Infinity);
+    if (left.length > 0) step.wakeBy(this.#until);
   }
 
   /**
    * There were no requested events, so the watch has missed nothing, even if the history before its position is
    * compacted now (N3).
    */
-  #passOver(waiting: Waiting): void {
-    if (waiting.from.revision <= this.#store.revision) waiting.from = startOf(this.#store.revision + 1);
+  #passOver(waiting: Waiting, end: EventPosition): void {
+    if (waiting.from.revision < end.revision) waiting.from = end;
   }
 
   failAll(step: Step, failure: Failure, detail: string): void {

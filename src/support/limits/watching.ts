@@ -27,10 +27,20 @@ export const watchLimits = {
   sharedWatchMs: 8_500,
   /**
    * After a shared answer the gateway pauses before the next request: one ms for this many watches, up to the maximum
-   * in ms. Events that happen meanwhile are sent together. With few watches there is no pause.
+   * in ms. Events that happen meanwhile are sent together. With few watches there is no pause. A replica
+   * keeps the same distance between two passes over many WebSockets.
    */
   sharedWatchRepliesPerMs: 10,
   sharedWatchRestMs: 20,
+  /** Watches of one gateway and namespace with this many different filters share a feed of all changes. */
+  feedFilters: 32,
+  /** How long its request waits, in ms: less than `sharedWatchMs`, so that its members get the answer in time. */
+  feedWaitMs: 8_000,
+  /** A feed without members continues at its position if one joins within this time, in ms. */
+  feedFreshMs: 1_000,
+  /** The bytes of events that cost as much as a call. A feed that costs more than it saves is closed for so many ms. */
+  feedBytesPerCall: 16 * KiB,
+  feedClosedMs: 60_000,
   /** Shared answers that are kept for late watches, and their bytes. An isolate has 128 MB. */
   sharedAnswers: 1024,
   sharedAnswerBytes: 4 * MiB,
@@ -68,6 +78,8 @@ export const watchLimits = {
   watchChangesPerRound: 50_000,
   /** How many revisions the stored position of a WebSocket may be behind. They are read again after a hibernation. */
   watchPositionRevisions: 100,
+  /** Older positions are stored after this time, in ms, so that a burst of writes stores each of them once. */
+  watchPositionMs: 1_000,
   /** How often a replica with WebSockets checks for missed changes, in ms, without any request. */
   watchAlarmMs: 300_000,
   /** A message of a WebSocket's client, in characters. */

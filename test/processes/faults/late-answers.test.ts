@@ -17,7 +17,10 @@ it("are still alive then, so the runtime has nothing to complain about", async (
     cluster.link(region, leader, { cut: true });
     await burst();
     cluster.heal();
-    await eventually("a write at the leader", async () => (await put(`${urlOf(cluster, leader)}/kv/a`, "x")).ok || null);
+    await eventually(
+      "a write at the leader",
+      async () => (await put(`${urlOf(cluster, leader)}/kv/a`, "x")).ok || null,
+    );
     await burst();
   } finally {
     await cluster.stop();

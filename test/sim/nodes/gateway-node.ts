@@ -6,6 +6,7 @@
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import type { EventPosition } from "../../../src/store/history/events.ts";
 import type { KeyRange } from "../../../src/store/transactions/transaction.ts";
+import { limits } from "../../../src/support/limits.ts";
 import type { Decided, Proposal } from "../../../src/wire/decision-value.ts";
 import { decisionDeadline, inquire, propose } from "../../../workers/operations/decisions/decide.ts";
 import { Memory } from "../../../workers/replica-client/memory.ts";
@@ -32,6 +33,8 @@ import { root } from "../../../workers/http/access/principal.ts";
 const quietMs = 5;
 /** Few clients share a simulated gateway, so two writes count as several. */
 const severalWrites = 2;
+/** For the same reason, one region's gateway starts a feed for a single filter. */
+const memoryIn = (region: string): Memory => new Memory(quietMs, severalWrites, region === "enam" ? 1 : undefined);
 
 /** The platform cancels the work of a request this long after its response. */
 const waitUntilMs = 30_000;
@@ -69,7 +72,7 @@ export class GatewayNode {
   readonly #regions: readonly string[];
   readonly #earlier: readonly (readonly string[])[];
   readonly #wires: GatewayWires;
-  #memory = new Memory(quietMs, severalWrites);
+  #memory: Memory;
   #counted = { remembered: 0, inferred: 0 };
   #counterMonitor = new CounterMonitor();
   #life = 0;
@@ -85,6 +88,7 @@ export class GatewayNode {
   ) {
     this.#world = world;
     this.region = region;
+    this.#memory = memoryIn(region);
     // Nearest first: the gateway's own region, then the others.
     this.#regions = [...regions.filter((own) => own === region), ...regions.filter((other) => other !== region)];
     this.#earlier = earlier;
@@ -104,7 +108,7 @@ export class GatewayNode {
     const abandoned = [...this.#waiting];
     this.#waiting.clear();
     for (const hearNothing of abandoned) hearNothing();
-    this.#memory = new Memory(quietMs, severalWrites);
+    this.#memory = memoryIn(this.region);
     this.#counterMonitor = new CounterMonitor();
     this.#counted = { remembered: 0, inferred: 0 };
   }
@@ -236,6 +240,7 @@ export class GatewayNode {
       regions: this.#regions as LocationHint[],
       transport: {
         call: async (port, { region, plan }, payload, timeoutMs) => {
+          if (payload.includes(`"waitMs":${limits.feedWaitMs}`)) world.count("watch-feed", region);
           const failing = steps.next(world.now);
           if (failing !== null) world.count(`call-${failing}`, region);
           // The objects for the state of a data centre are not simulated.

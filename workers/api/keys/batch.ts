@@ -82,7 +82,12 @@ async function executeBatch({
   const consistency = consistencyFor(query, operations);
   chargeMore(context, operations.length - 1);
   const gapMs = operations.length / limits.sharedOperationsPerMs;
-  const delayMs = context.memory.clients.delayOf(clientOf(headers, context.principal), "operations", context.now(), gapMs);
+  const delayMs = context.memory.clients.delayOf(
+    clientOf(headers, context.principal),
+    "operations",
+    context.now(),
+    gapMs,
+  );
   if (delayMs > 0) await pause(context, delayMs);
   const requests = await Promise.all(
     operations.map(async (one, index): Promise<WriteRequest | ReadRequest> => {

@@ -12,3 +12,13 @@ export interface EventPage {
   /** The store's revision at the replica that answered. */
   readonly revision: Revision;
 }
+
+/** Asks a replica for events. Without `maxBytes`, the limit is that of the single caller. */
+export type Ask = (followed: WatchFilter, from: EventPosition, waitMs: number, maxBytes?: number) => Promise<EventPage>;
+
+/** The approximate size in memory. */
+export const sizeOf = ({ events }: EventPage): number =>
+  events.reduce((sum, { entry, previous }) => {
+    const before = previous === null ? 0 : previous.key.length + previous.value.length;
+    return sum + entry.key.length + entry.value.length + before + 128;
+  }, 0);

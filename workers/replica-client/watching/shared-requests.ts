@@ -13,12 +13,11 @@ import { lazyTimersOf } from "./lazy-timers.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { pause } from "../../context.ts";
 import type { RequestContext } from "../../context.ts";
-import type { WatchFilter, EventPage } from "./event-page.ts";
+import { sizeOf } from "./event-page.ts";
+import type { Ask, WatchFilter, EventPage } from "./event-page.ts";
+import { readThroughFeed } from "./feeds.ts";
 import type { SharedAnswer } from "./open-request.ts";
 import { SharedRequest } from "./open-request.ts";
-
-/** Asks a replica for events. Without `maxBytes`, the limit is that of the single caller. */
-export type Ask = (from: EventPosition, waitMs: number, maxBytes?: number) => Promise<EventPage>;
 
 /** @returns within `waitMs`. It may return earlier without events, if a shared request that began earlier ends. */
 export async function readEventsShared(
@@ -43,20 +42,20 @@ export async function readEventsShared(
       const requestLeftMs = request.until - context.now();
       const result = await resultOf(context, request, Math.min(leftMs, requestLeftMs));
       // Even the position to continue from is unknown, because the answer may have been lost.
-      if (result === null && leftMs <= requestLeftMs) return goneOn(caught, await ask(position, 0));
+      if (result === null && leftMs <= requestLeftMs) return goneOn(caught, await ask(followed, position, 0));
       if (result === null) lane.end(request);
       else if (result.type === "answer") {
         const part = partFrom(position, request.from, result.answer);
         if (part !== null) return goneOn(caught, part);
       } else if (request === own || isGone(position, result.error)) throw result.error;
     } else if (request !== null && !caughtUp) {
-      const answer = await ask(position, 0);
+      const answer = await ask(followed, position, 0);
       if (answer.events.length > 0) return answer;
       caughtUp = !isBefore(position, answer.next);
       position = answer.next;
       caught = goneOn(caught, answer);
     } else if (leftMs < limits.sharedWatchMs) {
-      return goneOn(caught, await ask(position, Math.max(0, leftMs)));
+      return goneOn(caught, await ask(followed, position, Math.max(0, leftMs)));
     } else own = lane.begin(position);
   }
 }
@@ -84,11 +83,13 @@ const goneOn = (before: EventPage | null, answer: EventPage): EventPage =>
 /** The shared state of all watchers with the same filter. */
 class Lane {
   readonly #context: RequestContext;
+  readonly #followed: WatchFilter;
   readonly #ask: Ask;
   readonly #name: string;
 
   constructor(context: RequestContext, followed: WatchFilter, ask: Ask) {
     this.#context = context;
+    this.#followed = followed;
     this.#ask = ask;
     this.#name = `${context.namespace} ${nameOf(followed)}`;
   }
@@ -141,7 +142,7 @@ class Lane {
     const context = this.#context;
     const restMs = Math.min(limits.sharedWatchRestMs, (context.memory.rests.get(this.#name) ?? 0) - context.now());
     if (restMs > 0) await pause(context, restMs);
-    return this.#ask(from, limits.sharedWatchMs, limits.watchBytes);
+    return readThroughFeed(context, this.#followed, this.#name, from, this.#ask);
   }
 
   end(request: SharedRequest): void {
@@ -189,9 +190,3 @@ function nameOf(followed: WatchFilter): string {
 }
 
 const pairOf = ({ key, end }: KeyRange): readonly unknown[] => [key, end];
-
-const sizeOf = ({ events }: EventPage): number =>
-  events.reduce((sum, { entry, previous }) => {
-    const before = previous === null ? 0 : previous.key.length + previous.value.length;
-    return sum + entry.key.length + entry.value.length + before + 128;
-  }, 0);

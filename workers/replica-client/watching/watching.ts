@@ -16,6 +16,7 @@ import { askReplicas } from "../replicas.ts";
 import { readEventsShared } from "./shared-requests.ts";
 import type { RequestContext } from "../../context.ts";
 import type { WatchFilter, EventPage } from "./event-page.ts";
+import { permit } from "../../http/access/permit.ts";
 import { whilePermitted } from "../../http/access/supervision.ts";
 import { needsOfWatch } from "../message-needs.ts";
 
@@ -56,8 +57,9 @@ function readAdmitted(
   maxBytes: number,
 ): Promise<EventPage> {
   if (waitMs === 0 || !context.coalesces) return ask(context, followed, from, waitMs, maxBytes);
-  return readEventsShared(context, followed, from, waitMs, async (position, ms, bytes = maxBytes) =>
-    ask(context, followed, position, ms, bytes),
+  // Z2: the caller's own filter was checked. A feed asks for more, and gives each watch only the events of its filter.
+  return readEventsShared(context, followed, from, waitMs, async (filter, position, ms, bytes = maxBytes) =>
+    ask(filter === followed ? context : permit(context, []), filter, position, ms, bytes),
   );
 }
 

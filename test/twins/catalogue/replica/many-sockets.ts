@@ -47,7 +47,7 @@ export const manySockets: readonly Twin[] = [
     rule: "N2",
     wrong: "With many sockets, events are sent only after the next write.",
     file: replica,
-    find: "if (this.#sockets.size > limits.watchSocketsNotifiedAtOnce) this.#sendEventsSoon(running);\n    else this.#sendEvents(running);",
+    find: "if (this.#sockets.size > limits.watchSocketsNotifiedAtOnce) this.#sendEventsSoon(running, this.#restLeftMs());\n    else this.#sendEvents(running);",
     replace: "if (this.#sockets.size <= limits.watchSocketsNotifiedAtOnce) this.#sendEvents(running);",
     check: unit,
     expected: /\[N1\] \[N2\] tells each of many every write/,

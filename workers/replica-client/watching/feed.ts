@@ -1,0 +1,143 @@
+/**
+ * The state of `feeds.ts`: one position in the changes of all clients' keys, and the watches with different filters that
+ * wait for what follows it. None of them has an event between its own position and that one. Upholds N1-N5.
+ */
+import { limits } from "../../../src/support/limits.ts";
+import { revision } from "../../../src/support/brand.ts";
+import { isTouched, startOf } from "../../../src/store/history/events.ts";
+import type { EventPosition, StoreEvent } from "../../../src/store/history/events.ts";
+import { covers } from "../../../src/store/transactions/transaction.ts";
+import { isBefore } from "../../../src/wire/watch-codec.ts";
+import { sizeOf } from "./event-page.ts";
+import type { EventPage, WatchFilter } from "./event-page.ts";
+
+export interface Member {
+  readonly followed: WatchFilter;
+  /** The start of a revision. */
+  readonly from: EventPosition;
+  /** The end of its wait. */
+  page: EventPage | null;
+  /** It must send the feed's next request. */
+  mustSend: boolean;
+  /** Called when one of these has changed. */
+  wake: () => void;
+}
+
+export class Feed {
+  /** The start of a revision, which a replica has reached. */
+  from = startOf(0);
+  answeredAt = -Infinity;
+  /** An answer is ignored if the feed was closed after its request. */
+  closings = 0;
+  #revision = revision(0);
+  /** Null while no request is open or about to be sent. Otherwise the time from which its answer counts as lost. */
+  #dueAt: number | null = null;
+  /** Until this time `from` is recent enough to continue there, also without an open request. */
+  #freshUntil = -Infinity;
+  #closedUntil = -Infinity;
+  readonly #members = new Set<Member>();
+  /** The filters that were asked for since `#countedSince`. */
+  readonly #filters = new Set<string>();
+  #countedSince = -Infinity;
+  /** How many more calls the feed has cost than its members' own would have. */
+  #debt = 0;
+
+  /** @returns whether a watch should use the feed. @param least the number of filters that start it. */
+  isWanted(filter: string, now: number, least: number): boolean {
+    if (this.#dueAt !== null && now >= this.#dueAt) this.#close(now, limits.watchProgressMs);
+    if (this.#runs(now)) return true;
+    if (now - this.#countedSince > limits.watchProgressMs) {
+      this.#filters.clear();
+      this.#countedSince = now;
+    }
+    if (this.#filters.size < least) this.#filters.add(filter);
+    return this.#filters.size >= least && now >= this.#closedUntil;
+  }
+
+  #runs(now: number): boolean {
+    return this.#dueAt !== null || now < this.#freshUntil;
+  }
+
+  admits(from: EventPosition, now: number): boolean {
+    return this.#runs(now) && !isBefore(from, this.from);
+  }
+
+  /** A feed starts only at the end of a replica's history. A client's position may be far behind it, or far ahead. */
+  offer({ next, revision: present }: EventPage, now: number): void {
+    if (this.#runs(now) || now < this.#closedUntil || next.revision !== present + 1) return;
+    [this.from, this.#revision, this.#debt] = [next, present, 0];
+    this.#freshUntil = now + limits.feedFreshMs;
+  }
+
+  /** @returns the time at which the member must stop waiting, because an answer may be lost. */
+  join(member: Member, now: number): number {
+    this.#members.add(member);
+    if (this.#dueAt === null) this.passOn(now);
+    return this.#dueAt ?? now;
+  }
+
+  /** Ends a member's wait without events. */
+  release(member: Member): void {
+    this.#answer(member, []);
+  }
+
+  #answer(member: Member, events: readonly StoreEvent[]): void {
+    if (!this.#members.delete(member)) return;
+    this.#debt = Math.max(0, this.#debt - 1);
+    const next = isBefore(this.from, member.from) ? member.from : this.from;
+    member.page = { events, next, revision: this.#revision };
+    member.wake();
+  }
+
+  /** Gives each member its events, and chooses the sender of the next request. @param page null if the request failed. */
+  answered(page: EventPage | null, now: number): void {
+    // A revision that does not fit one answer is left to the members' own requests.
+    if (page === null || (page.next.index > 0 && page.next.revision === this.from.revision))
+      return this.#close(now, limits.watchProgressMs);
+    this.from = startOf(page.next.revision);
+    this.answeredAt = now;
+    this.#freshUntil = now + limits.feedFreshMs;
+    this.#revision = revision(Math.max(this.#revision, page.revision));
+    this.#debt += 1 + sizeOf(page) / limits.feedBytesPerCall;
+    const events = page.events.filter(({ entry }) => entry.modRevision < this.from.revision);
+    const byKey = Map.groupBy(events, ({ entry }) => entry.key);
+    const keys = [...byKey.keys()].toSorted();
+    for (const member of this.#members) {
+      const { followed, from } = member;
+      if (page.events.length === 0) this.release(member);
+      if (!isTouched(followed, keys)) continue;
+      const own = (followed.range.end === null ? (byKey.get(followed.range.key) ?? []) : events).filter(
+        ({ type, entry }) =>
+          entry.modRevision >= from.revision &&
+          covers(followed.range, entry.key) &&
+          (type === "put" ? followed.puts : followed.deletes),
+      );
+      if (own.length > 0) this.#answer(member, own);
+    }
+    // Closing costs a call for each member.
+    if (this.#members.size > 0 && this.#debt > this.#members.size) this.#close(now, limits.feedClosedMs);
+    else this.passOn(now);
+  }
+
+  /** The members send in turn, because each request may make only so many calls. Without members the feed stops. */
+  passOn(now: number): void {
+    const [sender] = this.#members;
+    this.#dueAt = sender === undefined ? null : now + limits.watchProgressMs;
+    if (sender === undefined) return;
+    this.#members.delete(sender);
+    this.#members.add(sender);
+    sender.mustSend = true;
+    sender.wake();
+  }
+
+  /** Sends all members back to requests of their own, for this many ms. */
+  #close(now: number, ms: number): void {
+    for (const member of this.#members) {
+      member.mustSend = false;
+      this.release(member);
+    }
+    [this.#dueAt, this.#freshUntil] = [null, -Infinity];
+    this.closings += 1;
+    this.#closedUntil = now + ms;
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * Lets many watches with different keys share one request for the changes of all clients' keys, which the gateway then
+ * filters (docs/internals/decisions/0018). With a request for each, an event would cost as much as its write. Called by
+ * `shared-requests.ts`, once for all watchers with the same filter.
+ */
+import { limits } from "../../../src/support/limits.ts";
+import type { EventPosition } from "../../../src/store/history/events.ts";
+import { userRange } from "../../../src/store/key-space.ts";
+import { covers } from "../../../src/store/transactions/transaction.ts";
+import { isSpent, pause } from "../../context.ts";
+import type { RequestContext } from "../../context.ts";
+import type { Ask, EventPage, WatchFilter } from "./event-page.ts";
+import { Feed } from "./feed.ts";
+import type { Member } from "./feed.ts";
+import { lazyTimersOf } from "./lazy-timers.ts";
+
+const isOfClients = ({ range, also = [] }: WatchFilter): boolean =>
+  also.length === 0 && covers(userRange, range.key) && (range.end ?? userRange.end) <= userRange.end;
+
+/**
+ * Waits for events for up to `sharedWatchMs`, and may return earlier without any.
+ * @param name equal for equal filters.
+ */
+export async function readThroughFeed(
+  context: RequestContext,
+  followed: WatchFilter,
+  name: string,
+  from: EventPosition,
+  ask: Ask,
+): Promise<EventPage> {
+  const feed = from.index === 0 && isOfClients(followed) ? feedOf(context, followed) : null;
+  if (feed?.isWanted(name, context.now(), context.memory.feedFilters) === true) {
+    if (feed.admits(from, context.now())) return wait(context, feed, { followed, from }, ask);
+    const page = await ask(followed, from, 0, limits.watchBytes);
+    if (page.events.length > 0 || page.next.index > 0) return page;
+    feed.offer(page, context.now());
+    if (feed.admits(page.next, context.now())) {
+      const waited = await wait(context, feed, { followed, from: page.next }, ask);
+      // N4: the feed's replica may be behind the one that was asked here.
+      return waited.revision < page.revision ? { ...waited, revision: page.revision } : waited;
+    }
+  }
+  return ask(followed, from, limits.sharedWatchMs, limits.watchBytes);
+}
+
+function feedOf({ memory, namespace }: RequestContext, { previous }: WatchFilter): Feed {
+  const name = `${namespace} ${previous}`;
+  const feed = memory.feeds.get(name) ?? new Feed();
+  memory.feeds.set(name, feed);
+  return feed;
+}
+
+async function wait(
+  context: RequestContext,
+  feed: Feed,
+  watch: Pick<Member, "followed" | "from">,
+  ask: Ask,
+): Promise<EventPage> {
+  const member: Member = { ...watch, page: null, mustSend: false, wake: () => undefined };
+  const waitMs = Math.min(limits.sharedWatchMs, feed.join(member, context.now()) - context.now());
+  const cancel = lazyTimersOf(context).after(waitMs, () => feed.release(member));
+  for (;;) {
+    if (member.mustSend) {
+      member.mustSend = false;
+      if (isSpent(context)) {
+        feed.release(member);
+        feed.passOn(context.now());
+      } else context.afterwards(send(context, feed, member.followed, ask));
+    }
+    if (member.page !== null) {
+      cancel();
+      return member.page;
+    }
+    const { promise, resolve } = Promise.withResolvers<void>();
+    member.wake = resolve;
+    await promise;
+  }
+}
+
+async function send(context: RequestContext, feed: Feed, { previous }: WatchFilter, ask: Ask): Promise<void> {
+  const { from, closings } = feed;
+  // Meanwhile further changes accumulate, and the members that were answered return.
+  const restMs = Math.min(limits.sharedWatchRestMs, feed.answeredAt + limits.sharedWatchRestMs - context.now());
+  if (restMs > 0) await pause(context, restMs);
+  const all = { range: userRange, puts: true, deletes: true, previous };
+  const page = await ask(all, from, limits.feedWaitMs, limits.watchBytes).catch(() => null);
+  if (feed.closings === closings && feed.from === from) feed.answered(page, context.now());
+}
