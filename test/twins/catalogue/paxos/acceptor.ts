@@ -91,7 +91,7 @@ export const acceptor: readonly Twin[] = [
     file,
     find: `if (request.slot <= subjectState.floor) return refuse({ type: "trimmed", ...extentOf(subjectState) });`,
     replace: "",
-    check: "simulation",
+    check: "test/unit/paxos/acceptor.test.ts",
     expected: /\[L6\]/,
   },
   {
