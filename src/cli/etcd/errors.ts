@@ -2,6 +2,7 @@
 
 export const codes = {
   cancelled: 1,
+  unknown: 2,
   invalidArgument: 3,
   permissionDenied: 7,
   resourceExhausted: 8,

@@ -28,7 +28,7 @@ class Observer {
   readonly #stream: Observing;
   readonly #range: { readonly key: string; readonly range_end: string };
   #leader: KeyValue | undefined;
-  /** All changes up to this revision are handled. Null at the start, and if the next changes are compacted. */
+  /** All changes up to this revision are handled. Null at the start, and if a leader cannot be read at its revision. */
   #revision: number | null = null;
 
   constructor(upstream: Pick<Upstream, "call" | "stream">, stream: Observing, name: string) {
@@ -54,8 +54,9 @@ class Observer {
   async #follow(after: number): Promise<void> {
     const create_request = { ...this.#range, start_revision: String(after + 1) };
     for await (const response of this.#upstream.stream<Watched>("watch", { create_request }, this.#stream).responses) {
-      if (response.compact_revision !== undefined) return void (this.#revision = null);
-      if (response.canceled === true) throw new RpcError(codes.unavailable, response.cancel_reason ?? "");
+      if (response.compact_revision !== undefined)
+        return void (await this.#readLeader(Number(response.compact_revision)));
+      if (response.canceled === true) throw new RpcError(codes.unknown, response.cancel_reason ?? "");
       for (const { type, kv } of response.events ?? []) {
         const revision = Number(kv.mod_revision);
         // Reading the leader handles a whole revision, and a revision changes each key only once.

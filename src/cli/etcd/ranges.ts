@@ -4,7 +4,7 @@
  */
 import type { Caller } from "./calls.ts";
 import { encode } from "./codec.ts";
-import { failing, isCompacted, isInFuture, isTooLarge } from "./errors.ts";
+import { codes, failing, isCompacted, isInFuture, isTooLarge, RpcError } from "./errors.ts";
 import { etcdLimits } from "./limits.ts";
 import type { Header, KeyValue, RangeRequest, RangeResponse, RequestOp, TxnRequest, TxnResponse } from "./messages.ts";
 import type { Upstream } from "./upstream.ts";
@@ -23,8 +23,8 @@ class Overtaken extends Error {}
 export class Ranges {
   readonly #upstream: Pick<Upstream, "call">;
   #paging = 0;
-  /** Starts the calls that wait for their turn to read pages, oldest first. */
-  readonly #waiting = new Set<() => void>();
+  /** Starts or fails the calls that wait for their turn to read pages, oldest first. */
+  readonly #waiting = new Set<(error: RpcError | null) => void>();
 
   constructor(upstream: Pick<Upstream, "call">) {
     this.#upstream = upstream;
@@ -37,7 +37,9 @@ export class Ranges {
       ifTooLarge,
     );
     if (first !== null && (!isPaged || isLast(first, first.kvs?.length ?? 0, limitOf(request)))) return first;
-    return this.#inTurn(caller, async (waited) => this.#whole(request, caller, waited ? null : first, undefined));
+    // The first page is used once, and is not held while the call waits.
+    const known = first === null || this.#paging >= etcdLimits.pagedRanges ? [] : [first];
+    return this.#inTurn(caller, async () => this.#whole(request, caller, known.pop() ?? null, undefined));
   }
 
   /** @param request must only read. @returns a `TxnResponse`, whose ranges may be encoded. */
@@ -54,16 +56,18 @@ export class Ranges {
     return this.#upstream.call<T>(name, request, { token, signal, onlyReads: true });
   }
 
-  /** @param read is told whether time has passed since the call began. It is repeated after a compaction. */
-  async #inTurn(caller: Caller, read: (waited: boolean) => Promise<object>): Promise<object> {
-    const mustWait = this.#paging >= etcdLimits.pagedRanges;
-    if (mustWait) await this.#turn(caller.signal);
+  /** @param read is repeated after a compaction. */
+  async #inTurn(caller: Caller, read: () => Promise<object>): Promise<object> {
+    if (this.#paging >= etcdLimits.pagedRanges) await this.#turn(caller.signal);
     else this.#paging += 1;
     try {
       for (let attempt = 1; attempt <= etcdLimits.rangeAttempts; attempt += 1) {
         try {
-          return await read(mustWait || attempt > 1);
+          return await read();
         } catch (error) {
+          // In an outage each waiting call would otherwise wait for the timeouts of all before it.
+          if (error instanceof RpcError && error.code === codes.unavailable)
+            for (const end of this.#waiting) end(error);
           if (!(error instanceof Overtaken)) throw error;
         }
       }
@@ -71,22 +75,20 @@ export class Ranges {
     } finally {
       const [next] = this.#waiting;
       if (next === undefined) this.#paging -= 1;
-      else next();
+      else next(null);
     }
   }
 
   async #turn(signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
-      const start = (): void => {
-        this.#waiting.delete(start);
+      const end = (error: RpcError | null): void => {
+        this.#waiting.delete(end);
         signal.removeEventListener("abort", cancel);
-        resolve();
+        if (error === null) resolve();
+        else reject(error);
       };
-      const cancel = (): void => {
-        this.#waiting.delete(start);
-        reject(failing.cancelled());
-      };
-      this.#waiting.add(start);
+      const cancel = (): void => end(failing.cancelled());
+      this.#waiting.add(end);
       signal.addEventListener("abort", cancel);
     });
   }

@@ -9,6 +9,7 @@ import { comparison } from "./replica/comparison.ts";
 import { decisions } from "./paxos/decisions.ts";
 import { entryCache } from "./gateway/entry-cache.ts";
 import { etcdWatch } from "./etcd-watch.ts";
+import { etcdBridge } from "./etcd-bridge.ts";
 import { executors } from "./replica/executors.ts";
 import { expiry } from "./replica/expiry.ts";
 import { found } from "./found.ts";
@@ -128,6 +129,7 @@ export const catalogue: readonly Twin[] = [
   ...access,
   ...tokens,
   ...pages,
+  ...etcdBridge,
   ...library,
   ...etcdWatch,
 ];

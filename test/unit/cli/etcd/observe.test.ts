@@ -110,7 +110,8 @@ it("waits for the first candidate, and resumes near the last change of any candi
 it.each([
   [["b=1", "b=2", "b=3"], "a=1@2"],
   [["a=2", "a=3", "b=1"], "a=1@2 a=3@5"],
-])("continues with the current leader after a compaction of %j", async (revisions, expected) => {
+  [["b=1", "b=2", "b=3", "a=2", "a=3"], "a=1@2 a=2@6 a=3@7"],
+])("[I8] continues at the revision of a compaction within %j", async (revisions, expected) => {
   const { election, seen } = observed("a=1");
   await pass(100);
   election.change(...revisions);
@@ -118,7 +119,7 @@ it.each([
   await pass(1000);
   election.change("a=9");
   await pass(100);
-  expect(seen()).toBe(`${expected} a=9@6`);
+  expect(seen()).toBe(`${expected} a=9@${revisions.length + 3}`);
 });
 
 it("[I7] waits for a client that does not read", async () => {

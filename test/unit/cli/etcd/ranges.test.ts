@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import type { Caller } from "../../../../src/cli/etcd/calls.ts";
 import { decode, encode } from "../../../../src/cli/etcd/codec.ts";
-import { RpcError } from "../../../../src/cli/etcd/errors.ts";
+import { failing, RpcError } from "../../../../src/cli/etcd/errors.ts";
 import type { RangeRequest, RangeResponse, TxnRequest } from "../../../../src/cli/etcd/messages.ts";
 import { onlyReads, Ranges } from "../../../../src/cli/etcd/ranges.ts";
 
@@ -86,6 +86,16 @@ it("[I7] pages through four ranges at a time, and forgets a cancelled one that w
   const before = requests.length;
   await Promise.all([1, 2, 3, 4].map(async () => read(all)));
   expect(requests.length - before).toBe(4 * 3);
+});
+
+it("[I7] fails the ranges that wait as soon as one finds Synod unavailable", async () => {
+  const gate = Promise.withResolvers<void>();
+  const { read, requests } = store(async ({ key }) => key !== all.key && gate.promise);
+  const results = Array.from({ length: 20 }, async () => read(all).catch(String));
+  await settled();
+  gate.reject(failing.timedOut());
+  expect(new Set(await Promise.all(results))).toEqual(new Set(["RpcError: etcdserver: request timed out"]));
+  expect(requests).toHaveLength(20 + 4);
 });
 
 it.each([
