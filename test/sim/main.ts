@@ -5,7 +5,7 @@
  * MODE` overrides the seed's clock mode (`swarm.ts`). `--services`, `--jobs` and `--library` select the simulations of
  * service discovery, of jobs and of the client library (`run.ts` in their folders). `--platform` adds the faults of
  * Cloudflare (`platform/run.ts`), with clients of its own. `--fault NAME` injects only that fault. `--changes` adds
- * operators who change the acceptor set.
+ * operators who change the acceptor set, and `--restart` simulates a restore after a lost majority.
  */
 import { parseArgs } from "node:util";
 import { faultNames } from "./faults/all.ts";
@@ -25,6 +25,7 @@ interface Plan {
   readonly registry: boolean;
   readonly crowds: boolean;
   readonly changes: boolean;
+  readonly restart: boolean;
   readonly api: boolean;
   readonly jobs: boolean;
   readonly library: boolean;
@@ -47,6 +48,7 @@ function planOf(args: readonly string[]): Plan {
       registry: { type: "boolean", default: false },
       crowds: { type: "boolean", default: false },
       changes: { type: "boolean", default: false },
+      restart: { type: "boolean", default: false },
       api: { type: "boolean", default: false },
       jobs: { type: "boolean", default: false },
       library: { type: "boolean", default: false },
@@ -69,6 +71,8 @@ function planOf(args: readonly string[]): Plan {
     throw new Error("--library has its own clients");
   if (values.changes && (values.services || jobs || library || platform))
     throw new Error("--changes cannot be combined with --services, --jobs, --library or --platform");
+  if (values.restart && (values.services || values.changes || registry || crowds || api || jobs || library || platform))
+    throw new Error("--restart has its own clients");
   if (trace && seed === undefined) throw new Error("--trace needs --seed");
   return {
     from: whole(seed ?? from ?? "1", seed === undefined ? "from" : "seed"),
@@ -80,6 +84,7 @@ function planOf(args: readonly string[]): Plan {
     registry,
     crowds,
     changes: values.changes,
+    restart: values.restart,
     api,
     jobs,
     library,
@@ -125,6 +130,7 @@ async function main(plan: Plan): Promise<number> {
         registry: plan.registry,
         crowds: plan.crowds,
         changes: plan.changes,
+        restart: plan.restart,
         api: plan.api,
         jobs: plan.jobs,
         library: plan.library,
@@ -141,7 +147,7 @@ async function main(plan: Plan): Promise<number> {
       failed.push(seed);
       say(`seed ${seed} FAILED: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
       say(
-        `to see it: npm run sim -- ${plan.services ? "--services " : ""}${plan.registry ? "--registry " : ""}${plan.crowds ? "--crowds " : ""}${plan.changes ? "--changes " : ""}${plan.api ? "--api " : ""}${plan.jobs ? "--jobs " : ""}${plan.library ? "--library " : ""}${plan.platform ? "--platform " : ""}${plan.clocks === undefined ? "" : `--clocks ${plan.clocks} `}--seed ${seed} --trace`,
+        `to see it: npm run sim -- ${plan.services ? "--services " : ""}${plan.registry ? "--registry " : ""}${plan.crowds ? "--crowds " : ""}${plan.changes ? "--changes " : ""}${plan.restart ? "--restart " : ""}${plan.api ? "--api " : ""}${plan.jobs ? "--jobs " : ""}${plan.library ? "--library " : ""}${plan.platform ? "--platform " : ""}${plan.clocks === undefined ? "" : `--clocks ${plan.clocks} `}--seed ${seed} --trace`,
       );
       if (plan.stop) break;
     }

@@ -20,6 +20,7 @@ export const simulations = {
   "service simulation": ["--services"],
   "crowd simulation": ["--crowds"],
   "change simulation": ["--changes"],
+  "restart simulation": ["--restart"],
   "API simulation": ["--api"],
   "job simulation": ["--jobs"],
   "library simulation": ["--library"],

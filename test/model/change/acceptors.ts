@@ -35,14 +35,28 @@ function changeViewOf(storage: AcceptorStorage): ChangeView {
   const { promised } = view.subjectState(theDecision);
   const [vote = null] = view.votes(theDecision, slot(1), 1, 1).votes;
   const rows = promised === null ? [] : [{ subject: theDecision, promised, vote }];
-  return { ...view, decisions: (after) => ({ kind: "decisions", after, upTo: null, rows }), holdsVotes: () => true };
+  const holdsVotes = (): boolean => Object.keys(storage.votes).length > 0;
+  return { ...view, decisions: (after) => ({ kind: "decisions", after, upTo: null, rows }), holdsVotes };
 }
 
-/** The steps of `acceptor-handler.ts`. The counter stays 0, because no acceptor is restored here. */
-export function receive(storage: AcceptorStorage, request: AcceptorRequest): readonly [AcceptorStorage, AcceptorReply] {
+/**
+ * The steps of `acceptor-handler.ts`. The counter stays 0, because no acceptor is restored here.
+ * @param fresh the incarnation that an empty object draws.
+ */
+export function receive(
+  storage: AcceptorStorage,
+  request: AcceptorRequest,
+  fresh = "",
+): readonly [AcceptorStorage, AcceptorReply] {
   const { storedIdentity } = storage;
   const view = changeViewOf(storage);
-  if (request.type === "founding") throw new Error("all sets of the model are initialized");
+  if (request.type === "founding") {
+    const step = stepIdentity(storedIdentity, { namespace, region: request.region }, request.body, fresh);
+    return [
+      { ...storage, storedIdentity: step.persist ?? storedIdentity },
+      { type: "identity", identity: step.identity, changes: true },
+    ];
+  }
   if (request.type === "change") {
     const { identity, persist: changes, reply } = stepChange(view, storedIdentity, where, request.body, 0);
     return [{ ...persist(storage, identity, changes), counter: 0 }, reply];

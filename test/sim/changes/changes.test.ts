@@ -1,6 +1,7 @@
 /** Changes of the acceptor set in simulated clusters, with faults at every crash point. */
 import { expect, it } from "vitest";
 import { exercise } from "../exercise.ts";
+import { restartPoints } from "./lineages.ts";
 import { crashPoints } from "./sets.ts";
 
 const cases = [
@@ -9,6 +10,7 @@ const cases = [
   "from-5-to-3",
   "moved-to-other-regions",
   "chosen-among-plans",
+  "lost-plan-replaced",
   "change-regions-changed",
   "change-driver-died",
   "different-majorities",
@@ -20,8 +22,19 @@ const cases = [
   "snapshot-across-seal",
 ];
 
-it("[M1-M12] [M14-M16] all rules hold while the set changes, and changes complete without an operator", async () => {
+it("[M1-M12] [M14-M16] [M27, M28] all rules hold while the set changes, and changes complete without an operator", async () => {
   const kinds = [...crashPoints.map((point) => `struck-${point}`), ...cases];
   const { missing } = await exercise([17, 24, 32], kinds, () => ({ changes: true }), 60);
+  expect(missing).toEqual([]);
+});
+
+it("[M17, M23, Y1, Y2] a restore after a lost majority ends in one lineage, with faults after each of its steps", async () => {
+  const kinds = [
+    ...restartPoints.map((point) => `struck-${point}`),
+    "restart-of-the-first-set",
+    "restart-of-a-later-set",
+    "restored-under-faults",
+  ];
+  const { missing } = await exercise([7, 19], kinds, () => ({ restart: true }));
   expect(missing).toEqual([]);
 });

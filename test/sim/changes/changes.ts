@@ -5,6 +5,8 @@
  */
 import { randomIdentity } from "../../../src/support/random.ts";
 import type { AcceptorSet, SetObjects } from "../../../src/paxos/membership.ts";
+import type { AcceptorRequest } from "../../../src/paxos/messages.ts";
+import { encodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
 import { changeRegions } from "../../../workers/operations/regions/change.ts";
 import type { Progress } from "../../../workers/operations/regions/change.ts";
 import type { Driver } from "../actors/driver.ts";
@@ -21,18 +23,20 @@ import type { CrashPoint } from "./sets.ts";
 /** These assume that the regions never change: they pick a fixed minority. Regions lose their storage instead. */
 const ofFixedRegions = new Set(["acceptor-amnesia", "replica-amnesia", "wild-clock", "wrong-clock"]);
 
-/** Six regions, of which the configuration names three, or all in two lists. A plan needs some 40 messages in a row. */
+/** Fewer faults, because a plan needs some 40 messages in a row. */
+export const amongChanges = (world: World, swarm: Swarm): Swarm => ({
+  ...swarm,
+  networkConditions: { ...swarm.networkConditions, loss: swarm.networkConditions.loss / 10 },
+  clocks: swarm.clocks === "true" ? "true" : "skewed",
+  faults: new Set([...swarm.faults].filter((name) => !ofFixedRegions.has(name) && world.chance(0.6))),
+});
+
+/** Six regions, of which the configuration names three, or all in two lists. */
 export function withChanges(world: World, swarm: Swarm): Swarm {
   const regions = ["wnam", "enam", "weur", "eeur", "oc", "apac"];
   const [newest, earlier] = [regions.slice(0, 3), regions.slice(3)];
-  return {
-    ...swarm,
-    regions,
-    lists: world.chance(0.5) ? [newest] : [newest, earlier],
-    networkConditions: { ...swarm.networkConditions, loss: swarm.networkConditions.loss / 10 },
-    clocks: swarm.clocks === "true" ? "true" : "skewed",
-    faults: new Set([...swarm.faults].filter((name) => !ofFixedRegions.has(name) && world.chance(0.6))),
-  };
+  const lists = world.chance(0.5) ? [newest] : [newest, earlier];
+  return { ...amongChanges(world, swarm), regions, lists };
 }
 
 export class Changes implements Checker {
@@ -46,6 +50,8 @@ export class Changes implements Checker {
   /** The floor with which each plan's set has opened, and the highest slot that each replica has had. */
   readonly #floors = new Map<string | null, number>();
   readonly #applied = new Map<string, number>();
+  /** The last accept of the log that each acceptor has voted for. The network delivers it again in the next set. */
+  readonly #accepts = new Map<AcceptorNode, AcceptorRequest>();
   readonly #strikeChance: number;
   #running = false;
 
@@ -79,13 +85,8 @@ export class Changes implements Checker {
     while (await this.#rest(0, 1_500)) {
       const { members } = this.#cluster;
       const others = all.filter((region) => !members.includes(region));
-      const regions = world.pick([
-        members,
-        members,
-        [...members, ...others].slice(0, 5),
-        [...others, ...members].slice(0, 3),
-        all.slice(0, 3),
-      ]);
+      const resized = members.length === 5 ? members.slice(2) : [...members, ...others].slice(0, 5);
+      const regions = world.pick([members, resized, resized, [...others, ...members].slice(0, 3), all.slice(0, 3)]);
       const request = {
         regions,
         epoch: this.#sets.open?.epoch ?? 0,
@@ -197,11 +198,24 @@ export class Changes implements Checker {
       )
     )
       world.count("short-lease-across-seal");
+    // One old acceptor misses the last votes, so the drivers' majorities differ.
+    if (point === "all-joined" && this.#running && world.chance(0.4)) {
+      const behind = world.pick(from);
+      for (const other of from.filter((region) => region !== behind)) cluster.network.cut(other, behind);
+      world.after(world.between(300, 1_500), () => cluster.network.heal());
+    }
+    if (point === "first-vote" && this.#running) {
+      const node = cluster.acceptor(world.pick(from), set.previous.plan);
+      const accept = this.#accepts.get(node);
+      if (accept !== undefined) world.after(0, () => node.receive(encodeAcceptorRequest(accept), () => undefined));
+    }
     if (point !== "majority-complete" || this.#sets.open !== set) return;
     cluster.follow(set.plan, to);
     const { plan: oldPlan } = set.previous;
     if (from.some((region) => to.includes(region) && cluster.acceptor(region, oldPlan).amnesia !== null))
       world.count("lost-acceptor-replaced");
+    if ([...this.#sets.verdicts].some(([doubted, by]) => by === plan && doubted !== plan))
+      world.count("lost-plan-replaced");
     if (from.length !== to.length) world.count(`from-${from.length}-to-${to.length}`);
     if (to.every((region) => !from.includes(region))) world.count("moved-to-other-regions");
   }
@@ -213,6 +227,13 @@ export class Changes implements Checker {
     const set = this.#sets.planned.get(plan);
     const oldOne = world.pick(set?.previous?.members.map(({ region }) => region) ?? cluster.members);
     const newOne = world.pick(set === undefined ? cluster.regions : regionsIn(set));
+    // Its driver has not learned of the choice yet, so nothing is sealed (M27).
+    if (point === "chosen" && set !== undefined && world.chance(0.5)) {
+      world.count("plan-lost", plan);
+      this.#killOperators();
+      for (const region of regionsIn(set).slice(1)) cluster.acceptor(region, plan).empty();
+      return;
+    }
     if (world.chance(0.7)) this.#killOperators();
     // Replicas drive a handover too.
     if (world.chance(0.3)) for (const replica of cluster.replicas.values()) if (replica.up) replica.restart();
@@ -242,6 +263,8 @@ export class Changes implements Checker {
     const { world } = this.#cluster;
     this.#sets.watch(turn);
     const { acceptor, request, reply } = turn;
+    if (reply.type === "protocol" && request.body.type === "accept" && request.body.subject === "log")
+      this.#accepts.set(acceptor, request);
     if (request.type === "protocol" && reply.type === "sealed") {
       const { epoch = 0 } = this.#sets.planned.get(acceptor.plan ?? "") ?? {};
       if (request.body.type === "accept" && epoch < (this.#sets.open?.epoch ?? 0))

@@ -1,6 +1,6 @@
 /**
  * The sets of a simulated namespace and the progress of each change, from the acceptors' durable steps alone. Checks
- * M1, M2, M3 and M9, and that the namespace has one lineage. Reports each crash point of a change when it is reached.
+ * M1, M2, M3, M9, M27 and M28, and that the namespace has one lineage. Reports each crash point of a change when it is reached.
  */
 import type { AcceptorSet, Members } from "../../../src/paxos/membership.ts";
 import type { ChangeRequest } from "../../../src/paxos/change/messages.ts";
@@ -34,6 +34,8 @@ export class Sets {
   readonly planned = new Map<string, AcceptorSet>();
   /** The chosen successors, by epoch. */
   readonly #chosen = new Map<number, AcceptorSet>();
+  /** By doubted plan: the plan that was chosen for it, which may be itself. */
+  readonly verdicts = new Map<string | null, string | null>();
   readonly #steps = new Map<string, Steps>();
   readonly #voters = new Map<string, Set<string>>();
   readonly #reached = new Set<string>();
@@ -106,6 +108,7 @@ export class Sets {
           region,
           JSON.stringify(request.step.ballot),
           JSON.parse(request.step.value) as AcceptorSet,
+          request.doubted,
         );
       }
       case "point":
@@ -115,6 +118,7 @@ export class Sets {
         if (set.previous === null || set.plan === null) return;
         if (this.#chosen.get(set.epoch)?.plan !== set.plan)
           violated("M2", `${acceptor.name} was told of ${set.plan}, which is not chosen`);
+        if (body?.type === "doubted") return;
         this.#sealed.add(acceptor.name);
         if (plan !== set.previous.plan || !regionsIn(set.previous).includes(region)) return;
         this.#reach("one-sealed", set.plan);
@@ -125,6 +129,7 @@ export class Sets {
       case "inherit": {
         const set = this.planned.get(plan ?? "");
         if (set === undefined || body?.type !== "report" || body.member === null) return;
+        if ((this.verdicts.get(plan) ?? plan) !== plan) violated("M28", `${acceptor.name} inherits, and is replaced`);
         const { open, complete } = this.#stepsOf(plan ?? "");
         if (request.page.kind !== "decision" && request.page.upTo !== null) this.#reach("one-page-of-several", plan);
         if (body.missing.log !== null) return;
@@ -141,13 +146,21 @@ export class Sets {
     }
   }
 
-  #accepted(region: string, ballot: string, set: AcceptorSet): void {
+  #accepted(region: string, ballot: string, set: AcceptorSet, doubted: AcceptorSet | undefined): void {
     if (this.#stepsOf(set.plan ?? "").joined.size < set.members.length)
       violated("M9", `${set.plan} is proposed before all have joined`);
-    const voters = this.#voters.get(`${set.epoch} ${ballot}`) ?? new Set<string>();
-    this.#voters.set(`${set.epoch} ${ballot}`, voters.add(region));
+    const key = `${set.epoch} ${doubted?.plan} ${ballot}`;
+    const voters = this.#voters.get(key) ?? new Set<string>();
+    this.#voters.set(key, voters.add(region));
     this.#reach("accepted-by-one", set.plan);
     if (!isMajority(set.previous?.members ?? [], voters)) return;
+    if (doubted !== undefined) {
+      if ((this.verdicts.get(doubted.plan) ?? set.plan) !== set.plan)
+        violated("M27", `${doubted.plan} has two verdicts`);
+      if (set.plan !== doubted.plan && this.#stepsOf(doubted.plan ?? "").open.size > 0)
+        violated("M28", `${doubted.plan} is replaced, and has inherited`);
+      this.verdicts.set(doubted.plan, set.plan);
+    }
     const before = this.#chosen.get(set.epoch) ?? set;
     if (before.plan !== set.plan) violated("M1", `epoch ${set.epoch} is ${before.plan} and ${set.plan}`);
     this.#chosen.set(set.epoch, set);

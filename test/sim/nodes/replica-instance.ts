@@ -2,6 +2,7 @@
  * One instance of a simulated replica, from start to crash: the production executor on a simulated platform. Outgoing
  * messages wait until the rows are confirmed. Writes can fail midway, and the object can crash between any two effects.
  */
+import type { AcceptorSet } from "../../../src/paxos/membership.ts";
 import type { PlacementRule } from "../../../src/replica/consensus/leader-placement.ts";
 import type { ComparisonPace, Trimming } from "../../../src/replica/start.ts";
 import type { ExpiryGuard } from "../../../src/store/commands/command.ts";
@@ -189,9 +190,13 @@ export class ReplicaInstance {
     return this.#executor.running !== null;
   }
 
+  get followedSet(): AcceptorSet | undefined {
+    return this.#executor.running?.row.followed?.set;
+  }
+
   /** The regions of the set that it follows. Empty while it has stored none. */
   get members(): readonly string[] {
-    return this.#executor.running?.row.followed?.set.members.map(({ region }) => region) ?? [];
+    return this.followedSet?.members.map(({ region }) => region) ?? [];
   }
 
   get store(): Store {

@@ -21,6 +21,7 @@ import { healthChecks } from "./registry/health-checks.ts";
 import { heldRows } from "./store/held-rows.ts";
 import { hostChecks } from "./registry/host-checks.ts";
 import { change } from "./paxos/change.ts";
+import { changeModels } from "./paxos/change-models.ts";
 import { lostPlan } from "./paxos/lost-plan.ts";
 import { identity } from "./paxos/identity.ts";
 import { claims } from "./jobs/claims.ts";
@@ -81,6 +82,7 @@ export const catalogue: readonly Twin[] = [
   ...regions,
   ...change,
   ...lostPlan,
+  ...changeModels,
   ...snapshot,
   ...trimming,
   ...comparison,

@@ -27,7 +27,7 @@ export const lostPlan: readonly Twin[] = [
     find: `request.type === "discard" ? null : refusalOf(view, known, request.set)`,
     replace: "null",
     check: model,
-    expected: /M28 a replaced plan never inherits/,
+    expected: /M28 /,
   },
   {
     name: "doubts-for-ever",
