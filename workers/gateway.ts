@@ -1,10 +1,12 @@
 /** The main module of the Worker: the gateway, which handles all requests, and the classes of the Durable Objects. */
+import { requestTimer } from "./adapters/timers.ts";
 import { answering } from "./app.ts";
 import { inTurn } from "./arrival.ts";
 import { authenticate, secretOf } from "./authentication.ts";
 import { isEtcdStream } from "./compat/etcd/routes.ts";
 import { consoleResponse } from "./console/serve.ts";
 import { answerPage } from "./http/access/cors.ts";
+import { LargeBodies } from "./http/bodies/large-bodies.ts";
 import { afterBody } from "./http/bodies/unread-body.ts";
 import { scheduled } from "./scheduled.ts";
 import type { Bindings } from "./bindings.ts";
@@ -17,6 +19,7 @@ export { Clock } from "./objects/clock.ts";
 export { Replica } from "./objects/replica.ts";
 
 const answer = answering(authenticate, consoleResponse);
+const largeBodies = new LargeBodies({ now: () => Date.now(), after: requestTimer });
 
 export default {
   scheduled,
@@ -28,8 +31,11 @@ export default {
 };
 
 function respond(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> {
-  const answered = request.headers.has("origin")
-    ? answerPage(request, env, () => answer(request, env, execution))
-    : answer(request, env, execution);
+  const { headers } = request;
+  const answered = largeBodies.within(Number(headers.get("content-length")), () =>
+    headers.has("origin")
+      ? answerPage(request, env, () => answer(request, env, execution))
+      : answer(request, env, execution),
+  );
   return afterBody(request, answered, isEtcdStream);
 }

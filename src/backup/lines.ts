@@ -16,7 +16,7 @@ import {
   byteString,
   bytesOf,
   bytesOfBase64,
-  hasManyEscapes,
+  
   isAscii,
   textOf,
   utf8,
@@ -25,6 +25,7 @@ import {
 import { malformed, parseJson } from "../support/json-shape.ts";
 import type { Malformed } from "../support/json-shape.ts";
 import { limits } from "../support/limits.ts";
+import { textForJson } from "../wire/bytes-field.ts";
 import type { Proposal } from "../wire/decision-value.ts";
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -90,9 +91,7 @@ function keyJson(key: string): Pick<Extract<Line, { type: "key" }>, "key" | "key
 }
 
 function valueJson(bytes: Uint8Array): Pick<Extract<Line, { type: "key" }>, "value" | "encoding"> {
-  // JSON can make text six times as long. A large value would then exceed the body of a restore.
-  const isTooLong = bytes.length > limits.earlierValueBytes && hasManyEscapes(bytes);
-  const readable = isTooLong ? null : textOf(bytes);
+  const readable = textForJson(bytes);
   return readable === null ? { value: base64Of(bytes), encoding: "base64" } : { value: readable };
 }
 

@@ -20,6 +20,9 @@ interface Open {
 export const isWrite = (request: ClientRequest): boolean =>
   (request.type === "batch" ? request.requests[0] : request)?.type === "write";
 
+/** Whether a handle belongs to a request of a batch. */
+export const isInBatch = (handle: number): boolean => handle < 0;
+
 export class Batches {
   /**
    * Open batches by number. Handles of their requests are negative, and those of the shell are positive. The first
@@ -81,7 +84,8 @@ function entriesIn(response: TxnResponse): readonly Entry[] {
   return response.type === "range" ? response.entries : [];
 }
 
-function bytesRead(result: QueryResult): number {
+/** The bytes of the keys and values in a result. */
+export function bytesRead(result: QueryResult): number {
   const sum = (entries: readonly Entry[]): number =>
     entries.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
   switch (result.type) {
@@ -93,6 +97,8 @@ function bytesRead(result: QueryResult): number {
       return sum(result.range.entries);
     case "transaction":
       return sum(result.responses.flatMap(entriesIn));
+    case "events":
+      return sum(result.events.flatMap(({ entry, previous }) => (previous === null ? [entry] : [entry, previous])));
     default:
       return 0;
   }

@@ -101,7 +101,7 @@ export class Replica {
     this.#applier = new Applier(store, this.#log, (step) => this.#comparison.applied(step));
     this.#background = new BackgroundTasks(start, this.#group, this.#barriers, this.#queue, this.#forms, this.#applier);
     const waits = { barriers: this.#barriers, batchReads: new BatchReads<Reader>(this.#log, this.#queue) };
-    this.#readers = new Readers(store, this.#applier, waits, this.#leadership, this.#background.expiry);
+    this.#readers = new Readers(store, this.#applier, waits, this.#leadership, this.#background.expiry, this.#batches);
     this.#watches = new Watches(store);
     this.#claims = new HeldClaims(store);
     this.#admission = new Admission(

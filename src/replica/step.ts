@@ -134,6 +134,8 @@ export class Step {
   /** L11: the keys that batches, and that reads, have examined in this event. */
   examined = 0;
   examinedByReads = 0;
+  /** L17: the bytes of keys and values that reads and watches have returned in this event. */
+  readBytes = 0;
   /** The size of the claimed jobs in the replies. */
   claimedCharacters = 0;
   #wakeAt: number | null = null;

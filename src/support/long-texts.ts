@@ -59,7 +59,7 @@ export class LongTexts {
 }
 
 /** Pieces have one number as their key, because SQLite reads a whole row to compare any other kind of key. */
-const piecesOfOne = 8;
+const piecesOfOne = 1024;
 
 const numbersOf = (from: number, upTo: number): readonly [number, number] => [
   from * piecesOfOne,

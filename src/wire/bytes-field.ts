@@ -2,18 +2,23 @@
  * A field of a JSON answer that holds bytes: as text if they are UTF-8, else as base64, with a field for the
  * encoding. Pure.
  */
-import { base64Of, textOf } from "../support/bytes.ts";
+import { base64Of, hasManyEscapes, textOf } from "../support/bytes.ts";
+import { limits } from "../support/limits.ts";
 
 type BytesFields<Name extends string, Encoding extends string> = Readonly<
   Record<Name, string> & Partial<Record<Encoding, "base64">>
 >;
+
+/** Null if the bytes are sent in base64: they are not UTF-8, or escapes would make a large value up to six times as long. */
+export const textForJson = (bytes: Uint8Array): string | null =>
+  bytes.length > limits.earlierValueBytes && hasManyEscapes(bytes) ? null : textOf(bytes);
 
 export function bytesField<Name extends string, Encoding extends string>(
   name: Name,
   encoding: Encoding,
   bytes: Uint8Array,
 ): BytesFields<Name, Encoding> {
-  const text = textOf(bytes);
+  const text = textForJson(bytes);
   return (text === null ? { [name]: base64Of(bytes), [encoding]: "base64" } : { [name]: text }) as BytesFields<
     Name,
     Encoding

@@ -2,8 +2,10 @@
  * The short form of `npm run sim`: whole clusters, simulated from some seeds. Not vacuous: values were chosen, every kind
  * of fault really happened, and every checker had something to judge. The broken twins are in `test/twins`.
  */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { LongTexts } from "../../src/support/long-texts.ts";
 import { exercise, runSeed } from "./exercise.ts";
+import { lower } from "./small-pages.ts";
 import { farRegions, faultFree } from "./swarm.ts";
 import type { ClockMode, Swarm } from "./swarm.ts";
 
@@ -141,6 +143,18 @@ describe("simulated clusters", () => {
   it("[S1] [S2] [S3] [S4] [S5] [S6] [H1] hold for registry clients that run next to all other clients", async () => {
     const { missing } = await exercise([2, 4], happenedInRegistry, () => ({ registry: true }));
     expect(missing).toEqual([]);
+  });
+
+  it("[L2] [L17] hold if votes and batches are stored in pieces, as those of large values are", async () => {
+    const restore = lower({ pieceBytes: 200 });
+    const pieces = vi.spyOn(LongTexts.prototype, "unpack");
+    try {
+      await runSeed(25);
+      expect(pieces.mock.calls.filter(([, row]) => row["value"] instanceof Uint8Array).length).toBeGreaterThan(0);
+    } finally {
+      pieces.mockRestore();
+      restore();
+    }
   });
 
   it("the same seed gives the same run, to the last message", async () => {

@@ -17,9 +17,15 @@ export function checkPlatformLimits(statement: string, bindings: readonly SqlVal
   if (statement.length > statementBytes) throw new RangeError(`a statement has at most ${statementBytes} bytes`);
   if (bindings.length > boundValues)
     throw new RangeError(`${bindings.length} values: at most ${boundValues} are bound`);
+  for (const value of bindings)
+    if (typeof value === "number" && !Number.isSafeInteger(value)) throw new RangeError(`cannot bind ${value}`);
+  checkRowSize(bindings);
+}
+
+/** @throws {RangeError} if the values of a statement exceed a row together. */
+export function checkRowSize(bindings: readonly unknown[]): void {
   let bytes = 0;
   for (const value of bindings) {
-    if (typeof value === "number" && !Number.isSafeInteger(value)) throw new RangeError(`cannot bind ${value}`);
     if (typeof value === "string") bytes += value.length > 4096 ? utf8Length(value) : value.length;
     else bytes += value instanceof Uint8Array ? value.length : 8;
   }

@@ -6,6 +6,8 @@ import { instant } from "../../support/brand.ts";
 import type { Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { Store } from "../../store/store.ts";
+import { bytesRead, isInBatch } from "../batches.ts";
+import type { Batches } from "../batches.ts";
 import type { Applier } from "../writes/applier.ts";
 import { replyOverQuota } from "../writes/quota.ts";
 import type { OverQuota } from "../writes/quota.ts";
@@ -46,6 +48,7 @@ export class Readers {
   readonly #batchReads: BatchReads<Reader>;
   readonly #leadership: Leadership;
   readonly #expiry: Expiry;
+  readonly #batches: Batches;
   /** Readers that wait for the lookup of the acceptor set. */
   #aside: readonly Reader[] = [];
   readonly #pacing = new RequestPacing(limits.barrierGapMs);
@@ -58,6 +61,7 @@ export class Readers {
     { barriers, batchReads }: { readonly barriers: Barriers<Reader>; readonly batchReads: BatchReads<Reader> },
     leadership: Leadership,
     expiry: Expiry,
+    batches: Batches,
   ) {
     this.#store = store;
     this.#applier = applier;
@@ -65,6 +69,7 @@ export class Readers {
     this.#batchReads = batchReads;
     this.#leadership = leadership;
     this.#expiry = expiry;
+    this.#batches = batches;
   }
 
   /**
@@ -117,6 +122,9 @@ export class Readers {
     }
     step.reply(handle, { type: "result", result, revision, ageMs: this.#applier.ageAt(step.now) });
     step.examinedByReads += this.#store.examined - examined;
+    step.readBytes += bytesRead(result);
+    // This drops the results that exceed their batch, before further ones are read.
+    if (step.readBytes >= limits.readBytesPerEvent && isInBatch(handle)) this.#batches.collect(step);
   }
 
   #fail(step: Step, handle: number, failure: Failure, detail: string): void {
@@ -166,7 +174,11 @@ export class Readers {
   }
 
   #confirmed(step: Step, reader: Reader): void {
-    if (reader.type === "client") this.#serveConfirmed(step, reader.handle, reader.request);
+    if (reader.type === "client" && step.readBytes >= limits.readBytesPerEvent && !isInBatch(reader.handle)) {
+      // L17: the next barrier serves it.
+      this.#barriers.join(reader);
+      step.wakeBy(step.now);
+    } else if (reader.type === "client") this.#serveConfirmed(step, reader.handle, reader.request);
     else if (reader.type === "expiry") this.#expiry.confirmed();
     else if (reader.type === "timers") reader.timers.confirmed();
   }

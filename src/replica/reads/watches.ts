@@ -9,6 +9,7 @@ import { limits } from "../../support/limits.ts";
 import { isTouched, startOf } from "../../store/history/events.ts";
 import type { EventPosition } from "../../store/history/events.ts";
 import type { Store } from "../../store/store.ts";
+import { bytesRead } from "../batches.ts";
 import type { Failure, WatchRequest } from "../messages.ts";
 import type { Step } from "../step.ts";
 
@@ -18,6 +19,8 @@ interface Waiting {
   readonly until: Instant;
   /** There were no requested events before this position. */
   from: EventPosition;
+  /** Its keys have changed, but that event had read too much to answer it (L17). */
+  isDue?: boolean;
 }
 
 const halfLoaded = "this replica is loading a snapshot from a peer. Another one can answer";
@@ -28,7 +31,7 @@ const changesPerAnswer = 10_000;
 export class Watches {
   readonly #store: Store;
   #waiting: Waiting[] = [];
-  /** When the first wait ends. */
+  /** When the first wait ends, or a watch is due. */
   #until = Infinity;
   /** The revision at which all waiting watches were last examined. */
   #revision = -1;
@@ -73,15 +76,16 @@ export class Watches {
     const end = startOf(this.#store.revision + 1);
     const left: Waiting[] = [];
     for (const waiting of this.#waiting) {
-      if (!quiet && concerns(waiting)) {
-        if (this.#sendEvents(step, waiting, ageMs)) continue;
+      if (waiting.isDue === true || (!quiet && concerns(waiting))) {
+        waiting.isDue = step.readBytes >= limits.readBytesPerEvent;
+        if (!waiting.isDue && this.#sendEvents(step, waiting, ageMs)) continue;
       } else this.#passOver(waiting, end);
       if (waiting.until <= step.now) this.#answerNothing(step, waiting, ageMs);
       else left.push(waiting);
     }
     this.#waiting = left;
     this.#revision = this.#store.revision;
-    this.#until = left.reduce((first, { until }) => Math.min(first, until), Infinity);
+    this.#until = left.reduce((first, { until, isDue }) => Math.min(first, isDue === true ? step.now : until), Infinity);
     if (left.length > 0) step.wakeBy(this.#until);
   }
 
@@ -110,6 +114,7 @@ export class Watches {
       if (result.events.length === 0 && result.next.revision > revision) return false;
     }
     step.reply(waiting.handle, { type: "result", result, revision, ageMs });
+    step.readBytes += bytesRead(result);
     return true;
   }
 

@@ -17,6 +17,19 @@ export const memoryLimits = {
   /** Unacknowledged events of WebSockets: a few clients that do not read must not delay the others. */
   reservedEventBytes: 2 * MiB,
 
+  // --- large values ---
+  /** After reading this many bytes in one event, a replica leaves further reads and watches to a later event. */
+  readBytesPerEvent: 12 * MiB,
+  /**
+   * A gateway reads further large bodies only while those under way have fewer bytes than the second value. Decoding and
+   * encoding make about six copies of each.
+   */
+  largeBodyBytes: 128 * KiB,
+  largeBodiesBytes: 8 * MiB,
+  /** How often a waiting body looks for room, and how long an admitted one counts at most, in ms. */
+  largeBodyLookMs: 20,
+  largeBodyMs: 5_000,
+
   // --- waiting ---
   /**
    * The length of the runtime's timers in an object, in ms. It grows while the object only waits. After a cancellation the

@@ -67,3 +67,19 @@ it.each([
   await pushAll(new Client(strict, `old-${oldRegion}`), await startTarget(async () => sleep(100)), 30, 1);
   expect((await strict.report()).refused.slice(before)).toEqual([]);
 });
+
+it("[L16] [L17] a large value is refused until the last region is upgraded, and then fits the platform's rows", async () => {
+  const client = new Client(strict, "large");
+  const value = "\u0001".repeat(1.5 * 1024 * 1024);
+  await strict.set({ versions: { weur: released } });
+  await client.write("PUT", "/kv/a", "small");
+  const refusal = async (): Promise<unknown> => (await client.once("PUT", "/kv/a", value)).body;
+  await expect.poll(refusal).toMatchObject({ code: "unknown-semantics", outcome: "not-applied" });
+  expect(await client.in("weur").ask("GET", "/kv/a")).toBe("small");
+
+  await strict.set({ versions: {} });
+  await strict.evict("weur");
+  await client.write("PUT", "/kv/a", value);
+  await strict.evict("*");
+  expect((await client.in("weur").ask("GET", "/kv/a")) === value).toBe(true);
+});

@@ -1,5 +1,6 @@
 /** The Durable Objects of the strict mode. Each holds one of Synod's objects, and passes every event on to it. */
 import { DurableObject } from "cloudflare:workers";
+import { checkRowSize } from "../../support/platform-limits.ts";
 import { StrictAlarm } from "./alarms.ts";
 import { Host } from "./host.ts";
 import { bindingOf, isolateOf } from "./isolates.ts";
@@ -24,6 +25,13 @@ class Wrapper extends DurableObject<Env> {
     this.#className = className;
     this.#host = new Host(identity);
     this.#alarm = new StrictAlarm(this.#host, ctx);
+    // The local runtime accepts larger rows than the platform.
+    const { sql } = ctx.storage;
+    const exec = sql.exec.bind(sql);
+    sql.exec = (statement, ...bindings: unknown[]) => {
+      checkRowSize(bindings);
+      return exec(statement, ...bindings);
+    };
   }
 
   async invoke(depth: number, method: string, args: readonly unknown[]): Promise<unknown> {

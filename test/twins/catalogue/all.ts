@@ -35,6 +35,7 @@ import { log } from "./paxos/log.ts";
 import { manySockets } from "./replica/many-sockets.ts";
 import { memoryBudget } from "./replica/memory-budget.ts";
 import { order } from "./store/order.ts";
+import { sizes } from "./store/sizes.ts";
 import { outcomes } from "./store/outcomes.ts";
 import { pace } from "./replica/call-pacing.ts";
 import { pages } from "./gateway/pages.ts";
@@ -126,6 +127,7 @@ export const catalogue: readonly Twin[] = [
   ...writeBehind,
   ...memoryBudget,
   ...heldRows,
+  ...sizes,
   ...executors,
   ...api,
   ...access,

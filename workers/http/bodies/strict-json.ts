@@ -13,8 +13,11 @@ export type StrictJson =
 
 const refused = (reason: string): StrictJson => ({ ok: false, reason });
 
-/** The relevant lexemes of valid JSON: strings, brackets, and the colon after a field's name. */
-const lexemes = /"(?:[^"\\]|\\.)*"|[{}[\]:]/g;
+/**
+ * The relevant lexemes of valid JSON: strings, brackets, and the colon after a field's name. A group that repeats for each
+ * character would need memory for each.
+ */
+const lexemes = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]:]/g;
 
 /** The depth of a batch of plain operations. */
 const plainDepth = 5;

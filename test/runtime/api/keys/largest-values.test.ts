@@ -3,9 +3,10 @@ import { evictDurableObject, runInDurableObject } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import { base64Of } from "../../../../src/support/bytes.ts";
-import { freshNamespace, get, patiently, put, send } from "../../api.ts";
+import { freshNamespace, get, patiently, postJson, put, send } from "../../api.ts";
 import { b64, etcd, etcdError, Lines, post } from "../../compat/etcd/client.ts";
-import { replicaOf } from "../../watching.ts";
+import { ClientEnd, upgrade } from "../../sockets.ts";
+import { replicaOf, Socket } from "../../watching.ts";
 
 const bytes = new Uint8Array(1.5 * 1024 * 1024).map((_, at) => at % 251);
 const value = base64Of(bytes);
@@ -33,6 +34,23 @@ it("[L17] /kv stores it without a row of 2 MB, and reads it after an eviction", 
       (_, { storage }) => storage.sql.exec(`SELECT max(length(CAST(value AS BLOB))) AS n FROM ${table}`).one()["n"],
     );
   expect([await longest(acceptor, "votes"), await longest(replicaOf(ns), "batches")]).toEqual([2 ** 20, 2 ** 20]);
+});
+
+it("/txn, /batch and a pipeline write it, and a WebSocket delivers it with the previous value", async () => {
+  const ns = freshNamespace();
+  const putOf = (text: string) => ({ put: { key: "a", value: text, encoding: "base64" } });
+  expect((await postJson(`${ns}/batch`, { operations: [putOf(value)] })).status).toBe(200);
+  const replacing = { put: { ...putOf(other).put, previous: true } };
+  const replaced = await postJson(`${ns}/txn`, { if: [{ key: "a", version: { equal: 0 } }], else: [replacing] });
+  expect(named(await replaced.json())).toMatchObject({ results: [{ put: { previous: { value: "value" } } }] });
+  const socket = new Socket(await upgrade(`${ns}/watch?place=3&previous=true`));
+  expect(await socket.next()).toMatchObject({ type: "ready" });
+  expect(named(await socket.events())).toMatchObject({ events: [{ value: "other", previous: { value: "value" } }] });
+  socket.socket.close(1000);
+  const pipeline = new ClientEnd(await upgrade(`${ns}/pipeline`));
+  pipeline.send({ requests: [{ id: 1, ...putOf(value) }] });
+  expect(JSON.parse(String(await pipeline.first(() => true)))).toMatchObject({ results: [{ id: 1, version: 3 }] });
+  pipeline.socket.close(1000);
 });
 
 it("etcd's transactions replace it as Kubernetes does, and a watch has both values", async () => {

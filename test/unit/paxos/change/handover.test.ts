@@ -233,6 +233,16 @@ test("[M5] drivers that die one after the other, each with another majority, com
   expectAll(set);
 });
 
+test("[L17] the largest batches are handed over one at a time, although escapes double them", () => {
+  const objects = new AcceptorObjects();
+  const value = '"'.repeat(limits.largeBatchBytes);
+  objects.vote(objects.first, ["enam"], LOG, 1, low, value);
+  objects.vote(objects.first, ["weur"], LOG, 2, low, value);
+  const set = objects.prepare(objects.first);
+  objects.choose(set);
+  expect(objects.state(set, "wnam", LOG).highest).toBe(2);
+});
+
 test("a merged page of large values fits into a message", () => {
   const objects = new AcceptorObjects();
   const values = Array.from({ length: 8 }, (_, at) => String(at).padEnd(limits.batchBytes, '"'));

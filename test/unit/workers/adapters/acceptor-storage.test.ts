@@ -167,6 +167,28 @@ describe("an acceptor's storage", () => {
     });
   });
 
+  it("[L17] a vote that exceeds a row survives a restart, and its pieces are trimmed after it", () => {
+    const node = new Node().found();
+    const [first, second] = ["1".repeat(limits.largeBatchBytes), "é".repeat(limits.pieceBytes)];
+    const isPromised = (value: string, at: number): boolean => {
+      node.restart();
+      const reply = node.ask(prepare(high, at));
+      return reply.type === "protocol" && reply.body.type === "promise" && reply.body.votes[0]?.value === value;
+    };
+    const pieces = (): number => node.sql.all("SELECT id FROM vote_pieces").length;
+    node.ask(accept(1, low, 0, first));
+    expect(isPromised(first, 1)).toBe(true);
+    node.ask(accept(1, high, 0, second));
+    expect(isPromised(second, 1)).toBe(true);
+    node.ask(accept(2, high, 1));
+    // This vote overwrites the row of slot 1.
+    node.ask(accept(3, high, 1, first));
+    node.ask(accept(4, high, 2));
+    expect([isPromised(first, 3), pieces()]).toEqual([true, 3]);
+    node.ask(accept(limits.spareVotes + 4, high, limits.spareVotes + 3));
+    expect(pieces()).toBe(0);
+  });
+
   it("[A4] votes come in pages, each vote once", () => {
     const node = new Node().found();
     const large = "x".repeat(limits.messagePageBytes / 4);

@@ -229,6 +229,14 @@ describe("what waits is bounded", () => {
     ]);
   });
 
+  it("by the values of one call, which must fit a message", async () => {
+    vi.spyOn(limits, "valueBytes" as never, "get" as never).mockReturnValue(1_200 as never);
+    const fixture = new Fixture();
+    await fixture.take(...[1, 2, 3].map((id) => put(id, String(id).padEnd(600))));
+    await fixture.answerAll();
+    expect(fixture.sizes).toEqual([2, 1]);
+  });
+
   it("by its calls in all: then the client is asked to go on over another socket", async () => {
     vi.spyOn(limits, "pipelineCallsInAll" as never, "get" as never).mockReturnValue(3 as never);
     const fixture = new Fixture();

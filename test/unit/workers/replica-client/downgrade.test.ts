@@ -5,6 +5,7 @@ import type { ClientReply, ClientRequest, Query, ReadRequest, WriteRequest } fro
 import type { Operation, Outcome } from "../../../../src/store/commands/command.ts";
 import { operationTable, semanticsOf } from "../../../../src/store/commands/operation-table.ts";
 import { logTime, requestId, revision } from "../../../../src/support/brand.ts";
+import { limits } from "../../../../src/support/limits.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../src/wire/client-codec.ts";
 import { queryTable } from "../../../../src/wire/query-table.ts";
 import { requestPartsOf } from "../../../../workers/api/jobs/requests.ts";
@@ -286,5 +287,26 @@ describe("a workflow", () => {
     { steps: { only, clean: { ...only, onFailure: true } } },
   ])("[L10] such as %j does not go to an older replica, which would ignore a field", async (sent) => {
     expect(await defined(sent)).toMatchObject([{ code: "unknown-semantics" }, []]);
+  });
+});
+
+describe("large requests", () => {
+  it("[L16] are not sent to a replica with semantics 5, which could not decode them", async () => {
+    const sent: string[] = [];
+    const context = contextWith(async (_port, _address, payload) => {
+      sent.push(payload.includes('"status"') ? "status" : "write");
+      return Promise.resolve(encodeClientReply(status).replace(/"semantics":\d+/, '"semantics":5'));
+    });
+    const large = { ...request, operation: put("a", "x".repeat(limits.earlierValueBytes + 1)) };
+    const reply = await askInKnownForm(context, "wnam", large, 1_000);
+    expect([reply, sent]).toMatchObject([{ failure: "unknown-semantics", outcome: "not-applied" }, ["status"]]);
+  });
+
+  it("are refused at once if escapes make them longer than a message", async () => {
+    const { ask, asked } = replica(false, each());
+    const one = { ...request, operation: put("\u0001".repeat(1000), "x".repeat(1500)) };
+    const reply = await ask({ type: "batch", requests: Array.from({ length: 1000 }, () => one) });
+    const refusal = { failure: "too-large", outcome: "not-applied" };
+    expect([reply, asked]).toMatchObject([{ replies: Array.from({ length: 1000 }, () => refusal) }, []]);
   });
 });

@@ -1,0 +1,127 @@
+/** Large values at a replica: what older peers are spared, and how much memory one event takes. */
+import { describe, expect, it, vi } from "vitest";
+import type { ReadRequest, WatchRequest } from "../../../src/replica/messages.ts";
+import { commandKey, decodeCommands, PendingCommands } from "../../../src/replica/writes/pending-commands.ts";
+import { Step } from "../../../src/replica/step.ts";
+import { encodeCommand } from "../../../src/store/commands/command-codec.ts";
+import type { Operation } from "../../../src/store/commands/command.ts";
+import { startOf } from "../../../src/store/history/events.ts";
+import { instant, logTime, requestId, revision, slot } from "../../../src/support/brand.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { Driver, put, txn } from "../store/driver.ts";
+import { putStep, rangeFrom, transaction } from "../store/transactions/transactions.ts";
+import { members, read, ReplicaHarness, write } from "./harness.ts";
+
+const many = (count: number): readonly number[] => Array.from({ length: count }, (_, at) => at + 1);
+const manyValues = txn(transaction([], many(3).map((at) => putStep(String(at), "x".repeat(400_000)))));
+
+describe.each<readonly [string, Operation]>([
+  ["a large value", put("a", "x".repeat(limits.earlierValueBytes + 1))],
+  ["a long command of small values", manyValues],
+])("[L16] %s", (_, operation) => {
+  /** A replica whose peers have reported semantics 6 and these. */
+  function asked(knows: number | null): ReplicaHarness {
+    const harness = new ReplicaHarness(undefined, members);
+    reports(harness, "enam", 6);
+    if (knows !== null) reports(harness, "weur", knows);
+    harness.ask(1, { ...write, operation });
+    return harness;
+  }
+  const reports = (harness: ReplicaHarness, from: string, knows: number): unknown =>
+    harness.step({ type: "peer", handle: 0, from, request: { type: "digest", applied: slot(0), knows } });
+  function proposals(harness: ReplicaHarness): readonly string[] {
+    harness.acceptorsHaveNothing();
+    harness.acceptorsPromise();
+    return accepts(harness);
+  }
+  function accepts(harness: ReplicaHarness): readonly string[] {
+    return harness.sent.flatMap(({ message }) =>
+      message.type === "protocol" && message.body.type === "accept" ? [message.body.value.slice(0, 3)] : [],
+    );
+  }
+
+  it("is refused while a replica has semantics 5, with the name of its region", () => {
+    const harness = asked(5);
+    const detail: unknown = expect.stringContaining("weur last reported semantics 5");
+    expect(harness.answer(1)).toMatchObject({ failure: "unknown-semantics", outcome: "not-applied", detail });
+    expect(proposals(harness)).toEqual([]);
+  });
+
+  it("waits for a replica that has not reported its semantics", () => {
+    const harness = asked(null);
+    expect(harness.answer(1)).toBeNull();
+    reports(harness, "weur", 6);
+    expect(proposals(harness)).toEqual(["[6,", "[6,", "[6,"]);
+  });
+
+  it("needs a batch with semantics 6, also after the log has recorded them, and if a peer forwards it", () => {
+    const harness = new ReplicaHarness(undefined, members);
+    for (const region of ["enam", "weur"]) reports(harness, region, 6);
+    harness.ask(1, write);
+    proposals(harness);
+    harness.acceptorsVote();
+    harness.now += 100;
+    harness.ask(2, { ...write, id: requestId("large"), operation });
+    expect(harness.store.provenSemantics).toBe(6);
+    expect(accepts(harness)).toEqual(["[6,", "[6,", "[6,"]);
+    expect(decodeCommands([encodeCommand(new Driver().command(operation))])?.[0]?.semantics).toBe(6);
+  });
+});
+
+it("[L17] large commands under way take at most 8 MiB", () => {
+  const queue = new PendingCommands();
+  const keyOf = (at: number) => commandKey({ id: requestId(String(at)), deadline: logTime(1) });
+  const encoded = "x".repeat(2 * 1024 * 1024);
+  for (const at of many(6)) queue.addClient(keyOf(at), { encoded, semantics: 6 }, instant(1), null);
+  expect(many(5).map(() => queue.take().length)).toEqual([1, 1, 1, 1, 0]);
+  const position = { slot: slot(1), revision: revision(1), leader: null };
+  queue.resolve(new Step(instant(0)), keyOf(1), { type: "id-reused" }, position);
+  expect(many(2).map(() => queue.take().length)).toEqual([1, 0]);
+});
+
+describe("[L17] one event reads 12 MiB", () => {
+  const source = new Driver();
+  const batch = source.batch([source.command(put("a", "x".repeat(limits.valueBytes)))]);
+  const results = (harness: ReplicaHarness): number => harness.replies.filter(({ body }) => body.type === "result").length;
+
+  it("for reads, and the others get the next barrier", () => {
+    const harness = new ReplicaHarness(undefined, members);
+    harness.learn(batch);
+    for (const handle of many(20)) harness.ask(handle, read);
+    const served: number[] = [];
+    for (let round = 0; round < 6; round += 1) {
+      for (const { call } of harness.sent.splice(0).filter(({ to }) => to.kind === "acceptor")) {
+        const body = { type: "standing", promised: null, votes: [], floor: slot(0), highest: slot(0), next: null } as const;
+        served.push(harness.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } }).reply.length);
+      }
+      harness.now += 100;
+      harness.step({ type: "wake" });
+    }
+    expect([Math.max(...served), results(harness)]).toEqual([8, 20]);
+  });
+
+  it("for watches, and the others are answered in the next events", () => {
+    const harness = new ReplicaHarness(undefined, members);
+    const query = { range: rangeFrom("a"), from: startOf(2), puts: true, deletes: true, previous: false };
+    const watch: WatchRequest = { type: "watch", query, maxBytes: limits.watchBytes, waitMs: 1000 };
+    for (const handle of many(10)) harness.ask(handle, watch);
+    expect([harness.learn(batch).wakeAt, results(harness)]).toEqual([harness.now + 1, 8]);
+    harness.now += 1;
+    harness.step({ type: "wake" });
+    const last = harness.answer(10);
+    expect(last?.type === "result" && last.result.type === "events" && last.result.events.length).toBe(1);
+  });
+
+  it("for a batch, which keeps only the results that fit its reply", () => {
+    const harness = new ReplicaHarness(undefined, members);
+    harness.learn(batch);
+    const local: ReadRequest = { ...read, consistency: { type: "local", maxAgeMs: null } };
+    const reply = vi.spyOn(Step.prototype, "takeReplies");
+    harness.ask(1, { type: "batch", requests: many(20).map(() => local) });
+    const held = reply.mock.results.map(({ value }) => (value as readonly unknown[]).length);
+    reply.mockRestore();
+    const answer = harness.answer(1);
+    const kept = answer?.type === "batch" ? answer.replies.filter(({ type }) => type === "result") : [];
+    expect([Math.max(...held), kept.length]).toEqual([8, 2]);
+  });
+});

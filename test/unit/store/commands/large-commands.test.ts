@@ -1,0 +1,129 @@
+/** The sizes that need semantics 6, and the largest value in a store whose rows end at 2 MB. */
+import { describe, expect, it } from "vitest";
+import { decodeBatch } from "../../../../src/store/commands/batch-codec.ts";
+import { batchOverheadBytes, semanticsOfLength } from "../../../../src/store/commands/command-codec.ts";
+import type { Operation } from "../../../../src/store/commands/command.ts";
+import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
+import { leaseId, slot } from "../../../../src/support/brand.ts";
+import { base64Of, utf8 } from "../../../../src/support/bytes.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { bytesField } from "../../../../src/wire/bytes-field.ts";
+import { Driver, enqueue, key, loadFrom, put, smallLimits, together, txn } from "../driver.ts";
+import { backUp, commandsOf, newStore, restoring, run } from "../restore/driver.ts";
+import { nest, putStep, rangeStep, transaction } from "../transactions/transactions.ts";
+
+const KiB = 1024;
+const page = (packed: string): Operation =>
+  restoring({ type: "rows", id: "r", page: 0, rows: [["k", "ka", 2, 2, 1, null, packed], 7] });
+
+describe("[L16] semantics 6 are needed", () => {
+  it.each<readonly [string, number, (value: string) => Operation]>([
+    ["a put", 1, (value) => put("a", value)],
+    ["a branch", 1, (value) => txn(transaction([], [putStep("a", value), putStep("b", "")]))],
+    ["a nested branch", 1, (value) => txn(transaction([], [], [nest(transaction([], [putStep("a", value)]))]))],
+    ["an atomic operation", 2, (value) => together([put("b", "")], [put("a", value)])],
+    ["a candidate", 1, (value) => enqueue("e", "l", { value })],
+    [
+      "what an ended lease leaves",
+      2,
+      (value) => ({ type: "expire", lease: leaseId("l"), renewal: 1, leaves: { value: utf8(value), beside: key("a") } }),
+    ],
+    [
+      "a report's writes",
+      2,
+      (value) => ({
+        type: "jobs",
+        command: { type: "report", reports: [], writes: transaction([], [putStep("a", value)]) },
+      }),
+    ],
+    ["a restored text", 5, (value) => page(`t${value.slice(2)}é`)],
+    ["restored bytes", 5, (value) => page(`b${base64Of(utf8(value))}`)],
+  ])("above 512 KiB in %s", (_, before, operationWith) => {
+    const needed = [0, 1].map((more) => semanticsOf({ operation: operationWith("x".repeat(512 * KiB + more)) }));
+    expect(needed).toEqual([before, 6]);
+  });
+
+  it("for a command or a batch above 1 MiB, and none suffice above 3.5 MiB", () => {
+    const forBatch = (bytes: number) => semanticsOfLength("é".padEnd(bytes - batchOverheadBytes - 1));
+    expect([1024 * KiB, 1024 * KiB + 1, 3584 * KiB, 3584 * KiB + 1].map(forBatch)).toEqual([1, 6, 6, null]);
+    const decodes = (semantics: number, length: number) => "commands" in decodeBatch(`[${semantics},1,[]]`.padEnd(length));
+    expect([decodes(5, 1024 * KiB), decodes(5, 1024 * KiB + 1)]).toEqual([true, false]);
+    expect([decodes(6, 3584 * KiB), decodes(6, 3584 * KiB + 1)]).toEqual([true, false]);
+  });
+
+  it("for a result above 1 MiB, so that all versions refuse the same transactions", () => {
+    const driver = new Driver();
+    driver.semantics = 5;
+    driver.one(put("a", "x".repeat(400 * KiB)));
+    const reading = (times: number): Operation =>
+      txn(transaction([], [...Array.from({ length: times }, () => rangeStep("a")), putStep("b", "")]));
+    const typeOf = (times: number): string => {
+      const outcome = driver.one(reading(times));
+      return outcome.type === "refused" ? outcome.why : outcome.type;
+    };
+    expect([typeOf(2), typeOf(3)]).toEqual(["txn", "result-too-large"]);
+    driver.semantics = 6;
+    expect(typeOf(10)).toBe("txn");
+    driver.semantics = 1;
+    driver.reopen();
+    expect([typeOf(10), typeOf(11)]).toEqual(["txn", "result-too-large"]);
+  });
+});
+
+describe("[L17] the largest value", () => {
+  /** Control characters are sent in base64. */
+  const value = "\u0001".repeat(limits.valueBytes);
+  const piecesIn = ({ sql }: Driver): number => sql.all("SELECT id FROM batch_pieces").length;
+  const firstBatch = ({ store }: Driver): string | undefined => {
+    const kept = store.batchesFrom(slot(1), 1, 1);
+    return kept === "gone" ? undefined : kept[0]?.value;
+  };
+
+  it("reaches peers in its batch after a restart or an abandoned snapshot, until the batch is cleared", () => {
+    const driver = new Driver({ limits: smallLimits });
+    const text = driver.batch([driver.command(put("a", value))]);
+    driver.applyText(text);
+    driver.reopen();
+    driver.store.beginLoad();
+    driver.store.abandonLoad();
+    expect([firstBatch(driver) === text, piecesIn(driver)]).toEqual([true, 2]);
+    for (let at = 0; at < 10; at += 1) {
+      driver.now += 100;
+      driver.one(put("b", String(at)));
+    }
+    expect([firstBatch(driver), piecesIn(driver), driver.value("a") === value]).toEqual([undefined, 0, true]);
+  });
+
+  it("leaves no pieces when a batch that changed nothing is cleared", () => {
+    const driver = new Driver({ limits: { ...smallLimits, historyMs: 1e9 } });
+    driver.one(put("b", ""));
+    driver.one(put("a", value, { condition: { type: "present" } }));
+    for (let at = 0; at < 30; at += 1) {
+      driver.now += 100;
+      driver.apply();
+    }
+    expect(piecesIn(driver)).toBe(0);
+  });
+
+  it("is restored, also at a replica that loads a snapshot meanwhile", () => {
+    const [source, target] = [newStore(), newStore()];
+    source.one(put("a", value));
+    const backup = backUp(source);
+    expect(JSON.stringify(backup.pages).length).toBeLessThan(limits.restoreBodyBytes);
+    const commands = commandsOf(backup);
+    run(target, commands.slice(0, -1));
+    const peer = loadFrom(target);
+    for (let at = 0; at < limits.batchesKeptByRestore; at += 1) target.apply();
+    for (const driver of [target, peer]) {
+      const finished = driver.one(restoring(commands.at(-1) ?? { type: "close" }), { id: "finish" });
+      expect([finished, driver.value("a") === value]).toMatchObject([{ result: "ok" }, true]);
+    }
+    expect(piecesIn(target)).toBe(0);
+  });
+
+  it("is base64 in JSON if escapes would make it longer, unlike the values of earlier versions", () => {
+    const encodingOf = (text: string) => bytesField("value", "encoding", utf8(text)).encoding;
+    const texts = [value.slice(0, 512 * KiB), value.slice(0, 512 * KiB + 1), "x".repeat(512 * KiB + 1)];
+    expect(texts.map(encodingOf)).toEqual([undefined, "base64", undefined]);
+  });
+});
