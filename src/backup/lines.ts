@@ -11,17 +11,7 @@ import type { SnapshotRow } from "../store/snapshot/snapshot-rows.ts";
 import { assertNever } from "../support/assert.ts";
 import { leaseId, requestId, revision } from "../support/brand.ts";
 import type { ByteString } from "../support/brand.ts";
-import {
-  base64Of,
-  byteString,
-  bytesOf,
-  bytesOfBase64,
-  
-  isAscii,
-  textOf,
-  utf8,
-  utf8Length,
-} from "../support/bytes.ts";
+import { base64Of, byteString, bytesOf, bytesOfBase64, isAscii, textOf, utf8, utf8Length } from "../support/bytes.ts";
 import { malformed, parseJson } from "../support/json-shape.ts";
 import type { Malformed } from "../support/json-shape.ts";
 import { limits } from "../support/limits.ts";

@@ -85,7 +85,10 @@ export class Watches {
     }
     this.#waiting = left;
     this.#revision = this.#store.revision;
-    this.#until = left.reduce((first, { until, isDue }) => Math.min(first, isDue === true ? step.now : until), Infinity);
+    this.#until = left.reduce(
+      (first, { until, isDue }) => Math.min(first, isDue === true ? step.now : until),
+      Infinity,
+    );
     if (left.length > 0) step.wakeBy(this.#until);
   }
 

@@ -15,7 +15,7 @@ export async function largeBodies(tally: Tally, site: Site): Promise<void> {
   tally.like("go build", await run("go", ["build", "-o", go, join(import.meta.dirname, "put.go")], 600_000), {
     code: 0,
   });
-  for (const mebibytes of [1, 8, 64]) {
+  for (const mebibytes of [2, 8, 64]) {
     const body = "x".repeat(mebibytes << 20);
     const file = site.file("body", body);
     for (const [path, bearer, status] of [

@@ -68,7 +68,7 @@ it("GET / lists every route, and keeps `doors`", async () => {
 
 describe("of several faults in a request", () => {
   const unsupported = { "content-range": "bytes 0-1/2" };
-  const tooLarge = "x".repeat(1_100_000);
+  const tooLarge = "x".repeat(1_600_000);
 
   it.each([
     ["PUT", "/kv/?x=1", unsupported, "", "invalid-key"],

@@ -13,7 +13,12 @@ import { putStep, rangeFrom, transaction } from "../store/transactions/transacti
 import { members, read, ReplicaHarness, write } from "./harness.ts";
 
 const many = (count: number): readonly number[] => Array.from({ length: count }, (_, at) => at + 1);
-const manyValues = txn(transaction([], many(3).map((at) => putStep(String(at), "x".repeat(400_000)))));
+const manyValues = txn(
+  transaction(
+    [],
+    many(3).map((at) => putStep(String(at), "x".repeat(400_000))),
+  ),
+);
 
 describe.each<readonly [string, Operation]>([
   ["a large value", put("a", "x".repeat(limits.earlierValueBytes + 1))],
@@ -82,7 +87,8 @@ it("[L17] large commands under way take at most 8 MiB", () => {
 describe("[L17] one event reads 12 MiB", () => {
   const source = new Driver();
   const batch = source.batch([source.command(put("a", "x".repeat(limits.valueBytes)))]);
-  const results = (harness: ReplicaHarness): number => harness.replies.filter(({ body }) => body.type === "result").length;
+  const results = (harness: ReplicaHarness): number =>
+    harness.replies.filter(({ body }) => body.type === "result").length;
 
   it("for reads, and the others get the next barrier", () => {
     const harness = new ReplicaHarness(undefined, members);
@@ -91,8 +97,17 @@ describe("[L17] one event reads 12 MiB", () => {
     const served: number[] = [];
     for (let round = 0; round < 6; round += 1) {
       for (const { call } of harness.sent.splice(0).filter(({ to }) => to.kind === "acceptor")) {
-        const body = { type: "standing", promised: null, votes: [], floor: slot(0), highest: slot(0), next: null } as const;
-        served.push(harness.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } }).reply.length);
+        const body = {
+          type: "standing",
+          promised: null,
+          votes: [],
+          floor: slot(0),
+          highest: slot(0),
+          next: null,
+        } as const;
+        served.push(
+          harness.step({ type: "acceptor-answer", call, reply: { type: "protocol", counter: 1, body } }).reply.length,
+        );
       }
       harness.now += 100;
       harness.step({ type: "wake" });

@@ -44,6 +44,8 @@ interface Waiting {
   readonly idempotencyKey: string | null;
   /** The size of the value in bytes. */
   readonly size: number;
+  /** A read whose value did not fit the reply to an earlier call. Two of them share a call. */
+  readonly isLarge?: true;
 }
 interface Lane {
   readonly waiting: Waiting[];
@@ -218,11 +220,14 @@ export class Pipeline implements Conversation {
       results = coalesced.map((one) => answerOf(one, { type: "problem", problem }));
     }
     ended(parts);
-    for (const { id, size } of coalesced) {
-      this.#unanswered.delete(id);
-      this.#bytes -= size;
-    }
-    this.#sendResults(results);
+    // The reads of a call share the size limit of its reply. The first always fits, and the others are asked again.
+    const again = coalesced.map(({ kind }, index) => index > 0 && kind !== "write" && isTooLarge(parts[index]));
+    coalesced.forEach((one, index) => {
+      if (again[index] === true) return void this.#lanes[one.kind].waiting.push({ ...one, isLarge: true });
+      this.#unanswered.delete(one.id);
+      this.#bytes -= one.size;
+    });
+    this.#sendResults(results.filter((_, index) => again[index] !== true));
   }
 
   async #requestsOf(coalesced: readonly Waiting[]): Promise<readonly (WriteRequest | ReadRequest)[]> {
@@ -265,11 +270,14 @@ export class Pipeline implements Conversation {
 function fittingOf(waiting: readonly Waiting[], most: number): number {
   let bytes = 0;
   for (let count = 0; count < Math.min(most, waiting.length); count += 1) {
-    bytes += waiting[count]?.size ?? 0;
+    const one = waiting[count];
+    bytes += one?.isLarge === true ? limits.valueBytes / 2 : (one?.size ?? 0);
     if (bytes > limits.valueBytes) return count;
   }
   return most;
 }
+
+const isTooLarge = (part: Part | undefined): boolean => part?.type === "problem" && part.problem.code === "too-large";
 
 /** The bytes that one client may leave unread. The limit shrinks with the number of pipelines. */
 const unreadBytes = ({ memory }: RequestContext): number =>

@@ -147,7 +147,7 @@ describe("a batch that is not understood is refused as a whole:", () => {
     await expectProblem(await batch(ns, [putOf("a")], session), 400, "invalid-header", "not-applied");
     await expectProblem(await batch(ns, [putOf("a")], { "if-match": "*" }), 400, "invalid-precondition", "not-applied");
     await expectProblem(await send("PUT", `${ns}/batch`), 405, "method-not-allowed", "not-applied");
-    const large = new Uint8Array(1024 * 1024 + 1).fill(32);
+    const large = new Uint8Array(3 * 1024 * 1024 + 1).fill(32);
     await expectProblem(await send("POST", `${ns}/batch`, { body: large }), 413, "body-too-large", "not-applied");
     expect((await get(`${ns}/kv/a`)).status).toBe(404);
   });

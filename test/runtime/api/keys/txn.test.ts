@@ -278,7 +278,7 @@ describe("a transaction that is not understood changes nothing:", () => {
     await expectProblem(await sent({ "content-type": "text/plain" }), 415, "unsupported-media-type", "not-applied");
     const gzip = { "content-type": "application/json", "content-encoding": "gzip" };
     await expectProblem(await sent(gzip), 415, "unsupported-encoding", "not-applied");
-    const large = new Uint8Array(1024 * 1024 + 1).fill(32);
+    const large = new Uint8Array(3 * 1024 * 1024 + 1).fill(32);
     await expectProblem(await send("POST", "/txn", { body: large }), 413, "body-too-large", "not-applied");
   });
 

@@ -100,7 +100,7 @@ describe("members and maintenance", () => {
   });
 
   it("refuses a value that is too large in etcd's words", async () => {
-    const value = b64("v".repeat(1024 * 1024));
+    const value = b64("v".repeat(1_600_000));
     const refused = await post(`${freshNamespace()}/v3/kv/put`, { key: b64("a"), value });
     expect(await etcdError(refused)).toEqual([400, 3, "etcdserver: request is too large"]);
   });

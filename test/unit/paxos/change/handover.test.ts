@@ -240,7 +240,7 @@ test("[L17] the largest batches are handed over one at a time, although escapes 
   objects.vote(objects.first, ["weur"], LOG, 2, low, value);
   const set = objects.prepare(objects.first);
   objects.choose(set);
-  expect(objects.state(set, "wnam", LOG).highest).toBe(2);
+  expect(objects.state(set, "wnam", LOG)).toMatchObject({ highest: 2, votes: { length: 2 } });
 });
 
 test("a merged page of large values fits into a message", () => {

@@ -26,7 +26,12 @@ describe("[L16] semantics 6 are needed", () => {
     [
       "what an ended lease leaves",
       2,
-      (value) => ({ type: "expire", lease: leaseId("l"), renewal: 1, leaves: { value: utf8(value), beside: key("a") } }),
+      (value) => ({
+        type: "expire",
+        lease: leaseId("l"),
+        renewal: 1,
+        leaves: { value: utf8(value), beside: key("a") },
+      }),
     ],
     [
       "a report's writes",
@@ -46,7 +51,8 @@ describe("[L16] semantics 6 are needed", () => {
   it("for a command or a batch above 1 MiB, and none suffice above 3.5 MiB", () => {
     const forBatch = (bytes: number) => semanticsOfLength("é".padEnd(bytes - batchOverheadBytes - 1));
     expect([1024 * KiB, 1024 * KiB + 1, 3584 * KiB, 3584 * KiB + 1].map(forBatch)).toEqual([1, 6, 6, null]);
-    const decodes = (semantics: number, length: number) => "commands" in decodeBatch(`[${semantics},1,[]]`.padEnd(length));
+    const decodes = (semantics: number, length: number) =>
+      "commands" in decodeBatch(`[${semantics},1,[]]`.padEnd(length));
     expect([decodes(5, 1024 * KiB), decodes(5, 1024 * KiB + 1)]).toEqual([true, false]);
     expect([decodes(6, 3584 * KiB), decodes(6, 3584 * KiB + 1)]).toEqual([true, false]);
   });

@@ -237,6 +237,19 @@ describe("what waits is bounded", () => {
     expect(fixture.sizes).toEqual([2, 1]);
   });
 
+  it("by the size of a reply: reads that found no room in it are asked again, two at a time", async () => {
+    const fixture = new Fixture();
+    const tooLarge = { type: "failed", failure: "too-large", outcome: "not-applied", detail: "" } as const;
+    await fixture.take(...[1, 2, 3, 4].map(get), put(5), put(6));
+    for (const { requests, end } of fixture.calls)
+      end(encodeClientReply({ type: "batch", replies: requests.map(() => tooLarge) }));
+    await settled();
+    expect(fixture.told.map(String).toSorted()).toEqual(["1,413", "5,413", "6,413"]);
+    await fixture.answerAll();
+    expect(fixture.sizes).toEqual([2, 4, 2, 1]);
+    expect(fixture.told.slice(3).map(([id]) => id)).toEqual([2, 3, 4]);
+  });
+
   it("by its calls in all: then the client is asked to go on over another socket", async () => {
     vi.spyOn(limits, "pipelineCallsInAll" as never, "get" as never).mockReturnValue(3 as never);
     const fixture = new Fixture();
