@@ -14,6 +14,7 @@ import { Lru } from "../../src/support/lru.ts";
 import type { SharedRequest } from "./watching/open-request.ts";
 import type { EventPage } from "./watching/event-page.ts";
 import type { Feed } from "./watching/feed.ts";
+import type { Rest } from "./watching/rest.ts";
 import type { Bucket } from "../http/access/time-rate-limit.ts";
 import { ConnectionLimit } from "../http/streams/connection-limit.ts";
 import { FairScheduler } from "../http/access/fair-scheduler.ts";
@@ -69,8 +70,8 @@ export class Memory {
    * Open requests for events that several watchers share, by namespace and filter. The size is the length of that name.
    */
   readonly sharedRequests = new Lru<SharedRequest>(limits.rememberedObjects, limits.sharedAnswerBytes);
-  /** The time until which the next such request is delayed. */
-  readonly rests = new Lru<number>(limits.rememberedObjects, limits.sharedAnswerBytes);
+  /** How the next such request is delayed. */
+  readonly rests = new Lru<Rest>(limits.rememberedObjects, limits.sharedAnswerBytes);
   /** Recent answers to them, by position, namespace and filter. */
   readonly answers = new Lru<EventPage>(limits.sharedAnswers, limits.sharedAnswerBytes);
   /** The requests that watchers of different keys share, by namespace, and how many filters start one. */

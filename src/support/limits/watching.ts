@@ -32,6 +32,13 @@ export const watchLimits = {
    */
   sharedWatchRepliesPerMs: 10,
   sharedWatchRestMs: 20,
+  /**
+   * While writes follow each other closely, a second pause leaves the thread to them: at most this many ms. Otherwise it is
+   * tried after every so many answers. It is left out if the watchers return this many ms after the answer.
+   */
+  sharedWatchFreeMs: 100,
+  sharedWatchTrialEvery: 4,
+  sharedWatchStaleMs: 500,
   /** Watches of one gateway and namespace with this many different filters share a feed of all changes. */
   feedFilters: 32,
   /** How long its request waits, in ms: less than `sharedWatchMs`, so that its members get the answer in time. */

@@ -10,6 +10,7 @@ import type { EventPosition } from "../../../src/store/history/events.ts";
 import type { KeyRange } from "../../../src/store/transactions/transaction.ts";
 import { encodePosition, isBefore } from "../../../src/wire/watch-codec.ts";
 import { lazyTimersOf } from "./lazy-timers.ts";
+import { firstPauseMs, restAfter, secondPauseMs } from "./rest.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { pause } from "../../context.ts";
 import type { RequestContext } from "../../context.ts";
@@ -121,7 +122,7 @@ class Lane {
     );
     const settled = work.then((result) => {
       this.end(request);
-      this.#restAfter(request.size);
+      this.#restAfter(request.size, result);
       request.settle(result);
     });
     // If the sender's client disconnects, the other watchers still need the answer.
@@ -129,19 +130,21 @@ class Lane {
     return request;
   }
 
-  /**
-   * While many watchers are being answered, further events accumulate. The next request is delayed, so it returns them
-   * together.
-   */
-  #restAfter(notified: number): void {
-    const restMs = Math.min(limits.sharedWatchRestMs, Math.floor(notified / limits.sharedWatchRepliesPerMs));
-    if (restMs > 0) this.#context.memory.rests.set(this.#name, this.#context.now() + restMs, this.#name.length);
+  #restAfter(notified: number, result: SharedAnswer): void {
+    const { rests } = this.#context.memory;
+    const events = result?.type === "answer" ? result.answer.events : [];
+    const rest = restAfter(rests.get(this.#name), notified, events, this.#context.now());
+    if (rest === null) rests.delete(this.#name);
+    else rests.set(this.#name, rest, this.#name.length);
   }
 
   async #askRested(from: EventPosition): Promise<EventPage> {
     const context = this.#context;
-    const restMs = Math.min(limits.sharedWatchRestMs, (context.memory.rests.get(this.#name) ?? 0) - context.now());
-    if (restMs > 0) await pause(context, restMs);
+    const rest = context.memory.rests.get(this.#name);
+    for (const pauseOf of [firstPauseMs, secondPauseMs]) {
+      const ms = rest === null ? 0 : pauseOf(rest, context.now());
+      if (ms > 0) await pause(context, ms);
+    }
     return readThroughFeed(context, this.#followed, this.#name, from, this.#ask);
   }
 

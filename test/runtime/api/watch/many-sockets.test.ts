@@ -2,10 +2,11 @@
  * Tests more WebSockets than a replica notifies in the step that applies a write. They get their events after the
  * write's answer, with the same guarantees.
  */
-import { evictDurableObject } from "cloudflare:test";
+import { evictDurableObject, runInDurableObject } from "cloudflare:test";
 import { afterEach, expect, it, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
-import { freshNamespace, put } from "../../api.ts";
+import type { Window } from "../../../../workers/objects/watch-window.ts";
+import { freshNamespace, postJson, put } from "../../api.ts";
 import { replicaOf, Socket } from "../../watching.ts";
 import type { Message } from "../../watching.ts";
 
@@ -50,6 +51,20 @@ it("[N1] [N3] repeats no event after hibernation, acknowledged or not", async ()
   await evictDurableObject(replicaOf(ns));
   await put(`${ns}/kv/a`, "2");
   for (const socket of sockets) expect(valuesIn(await socket.next())).toEqual(["2"]);
+});
+
+it("stores the positions of idle sockets after many other writes", async () => {
+  const ns = freshNamespace();
+  await crowd(ns);
+  const operations = Array.from({ length: limits.watchPositionRevisions + 2 }, (_, at) => ({
+    put: { key: `b${at}`, value: "" },
+  }));
+  expect((await postJson(`${ns}/batch`, { operations })).status).toBe(200);
+  const oldest = async (): Promise<number> =>
+    runInDurableObject(replicaOf(ns), (_, state) =>
+      Math.min(...state.getWebSockets().map((socket) => (socket.deserializeAttachment() as Window).next.revision)),
+    );
+  await expect.poll(oldest, { timeout: 30_000 }).toBe(operations.length + 2);
 });
 
 it("[N4] reports progress only after the events that wait for their timer", async () => {

@@ -227,6 +227,17 @@ describe("watchers that follow the same keys", () => {
     expect(fixture.calls.length).toBe(3);
   });
 
+  it("leave the thread to the writers after an answer with several revisions", async () => {
+    const fixture = new WatchFixture();
+    for (let i = 0; i < 50; i += 1) await fixture.watch(place(10));
+    await fixture.answer(0, told(11, 12));
+    await fixture.watch(place(13));
+    for (const ms of [8, 15]) await fixture.pass(ms);
+    expect(fixture.calls.length).toBe(1);
+    await fixture.pass(1);
+    expect(fixture.calls.length).toBe(2);
+  });
+
   it("[N4] poll individually when the response is overdue, and then repeat the shared request", async () => {
     const fixture = new WatchFixture();
     await fixture.watch(place(10));
