@@ -3,7 +3,7 @@
  * accepts that, but Node resets such a call before any handler sees it. Pure.
  */
 
-export const frameHeaderBytes = 9;
+const frameHeaderBytes = 9;
 export const frameTypes = { headers: 1, settings: 4, windowUpdate: 8 } as const;
 const [padded, withPriority] = [0x8, 0x20];
 

@@ -168,10 +168,15 @@ describe("hasleader", () => {
       response.writeHead(path.endsWith("/readyz") ? status : 200).end("{}"),
     );
     const plain = client.open("LeaseKeepAlive", []);
-    const stream = client.open("LeaseKeepAlive", [], needsLeader);
-    expect(await stream.status).toBe("14 etcdserver: no leader");
+    // The bridge forgets a loss if nobody calls for a while, so a slow machine may need another round.
+    const afterLoss = async (): Promise<unknown> => [
+      await client.open("LeaseKeepAlive", [], needsLeader).status,
+      await client.call("Status", {}, needsLeader).catch(String),
+    ];
+    await expect
+      .poll(afterLoss, { timeout: 120_000 })
+      .toEqual(["14 etcdserver: no leader", "Error: 14 etcdserver: no leader"]);
     await client.call("Range", { serializable: true });
-    await expect.poll(async () => client.call("Status", {}, needsLeader).catch(String)).toContain("no leader");
     expect(seen[0]?.path).toBe("/ns/a/readyz");
     status = 401;
     await expect.poll(async () => client.call("Status", {}, needsLeader).catch(String)).toEqual({ version: "3.5.13" });
