@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { endLaunched } from "../processes/launched.ts";
-import { etcd3gw, hasEtcd3gw } from "./etcd/clients.ts";
+import { etcd3gw, hasPythonModule } from "./etcd/clients.ts";
 import { differential } from "./etcd/differential.ts";
 import { knownDifferences } from "./etcd/known.ts";
 import { etcdVersion, packages, startEtcd, startSynod } from "./etcd/servers.ts";
@@ -13,7 +13,7 @@ import type { Server } from "./etcd/servers.ts";
 const installed = etcdVersion() !== null;
 if (!installed)
   console.warn(`SKIPPED: no comparison with etcd, which is not installed: apt-get install ${packages.etcd}`);
-const client = installed && hasEtcd3gw();
+const client = installed && hasPythonModule("etcd3gw");
 if (installed && !client) {
   console.warn(`SKIPPED: etcd3gw is not installed: apt-get install ${packages.etcd3gw}`);
 }

@@ -4,7 +4,7 @@ import Consul from "consul";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { Issuer } from "../support/issuer.ts";
 import { Site } from "./applications/site.ts";
-import { hasEtcd3gw } from "./etcd/clients.ts";
+import { hasPythonModule } from "./etcd/clients.ts";
 import { missingFromConda, run } from "./registry/programs.ts";
 import { noPythonConsul } from "./registry/python-consul.ts";
 import { at, Tally } from "./registry/tally.ts";
@@ -47,7 +47,7 @@ except consul.ACLPermissionDenied: print("denied")`;
   expect(await python(program)).toBe("True\ndenied\n");
 });
 
-it.skipIf(skipped(hasEtcd3gw() ? null : "python3-etcd3gw not installed"))("etcd3gw logs in", async () => {
+it.skipIf(skipped(hasPythonModule("etcd3gw") ? null : "python3-etcd3gw not installed"))("etcd3gw logs in", async () => {
   const program = `import json, sys
 from etcd3gw import exceptions
 from etcd3gw.client import Etcd3Client

@@ -1,25 +1,37 @@
-/** etcd's Python client etcd3gw against a server. */
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+/** Runs programs that use etcd's client libraries against a server. Each prints one line for each step. */
+import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { run } from "../registry/programs.ts";
 
 /** Debian's interpreter. Another one on the path would not find Debian's packages. */
 const python = "/usr/bin/python3";
-const script = join(import.meta.dirname, "uses_etcd3gw.py");
 
-export const hasEtcd3gw = (): boolean => spawnSync(python, ["-c", "import etcd3gw"]).status === 0;
+export const hasPythonModule = (name: "etcd3gw" | "etcd3"): boolean =>
+  spawnSync(python, ["-c", `import ${name}`]).status === 0;
 
 /** @returns the result of every step, with unchanged revisions. @throws {Error} when a step fails. */
-export async function etcd3gw(url: string): Promise<readonly string[]> {
-  const { hostname, port } = new URL(url);
-  const child = spawn(python, ["-B", script, hostname, port], { stdio: ["ignore", "pipe", "pipe"] });
-  const printed = { stdout: "", stderr: "" };
-  child.stdout.on("data", (bytes: Buffer) => (printed.stdout += bytes.toString()));
-  child.stderr.on("data", (bytes: Buffer) => (printed.stderr += bytes.toString()));
-  const deadline = setTimeout(() => child.kill("SIGKILL"), 120_000);
-  const [code] = (await once(child, "close")) as [number | null];
-  clearTimeout(deadline);
-  const lines = printed.stdout.split("\n").filter((line) => line !== "");
+async function stepsOf(command: string, ...args: readonly string[]): Promise<readonly string[]> {
+  const { code, stdout, stderr } = await run(command, args, 150_000);
+  const lines = stdout.split("\n").filter((line) => line !== "");
   if (code === 0) return lines;
-  throw new Error(`etcd3gw ended with ${code} after ${lines.at(-1) ?? "nothing"}: ${printed.stderr.slice(-2000)}`);
+  const how = code === null ? "timed out" : `ended with ${code}`;
+  throw new Error(`${args.join(" ")} ${how} after ${lines.at(-1) ?? "nothing"}: ${stderr.slice(-2000)}`);
 }
+
+async function pythonScript(name: string, url: string): Promise<readonly string[]> {
+  const { hostname, port } = new URL(url);
+  return stepsOf(python, "-B", join(import.meta.dirname, name), hostname, port);
+}
+
+export type Client = (url: string) => Promise<readonly string[]>;
+
+export const etcd3gw: Client = async (url) => pythonScript("uses_etcd3gw.py", url);
+export const pythonEtcd3: Client = async (url) => pythonScript("uses_etcd3.py", url);
+export const npmEtcd3: Client = async (url) =>
+  stepsOf(process.execPath, join(import.meta.dirname, "uses-etcd3.ts"), url);
+
+/** @param program from `buildGoProgram`. */
+export const goClient =
+  (program: string): Client =>
+  async (url) =>
+    stepsOf(program, "client", new URL(url).host);

@@ -1,5 +1,6 @@
 /** The differential test: random operations from one seed, sent to etcd and to Synod, which must answer alike. */
 import { seededRandom } from "../../../src/support/random.ts";
+import { daemon } from "../registry/programs.ts";
 import {
   compact,
   everyMistake,
@@ -23,6 +24,7 @@ import { weighted } from "./choices.ts";
 import type { Weighted } from "./choices.ts";
 import { elections, locks } from "./queues.ts";
 import { Run } from "./run.ts";
+import type { Sides } from "./run.ts";
 import { closeWatch, closeWatches, openWatch, watchControl } from "./watching.ts";
 
 const actions: readonly Weighted<Action>[] = [
@@ -55,15 +57,14 @@ export interface Compared {
 /** The run stops after this many differences. The stores have diverged, so more would add nothing. */
 const mostDifferences = 20;
 
-/** @param urls of both, each with an empty store. */
 export async function differential(
-  urls: { readonly etcd: string; readonly synod: string },
+  urls: Sides,
   seed: number,
   operations: number,
   say: (line: string) => void = () => undefined,
 ): Promise<Compared> {
   const startedAt = performance.now();
-  const run = new Run(urls.etcd, urls.synod, seededRandom(seed));
+  const run = new Run(urls, seededRandom(seed));
   try {
     for (const action of [everyMistake, manyKeys, largeValues]) await action(run);
     let told = 0;
@@ -79,4 +80,21 @@ export async function differential(
     run.close();
   }
   return { run, ms: performance.now() - startedAt };
+}
+
+/**
+ * The same over gRPC. etcd's own JSON gateway stands before each server, and is their client.
+ * @param goProgram from `buildGoProgram`.
+ */
+export async function differentialOverGrpc(
+  goProgram: string,
+  ...[urls, ...rest]: Parameters<typeof differential>
+): Promise<Compared> {
+  const gateways = [urls.etcd, urls.synod].map((url) => daemon(goProgram, ["gateway", new URL(url).host]));
+  try {
+    const [etcd = "", synod = ""] = await Promise.all(gateways.map(async ({ says }) => (await says(/(\S+)\n/))[1]));
+    return await differential({ etcd, synod, isBridged: true }, ...rest);
+  } finally {
+    await Promise.all(gateways.map(async ({ stop }) => stop()));
+  }
 }

@@ -1,16 +1,26 @@
 /** `npm run interop:etcd`: the long form of the comparison with etcd, and etcd's clients against Synod. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { endLaunched } from "../../processes/launched.ts";
+import { startBridge } from "../../support/etcd-bridge.ts";
 import { etcdApplications } from "../applications/all.ts";
 import { outcomeOf } from "../registry/run.ts";
 import { Fixture } from "../registry/fixture.ts";
-import { etcd3gw, hasEtcd3gw } from "./clients.ts";
-import { differential } from "./differential.ts";
+import { etcd3gw, hasPythonModule } from "./clients.ts";
+import { differential, differentialOverGrpc } from "./differential.ts";
+import type { Compared } from "./differential.ts";
+import { buildGoProgram, goPackages, hasGo } from "./go-program.ts";
 import { knownDifferences } from "./known.ts";
 import { etcdVersion, packages, startEtcd, startSynod } from "./servers.ts";
 
 const { values } = parseArgs({
-  options: { operations: { type: "string", default: "20000" }, seed: { type: "string", default: "1" } },
+  options: {
+    operations: { type: "string", default: "20000" },
+    seed: { type: "string", default: "1" },
+    "only-grpc": { type: "boolean", default: false },
+  },
 });
 const [operations, seed] = [Number(values.operations), Number(values.seed)];
 
@@ -28,7 +38,24 @@ async function withBoth(
 }
 
 async function random(urls: { readonly etcd: string; readonly synod: string }): Promise<void> {
-  const { run, ms } = await differential(urls, seed, operations, say);
+  say("over HTTP:");
+  report(await differential(urls, seed, operations, say));
+}
+
+async function randomOverGrpc({ etcd, synod }: { readonly etcd: string; readonly synod: string }): Promise<void> {
+  say("over gRPC:");
+  const bridge = await startBridge(synod);
+  const directory = mkdtempSync(join(tmpdir(), "synod-go-"));
+  try {
+    const program = await buildGoProgram(directory, "tests");
+    report(await differentialOverGrpc(program, { etcd, synod: bridge.url }, seed, operations, say));
+  } finally {
+    rmSync(directory, { recursive: true });
+    await bridge.stop();
+  }
+}
+
+function report({ run, ms }: Compared): void {
   for (const [kind, count] of [...run.counts].toSorted(([a], [b]) => (a < b ? -1 : 1)))
     say(`  ${kind.padEnd(16)} ${count}`);
   say(`${run.operations} operations in ${Math.round(ms / 1000)} s, ${run.errors} answered by an error`);
@@ -66,9 +93,12 @@ async function main(): Promise<void> {
   const version = etcdVersion();
   if (version === null) throw new Error(`etcd is not installed: apt-get install ${packages.etcd}`);
   say(`etcd ${version}; seed ${seed}, ${operations} operations`);
+  if (hasGo()) await withBoth(randomOverGrpc);
+  else say(`gRPC was not compared: apt-get install ${goPackages}`);
+  if (values["only-grpc"]) return;
   await withBoth(random);
   await withBoth(others);
-  if (hasEtcd3gw()) await withBoth(clients);
+  if (hasPythonModule("etcd3gw")) await withBoth(clients);
   else say(`etcd3gw is not installed, so it was not tried: apt-get install ${packages.etcd3gw}`);
   await applications();
   endLaunched();

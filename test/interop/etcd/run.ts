@@ -13,6 +13,13 @@ export interface Difference {
   readonly synod: unknown;
 }
 
+/** The URLs of both servers, each with an empty store. */
+export interface Sides {
+  readonly etcd: string;
+  readonly synod: string;
+  readonly isBridged?: boolean;
+}
+
 /** Enough for a diagnosis. Later differences often follow from earlier ones. */
 const mostKept = 50;
 
@@ -20,6 +27,8 @@ export class Run {
   readonly etcd: Endpoint;
   readonly synod: Endpoint;
   readonly random: Random;
+  /** True if `synod` is behind the bridge, which may answer a progress request after later requests. */
+  readonly isBridged: boolean;
   readonly counts = new Map<string, number>();
   readonly differences: Difference[] = [];
   operations = 0;
@@ -34,7 +43,8 @@ export class Run {
   drawnLeases: readonly string[] = [];
   #drawn = 0;
 
-  constructor(etcd: string, synod: string, random: Random) {
+  constructor({ etcd, synod, isBridged = false }: Sides, random: Random) {
+    this.isBridged = isBridged;
     this.etcd = new Endpoint(etcd);
     this.synod = new Endpoint(synod);
     this.random = random;

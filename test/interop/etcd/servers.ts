@@ -13,13 +13,13 @@ import { setTimeout as pause } from "node:timers/promises";
 import { launch } from "../../processes/launched.ts";
 
 /** The Debian package of each program. */
-export const packages = { etcd: "etcd-server", etcd3gw: "python3-etcd3gw" } as const;
+export const packages = { etcd: "etcd-server", etcd3gw: "python3-etcd3gw", etcd3: "python3-etcd3" } as const;
 
 export interface Server {
   readonly name: "etcd" | "synod";
   /** The base URL, without `/v3`. */
   readonly url: string;
-  stop(): Promise<void>;
+  readonly stop: () => Promise<void>;
 }
 
 /** @returns the version, or null where etcd is not installed. */

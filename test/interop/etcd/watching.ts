@@ -52,16 +52,19 @@ export const openWatch: Action = async (run) => {
   others.push({ sent, key: range.key, start, etcd, synod });
 };
 
+/** The timing of progress notifications differs between the servers. An answer to a request has the id -1. */
+const isProgress = (one: unknown): boolean =>
+  typeof one === "object" && one !== null && Object.keys(one).every((name) => ["header", "watch_id"].includes(name));
+
 /** A stream's control messages, and its events in one list regardless of how they were split into messages. */
 function toldBy(run: Run, side: "etcd" | "synod", stream: Stream): object {
   const results = resultsOf(stream.lines.map((line) => normalisedLine(line, run[side])));
-  // Progress notifications, whose timing differs between the servers.
-  const isProgress = (one: unknown): boolean =>
-    typeof one === "object" && one !== null && Object.keys(one).every((name) => ["header", "watch_id"].includes(name));
   const isEvents = (one: unknown): boolean => memberOf(one, "events") !== undefined;
   const events = results.filter(isEvents).flatMap((one) => memberOf(one, "events"));
+  const others = results.filter((one) => !isEvents(one) && (memberOf(one, "watch_id") === "-1" || !isProgress(one)));
   return {
-    others: results.filter((one) => !isEvents(one) && (memberOf(one, "watch_id") === "-1" || !isProgress(one))),
+    others: run.isBridged ? others.filter((one) => !isProgress(one)) : others,
+    progress: others.filter(isProgress),
     events,
     errors: stream.lines.filter((line) => memberOf(line, "error") !== undefined),
   };
@@ -119,7 +122,8 @@ export const watchControl: Action = async (run) => {
   const sent = [...requests, last].map((one) => JSON.stringify(one)).join(oneOf(random, ["", "\n", "  "]));
   const streams = { etcd: run.etcd.stream("/v3/watch", sent), synod: run.synod.stream("/v3/watch", sent) };
   const done = (lines: readonly unknown[]): boolean =>
-    resultsOf(lines).some((one) => memberOf(one, "watch_id") === "999");
+    resultsOf(lines).some((one) => memberOf(one, "watch_id") === "999") &&
+    resultsOf(lines).filter(isProgress).length >= requests.filter((one) => "progress_request" in one).length;
   await Promise.all(Object.values(streams).map(async (stream) => stream.until(done)));
   run.compare(
     "watch control",

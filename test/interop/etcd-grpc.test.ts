@@ -1,0 +1,86 @@
+/**
+ * Runs etcd's gRPC client libraries, and the short form of the random comparison, against the real etcd and through
+ * `synod etcd`. Each test has two empty stores, so revisions must be equal too.
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { startBridge } from "../support/etcd-bridge.ts";
+import type { RunningBridge } from "../support/etcd-bridge.ts";
+import { servedSynod } from "../support/served.ts";
+import type { Served } from "../support/served.ts";
+import { goClient, hasPythonModule, npmEtcd3, pythonEtcd3 } from "./etcd/clients.ts";
+import type { Client } from "./etcd/clients.ts";
+import { differentialOverGrpc } from "./etcd/differential.ts";
+import { buildGoProgram, goPackages, hasGo } from "./etcd/go-program.ts";
+import { etcdVersion, packages, startEtcd } from "./etcd/servers.ts";
+import type { Server } from "./etcd/servers.ts";
+import { endPrograms } from "./registry/programs.ts";
+
+function isInstalled(found: boolean, debianPackages: string): boolean {
+  if (!found) console.warn(`SKIPPED: tests of synod etcd need apt-get install ${debianPackages}`);
+  return found;
+}
+
+const withEtcd = isInstalled(etcdVersion() !== null, packages.etcd);
+const withPython = isInstalled(hasPythonModule("etcd3"), packages.etcd3);
+const withGo = isInstalled(hasGo(), goPackages);
+
+describe.skipIf(!withEtcd)("synod etcd", () => {
+  let directory: string;
+  let synod: Served;
+  let program: string;
+  let etcd: Server;
+  let bridge: RunningBridge;
+
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), "synod-grpc-"));
+    if (withGo) program = await buildGoProgram(directory, "tests");
+    synod = await servedSynod();
+  }, 600_000);
+
+  afterAll(async () => {
+    rmSync(directory, { recursive: true });
+    await synod.stop();
+  });
+
+  beforeEach(async () => {
+    etcd = await startEtcd();
+    bridge = await startBridge(synod.url, ["--namespace", crypto.randomUUID()]);
+  });
+
+  afterEach(async () => {
+    await endPrograms();
+    await Promise.all([etcd.stop(), bridge.stop()]);
+  });
+
+  async function expectSameSteps(client: Client, last: string): Promise<void> {
+    const [theirs, ours] = await Promise.all([client(etcd.url), client(bridge.url)]);
+    expect(ours).toEqual(theirs);
+    expect(ours.at(-1)).toMatch(last);
+  }
+
+  it("serves npm's etcd3 as etcd does, with its lock, election and transactional memory", async () => {
+    await expectSameSteps(npmEtcd3, "counter=4@");
+  });
+
+  it.skipIf(!withPython)("serves python3-etcd3 as etcd does, with its lock", async () => {
+    await expectSameSteps(pythonEtcd3, "alarms: []");
+  });
+
+  it.skipIf(!withGo)(
+    "serves Go's clientv3 as etcd does, with its mutex, election and transactional memory",
+    async () => {
+      await expectSameSteps(goClient(program), '"counter"="8"@');
+    },
+  );
+
+  it.skipIf(!withGo)("answers a few hundred random gRPC calls as etcd does", async () => {
+    const { run } = await differentialOverGrpc(program, { etcd: etcd.url, synod: bridge.url }, 2, 500);
+    expect(run.differences).toEqual([]);
+    expect(run.errors).toBeGreaterThan(50);
+    expect(run.revision).toBeGreaterThan(50);
+    expect(run.counts.get("watch")).toBeGreaterThan(0);
+  });
+});
