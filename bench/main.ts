@@ -5,6 +5,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
+import { printBridge } from "./compare/bridge.ts";
 import { startCeilings } from "./compare/ceilings.ts";
 import { syncs } from "./compare/disk.ts";
 import { startEtcdMembers } from "./compare/etcd.ts";
@@ -214,6 +215,7 @@ async function run(options: Options, resources: Resources): Promise<void> {
   results.print();
   printMemory(before, compared);
   printProcesses(results.all, compared);
+  if (options.only.has("bridge")) results.all.push(...(await printBridge(resources, options, compared)));
   if (options.only.has("tokens")) results.all.push(...(await printTokens(resources, options)));
   if (options.only.has("fairness")) await printFairness(resources, options, synod);
   if (options.only.has("watched")) await printWatched(options, synod);

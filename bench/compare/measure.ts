@@ -11,6 +11,7 @@ import type { Resources } from "./resources.ts";
 import { since, used } from "./system.ts";
 import type { System } from "./system.ts";
 import { runWrk } from "./wrk.ts";
+import type { Answered } from "./wrk.ts";
 
 /** The result of one turn. Processor time is in microseconds per operation, where available. */
 export interface Trial {
@@ -19,6 +20,7 @@ export interface Trial {
   readonly p99Ms: number;
   readonly cpuUs?: number;
   readonly byRoleUs?: Readonly<Record<string, number>>;
+  readonly generatorCores?: number;
 }
 
 /** All turns of one system under one load. */
@@ -29,7 +31,18 @@ export interface Series {
   readonly turns: Trial[];
 }
 
+interface Turn {
+  readonly connections: number;
+  readonly seconds: number;
+  readonly turn: number;
+}
+
+/** Puts a system under a load for one turn. */
+export type Generator = (system: System, load: Load, turn: Turn) => Promise<Answered>;
+
 export interface Comparison {
+  /** Default: HTTP requests. */
+  readonly generate?: Generator;
   readonly load: Load;
   readonly connections: number;
   /** The systems in the order of the first round. Each may override the load and the connections. */
@@ -48,11 +61,12 @@ export async function compare(
     series: { system: system.name, load: loads[load], connections, turns: [] as Trial[] },
   }));
   const { rounds, seconds, warmUpSeconds } = options;
+  const { generate = httpGenerator(resources) } = comparison;
   for (let round = 0; round < rounds; round += 1) {
     const measure = async ({ system, load, series }: (typeof all)[number]): Promise<void> => {
       const wrkRun = { connections: series.connections, seconds, turn: round };
-      if (warmUpSeconds > 0) await take(resources, system, load, { ...wrkRun, seconds: warmUpSeconds });
-      series.turns.push(await take(resources, system, load, wrkRun));
+      if (warmUpSeconds > 0) await generate(system, load, { ...wrkRun, seconds: warmUpSeconds });
+      series.turns.push(await take(generate, system, load, wrkRun));
     };
     const ordered = round % 2 === 0 ? all : all.toReversed();
     if (options.together === true) await Promise.all(ordered.map(measure));
@@ -61,22 +75,20 @@ export async function compare(
   return all.map(({ series }) => series);
 }
 
-async function take(
-  resources: Resources,
-  system: System,
-  load: Load,
-  wrkRun: { readonly connections: number; readonly seconds: number; readonly turn: number },
-): Promise<Trial> {
-  const before = used(system);
-  const { gateways, language, token } = system;
-  const answered =
+const httpGenerator =
+  (resources: Resources): Generator =>
+  async ({ name, gateways, language, token }, load, turn) =>
     load === "pipeline"
-      ? await pipeline(gateways[wrkRun.turn % gateways.length] ?? "", wrkRun.seconds)
-      : await runWrk(resources, { gateways, requests: requestsOf(load, language, token), ...wrkRun }).catch(
+      ? pipeline(gateways[turn.turn % gateways.length] ?? "", turn.seconds)
+      : runWrk(resources, { gateways, requests: requestsOf(load, language, token), ...turn }).catch(
           (cause: unknown) => {
-            throw new Error(`${system.name} failed under the load ${load}`, { cause });
+            throw new Error(`${name} failed under the load ${load}`, { cause });
           },
         );
+
+async function take(generate: Generator, system: System, load: Load, turn: Turn): Promise<Trial> {
+  const before = used(system);
+  const answered = await generate(system, load, turn);
   const { cpuMs, byRole } = since(before, used(system));
   const operations = answered.requests * operationsPerRequest(load);
   const each = (ms: number): number => (ms * 1e3) / operations;
@@ -86,5 +98,6 @@ async function take(
     p99Ms: answered.p99Ms,
     cpuUs: each(cpuMs),
     byRoleUs: Object.fromEntries(Object.entries(byRole).map(([role, ms]) => [role, each(ms)])),
+    ...(answered.cpuMs !== undefined && { generatorCores: answered.cpuMs / 1e3 / answered.seconds }),
   };
 }

@@ -10,12 +10,23 @@ export const help = `Synod beside etcd and beside the runtime's own limits, on t
   --seconds N          how long a turn is (2)
   --connections A,B    1, or multiples of 3 (1,15,63,255)
   --watchers N         of the fan-out (500)
-  --only A,B           of puts, linearizable, local, mixed, batch, fan-out, disk, fairness, tokens (these by default),
+  --only A,B           of puts, linearizable, local, mixed, batch, fan-out, disk, fairness, tokens, bridge (these by default),
                        watched, probe
   --json FILE          every round, for programs
 `;
 
-const parts = ["puts", "linearizable", "local", "mixed", "batch", "fan-out", "disk", "fairness", "tokens"] as const;
+const parts = [
+  "puts",
+  "linearizable",
+  "local",
+  "mixed",
+  "batch",
+  "fan-out",
+  "disk",
+  "fairness",
+  "tokens",
+  "bridge",
+] as const;
 /** These run only if they are named. */
 const extras = ["watched", "probe"] as const;
 const known = [...parts, ...extras];

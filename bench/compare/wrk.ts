@@ -14,6 +14,8 @@ export interface Answered {
   readonly seconds: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
+  /** The processor time of the generator itself, if it reports that. */
+  readonly cpuMs?: number;
 }
 
 export interface WrkRun {
