@@ -188,7 +188,7 @@ export class Delivery {
   }
 
   #notifications(): readonly WatchResponse[] | null {
-    if (!this.#isNotifyDue || this.#ceiling !== Infinity) return null;
+    if (!this.#isNotifyDue) return null;
     this.#isNotifyDue = false;
     const messages: WatchResponse[] = [];
     for (const watch of this.#running) {
@@ -196,7 +196,7 @@ export class Delivery {
       // A client would continue from this revision, so a watch that begins in the future gets none.
       const isDue = watch.request.progress_notify === true && watch.isQuiet && revision <= this.#sharing.known;
       watch.isQuiet = true;
-      if (!isDue || watch.needsHistory) continue;
+      if (!isDue) continue;
       this.#highest = Math.max(this.#highest, revision);
       messages.push({ header: this.#sharing.header(revision), watch_id: watch.id });
     }

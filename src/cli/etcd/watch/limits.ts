@@ -24,7 +24,7 @@ export const watchLimits = {
   notifyMs: 10_000,
   /** A stream without a running watch ends with the first failure to create one after this time, in ms. */
   createMs: 5_000,
-  /** The longest wait for the store's revision, in ms. A gateway gives up after 5 s. */
+  /** The longest wait for the store's revision or a check of a permission, in ms. A gateway gives up after 5 s. */
   revisionMs: 10_000,
   /** The longest silence of other responses, in ms. A gateway reports progress after at most 25 s. */
   silenceMs: 30_000,

@@ -144,13 +144,10 @@ export class Sharing {
       .reduce<Scope | null>((best, scope) => (best === null || isNarrower(scope, best) ? scope : best), null);
     let refusal = null;
     for (const scope of wider === null ? [own] : [wider, own]) {
-      // Synod checks the permission, and has no events to send.
-      const reading = await this.#source.read(scope, Number.MAX_SAFE_INTEGER);
-      if (reading.type === "refused") refusal = reading.reason;
-      else {
-        if (!this.#join(subscriber)) this.#open(scope, now, subscriber);
-        return null;
-      }
+      refusal = await this.#source.refusal(scope);
+      if (refusal !== null) continue;
+      if (!this.#join(subscriber)) this.#open(scope, now, subscriber);
+      break;
     }
     return refusal;
   }

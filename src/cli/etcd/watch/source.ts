@@ -73,6 +73,20 @@ export class Source {
     return revisionOf(await firstOf(responses, request));
   }
 
+  /** @returns why the token may not watch the scope, or null. @throws {RpcError} */
+  async refusal(scope: Scope): Promise<string | null> {
+    const request = new AbortController();
+    // Synod checks the permission, and has no events to send.
+    const message = { ...creation(scope, Number.MAX_SAFE_INTEGER), synod_once: true };
+    try {
+      const response = await firstOf(this.#responses(message, watchLimits.revisionMs, request), request);
+      return response.canceled === true ? reasonIn(response) : null;
+    } catch (error) {
+      if (isDenial(error)) return error.message;
+      throw error;
+    }
+  }
+
   /** One page, without waiting for events. From a replica that is behind, it ends before `from`. @throws {RpcError} */
   async read(scope: Scope, from: number): Promise<Reading> {
     const request = new AbortController();
@@ -113,7 +127,10 @@ const creation = (scope: Scope, from: number): object => ({
 
 const revisionOf = ({ header }: Response): number => Number(header?.revision ?? 0);
 
-/** Lets the response end by itself, so that its connection stays open for the next request. */
+/**
+ * Lets the response end by itself, so that its connection stays open for the next request. An older Synod ignores
+ * `synod_once`, and its response is ended here.
+ */
 async function firstOf<T>(items: AsyncGenerator<T, void>, request: AbortController): Promise<T> {
   const first = await items.next();
   if (first.done === true) throw failing.timedOut();
@@ -153,11 +170,16 @@ async function* readingsOf(responses: AsyncIterable<Response>, from: number): As
   }
 }
 
-function endingOf({ compact_revision: compacted, cancel_reason: reason = "" }: Response): Ending {
-  if (compacted !== undefined) return { type: "compacted", next: Number(compacted) };
+const endingOf = (response: Response): Ending =>
+  response.compact_revision === undefined
+    ? { type: "refused", reason: reasonIn(response) }
+    : { type: "compacted", next: Number(response.compact_revision) };
+
+/** @throws {RpcError} if the watch was cancelled only because a replica has too many. */
+function reasonIn({ cancel_reason: reason = "" }: Response): string {
   const error = new RpcError(codes.resourceExhausted, reason);
   if (error.isTransient) throw error;
-  return { type: "refused", reason };
+  return reason;
 }
 
 /** Protocol buffers encode a message as its fields in a row, so one encoding serves with and without `prev_kv`. */

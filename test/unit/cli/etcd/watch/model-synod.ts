@@ -46,7 +46,9 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
   /** The reason with which watches are cancelled. */
   cancelReason: string | null = null;
   eventsPerMessage = 1000;
-  latencyMs = (): number => 1;
+  latencyMs: (request: Request) => number = () => 1;
+  /** False for an older Synod. */
+  knowsOnce = true;
   /** How many revisions the replica is behind that answers. */
   lag = (): number => 0;
   readonly #entries = new Map<string, NonNullable<EventJson["kv"]>>();
@@ -106,10 +108,10 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
     this.open.add(request);
     signal.addEventListener("abort", () => this.wake());
     try {
-      await sleep(this.latencyMs());
+      await sleep(this.latencyMs(request));
       await check();
       for await (const response of this.#responses(request, token, () => signal.aborted || cuts !== this.#cuts)) {
-        await sleep(this.latencyMs());
+        await sleep(this.latencyMs(request));
         await check();
         if (cuts !== this.#cuts) return;
         yield response;
@@ -124,10 +126,15 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
     token: string | undefined,
     isOver: () => boolean,
   ): AsyncGenerator<Response, void, void> {
-    const { create_request: watch, synod_once: isOnce = false } = request;
+    const watch = request.create_request;
+    const isOnce = this.knowsOnce && request.synod_once === true;
     const header = (revision: number) => ({ cluster_id: "7", revision: String(revision) });
     if (token !== undefined && this.tokens.get(token)?.length === 0) throw new RpcError(7, denied);
-    if (watch === undefined) return yield { header: header(this.revision), watch_id: "-1" };
+    if (watch === undefined) {
+      yield { header: header(this.revision), watch_id: "-1" };
+      while (!isOnce && !isOver()) await this.#changed(60_000);
+      return;
+    }
     if (!this.#mayRead(token, watch)) throw new RpcError(7, denied);
     if (!isOnce) yield { header: header(this.revision), created: true };
     const start = Number(watch.start_revision);

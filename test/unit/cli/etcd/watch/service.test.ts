@@ -42,6 +42,33 @@ describe("requests", () => {
     expect(synod.open.size).toBe(0);
   });
 
+  it.each([0, 3])("leave no feed if they cancel a watch %i ms after asking for it", async (ms) => {
+    const { synod, connect } = fixture();
+    const client = connect().watch(key("a"));
+    await elapse(ms);
+    expect(await client.send(cancel("0")).lines()).toEqual(["0 @1 created", "0 @1 canceled"]);
+    expect(synod.open.size).toBe(0);
+  });
+
+  it("can reuse the id of a cancelled watch that is refused afterwards", async () => {
+    const { synod, connect } = fixture();
+    synod.tokens.set("t", ["a"]);
+    synod.latencyMs = () => 10;
+    const client = connect("t").watch({ ...key("b"), watch_id: "1" });
+    await elapse(25);
+    await client.send(cancel("1")).watch({ ...key("a"), watch_id: "1" }).lines();
+    expect(await client.send(cancel("1")).lines()).toEqual(["1 @1 canceled"]);
+  });
+
+  it("pass on why Synod refuses a watch, unless that passes", async () => {
+    const { synod, connect } = fixture();
+    synod.cancelReason = "etcdserver: too many requests";
+    const client = connect().watch(key("a"));
+    expect(await client.lines(1_000)).toEqual([]);
+    synod.cancelReason = "no";
+    expect(await client.lines(1_000)).toEqual(["-1 @1 created canceled no"]);
+  });
+
   it("leave no request and no timer when the client has left", async () => {
     const { synod, connect } = fixture();
     const client = connect().watch(key("a"));
@@ -197,10 +224,31 @@ describe("progress", () => {
     synod.tokens.set("t", ["a", "b"]);
     const client = connect("t").watch(key("a"), key("b"));
     await client.lines();
-    synod.latencyMs = () => (synod.requests.at(-1)?.synod_once === true && synod.open.size > 2 ? 7 : 1);
+    synod.latencyMs = (request) => (request.synod_once === true ? 7 : 1);
     client.send(progress);
     for (let count = 0; count < 100; count += 1) await elapse(synod.write(["a", "1"]) && 1);
     expect((await client.lines(0)).filter((line) => line.startsWith("-1"))).toHaveLength(1);
+  });
+
+  it("[I12] is not behind a notification that overtook its read of the revision", async () => {
+    const { synod, connect } = fixture();
+    const client = connect().watch({ ...prefix("a"), filters: ["NOPUT"], progress_notify: true });
+    await client.lines(9_900);
+    const latencies = [1, 500];
+    synod.latencyMs = () => latencies.shift() ?? 1;
+    await client.send(progress).lines(10);
+    synod.write(["a", "1"]);
+    expect(await client.lines(1_000)).toEqual(["0 @2", "-1 @2"]);
+  });
+
+  it("takes a poll's time with a Synod that ignores synod_once, and leaves no request open", async () => {
+    const { synod, connect } = fixture();
+    synod.knowsOnce = false;
+    const client = connect().watch(key("a"));
+    expect(await client.lines()).toEqual(["0 @1 created"]);
+    synod.write();
+    expect(await client.send(progress).lines(10_000)).toEqual(["-1 @2"]);
+    expect(synod.open.size).toBe(1);
   });
 
   it("waits for a replica that is behind, without a flood of requests", async () => {

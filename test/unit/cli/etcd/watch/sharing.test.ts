@@ -59,6 +59,16 @@ describe("sharing", () => {
     expect(synod.feeds).toEqual(["a..b"]);
   });
 
+  it("does not widen a feed with its next request", async () => {
+    const { synod, connect } = fixture();
+    const client = connect().watch({ key: b64("a"), range_end: b64("c") }, key("a1"), key("b1"));
+    await client.lines();
+    await client.send({ cancel_request: {} }).lines();
+    synod.cut();
+    await elapse(1_000);
+    expect(synod.feeds).toEqual(["a..c"]);
+  });
+
   it.each([
     ["a..", "a..", "a.."],
     ["b..d", "c..", "b..d"],
