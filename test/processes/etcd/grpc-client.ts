@@ -13,7 +13,7 @@ export const folder = (name: string): CreateRequest => ({ key: b64(name), range_
 const codec = (request: MessageName, response: MessageName) =>
   [(message: object) => encode(request, message), (bytes: Buffer) => decode(response, bytes)] as const;
 
-export class GrpcStream<Response> {
+class GrpcStream<Response> {
   readonly received: Response[] = [];
   error: ServiceError | null = null;
   readonly #call: ClientDuplexStream<object, object>;

@@ -56,7 +56,10 @@ describe("requests", () => {
     synod.latencyMs = () => 10;
     const client = connect("t").watch({ ...key("b"), watch_id: "1" });
     await elapse(25);
-    await client.send(cancel("1")).watch({ ...key("a"), watch_id: "1" }).lines();
+    await client
+      .send(cancel("1"))
+      .watch({ ...key("a"), watch_id: "1" })
+      .lines();
     expect(await client.send(cancel("1")).lines()).toEqual(["1 @1 canceled"]);
   });
 
