@@ -71,6 +71,7 @@ export class Leadership {
   /** The leader that was sent a ping, because it did not answer. */
   #suspect: string | null = null;
   #timeoutFactor = 1;
+  #batchEndedAt = 0;
   /** When the leader last answered. */
   #lastContactAt = 0;
   /** The leader that this replica cannot reach. The replicas in `tried` could not relay either. */
@@ -139,10 +140,10 @@ export class Leadership {
     this.#batches.timerFired(lateMs);
     this.#forwards.timerFired(lateMs);
   }
-  /** True if this leader's batches were unanswered for so long that it must have lost its majority. */
+  /** True if all batches were unanswered for so long that this leader must have lost its majority. */
   stalled(now: Instant): boolean {
     const oldest = this.#log.oldestInFlight;
-    return oldest !== null && now - oldest > limits.stalledMs;
+    return oldest !== null && now - Math.max(oldest, this.#batchEndedAt) > limits.stalledMs;
   }
 
   /** A majority of acceptors has answered. `region` is that of the highest ballot. */
@@ -242,7 +243,8 @@ export class Leadership {
     // The probes ask for no votes, which may be large.
     if (this.#placement.enabled) this.#slow.drive(step, this.#log.nextSlot ?? reached.applied);
     const oldest = this.#log.oldestInFlight;
-    if (oldest !== null) step.wakeBy(Math.max(oldest, step.now - limits.askAgainMs) + limits.stalledMs + 1);
+    if (oldest !== null)
+      step.wakeBy(Math.max(oldest, this.#batchEndedAt, step.now - limits.askAgainMs) + limits.stalledMs + 1);
   }
 
   /** A large batch is sent without waiting for more commands. */
@@ -252,6 +254,7 @@ export class Leadership {
 
   /** @param tookMs the time since the batch was sent, if known. */
   batchEnded({ now }: Step, tookMs: number | null): void {
+    this.#batchEndedAt = now;
     if (tookMs === null) return;
     this.#batches.callAnswered(now, tookMs);
     if (tookMs >= limits.slowMs) this.#slow.suspect();
@@ -311,7 +314,9 @@ export class Leadership {
     // A leader asks a majority before it answers. Before the first forward, its distance is the only estimate.
     const guessed = 2 * (this.#acceptorLatency.measured(region) ?? limits.silenceMaxMs / 16);
     const measured = Math.max(this.#latency.get(region) ?? guessed, this.#delay.recentMs(now));
-    return Math.min(limits.silenceMaxMs, Math.max(limits.silenceMinMs, 4 * measured) * timeoutFactor);
+    // The leader must first work through the commands, and the other regions may have sent as much.
+    const workMs = Math.floor((this.#queue.bytes * this.#log.regions.length) / limits.workBytesPerMs);
+    return Math.min(limits.silenceMaxMs, Math.max(limits.silenceMinMs, 4 * measured) * timeoutFactor + workMs);
   }
 
   /** How long the leader may leave a slot open that readers wait for, before this replica takes over. */

@@ -137,6 +137,9 @@ export class PendingCommands {
   get size(): number {
     return this.#pending.size;
   }
+  get bytes(): number {
+    return this.#bytes;
+  }
   has(key: CommandKey): boolean {
     return this.#pending.has(key);
   }

@@ -1,5 +1,5 @@
 /** `Leadership` in isolation: what happens to commands when the leader changes or is unreachable. */
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { instant, logTime, requestId, revision, slot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
@@ -133,6 +133,13 @@ describe("a replica that follows a leader", () => {
     expect(drive().map(({ timeoutMs }) => timeoutMs)).toEqual([1_200]);
   });
 
+  it("[L25] waits longer for a leader that has large commands to work through", () => {
+    acceptorLatency.answered("enam", 1);
+    const large = { encoded: "c".repeat(100 * limits.workBytesPerMs), semantics: 1 };
+    queue.addClient(commandKey({ id: requestId("b"), deadline: logTime(1) }), large, instant(now + 60_000), 2);
+    expect(drive().map(({ timeoutMs }) => timeoutMs)).toEqual([limits.silenceMinMs + 300]);
+  });
+
   it("forwards again to a leader that lives and is only slow", () => {
     drive();
     const sentAt = instant(at);
@@ -217,3 +224,11 @@ function pauseAfterDuel(): number {
   leadership.drive(step, reached, false);
   return (step.effects(null).wakeAt ?? at) - at;
 }
+
+it("a leader with an old batch is not stalled while other batches end", () => {
+  vi.spyOn(log, "oldestInFlight", "get").mockReturnValue(instant(now));
+  const isStalled = (afterMs: number): boolean => leadership.stalled(instant(now + afterMs + limits.stalledMs));
+  expect([isStalled(0), isStalled(1)]).toEqual([false, true]);
+  leadership.batchEnded(new Step(instant(now + 700)), null);
+  expect([isStalled(700), isStalled(701)]).toEqual([false, true]);
+});
