@@ -22,6 +22,7 @@ import {
   whole,
 } from "./envelope.ts";
 import type { Decoded } from "./envelope.ts";
+import { decodeFastAcceptorReply, decodeFastAcceptorRequest } from "./acceptor-fast-path.ts";
 import { changeReplySchema, changeRequestSchema } from "./change-codec.ts";
 import { moreIn, withMore } from "./extension.ts";
 
@@ -67,7 +68,7 @@ const initializationRequest = v.variant("type", [
 
 const address = v.strictObject({ namespace: name, region: regionSchema, set: name, incarnation: name, seen: whole });
 
-const requestSchema = v.variant("type", [
+export const requestSchema = v.variant("type", [
   v.strictObject({ type: v.literal("protocol"), address, body: protocolRequest }),
   v.strictObject({ type: v.literal("founding"), namespace: name, region: regionSchema, body: initializationRequest }),
   v.strictObject({
@@ -104,7 +105,7 @@ const identity = v.variant("type", [
   v.strictObject({ type: v.literal("moved"), set: setSchema }),
 ]);
 
-const replySchema = v.variant("type", [
+export const replySchema = v.variant("type", [
   v.strictObject({ type: v.literal("protocol"), counter: whole, body: protocolReply }),
   v.strictObject({
     type: v.literal("not-member"),
@@ -157,7 +158,8 @@ function packChange(body: ChangeRequest | ChangeReply): object {
 
 export const encodeAcceptorRequest = (request: AcceptorRequest): string =>
   encode({ ...request, body: request.type === "change" ? packChange(request.body) : packFields(request.body) });
-export const decodeAcceptorRequest = (message: unknown): Decoded<AcceptorRequest> => decode(requestSchema, message);
+export const decodeAcceptorRequest = (message: unknown): Decoded<AcceptorRequest> =>
+  decode<AcceptorRequest>(requestSchema, message, decodeFastAcceptorRequest);
 
 /** @param clock the acceptor's, in ms. */
 export function encodeAcceptorReply(reply: AcceptorReply, clock: number | null = null): string {
@@ -173,7 +175,7 @@ export function encodeAcceptorReply(reply: AcceptorReply, clock: number | null =
 }
 
 export function decodeAcceptorReply(message: unknown): Decoded<AcceptorReply> {
-  const decoded: Decoded<AcceptorReply> = decode(replySchema, message);
+  const decoded = decode<AcceptorReply>(replySchema, message, decodeFastAcceptorReply);
   if (!decoded.ok || decoded.more === undefined) return decoded;
   if (decoded.body.type === "protocol")
     return { ...decoded, body: { ...decoded.body, ...moreIn(decoded, protocolMore) } };

@@ -74,7 +74,7 @@ const single = v.variant("type", [writeSchema, readSchema]);
 const unpackSingle = (request: v.InferOutput<typeof single>): WriteRequest | ReadRequest =>
   request.type === "write" ? request.command : request;
 
-const requestSchema = v.pipe(
+export const requestSchema = v.pipe(
   v.variant("type", [
     writeSchema,
     readSchema,
@@ -146,7 +146,8 @@ const packEventQuery = (query: EventQuery): object => ({
   ...(query.also === undefined ? {} : { also: query.also.map(packRange) }),
 });
 
-export const decodeClientRequest = (message: unknown): Decoded<ClientRequest> => decode(requestSchema, message);
+export const decodeClientRequest = (message: unknown): Decoded<ClientRequest> =>
+  decode<ClientRequest>(requestSchema, message, decodeFastRequest);
 
 const failure = v.picklist([
   "no-quorum",
@@ -180,7 +181,7 @@ const singleReply = [
     detail: text(1024),
   }),
 ] as const;
-const replySchema = v.variant("type", [
+export const replySchema = v.variant("type", [
   ...singleReply,
   v.strictObject({ type: v.literal("batch"), replies: listOf(decodeFastReply, v.variant("type", singleReply)) }),
 ]);
@@ -222,4 +223,5 @@ function packReply(reply: ClientReply): object {
       return reply;
   }
 }
-export const decodeClientReply = (message: unknown): Decoded<ClientReply> => withDetails(decode(replySchema, message));
+export const decodeClientReply = (message: unknown): Decoded<ClientReply> =>
+  withDetails(decode<ClientReply>(replySchema, message, decodeFastReply));

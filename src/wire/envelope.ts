@@ -77,7 +77,12 @@ type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
 const malformed = (reason: string): Decoded<never> => ({ ok: false, why: { type: "malformed", reason } });
 
-export function decode<T>(schema: v.GenericSchema<unknown, T>, text: unknown): Decoded<T> {
+/** @param fast decodes the most frequent bodies as the schema would, and returns null for all others. */
+export function decode<T>(
+  schema: v.GenericSchema<unknown, T>,
+  text: unknown,
+  fast?: (body: unknown) => T | null,
+): Decoded<T> {
   if (typeof text !== "string") return malformed("a message is text");
   if (text.length > limits.messageBytes) return malformed(`a message has at most ${limits.messageBytes} characters`);
   let envelope: unknown;
@@ -90,13 +95,15 @@ export function decode<T>(schema: v.GenericSchema<unknown, T>, text: unknown): D
     return malformed("no envelope");
   }
   if (!understood.includes(envelope.v)) return { ok: false, why: { type: "unknown-version", version: envelope.v } };
-  const result = v.safeParse(schema, envelope.body, { abortEarly: true });
+  const output = fast?.(envelope.body) ?? null;
+  const result =
+    output === null ? v.safeParse(schema, envelope.body, { abortEarly: true }) : ({ success: true, output } as const);
   if (result.success) {
     const decoded: Mutable<Decoded<T> & { ok: true }> = {
       ok: true,
       body: result.output,
     };
-    if ("region" in envelope && v.is(regionSchema, envelope.region)) decoded.region = envelope.region;
+    if ("region" in envelope && isRegion(envelope.region)) decoded.region = envelope.region;
     if ("semantics" in envelope && isWhole(envelope.semantics, 0, Infinity)) decoded.semantics = envelope.semantics;
     if ("clock" in envelope && isWhole(envelope.clock, 0, latestClock)) decoded.clock = envelope.clock;
     if ("more" in envelope) decoded.more = envelope.more;
@@ -122,11 +129,18 @@ export const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 /** A machine's clock in ms. The limit leaves room for additions below the largest safe integer. */
 const latestClock = 2 ** 52;
 /** Slots end well before the largest safe integer, so that the next slot is always valid too. */
-export const slotSchema = v.pipe(whole, v.maxValue(2 ** 52), v.transform(slot));
+export const lastSlot = 2 ** 52;
+export const slotSchema = v.pipe(whole, v.maxValue(lastSlot), v.transform(slot));
 export const revisionSchema = v.pipe(whole, v.transform(revision));
 export const text = (maximum: number) => v.pipe(v.string(), v.maxLength(maximum));
-export const name = v.pipe(v.string(), v.minLength(1), v.maxLength(256));
-export const regionSchema = v.pipe(v.string(), v.regex(/^[a-z]+(-[a-z]+)?$/), v.maxLength(32));
+const [nameCharacters, regionCharacters, regionPattern] = [256, 32, /^[a-z]+(-[a-z]+)?$/];
+export const name = v.pipe(v.string(), v.minLength(1), v.maxLength(nameCharacters));
+export const regionSchema = v.pipe(v.string(), v.regex(regionPattern), v.maxLength(regionCharacters));
+/** The same two without a schema. */
+export const isName = (value: unknown): value is string =>
+  typeof value === "string" && value.length > 0 && value.length <= nameCharacters;
+export const isRegion = (value: unknown): value is string =>
+  typeof value === "string" && value.length <= regionCharacters && regionPattern.test(value);
 export const regionNameSchema = v.pipe(regionSchema, v.transform(regionName));
 export const byteStringSchema = v.pipe(
   text(limits.keyBytes + 512),

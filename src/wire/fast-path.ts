@@ -1,5 +1,5 @@
 /**
- * Fast path for the most frequent messages between gateways and replicas. A schema takes ten times as long. Each
+ * Fast path for the most frequent messages between gateways and replicas, alone or in a batch. A schema takes ten times as long. Each
  * decoder here accepts exactly one form and returns null for all others, invalid ones included, which the schema then
  * handles. Upholds W1.
  */
@@ -16,7 +16,7 @@ import { readEntry } from "../store/transactions/transaction-codec.ts";
 type Fields = Readonly<Record<string, unknown>>;
 
 /** @returns the fields of an object that has exactly `count` of them, else null. */
-function fieldsOf(value: unknown, count: number): Fields | null {
+export function fieldsOf(value: unknown, count: number): Fields | null {
   if (typeof value !== "object" || value === null || isList(value)) return null;
   return Object.keys(value).length === count ? (value as Fields) : null;
 }
@@ -71,7 +71,7 @@ export function decodeFastRequest(value: unknown): WriteRequest | ReadRequest | 
   return { type: "read", consistency: { type: "local", maxAgeMs: null }, query: get };
 }
 
-const whole = (value: unknown): value is number => isWhole(value, 0, Number.MAX_SAFE_INTEGER);
+export const isCount = (value: unknown): value is number => isWhole(value, 0, Number.MAX_SAFE_INTEGER);
 
 /** Decodes the outcome of a write, or the result of reading one key. */
 export function decodeFastReply(value: unknown): Exclude<ClientReply, { readonly type: "batch" }> | null {
@@ -79,13 +79,13 @@ export function decodeFastReply(value: unknown): Exclude<ClientReply, { readonly
   if (written !== null) {
     const outcome = written["type"] === "outcome" ? readOutcome(written["outcome"]) : null;
     const at = written["revision"];
-    return outcome === null || !whole(at) ? null : { type: "outcome", outcome, revision: revision(at) };
+    return outcome === null || !isCount(at) ? null : { type: "outcome", outcome, revision: revision(at) };
   }
   const read = fieldsOf(value, 4);
   if (read?.["type"] !== "result") return null;
   const { result, revision: at, ageMs } = read;
   const fields = fieldsOf(result, 2);
-  if (fields?.["type"] !== "entry" || !whole(at) || (ageMs !== null && !whole(ageMs))) return null;
+  if (fields?.["type"] !== "entry" || !isCount(at) || (ageMs !== null && !isCount(ageMs))) return null;
   const packed = fields["entry"];
   const entry = packed === null ? null : readEntry(packed);
   if (packed === undefined || (packed !== null && entry === null)) return null;

@@ -178,6 +178,7 @@ export class AcceptorStorage implements ChangeView {
       if (row !== undefined && row["ballot"] !== null) votes.push(voteIn({ ...row, slot: 1 }));
       return { votes, next: null };
     }
+    if (from > this.subjectState(subject).highest) return { votes, next: null };
     let bytes = 0;
     for (let at: number = from; ;) {
       // Reads few rows at a time: values may be large, and a page must not read far beyond its end.
@@ -258,7 +259,8 @@ export class AcceptorStorage implements ChangeView {
       subjectState.promised !== this.#state.subjectState.promised ||
       subjectState.floor !== this.#state.subjectState.floor;
     this.#state = { ...this.#state, counter, subjectState };
-    if (rare || !counted) this.#writeState();
+    if (changes.length === 0) this.#sql.all("UPDATE acceptor SET counter = ? WHERE id = 1", counter);
+    else if (rare || !counted) this.#writeState();
     if (this.#leftToTrim) this.#trim(subjectState.floor - limits.spareVotes);
     return counter;
   }

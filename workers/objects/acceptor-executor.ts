@@ -38,15 +38,21 @@ export class AcceptorExecutor {
     return this.#storage;
   }
 
-  /** Reads, compares and writes in one transaction, so an error changes nothing (D3). */
+  /**
+   * Reads, compares and writes in one transaction, so an error changes nothing (D3). An inquiry needs none: each of its
+   * statements leaves a valid state.
+   */
   receive(request: AcceptorRequest): AcceptorReply {
     const { object, random, sql } = this.#platform;
+    const handle = (): AcceptorReply => {
+      const event = { storage: this.#storage, object, now: this.#platform.now(), fresh: randomIdentity(random) };
+      const reply = handleAcceptorMessage(event, request);
+      return reply.type === "protocol" && this.#isFullFor(request) ? { ...reply, full: true } : reply;
+    };
     try {
-      return this.#platform.transaction(() => {
-        const event = { storage: this.#storage, object, now: this.#platform.now(), fresh: randomIdentity(random) };
-        const reply = handleAcceptorMessage(event, request);
-        return reply.type === "protocol" && this.#isFullFor(request) ? { ...reply, full: true } : reply;
-      });
+      return request.type === "protocol" && request.body.type === "inquire"
+        ? handle()
+        : this.#platform.transaction(handle);
     } catch (error) {
       // The transaction was rolled back, so the state in memory may be wrong. It is read again.
       this.#storage = new AcceptorStorage(sql);

@@ -8,7 +8,7 @@ export const digestLimits = {
   digestPageRows: 256,
   digestPageBytes: 256 * KiB,
   /** The shortest time between two pages, in ms. It limits their share of the processor. */
-  digestGapMs: 250,
+  digestGapMs: 1_000,
   /** How long the leader waits for the digests of all replicas, in ms. */
   digestWaitMs: 2_000,
   /** How long `/status` warns after a replica's rows were found to be wrong, in ms. */

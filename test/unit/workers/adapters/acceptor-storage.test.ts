@@ -86,6 +86,9 @@ describe("an acceptor's storage", () => {
     expect(counters).toEqual([1, 2, 3, 4, 5, 6, 7]);
     node.restart();
     expect(node.storage.counter).toBe(7);
+    node.ask({ type: "inquire", subject: LOG, above: slot(1) });
+    node.restart();
+    expect(node.storage.counter).toBe(8);
   });
 
   it("a vote on a batch writes one row", () => {
