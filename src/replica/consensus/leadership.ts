@@ -134,9 +134,13 @@ export class Leadership {
     if (slowMs === undefined) this.#slow.suspect();
     else if (!this.acceptsCommands) this.#invitation.receive(now, { leader, slowMs });
   }
-  onTimer({ now }: Step, lateMs: number): void {
+  /** A timer is overdue by this many ms. */
+  onLate({ now }: Step, lateMs: number): void {
     this.#delay.timerFired(lateMs, now);
     if (lateMs >= limits.slowMs / 2) this.#slow.suspect();
+  }
+  onTimer(step: Step, lateMs: number): void {
+    this.onLate(step, lateMs);
     this.#batches.timerFired(lateMs);
     this.#forwards.timerFired(lateMs);
   }

@@ -15,6 +15,8 @@ export class MissingSlots {
   readonly #barriers: Barriers<Reader>;
   readonly #catchUp: CatchUp;
   #lastInquiryAt = 0;
+  /** When the timer of waiting readers is due. */
+  #dueAt = Infinity;
 
   constructor(store: Store, log: Log, leadership: Leadership, barriers: Barriers<Reader>, catchUp: CatchUp) {
     this.#store = store;
@@ -35,12 +37,16 @@ export class MissingSlots {
 
   /** Fetches slots that readers wait for. @returns true if phase 1 must close an open slot. */
   chaseTarget(step: Step): boolean {
+    // L25: after a pause of this replica, any event may come before the timer that would show the pause.
+    if (step.now > this.#dueAt) this.#leadership.onLate(step, step.now - this.#dueAt);
+    this.#dueAt = Infinity;
     const { target } = this.#barriers;
     const applied = this.#store.appliedSlot;
     const stuckMs = this.#barriers.stuckFor(step.now, applied);
     if (target === null || target <= applied || this.#store.loading) return false;
     if (target - applied > limits.slotsInFlight) this.#catchUp.want(step, this.#leadership.leader);
-    step.wakeBy(step.now + limits.openSlotWaitMs / 3);
+    this.#dueAt = step.now + limits.openSlotWaitMs / 3;
+    step.wakeBy(this.#dueAt);
     if (stuckMs < limits.openSlotWaitMs / 3) return false;
     if (step.now - this.#lastInquiryAt >= limits.openSlotWaitMs / 3) {
       this.#lastInquiryAt = step.now;
