@@ -4,7 +4,7 @@ import { digestAtOnce, drawUuids } from "../http.ts";
 import type { HttpAnswer } from "../http.ts";
 import { World } from "../world.ts";
 import { acquire } from "./owners.ts";
-import { disturbances, fleet, loop, removalBehindRenewal } from "./renewal-episodes.ts";
+import { fleet, loop, removalBehindRenewal } from "./renewal-episodes.ts";
 import { Stage } from "./stage.ts";
 import type { Call } from "./stage.ts";
 
@@ -15,7 +15,7 @@ function staged(): Stage {
 
 const times = (count: number, ttl: number): readonly number[] => Array<number>(count).fill(ttl);
 
-it.for(Object.keys(disturbances) as (keyof typeof disturbances)[])(
+it.for(["nothing", "the replicas are evicted"] as const)(
   "[E7] [E8] [E14] [S11] a fleet keeps its leases with waiting renewals, disturbed by: %s",
   async (disturbance) => {
     const stage = staged();

@@ -31,8 +31,8 @@ describe("a fleet", () => {
     const steady = await renewed(fleet, 60_000);
     expect(steady).toMatchObject({ renewals: 6 * instances, missing: 0 });
     expect(steady.slots).toBeLessThanOrEqual(steady.requests);
-    // A lease each, and the batches themselves.
-    expect(steady.rows).toBe(steady.renewals + steady.slots);
+    // E11: each batch writes its own row, and the one that renewals share.
+    expect(steady.rows).toBe(2 * steady.slots);
     const died = await fewDied(fleet, 0.5);
     expect(died).toMatchObject({ silenced: instances / 2, missing: 0, leasesLeft: instances / 2 });
     expect(died.allGoneMs).toBeLessThanOrEqual(ttlMs + 5_000);

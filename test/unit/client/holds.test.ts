@@ -43,6 +43,16 @@ describe.each<[string, (client: Synod, ttl: number) => Promise<Lock | Lease>, st
     expect([held.signal.reason, vi.getTimerCount()]).toMatchObject([{ code: "closed" }, 0]);
   });
 
+  it.each([
+    [8, "now"],
+    [10, "wait"],
+  ])("[E10] with a ttl of %i s asks for a renewal with `%s`, and never to wait near its end", async (ttl, asked) => {
+    const server = scripted(granted, refuse(500, "internal"));
+    await take(server.client, ttl);
+    await pass(ttl * 500);
+    expect(server.requests.slice(1).map(({ headers }) => headers.get("synod-renewal"))).toEqual([asked, "now"]);
+  });
+
   it("counts its time from the sending of a renewal, not from the response", async () => {
     const held = await take(scripted(granted, slow(5000, granted), silent).client, 30);
     const aborted = vi.fn<() => void>();
@@ -258,6 +268,9 @@ describe("a registration", () => {
     await pass(30_000);
     expect([me.state, states]).toEqual(["registered", ["lost", "registered"]]);
     expect(new Set(server.lines.slice(1))).toEqual(new Set(["POST /services"]));
+    const asked = server.requests.map(({ headers }) => headers.get("synod-renewal"));
+    expect([asked[0], asked[1], asked[2]]).toEqual([null, "wait", "wait"]);
+    expect(asked).toContain("now");
   });
 
   it("registers again in its first region, and uses up that request before a release", async () => {
