@@ -136,8 +136,8 @@ export async function printFleet(only: string): Promise<void> {
     const use = {
       workerRequests: monthly(workerRequestsIn),
       objectRequests: monthly(requestsIn),
-      // At most, each region later deletes the vote and the batch of each slot.
-      rowsWritten: monthly(rowsWrittenIn) + 2 * regions.length * slots,
+      // Each replica later deletes the batch, because it changed no key. Votes are overwritten.
+      rowsWritten: monthly(rowsWrittenIn) + regions.length * slots,
       awakeObjects: Object.values(awakeMs).reduce((sum, one) => sum + one, 0) / ms,
     };
     const millions = [use.workerRequests, slots, use.objectRequests, use.rowsWritten].map((n) => (n / 1e6).toFixed(1));

@@ -208,7 +208,8 @@ function quietFollower(): Follower {
 }
 
 it.for<readonly [string, boolean, readonly Operation[]]>([
-  ["renewals", false, [renew("1"), own("v")]],
+  ["renewals", false, [renew("1"), own("v"), together([own("v"), remove("none")])]],
+  ["a renewal and a put in one command", true, [together([own("v"), put("a", "x")])]],
   ["a put before a renewal", true, [put("a", "x"), renew("1")]],
   ["a renewal and a grant", true, [renew("1"), grant("2", 30_000)]],
   ["an empty batch", true, []],
