@@ -22,7 +22,7 @@ export interface StoredKind {
   readonly name: string;
   /** The format that this code reads and writes. */
   readonly format: number;
-  /** Sorted by `to`. All kinds share one sequence of numbers, so a kind may skip some. */
+  /** Sorted by `to`. A kind may skip numbers. */
   readonly migrations: readonly Migration[];
 }
 

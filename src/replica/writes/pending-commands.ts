@@ -416,7 +416,7 @@ const misdated = "the request's deadline has passed or is too far ahead of the l
 /** Refusals that do not apply to other copies of the command. */
 const isOfThisCopy = ({ type }: Outcome): boolean => type === "past-deadline" || type === "deadline-too-far";
 
-export function deadlineIn(encoded: string): LogTime | null {
+function deadlineIn(encoded: string): LogTime | null {
   const command = decodeCommand(encoded);
   return "type" in command ? null : command.deadline;
 }

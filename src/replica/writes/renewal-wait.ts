@@ -25,7 +25,8 @@ export function waitsUntil(store: Leases, { now, logNow }: Step, operation: Oper
 
 /** True if the command has only renewed leases. */
 export const isRenewal = (outcome: Outcome): boolean =>
-  outcome.type === "renewed" || (outcome.type === "put" && outcome.renewedOnly && (outcome.others ?? 0) <= outcome.revision);
+  outcome.type === "renewed" ||
+  (outcome.type === "put" && outcome.renewedOnly && (outcome.others ?? 0) <= outcome.revision);
 
 /** The lease of an operation that seems to change nothing else. Null for any other operation. */
 function renewedBy(store: Leases, operation: Operation): LeaseId | null {
