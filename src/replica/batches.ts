@@ -36,12 +36,7 @@ export class Batches {
     const first = -1 - this.#next * handlesOfOne;
     this.#open.set(this.#next, batch);
     this.#next += 1;
-    const all = requests.map((request, at) => [first - at, request] as const);
-    const reads = all.filter(([, { type }]) => type === "read");
-    // Reads come last, so that they can wait for the votes on the writes (R8).
-    return reads.length === 0 || reads.length === all.length
-      ? all
-      : [...all.filter(([, { type }]) => type !== "read"), ...reads];
+    return requests.map((request, at) => [first - at, request] as const);
   }
 
   /** Collects the answers of this step. A batch is answered when all its requests are. */

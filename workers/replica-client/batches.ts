@@ -59,6 +59,8 @@ async function askAdmitted(
   const until = context.now() + limits.gatewayMs;
   const parts: Part[] = [];
   let open = requests.map((request, at): Open => ({ at, request, copies: new Copies(), failed: null }));
+  // Behind a write, a read would wait for that write and return its value (SPEC R8).
+  open.sort((a, b) => Number(a.request.type === "write") - Number(b.request.type === "write"));
   const asked: string[] = [];
   while (open.length > 0 && context.now() < until) {
     // Each answer may report other regions.

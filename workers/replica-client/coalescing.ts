@@ -168,6 +168,22 @@ async function send(
   return replies;
 }
 
+/** Like `send`. Only reads behind a write are confirmed by its votes (SPEC R8). */
+function sendWritesFirst(
+  context: RequestContext,
+  region: string,
+  requests: readonly EncodedRequest[],
+  timeoutMs: number,
+): Promise<readonly ClientReply[]> {
+  const at = requests.findIndex(({ request }) => request.type === "write");
+  if (at <= 0) return send(context, region, requests, timeoutMs);
+  const rotated = <Item>(items: readonly Item[], by: number): readonly Item[] => [
+    ...items.slice(by),
+    ...items.slice(0, by),
+  ];
+  return send(context, region, rotated(requests, at), timeoutMs).then((replies) => rotated(replies, -at));
+}
+
 interface Answered {
   readonly region: string;
   /** The leader's region, if the replica reported it. */
@@ -246,7 +262,7 @@ async function askFor(
     lane.kind === "read" ? partition(context, region, allPending, own !== null) : { toSend: allPending, toInfer: [] };
   const requests: EncodedRequest[] = own === null ? [...toSend] : [...toSend, own];
   const ended = lane.begin(context.now(), timeoutMs, allPending.length + (own === null ? 0 : 1));
-  const work = send(context, region, requests, timeoutMs).then((replies) => {
+  const work = sendWritesFirst(context, region, requests, timeoutMs).then((replies) => {
     const coalesced = requests.length + toInfer.length;
     toSend.forEach((pending, at) => pending.settle({ reply: replies[at] ?? null, coalesced }));
     const confirming = replies.find((reply) => reply.type === "result") ?? replies.at(-1) ?? null;

@@ -1,5 +1,5 @@
 /**
- * Reads that reach the leader in one message with a write. The reply to that message waits for the next batch anyway, so
+ * Reads that reach the leader behind a write in one message. The reply to that message waits for the next batch anyway, so
  * the votes on that batch take the place of a barrier: a majority has then had no higher promise after the read began, and
  * everything that was acknowledged earlier is in a lower slot. Used by `readers.ts`. Upholds R8.
  */

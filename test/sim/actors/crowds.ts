@@ -70,10 +70,10 @@ export class Crowds {
       deadline: logTime(gateway.deadline(limits.commandLifeMs)),
       operation: { type: "delete", key: userKey(utf8("absent")), condition: { type: "always" } },
     } as const;
-    gateway.ask(withWrite ? { type: "batch", requests: [request, write] } : request, (received) => {
+    gateway.ask(withWrite ? { type: "batch", requests: [write, request] } : request, (received) => {
       operation.returnedAt = world.now;
       if (received?.type !== "answer") return;
-      const reply = received.answer.type === "batch" ? received.answer.replies[0] : received.answer;
+      const reply = received.answer.type === "batch" ? received.answer.replies[1] : received.answer;
       if (reply?.type === "result") operation.reply = reply;
       if (reply?.type === "result" && withWrite) world.count("read-with-write");
     });

@@ -7,6 +7,7 @@ import { utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../src/wire/client-codec.ts";
 import { pause } from "../../../../workers/context.ts";
+import { askBatch } from "../../../../workers/replica-client/batches.ts";
 import { MixedCalls } from "../../../../workers/replica-client/mixed-calls.ts";
 import type { AnsweredCall } from "../../../../workers/replica-client/mixed-calls.ts";
 import { askReplicas } from "../../../../workers/replica-client/replicas.ts";
@@ -82,7 +83,7 @@ describe("a gateway with many reads and writes", () => {
 
   /**
    * Each client repeats its request. After 300 ms the writes change nothing, so the cache soon knows the key.
-   * @returns the calls from 700 ms on, as the region and the sorted types of their requests.
+   * @returns the calls from 700 ms on, as the region, the type of the first request, and all types.
    */
   async function lastCalls(clients: readonly ClientRequest[], silent = ""): Promise<readonly string[]> {
     const fixture = new Fixture();
@@ -94,7 +95,7 @@ describe("a gateway with many reads and writes", () => {
       const all = decoded.body.type === "batch" ? decoded.body.requests : [decoded.body];
       if (ms >= 700)
         calls.push(
-          `${region} ${all
+          `${region} ${all[0]?.type}: ${all
             .map(({ type }) => type)
             .toSorted()
             .join()}`,
@@ -118,17 +119,29 @@ describe("a gateway with many reads and writes", () => {
 
   it("sends both to the leader in one call, and answers no read from its cache there", async () => {
     const calls = await lastCalls([get, write, get, get, write]);
-    expect(new Set(calls)).toEqual(new Set(["enam read,read,read,write,write"]));
+    expect(new Set(calls)).toEqual(new Set(["enam write: read,read,read,write,write"]));
+  });
+
+  it("sends the reads of a client's batch first, so that they do not wait for its writes", async () => {
+    const fixture = new Fixture();
+    const parts = askBatch(fixture.context, [write, get]);
+    await fixture.pass(0);
+    const { request } = fixture.call(0);
+    expect(request).toMatchObject({ requests: [{ type: "read" }, { type: "write" }] });
+    await fixture.reply(0, answerTo(request));
+    expect(await parts).toMatchObject([{ reply: { type: "outcome" } }, { reply: { type: "result" } }]);
   });
 
   it("keeps local reads at the nearest replica", async () => {
     const calls = await lastCalls([local, local, local, write, write]);
-    expect(new Set(calls.map((call) => /^wnam (read(,read)*|write(,write)*)$/.test(call)))).toEqual(new Set([true]));
+    expect(new Set(calls.map((call) => /^wnam \w+: (read(,read)*|write(,write)*)$/.test(call)))).toEqual(
+      new Set([true]),
+    );
   });
 
   it("asks the nearest replica in separate calls if the leader is silent", async () => {
     const [first, ...later] = await lastCalls([get, write, get, get, write], "enam");
-    expect(first).toBe("enam read,read,read,write,write");
-    for (const call of later) expect(call).toMatch(/^wnam (read(,read)*|write(,write)*)$/);
+    expect(first).toBe("enam write: read,read,read,write,write");
+    for (const call of later) expect(call).toMatch(/^wnam \w+: (read(,read)*|write(,write)*)$/);
   });
 });
