@@ -24,7 +24,7 @@ const cases = [
 
 it("[M1-M12] [M14-M16] [M27, M28] all rules hold while the set changes, and changes complete without an operator", async () => {
   const kinds = [...crashPoints.map((point) => `struck-${point}`), ...cases];
-  const { missing } = await exercise([17, 24, 32], kinds, () => ({ changes: true }), 60);
+  const { missing } = await exercise([7, 17], kinds, () => ({ changes: true }), 60);
   expect(missing).toEqual([]);
 });
 
@@ -35,6 +35,6 @@ it("[M17, M23, Y1, Y2] a restore after a lost majority ends in one lineage, with
     "restart-of-a-later-set",
     "restored-under-faults",
   ];
-  const { missing } = await exercise([7, 19], kinds, () => ({ restart: true }));
+  const { missing } = await exercise([2, 3, 4], kinds, () => ({ restart: true }));
   expect(missing).toEqual([]);
 });

@@ -53,6 +53,7 @@ export class Changes implements Checker {
   /** The last accept of the log that each acceptor has voted for. The network delivers it again in the next set. */
   readonly #accepts = new Map<AcceptorNode, AcceptorRequest>();
   readonly #strikeChance: number;
+  #leader = "";
   #running = false;
 
   constructor(driver: Driver) {
@@ -198,12 +199,7 @@ export class Changes implements Checker {
       )
     )
       world.count("short-lease-across-seal");
-    // One old acceptor misses the last votes, so the drivers' majorities differ.
-    if (point === "all-joined" && this.#running && world.chance(0.4)) {
-      const behind = world.pick(from);
-      for (const other of from.filter((region) => region !== behind)) cluster.network.cut(other, behind);
-      world.after(world.between(300, 1_500), () => cluster.network.heal());
-    }
+    if (point === "all-joined" && this.#running) this.#disturb(from);
     if (point === "first-vote" && this.#running) {
       const node = cluster.acceptor(world.pick(from), set.previous.plan);
       const accept = this.#accepts.get(node);
@@ -218,6 +214,20 @@ export class Changes implements Checker {
       world.count("lost-plan-replaced");
     if (from.length !== to.length) world.count(`from-${from.length}-to-${to.length}`);
     if (to.every((region) => !from.includes(region))) world.count("moved-to-other-regions");
+  }
+
+  /** Prepares two cases that chance alone hardly reaches. */
+  #disturb(regions: readonly string[]): void {
+    const { world, network } = this.#cluster;
+    const cutsLeader = world.chance(0.5);
+    if (cutsLeader) {
+      // Only the leader's own acceptor gets the last votes, so the drivers' majorities differ.
+      for (const other of this.#cluster.regions) if (other !== this.#leader) network.cut(this.#leader, other);
+      world.after(world.between(300, 1_500), () => network.heal());
+    } else if (world.chance(0.5)) {
+      // The replica loads a snapshot at the seal.
+      world.after(0, () => this.#loseStorage(world.pick(regions)));
+    }
   }
 
   #strike(point: CrashPoint, plan: string): void {
@@ -263,8 +273,10 @@ export class Changes implements Checker {
     const { world } = this.#cluster;
     this.#sets.watch(turn);
     const { acceptor, request, reply } = turn;
-    if (reply.type === "protocol" && request.body.type === "accept" && request.body.subject === "log")
+    if (reply.type === "protocol" && request.body.type === "accept" && request.body.subject === "log") {
       this.#accepts.set(acceptor, request);
+      this.#leader = request.body.ballot.proposer;
+    }
     if (request.type === "protocol" && reply.type === "sealed") {
       const { epoch = 0 } = this.#sets.planned.get(acceptor.plan ?? "") ?? {};
       if (request.body.type === "accept" && epoch < (this.#sets.open?.epoch ?? 0))
