@@ -31,9 +31,8 @@ export default {
 };
 
 function respond(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> {
-  const { headers } = request;
-  const answered = largeBodies.within(Number(headers.get("content-length")), () =>
-    headers.has("origin")
+  const answered = largeBodies.within(request, () =>
+    request.headers.has("origin")
       ? answerPage(request, env, () => answer(request, env, execution))
       : answer(request, env, execution),
   );

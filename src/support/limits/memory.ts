@@ -21,12 +21,12 @@ export const memoryLimits = {
   /** After reading this many bytes in one event, a replica leaves further reads and watches to a later event. */
   readBytesPerEvent: 12 * MiB,
   /**
-   * A gateway reads further large bodies only while those under way have fewer bytes than the second value. Decoding and
-   * encoding make about six copies of each.
+   * A gateway reads a body beyond the first value only while the earlier ones have fewer bytes than the second. Decoding
+   * and encoding make about six copies of each.
    */
   largeBodyBytes: 128 * KiB,
   largeBodiesBytes: 8 * MiB,
-  /** How often a waiting body looks for room, and how long an admitted one counts at most, in ms. */
+  /** How often a waiting body looks for room, and how long a body waits or keeps its place at most, in ms. */
   largeBodyLookMs: 20,
   largeBodyMs: 5_000,
 

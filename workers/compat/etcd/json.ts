@@ -4,6 +4,7 @@
  */
 import { chunksOf } from "../../http/bodies/bodies.ts";
 import { whyNotJson } from "../../http/bodies/json-faults.ts";
+import type { AwaitRoom } from "../../http/bodies/large-bodies.ts";
 import { isUtf16, utf16Fault } from "../../http/bodies/strict-json.ts";
 import { acceptedBytes, discard } from "../../http/bodies/unread-body.ts";
 import { EtcdError, failing } from "./errors.ts";
@@ -147,8 +148,9 @@ export async function firstValue(
   body: ReadableStream<Uint8Array> | null,
   atMost: number,
   announcedBytes = 0,
+  awaitRoom?: AwaitRoom,
 ): Promise<{ readonly text: string; readonly value: unknown }> {
-  const text = await firstText(body, new Values(atMost));
+  const text = await firstText(chunksOf(body, true, awaitRoom), new Values(atMost));
   const value = text === "" ? null : parseExactly(text);
   if (announcedBytes - text.length > acceptedBytes) await discard(body);
   // Until then the runtime does not report that the client has disconnected.
@@ -157,8 +159,8 @@ export async function firstValue(
 }
 
 /** After an error the rest of the body can still be read, so that the client gets the answer. */
-async function firstText(body: ReadableStream<Uint8Array> | null, values: Values): Promise<string> {
-  for await (const bytes of chunksOf(body, true)) {
+async function firstText(chunks: AsyncIterable<Uint8Array>, values: Values): Promise<string> {
+  for await (const bytes of chunks) {
     for (const text of values.take(bytes)) return text;
   }
   return values.end() ?? "";

@@ -25,6 +25,7 @@ import { overSocket } from "./streams/socket.ts";
 import type { Streaming } from "./streams/socket.ts";
 import { watch } from "./streams/watch-stream.ts";
 import { refuseCompressed } from "../../http/bodies/bodies.ts";
+import { roomOf } from "../../http/bodies/large-bodies.ts";
 import type { App, RouteContext } from "../../http/routing/dispatch.ts";
 import { refuseHeaders } from "../../http/routing/request-headers.ts";
 import { wantsSocket } from "../../http/streams/sockets.ts";
@@ -181,6 +182,7 @@ async function answerOnce(c: RouteContext, name: string, handler: Unary): Promis
     req.raw.body,
     limits.etcdBodyBytes,
     Number(req.header("content-length") ?? 0),
+    roomOf(req.raw),
   );
   const answer = await handler(callOf(c, name, utf8(text)), new Message(value));
   return answer instanceof Response ? answer : Response.json(answer, { headers: { "cache-control": "no-store" } });

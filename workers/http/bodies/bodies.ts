@@ -3,6 +3,8 @@ import * as v from "valibot";
 import { limits } from "../../../src/support/limits.ts";
 import { locationIn } from "./json-faults.ts";
 import { faultText, readBy } from "./field-faults.ts";
+import { roomOf } from "./large-bodies.ts";
+import type { AwaitRoom } from "./large-bodies.ts";
 import type { AnySchema } from "./schemas.ts";
 import { Problem } from "../responses/problems.ts";
 import type { ProblemCode } from "../responses/problems.ts";
@@ -110,14 +112,15 @@ export async function bytesWithin(
 ): Promise<Uint8Array<ArrayBuffer> | null> {
   const announced = request.headers.get("content-length");
   // Content-Length is checked before the body is read. The runtime delivers no more bytes than it states.
-  if (announced !== null) {
-    if (Number(announced) > atMost) return null;
+  if (Number(announced) > atMost) return null;
+  const awaitRoom = roomOf(request);
+  if (announced !== null && awaitRoom === undefined) {
     const all = new Uint8Array(await request.arrayBuffer().catch(brokenOff));
     return all.length > atMost ? null : all;
   }
   const chunks: Uint8Array[] = [];
   let size = 0;
-  for await (const chunk of chunksOf(request.body, true)) {
+  for await (const chunk of chunksOf(request.body, true, awaitRoom)) {
     size += chunk.length;
     if (size > atMost) break;
     chunks.push(chunk);
@@ -138,12 +141,13 @@ export async function bytesWithin(
 /** The length of a body, which stays unread. Without `Content-Length`, a copy is counted until it exceeds `atMost`. */
 export function lengthOf(request: Request, atMost: number): number | Promise<number> {
   const announced = request.headers.get("content-length");
-  return announced !== null || request.body === null ? Number(announced) : counted(request.clone().body, atMost);
+  return announced !== null || request.body === null ? Number(announced) : counted(request, atMost);
 }
 
-async function counted(copy: ReadableStream<Uint8Array> | null, atMost: number): Promise<number> {
+async function counted(request: Request, atMost: number): Promise<number> {
+  const copy: ReadableStream<Uint8Array> | null = request.clone().body;
   let size = 0;
-  for await (const chunk of chunksOf(copy, true)) {
+  for await (const chunk of chunksOf(copy, true, roomOf(request))) {
     size += chunk.length;
     if (size > atMost) break;
   }
@@ -155,15 +159,23 @@ async function counted(copy: ReadableStream<Uint8Array> | null, atMost: number):
 /**
  * The chunks of a body.
  * @param preventCancel leaving the loop leaves the rest to be read, instead of ending the stream.
- * @throws {Problem} if the body is incomplete.
+ * @param awaitRoom for a caller that keeps all chunks.
+ * @throws {Problem} if the body is incomplete, or finds no room.
  */
 export async function* chunksOf(
   body: ReadableStream<Uint8Array> | null,
   preventCancel = false,
+  awaitRoom?: AwaitRoom,
 ): AsyncGenerator<Uint8Array, void> {
+  let size = 0;
   try {
-    for await (const chunk of body?.values({ preventCancel }) ?? []) yield chunk;
-  } catch {
+    for await (const chunk of body?.values({ preventCancel }) ?? []) {
+      size += chunk.length;
+      if (awaitRoom !== undefined) await awaitRoom(size);
+      yield chunk;
+    }
+  } catch (error) {
+    if (error instanceof Problem) throw error;
     brokenOff();
   }
 }
