@@ -424,7 +424,9 @@ export class Replica {
       this.#leadership.batchEnded(step, this.#applier.ageAt(step.now));
       // M12: the replicas of a planned set may not have these slots.
       if (this.#succession.planned(step) !== null) return;
-      const floor = this.#peers.appliedByMajority(this.#store.appliedSlot) - this.#trimming.keptSlots;
+      // L17: each piece counts as a slot, so that the votes fit beside the decisions.
+      const reserve = Math.max(0, this.#trimming.keptSlots - this.#store.recentPieces);
+      const floor = this.#peers.appliedByMajority(this.#store.appliedSlot) - reserve;
       // L5: this replica counts among those that have durably applied the slot.
       if (this.#log.raiseFloor(floor, this.#trimming.step)) step.restsOnRows = true;
     }

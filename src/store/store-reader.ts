@@ -88,6 +88,14 @@ export abstract class StoreReader {
     return this.tables.history.firstKeptSlot;
   }
 
+  /** The further MiB of the large batches whose votes the acceptors may still have. */
+  get recentPieces(): number {
+    const { keptSlots, spareVotes, trimStep } = limits;
+    const first = this.appliedSlot - keptSlots - spareVotes - trimStep;
+    // In steps, so that the count is rarely read again.
+    return this.tables.history.piecesFrom(trimStep * Math.floor(first / trimStep));
+  }
+
   get(key: ByteString): Entry | null {
     return this.hasTables ? this.tables.jobRows.entry(key) : null;
   }

@@ -1,12 +1,12 @@
 /**
  * Stores texts that exceed the platform's row of 2 MB (SPEC L17). The owner's row holds the first piece as bytes, and a
- * table that is created with the first such text holds the others. Older versions expect text in that column, so they
- * fail on it and never take a piece for the whole. Used for votes, batches and the pages of a restore.
+ * table that is created with the first such text holds the others. The type of the column tells a piece from a whole
+ * text. Used for votes, batches and the pages of a restore.
  */
 import { assert } from "./assert.ts";
 import { textOf, utf8 } from "./bytes.ts";
 import { limits } from "./limits.ts";
-import { bytesIn, hasTable, textIn } from "./sql.ts";
+import { bytesIn, hasTable, numberIn, textIn } from "./sql.ts";
 import type { Sql, SqlRow } from "./sql.ts";
 
 export class LongTexts {
@@ -14,10 +14,17 @@ export class LongTexts {
   readonly #table: string;
   /** Whether the table exists, once that was needed. */
   #exists: boolean | null = null;
+  /** The last result of `countFrom`. A query would force the buffered writes (`buffered-sql.ts`). */
+  #counted: { readonly from: number; readonly pieces: number } | null = null;
 
   constructor(sql: Sql, table: string) {
     this.#sql = sql;
     this.#table = table;
+  }
+
+  /** True from the first long text on. */
+  get isUsed(): boolean {
+    return (this.#exists ??= hasTable(this.#sql, this.#table));
   }
 
   /** @returns the value for the column of the owner's row, which must be written in the same transaction. */
@@ -28,6 +35,7 @@ export class LongTexts {
     if (bytes === null || bytes.length <= pieceBytes) return text;
     this.#sql.all(`CREATE TABLE IF NOT EXISTS ${this.#table} (id INTEGER PRIMARY KEY, bytes BLOB NOT NULL)`);
     this.#exists = true;
+    this.#counted = null;
     this.remove(id, id);
     for (let piece = 1; piece * pieceBytes < bytes.length; piece += 1) {
       assert(piece < piecesOfOne, "L17 a text has fewer pieces than numbers are reserved for it");
@@ -53,8 +61,17 @@ export class LongTexts {
 
   /** Deletes the pieces of the texts with these ids, both included. */
   remove(from: number, upTo: number): void {
-    this.#exists ??= hasTable(this.#sql, this.#table);
-    if (this.#exists) this.#sql.all(`DELETE FROM ${this.#table} WHERE id BETWEEN ? AND ?`, ...numbersOf(from, upTo));
+    if (this.isUsed) this.#sql.all(`DELETE FROM ${this.#table} WHERE id BETWEEN ? AND ?`, ...numbersOf(from, upTo));
+  }
+
+  /** The pieces of the texts from this id on, without the first of each. Removed ones may still count. */
+  countFrom(from: number): number {
+    if (!this.isUsed) return 0;
+    if (this.#counted?.from !== from) {
+      const [row] = this.#sql.all(`SELECT count(*) AS n FROM ${this.#table} WHERE id >= ?`, from * piecesOfOne);
+      this.#counted = { from, pieces: row === undefined ? 0 : numberIn(row, "n") };
+    }
+    return this.#counted.pieces;
   }
 }
 

@@ -24,19 +24,16 @@ import type { Subject, Vote } from "../../src/paxos/messages.ts";
 /**
  * Format 7 has the tables of format 1, with a pointer or a later set in the identity, and inherited votes. An acceptor
  * gets it with the first of these, so older versions can open it until its set changes. Format 8 adds a doubt, which a
- * version that knows only format 7 would ignore (M28).
+ * version that knows only format 7 would ignore (M28). Format 9 begins with the first vote in pieces (L17).
  */
-const acceptorKind: StoredKind = { name: "acceptor", format: 8, migrations: [] };
+const acceptorKind: StoredKind = { name: "acceptor", format: 9, migrations: [] };
 const formatOf = (identity: StoredIdentity | null): number =>
   identity?.doubt !== undefined ? 8 : identity?.pointer === undefined && identity?.set === undefined ? 1 : 7;
 
-/** Version 0.1.0 reads no format. It must find a retired acceptor in rows of format 7, or a sealed one would vote. */
-const packIdentity = (identity: StoredIdentity): string =>
-  JSON.stringify(
-    formatOf(identity) === 1
-      ? identity
-      : { retired: "Synod 0.3.0 or newer has changed the set of acceptors", identity },
-  );
+/** Version 0.1.0 reads no format. It must find a retired acceptor in rows of a later format, or a sealed one would vote. */
+const packIdentity = (identity: StoredIdentity, format: number): string =>
+  JSON.stringify(format === 1 ? identity : { retired: `Synod 0.3.0 or newer has ${causeOf(format)}`, identity });
+const causeOf = (format: number): string => (format === 9 ? "stored a large value" : "changed the set of acceptors");
 function unpackIdentity(text: string): StoredIdentity {
   const stored = JSON.parse(text) as StoredIdentity | { readonly identity: StoredIdentity };
   return "identity" in stored ? stored.identity : stored;
@@ -198,8 +195,8 @@ export class AcceptorStorage implements ChangeView {
   /** Stores the acceptor's identity. The first call creates the tables. */
   enrol(storedIdentity: StoredIdentity, object: string): void {
     if (this.#state === null) for (const statement of schema) this.#sql.all(statement);
-    const format = formatOf(storedIdentity);
-    if (this.#state === null || format !== formatOf(this.storedIdentity))
+    const format = this.#formatWith(storedIdentity);
+    if (this.#state === null || format !== this.#formatWith(this.storedIdentity))
       recordFormat(this.#sql, { ...acceptorKind, format });
     this.#state = {
       storedIdentity,
@@ -209,6 +206,10 @@ export class AcceptorStorage implements ChangeView {
       subjectState: this.#state?.subjectState ?? emptySubjectState,
     };
     this.#writeState();
+  }
+
+  #formatWith(identity: StoredIdentity | null): number {
+    return this.#longVotes.isUsed ? 9 : formatOf(identity);
   }
 
   recordDataCentre(dataCentre: string): void {
@@ -223,6 +224,7 @@ export class AcceptorStorage implements ChangeView {
     const counter = this.#state.counter + 1;
     let { subjectState } = this.#state;
     let counted = false;
+    const hadPieces = this.#longVotes.isUsed;
     for (const change of changes) {
       switch (change.type) {
         case "promised":
@@ -255,7 +257,10 @@ export class AcceptorStorage implements ChangeView {
           break;
       }
     }
+    const hasFirstPieces = this.#longVotes.isUsed && !hadPieces;
+    if (hasFirstPieces) recordFormat(this.#sql, { ...acceptorKind, format: 9 });
     const rare =
+      hasFirstPieces ||
       subjectState.promised !== this.#state.subjectState.promised ||
       subjectState.floor !== this.#state.subjectState.floor;
     this.#state = { ...this.#state, counter, subjectState };
@@ -308,7 +313,7 @@ export class AcceptorStorage implements ChangeView {
        VALUES (1, ?, ?, ?, ?, ?, ?, ?)`,
       object,
       dataCentre,
-      packIdentity(storedIdentity),
+      packIdentity(storedIdentity, this.#formatWith(storedIdentity)),
       counter,
       subjectState.promised === null ? null : packBallot(subjectState.promised),
       subjectState.floor,

@@ -195,6 +195,11 @@ export class History {
     });
   }
 
+  /** The further MiB of the large batches from this slot on. */
+  piecesFrom(from: number): number {
+    return this.#longValues.countFrom(from);
+  }
+
   /** A peer reads the snapshot of this slot, and will need all batches after it. */
   keepAfter(at: Slot): void {
     if (this.#newest !== null) this.#unchanged.keepAfter(at, this.#newest);

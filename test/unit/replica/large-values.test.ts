@@ -84,6 +84,31 @@ it("[L17] large commands under way take at most 8 MiB", () => {
   expect(many(2).map(() => queue.take().length)).toEqual([1, 0]);
 });
 
+it.each([
+  [0, 1],
+  [3, 4],
+  [9, 5],
+])("[L5] [L17] with %i recent pieces, the floor rises to slot %i of 5", (pieces, expected) => {
+  const harness = new ReplicaHarness(undefined, members, undefined, { keptSlots: 4, step: 1 });
+  vi.spyOn(harness.store, "recentPieces", "get").mockReturnValue(pieces);
+  harness.step({ type: "peer", handle: 0, from: "enam", request: { type: "digest", applied: slot(0), knows: 1 } });
+  for (const at of many(6)) {
+    harness.now += 100;
+    harness.ask(at, { ...write, id: requestId(String(at)) });
+    if (at === 1) {
+      harness.acceptorsHaveNothing();
+      harness.acceptorsPromise();
+    }
+    if (at === 6) break;
+    harness.step({ type: "peer", handle: 0, from: "enam", request: { type: "digest", applied: slot(at), knows: 1 } });
+    harness.acceptorsVote();
+  }
+  const floors = harness.sent.flatMap(({ message }) =>
+    message.type === "protocol" && message.body.type === "accept" ? [message.body.floor] : [],
+  );
+  expect(floors).toEqual([expected, expected, expected]);
+});
+
 describe("[L17] one event reads 12 MiB", () => {
   const source = new Driver();
   const batch = source.batch([source.command(put("a", "x".repeat(limits.valueBytes)))]);

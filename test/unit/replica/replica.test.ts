@@ -6,6 +6,8 @@ import { seededRandom } from "../../../src/support/random.ts";
 import type { Random } from "../../../src/support/random.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import type { ClientRequest, PeerReply } from "../../../src/replica/messages.ts";
+import { Store } from "../../../src/store/store.ts";
+import { Driver, put } from "../store/driver.ts";
 import { batchText } from "../../support/batch-text.ts";
 import { ReplicaHarness, members, read, regions, write } from "./harness.ts";
 
@@ -115,11 +117,8 @@ describe("a replica that loads a snapshot", () => {
   });
 
   const full = 2 * limits.reloadableBytes;
-  it.each([
-    [full, 2, 0],
-    [full, 1, 1],
-    [full - 1, 2, 1],
-  ])("[L27] with %i bytes and the third replica at slot %i, returns to slot %i", (usedBytes, third, kept) => {
+  /** A replica at slot 1, whose snapshot fails after two pages. */
+  function failing(usedBytes: number, third: number): ReplicaHarness {
     const harness = new ReplicaHarness();
     harness.learn(batchText({ stamp: logTime(harness.now), commands: [] }));
     harness.usedBytes = usedBytes;
@@ -134,7 +133,40 @@ describe("a replica that loads a snapshot", () => {
     answer("digest", "weur", { type: "progress", applied: slot(third), knows: 1 });
     answer("snapshot", "enam", page);
     answer("snapshot", "enam", null);
-    expect([harness.store.loading, harness.store.appliedSlot]).toEqual([false, kept]);
+    return harness;
+  }
+
+  it.each([
+    [full, 2, 0],
+    [full, 1, 1],
+    [full - 1, 2, 1],
+  ])("[L27] with %i bytes and the third replica at slot %i, returns to slot %i", (usedBytes, third, kept) => {
+    const { store } = failing(usedBytes, third);
+    expect([store.loading, store.appliedSlot]).toEqual([false, kept]);
+  });
+
+  it("[L27] after it gave up its rows, a peer's digest makes it load another snapshot, and it applies the log", () => {
+    const source = new Driver();
+    for (let at = 1; at <= 9; at += 1) source.one(put("a", String(at)));
+    const harness = failing(full, 9);
+    harness.usedBytes = 0;
+    const page = source.store.openSnapshot().page(null);
+    const rows = page.type === "page" ? page.rows : "";
+    harness.step({ type: "peer", handle: 2, from: "enam", request: { type: "digest", applied: slot(9), knows: 1 } });
+    expect(harness.sent.at(-1)).toMatchObject({ to: { region: "weur" }, message: { type: "catch-up", from: 1 } });
+    harness.peerAnswers({ type: "gone", applied: slot(9) });
+    harness.peerAnswers({ type: "snapshot-page", id: "t", slot: slot(9), rows, next: null });
+    const next = source.batch([source.command(put("a", "10"))]);
+    source.applyText(next);
+    harness.learn(next);
+    expect(new Store(harness.sql).digest()).toBe(source.store.digest());
+  });
+
+  it("[L14] [L27] never gives up wrong rows for room", () => {
+    const driver = new Driver({ usedBytes: () => full });
+    driver.one(put("a", ""));
+    driver.store.beginReload("differs");
+    expect(driver.store.needsRoom).toBe(false);
   });
 });
 

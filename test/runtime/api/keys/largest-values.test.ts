@@ -82,6 +82,9 @@ it("etcd's clients get etcd's errors for larger requests", async () => {
   };
   expect(await refusalOf(5000)).toEqual([400, 3, "etcdserver: request is too large"]);
   expect(await refusalOf(600_000)).toEqual([429, 8, "grpc: received message larger than max (2097152)"]);
+  // etcd limits only what passes through its log.
+  const compare = [{ key, target: "VALUE", value: b64("x".repeat(1_600_000)) }];
+  expect((await post(`${ns}/v3/kv/txn`, { compare })).status).toBe(200);
 });
 
 it("a range with max_bytes ends early, unless it is sorted otherwise", async () => {

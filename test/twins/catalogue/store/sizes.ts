@@ -51,6 +51,17 @@ export const sizes: readonly Twin[] = [
     expected: /\[L17\]/,
   },
   {
+    name: "keeps-as-many-large-votes-as-small-ones",
+    area,
+    rule: "L17",
+    wrong: "The votes for large values do not fit beside an acceptor's decisions.",
+    file: "src/replica/replica.ts",
+    find: " - this.#store.recentPieces",
+    replace: "",
+    check: replicaTests,
+    expected: /recent pieces/,
+  },
+  {
     name: "reads-all-large-values-at-once",
     area,
     rule: "L17",

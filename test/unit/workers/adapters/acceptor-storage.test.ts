@@ -1,10 +1,11 @@
 /** The acceptor's rows and its executor: what is durable, what a vote costs, what survives a restart. */
 import { describe, expect, it } from "vitest";
 import { slot } from "../../../../src/support/brand.ts";
+import { readableFormat } from "../../../../src/support/formats.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { ballot } from "../../../../src/paxos/ballot.ts";
-import { membersOf, setDigest } from "../../../../src/paxos/membership.ts";
+import { firstSet, membersOf, setDigest } from "../../../../src/paxos/membership.ts";
 import { decisionSubject, LOG } from "../../../../src/paxos/messages.ts";
 import type { AcceptorReply, ProtocolRequest } from "../../../../src/paxos/messages.ts";
 import { handleAcceptorMessage, statusOf } from "../../../../workers/adapters/acceptor-handler.ts";
@@ -190,6 +191,34 @@ describe("an acceptor's storage", () => {
     expect([isPromised(first, 3), pieces()]).toEqual([true, 3]);
     node.ask(accept(limits.spareVotes + 4, high, limits.spareVotes + 3));
     expect(pieces()).toBe(0);
+  });
+
+  it("[L17] trimming leaves the pieces of the first vote above the floor", () => {
+    const node = new Node().found();
+    const value = "x".repeat(limits.pieceBytes + 1);
+    node.ask(accept(2, low, 1, value));
+    expect(node.storage.votes(LOG, slot(2), 1, 1).votes[0]?.value === value).toBe(true);
+  });
+
+  it("[L15] [L17] older versions refuse an acceptor from its first vote in pieces on", () => {
+    const node = new Node().found();
+    const opensInOlder = (): unknown => readableFormat(node.sql, { name: "acceptor", format: 8 });
+    // Version 0.1.0 reads no format.
+    const identity = (): unknown =>
+      JSON.parse(String(node.sql.all("SELECT enrolment FROM acceptor")[0]?.["enrolment"]));
+    node.ask(accept(1, low, 0, "x".repeat(limits.pieceBytes)));
+    expect([opensInOlder(), identity()]).toMatchObject([1, { retired: null }]);
+    node.ask(accept(2, low, 0, "x".repeat(limits.pieceBytes + 1)));
+    const expectRefusal = (): void => {
+      expect(opensInOlder).toThrow("storage format 9");
+      expect(identity()).toMatchObject({ retired: "Synod 0.3.0 or newer has stored a large value" });
+    };
+    expectRefusal();
+    node.restart();
+    expect(node.ask(accept(3, high))).toMatchObject({ body: { type: "accepted" } });
+    const { storedIdentity } = node.storage;
+    if (storedIdentity !== null) node.storage.enrol({ ...storedIdentity, set: firstSet(members) }, node.object);
+    expectRefusal();
   });
 
   it("[A4] votes come in pages, each vote once", () => {

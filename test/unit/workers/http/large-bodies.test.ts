@@ -29,7 +29,12 @@ class Gateway {
   ): Promise<Upload> {
     const { readable: body, writable } = new TransformStream<Uint8Array, Uint8Array>();
     const headers = announced === null ? {} : { "content-length": String(announced) };
-    const request = new Request("http://synod.invalid/", { method: "PUT", headers, body, duplex: "half" } as RequestInit);
+    const request = new Request("http://synod.invalid/", {
+      method: "PUT",
+      headers,
+      body,
+      duplex: "half",
+    } as RequestInit);
     const upload: Upload = { sender: writable.getWriter(), response: Promise.withResolvers(), state: "unread" };
     this.uploads.push(upload);
     const handle = async (): Promise<void> => {
