@@ -4,16 +4,20 @@
  */
 import type { Metadata, sendUnaryData, ServerDuplexStream, ServerUnaryCall } from "@grpc/grpc-js";
 import { setMaxListeners } from "node:events";
+import type { ServerHttp2Stream } from "node:http2";
 import type { Method, Stream } from "./calls.ts";
 import { decode, encode } from "./codec.ts";
 import { codes, failing, RpcError } from "./errors.ts";
 import { etcdLimits } from "./limits.ts";
 import type { Majority } from "./majority.ts";
 import type { MessageName } from "./schema.ts";
+import { Unsent } from "./unsent.ts";
 import { Unreachable } from "./upstream.ts";
 
 export type UnaryCall = ServerUnaryCall<Buffer, Buffer>;
 type StreamCall = ServerDuplexStream<Buffer, Buffer>;
+/** The library keeps these fields private. */
+type Internals = { readonly call: { readonly stream: ServerHttp2Stream; maybeSendMetadata(): void } };
 type StreamMethod = Extract<Method, { type: "stream" }>;
 
 export interface DispatchOptions {
@@ -30,6 +34,7 @@ export class Dispatcher {
   readonly #waiting = new Set<(error: RpcError) => void>();
   /** The bytes of unary responses that are not yet sent, by connection. */
   readonly #unread = new Map<string, number>();
+  readonly #unsent = new Unsent();
 
   constructor(options: DispatchOptions) {
     this.#options = options;
@@ -88,7 +93,11 @@ export class Dispatcher {
         if (majority.refuses(credentials.token)) throw failing.noLeader();
         unfollow = majority.follow(credentials.token, () => end(failing.noLeader()));
       }
-      await method.handle({ ...credentials, signal: ending.signal, ...messagesOf(method, call, ending.signal) });
+      await method.handle({
+        ...credentials,
+        signal: ending.signal,
+        ...messagesOf(method, call, this.#unsent, ending.signal),
+      });
       end(null);
     } catch (error) {
       if (!ending.signal.aborted) end(this.#errorOf(error, call.getPath()));
@@ -134,9 +143,10 @@ function requestIn(name: MessageName, bytes: Buffer): never {
 function messagesOf(
   method: StreamMethod,
   call: StreamCall,
+  unsent: Unsent,
   signal: AbortSignal,
 ): Pick<Stream<never, object>, "requests" | "send" | "drained"> {
-  let [unsentBytes, hasLastRequest] = [0, false];
+  let [unsentBytes, hasLastRequest, isOver] = [0, false, false];
   let waiters: (() => void)[] = [];
   const changed = async (): Promise<void> => new Promise((resolve) => void waiters.push(resolve));
   const wake = (): void => {
@@ -144,7 +154,7 @@ function messagesOf(
     waiters = [];
     for (const resolve of woken) resolve();
   };
-  const isFull = (): boolean => unsentBytes >= etcdLimits.streamBytes && !signal.aborted;
+  const isFull = (): boolean => (isOver || unsentBytes >= etcdLimits.streamBytes) && !signal.aborted;
   signal.addEventListener("abort", wake);
   call.on("readable", wake).on("end", () => {
     hasLastRequest = true;
@@ -161,14 +171,18 @@ function messagesOf(
   return {
     requests: requests(),
     send(message) {
-      if (signal.aborted) return true;
-      const bytes = encode(method.response, message);
-      unsentBytes += bytes.length;
-      call.write(bytes, () => {
+      const { call: inner } = call as unknown as Internals;
+      // The library ends a stream at its deadline, and reports that only after the client has read the rest.
+      isOver ||= !inner.stream.writable || inner.stream.closed;
+      if (signal.aborted || isOver) return !isFull();
+      inner.maybeSendMetadata();
+      const sent = (): void => {
         const wasFull = isFull();
-        unsentBytes -= bytes.length;
+        unsentBytes -= bytes;
         if (wasFull && !isFull()) wake();
-      });
+      };
+      const bytes = unsent.write(inner.stream, method.response, message, sent) + etcdLimits.writeOverheadBytes;
+      unsentBytes += bytes;
       return !isFull();
     },
     async drained() {

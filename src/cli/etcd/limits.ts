@@ -21,8 +21,12 @@ export const etcdLimits = {
   /** While a client leaves this much of its responses unread, further ones above `smallBytes` are replaced by errors. */
   unreadBytes: 128 * MiB,
   smallBytes: 4096,
-  /** The responses that wait on one stream before `send` reports a full buffer. */
-  streamBytes: 256 * 1024,
+  /** The responses that wait on one stream before `send` reports a full buffer, and what each takes besides its size. */
+  streamBytes: 64 * 1024,
+  writeOverheadBytes: 512,
+  /** While messages above `smallBytes` wait with this much in all, a stream is reset if one has waited for this time. */
+  unsentBytes: 128 * MiB,
+  stalledMs: 10_000,
   /** The interval of pings to a client, and its time to respond. They detect a client that vanished while it waited. */
   pingMs: 60_000,
   pingTimeoutMs: 20_000,

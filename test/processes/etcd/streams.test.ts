@@ -3,9 +3,16 @@
  * `npm run test:etcd-load` runs the last test with 1,000 clients and an outage of a minute, and prints its figures.
  */
 import type { ServiceError } from "@grpc/grpc-js";
-import { resolve } from "node:path";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { connect as connectHttp2 } from "node:http2";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { promisify } from "node:util";
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
+import { encode } from "../../../src/cli/etcd/codec.ts";
 import { Synod } from "../../../src/client/index.ts";
 import { startCluster } from "../../../src/launcher/cluster.ts";
 import type { Cluster } from "../../../src/launcher/cluster.ts";
@@ -20,6 +27,8 @@ const MiB = 1024 * 1024;
 const isFull = process.env["SYNOD_ETCD_LOAD"] === "full";
 const load = isFull ? { clients: 1_000, values: 200, outageMs: 60_000 } : { clients: 50, values: 60, outageMs: 0 };
 
+const main = resolve(import.meta.dirname, "../../../src/cli/main.ts");
+
 let cluster: Cluster;
 let proxy: FaultyProxy;
 let bridge: RunningBridge;
@@ -30,10 +39,8 @@ beforeAll(async () => {
   cluster = await startCluster({ links: false });
   url = urlOf(cluster, "weur");
   proxy = await FaultyProxy.start(url);
-  const [report, main] = ["memory-report.ts", "../../../src/cli/main.ts"].map((file) =>
-    resolve(import.meta.dirname, file),
-  );
-  bridge = await startBridge(proxy.url, [], [process.execPath, "--expose-gc", `--import=${report}`, main ?? ""]);
+  const report = resolve(import.meta.dirname, "memory-report.ts");
+  bridge = await startBridge(proxy.url, [], [process.execPath, "--expose-gc", `--import=${report}`, main]);
   await put("first");
 });
 afterEach(() => clients.splice(0).forEach((client) => client.close()));
@@ -123,6 +130,39 @@ it("[I11] a revision with the largest values arrives in one message, or in fragm
       );
   expect(messagesOf("1")).toEqual(["-a", "ab", "-a", "b-,a-"]);
   expect(messagesOf("2")).toEqual(["-a", "ab", "-a", "b-...", "a-"]);
+});
+
+it("[I18] 100 watchers that do not read the largest value hold it once", async () => {
+  const session = connectHttp2(bridge.url);
+  onTestFinished(() => session.destroy());
+  const request = encode("WatchRequest", { create_request: folder("same/") });
+  const headers = { ":method": "POST", ":path": "/etcdserverpb.Watch/Watch", "content-type": "application/grpc" };
+  const stalled = Array.from({ length: 100 }, () => session.request(headers));
+  for (const stream of stalled) stream.write(Buffer.concat([Buffer.from([0, 0, 0, 0, request.length]), request]));
+  await Promise.all(stalled.map((stream) => once(stream, "response")));
+  const reader = await created(connect().watch(folder("same/")));
+  const before = await memory();
+  const written = await put("same/a", "v".repeat(1.5 * MiB - 1024));
+  await expect.poll(() => revisionsIn(reader)).toEqual([written]);
+  expect((await memory()).live - before.live).toBeLessThan(16);
+});
+
+it("[I10] a restore cancels a watch, and new ones continue at its revision", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "synod-etcd-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const synod = (...args: readonly string[]) =>
+    promisify(execFile)(process.execPath, [main, ...args], { env: { ...process.env, SYNOD_URL: url } });
+  const stream = await created(connect().watch(folder("restored/")));
+  await synod("backup", directory);
+  const lost = await put("restored/a");
+  await expect.poll(() => revisionsIn(stream)).toEqual([lost]);
+  await synod("restore", directory, "--replace");
+  await expect.poll(() => stream.received.at(-1)?.compact_revision).toMatch(/^\d{15}$/);
+  const written = await put("restored/b");
+  const start = stream.received.at(-1)?.compact_revision ?? "";
+  stream.send({ create_request: { ...folder("restored/"), start_revision: start } }).send({ progress_request: {} });
+  await expect.poll(() => stream.received.at(-1)?.watch_id).toBe("-1");
+  expect([revisionsIn(stream), stream.error]).toEqual([[lost, written], null]);
 });
 
 it("[I13] an API token gets only its prefixes, and nothing after it has lost them", async () => {

@@ -3,7 +3,7 @@ import type { Twin } from "../twin.ts";
 
 const folder = "src/cli/etcd/watch";
 const random = "test/unit/cli/etcd/watch/random.test.ts";
-const service = "test/unit/cli/etcd/watch/service.test.ts";
+const outages = "test/unit/cli/etcd/watch/outages.test.ts";
 const sharing = "test/unit/cli/etcd/watch/sharing.test.ts";
 
 const twins: readonly Omit<Twin, "area">[] = [
@@ -92,9 +92,9 @@ const twins: readonly Omit<Twin, "area">[] = [
     rule: "I16",
     wrong: "A watch that cannot be created during an outage ends the others of its stream.",
     file: `${folder}/client-stream.ts`,
-    find: "(isLate && this.#delivery.isEmpty)",
-    replace: "isLate",
-    check: service,
+    find: "this.#delivery.isEmpty && ",
+    replace: "",
+    check: outages,
     expected: /\[I16\]/,
   },
   {
@@ -106,6 +106,26 @@ const twins: readonly Omit<Twin, "area">[] = [
     replace: "true",
     check: "test/runtime/compat/etcd/streams.test.ts",
     expected: /\[I17\]/,
+  },
+  {
+    name: "copies-events-for-each-stream",
+    rule: "I18",
+    wrong: "Each watcher of a large value holds its own copy until its client reads.",
+    file: "src/cli/etcd/unsent.ts",
+    find: "areSame(other.events, events)",
+    replace: "other.events === events",
+    check: "test/unit/cli/etcd/unsent.test.ts",
+    expected: /\[I18\]/,
+  },
+  {
+    name: "continues-in-another-store",
+    rule: "I19",
+    wrong: "A watch gets the events of another namespace from its position on.",
+    file: `${folder}/source.ts`,
+    find: "isOther || ",
+    replace: "",
+    check: outages,
+    expected: /\[I19\]/,
   },
 ];
 

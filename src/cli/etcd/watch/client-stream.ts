@@ -3,6 +3,7 @@
  * clients match them by that order. It writes only while the client reads.
  */
 import type { Stream } from "../calls.ts";
+import { failing } from "../errors.ts";
 import { Delivery } from "./delivery.ts";
 import { watchLimits } from "./limits.ts";
 import type { CreateRequest, WatchRequest, WatchResponse } from "./messages.ts";
@@ -92,8 +93,8 @@ export class ClientStream {
 
   /** Waits through an outage if the stream has other watches, which an error would end (SPEC I16). */
   async #admit(watch: Watch | string): Promise<Unanswered["respond"]> {
-    let isLate = false;
-    const timer = setTimeout(() => (isLate = true), watchLimits.createMs);
+    const giveUp = (): void => void (this.#delivery.isEmpty && this.#failed(failing.timedOut()));
+    const timer = setInterval(giveUp, watchLimits.createMs);
     try {
       while (!this.#isClosed) {
         try {
@@ -103,12 +104,12 @@ export class ClientStream {
           return reason === null ? () => this.#start(watch, now) : this.#refusal(watch, reason);
         } catch (error) {
           if (isDenial(error)) return this.#refusal(watch, error.message);
-          if (!isPassing(error) || (isLate && this.#delivery.isEmpty)) throw error;
+          if (!isPassing(error)) throw error;
         }
       }
       return null;
     } finally {
-      clearTimeout(timer);
+      clearInterval(timer);
     }
   }
 

@@ -75,7 +75,14 @@ export class Delivery {
     this.#progressRequests = Math.min(this.#progressRequests + 1, watchLimits.unanswered);
   }
 
+  /** Called every `notifyMs`. */
   notify(): void {
+    // A client that reads takes a page at once. The others get theirs read again.
+    for (const watch of this.#reading) {
+      if (watch.loaded?.type !== "page") continue;
+      watch.loaded = null;
+      this.#reading.delete(watch);
+    }
     this.#isNotifyDue = true;
     this.#owner.wake();
   }

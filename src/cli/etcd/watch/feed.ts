@@ -120,7 +120,7 @@ export class Feed {
     while (!this.#isClosed) {
       this.#request = new AbortController();
       try {
-        for await (const reading of this.#source.follow(this.#scope, this.#upTo + 1, this.#request)) {
+        for await (const reading of this.#source.follow(this.#scope, this.#upTo, this.#request)) {
           if (this.#isClosed) return;
           if (reading.type === "refused") return this.#owner.refused(this);
           if (reading.type === "page") this.#accept(reading);

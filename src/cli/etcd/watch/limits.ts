@@ -16,14 +16,14 @@ export const watchLimits = {
   feedBytes: 8 * MiB,
   allFeedsBytes: 32 * MiB,
   /** What an event takes in memory besides its encoding, in bytes. */
-  eventOverheadBytes: 256,
+  eventOverheadBytes: 512,
   /** The pages of history that are requested or held for one stream, and that are requested with one API token. */
   streamPages: 4,
   tokenPages: 8,
   /** How often a watch with `progress_notify` and without events gets its revision, in ms. */
   notifyMs: 10_000,
-  /** A stream without a running watch ends with the first failure to create one after this time, in ms. */
-  createMs: 5_000,
+  /** A stream without a running watch ends if it waits this long for a new one, in ms. Unary calls wait as long. */
+  createMs: 10_000,
   /** The longest wait for the store's revision or a check of a permission, in ms. A gateway gives up after 5 s. */
   revisionMs: 10_000,
   /** The longest silence of other responses, in ms. A gateway reports progress after at most 25 s. */

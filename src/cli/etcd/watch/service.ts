@@ -1,6 +1,6 @@
 /**
  * etcd's Watch service. Each stream of a client (`client-stream.ts`, `delivery.ts`) takes events from the feeds of its
- * API token (`sharing.ts`, `feed.ts`), which read Synod's `/v3/watch` (`source.ts`). Upholds I10-I16.
+ * API token (`sharing.ts`, `feed.ts`), which read Synod's `/v3/watch` (`source.ts`). Upholds I10-I16 and I19.
  */
 import type { Upstream } from "../upstream.ts";
 import { ClientStream } from "./client-stream.ts";
@@ -25,7 +25,7 @@ export function watchService(upstream: Pick<Upstream, "stream">): (stream: Watch
     const failAll = (error: unknown): void => {
       for (const fail of streams) fail(error);
     };
-    return { sharing: new Sharing(new Source(upstream, token), allFeeds, failAll), streams };
+    return { sharing: new Sharing(new Source(upstream, token, failAll), allFeeds, failAll), streams };
   }
 
   return (stream) =>

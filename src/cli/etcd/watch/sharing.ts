@@ -3,7 +3,6 @@
  * share nothing, so Synod checks the client's own permission for each event (SPEC I13). A new watch joins a feed that
  * includes its scope. Otherwise a wider feed replaces the nearest one, if the token may read that much (I15).
  */
-import { codes, RpcError } from "../errors.ts";
 import type { Header } from "../messages.ts";
 import { Feed } from "./feed.ts";
 import type { FeedOwner, Subscriber } from "./feed.ts";
@@ -58,9 +57,7 @@ export class Sharing {
   revision(): Promise<number> {
     this.#nextRevision ??= this.#revisionTurns.run(async () => {
       this.#nextRevision = null;
-      const before = this.#known;
-      const revision = await this.#source.revision();
-      if (revision < before) throw this.#replaced();
+      const revision = await this.#source.revision(this.#known);
       this.#known = Math.max(this.#known, revision);
       return revision;
     });
@@ -112,13 +109,6 @@ export class Sharing {
     for (const feed of this.#feeds) this.#close(feed);
     this.#feedOf.clear();
     this.#source.close();
-  }
-
-  /** The events that the feeds keep belong to other data, as after the start of a new local server. */
-  #replaced(): RpcError {
-    const error = new RpcError(codes.unavailable, "etcdserver: the store was replaced by one with a lower revision");
-    this.#owner.failed(error);
-    return error;
   }
 
   /** @returns false if the subscriber needs a new feed. */

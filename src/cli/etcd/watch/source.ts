@@ -17,8 +17,8 @@ export interface Event {
   readonly isDeletion: boolean;
   /** The encoding with the previous entry, if that was requested. */
   readonly bytes: Buffer;
-  /** The length of the part of `bytes` that encodes the event without the previous entry. */
-  readonly plainLength: number;
+  /** The part of `bytes` that encodes the event without the previous entry. */
+  readonly plain: Buffer;
 }
 
 /** All events from the requested revision, or from the end of the last page, through the revision `upTo`. */
@@ -52,11 +52,14 @@ export const pause = (ms: number): Promise<void> => new Promise((resolve) => voi
 export class Source {
   readonly #upstream: Pick<Upstream, "stream">;
   readonly #token: string | undefined;
+  readonly #failed: (error: unknown) => void;
   readonly #open = new Set<AbortController>();
   #isClosed = false;
   #header: Header = {};
 
-  constructor(upstream: Pick<Upstream, "stream">, token: string | undefined) {
+  /** @param failed is called when another store responds at Synod's address. */
+  constructor(upstream: Pick<Upstream, "stream">, token: string | undefined, failed: (error: unknown) => void) {
+    this.#failed = failed;
     this.#upstream = upstream;
     this.#token = token;
   }
@@ -66,11 +69,13 @@ export class Source {
     return { ...this.#header, revision: String(revision) };
   }
 
-  /** The store's revision, by a linearizable read. @throws {RpcError} */
-  async revision(): Promise<number> {
+  /** The store's revision, by a linearizable read. @param known one that it has had. @throws {RpcError} */
+  async revision(known: number): Promise<number> {
     const request = new AbortController();
     const responses = this.#responses({ progress_request: {}, synod_once: true }, watchLimits.revisionMs, request);
-    return revisionOf(await firstOf(responses, request));
+    const revision = revisionOf(await firstOf(responses, request));
+    if (revision < known) throw this.#replaced();
+    return revision;
   }
 
   /** @returns why the token may not watch the scope, or null. @throws {RpcError} */
@@ -94,9 +99,9 @@ export class Source {
     return firstOf(readingsOf(this.#responses(message, watchLimits.silenceMs, request), from), request);
   }
 
-  /** Pages until Synod ends the response, or `request` is aborted. @throws {RpcError} */
-  follow(scope: Scope, from: number, request: AbortController): AsyncIterable<Reading> {
-    return readingsOf(this.#responses(creation(scope, from), watchLimits.silenceMs, request), from);
+  /** Pages after a revision of the store, until Synod ends the response or `request` is aborted. @throws {RpcError} */
+  follow(scope: Scope, after: number, request: AbortController): AsyncIterable<Reading> {
+    return readingsOf(this.#responses(creation(scope, after + 1), watchLimits.silenceMs, request, after), after + 1);
   }
 
   close(): void {
@@ -104,13 +109,29 @@ export class Source {
     for (const request of this.#open) request.abort();
   }
 
-  async *#responses(message: object, silenceMs: number, request: AbortController): AsyncGenerator<Response, void> {
+  /** The positions of watches and the events of feeds belong to other data, as after the start of a new local server. */
+  #replaced(): RpcError {
+    const error = new RpcError(codes.unavailable, "etcdserver: the store was replaced by another one");
+    this.#failed(error);
+    return error;
+  }
+
+  /** @param known a revision that the store has had. The response `created` has the current one. */
+  async *#responses(
+    message: object,
+    silenceMs: number,
+    request: AbortController,
+    known = 0,
+  ): AsyncGenerator<Response, void> {
     if (this.#isClosed) throw failing.stopped();
     this.#open.add(request);
     try {
       const options = { token: this.#token, signal: request.signal, timeoutMs: silenceMs };
       for await (const response of this.#upstream.stream<Response>("watch", message, options).responses) {
-        this.#header = response.header ?? this.#header;
+        const { header = this.#header, created = false } = response;
+        const isOther = header.cluster_id !== (this.#header.cluster_id ?? header.cluster_id);
+        if (isOther || (created && revisionOf(response) < known)) throw this.#replaced();
+        this.#header = header;
         yield response;
       }
     } catch (error) {
@@ -184,13 +205,16 @@ function reasonIn({ cancel_reason: reason = "" }: Response): string {
 
 /** Protocol buffers encode a message as its fields in a row, so one encoding serves with and without `prev_kv`. */
 function eventOf({ prev_kv: previous, ...event }: EventJson): Event {
-  const plain = encode("Event", event);
+  const [first, second] = [encode("Event", event), encode("Event", { prev_kv: previous })];
+  // A small buffer from Node's pool would keep 64 KiB of other messages in memory.
+  const bytes = Buffer.allocUnsafeSlow(first.length + second.length);
+  second.copy(bytes, first.copy(bytes));
   return {
     key: keyOf(event.kv?.key),
     revision: Number(event.kv?.mod_revision),
     isDeletion: event.type === "DELETE",
-    bytes: previous === undefined ? plain : Buffer.concat([plain, encode("Event", { prev_kv: previous })]),
-    plainLength: plain.length,
+    bytes,
+    plain: previous === undefined ? bytes : bytes.subarray(0, first.length),
   };
 }
 

@@ -44,9 +44,9 @@ export class Watch implements Subscriber {
     const [noPuts, noDeletions] = [filters.includes("NOPUT"), filters.includes("NODELETE")];
     const parts: Buffer[][] = [];
     let size = 0;
-    for (const { revision, isDeletion, bytes, plainLength } of events) {
+    for (const { revision, isDeletion, bytes, plain } of events) {
       if (revision < this.next || revision > upTo || (isDeletion ? noDeletions : noPuts)) continue;
-      const encoded = this.scope.previous ? bytes : bytes.subarray(0, plainLength);
+      const encoded = this.scope.previous ? bytes : plain;
       size += encoded.length;
       if (parts.length === 0 || (isDivisible && size > watchLimits.fragmentBytes)) {
         parts.push([]);

@@ -103,21 +103,25 @@ it.each([
   expect(confirm).toHaveBeenCalledTimes(count);
 });
 
-it("[I7] a client's stream is full at 256 KiB, until the client reads or goes", async () => {
+it("[I7] a client's stream is full at 64 KiB, until the client reads or goes", async () => {
   const unsent: (() => void)[] = [];
-  const call = Object.assign(
-    new Duplex({ objectMode: true, read: () => undefined, write: (_, __, sent) => unsent.push(sent) }),
-    { metadata: new Metadata(), cancelled: false },
-  );
+  const http2Stream = new Duplex({ write: (_, __, sent) => unsent.push(sent) });
+  const call = Object.assign(new Duplex({ objectMode: true, read: () => undefined }), {
+    metadata: new Metadata(),
+    cancelled: false,
+    call: { stream: http2Stream, maybeSendMetadata: () => undefined },
+  });
+  // Each message counts with its prefix and 512 further bytes.
+  const almostFull = 64 * 1024 - 5 - 512 - 1;
   const opened = Promise.withResolvers<Stream<never, object>>();
   const handle = async (stream: Stream<never, object>): Promise<void> => new Promise(() => opened.resolve(stream));
   const dispatcher = new Dispatcher({ ...caller, majority: new Majority(async () => true), log: () => undefined });
   void dispatcher.stream({ type: "stream", request: "Empty", response: "Empty", handle }, call as never);
   const stream = await opened.promise;
-  expect(stream.send(Buffer.alloc(256 * 1024 - 1))).toBe(true);
+  expect(stream.send(Buffer.alloc(almostFull))).toBe(true);
   for (const [bytes, relieve] of [
     [1, () => unsent.shift()?.()],
-    [256 * 1024 - 1, () => call.emit("cancelled")],
+    [almostFull, () => call.emit("cancelled")],
   ] as const) {
     expect(stream.send(Buffer.alloc(bytes))).toBe(false);
     const drained = vi.fn<() => void>();

@@ -16,6 +16,7 @@ export const elapse = async (ms = 100): Promise<void> => void (await vi.advanceT
 
 export class Client {
   readonly received: Received[] = [];
+  readonly encoded: Buffer[] = [];
   /** How many requests the service has read. */
   requestsRead = 0;
   /** What ended the stream, or null. */
@@ -40,6 +41,7 @@ export class Client {
           ...(events && { events: events.map((one) => decode("Event", one) as EventJson) }),
         };
         this.received.push(message);
+        this.encoded.push(...(events ?? []));
         this.onMessage(message);
         return this.#isReading;
       },

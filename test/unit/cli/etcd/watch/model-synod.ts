@@ -34,6 +34,7 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
   events: EventJson[] = [];
   revision = 1;
   compacted = 0;
+  clusterId = "7";
   /** The prefixes that each limited token may read. Without a token, all keys can be read. */
   readonly tokens = new Map<string, readonly string[]>();
   readonly requests: Request[] = [];
@@ -128,7 +129,7 @@ export class ModelSynod implements Pick<Upstream, "stream"> {
   ): AsyncGenerator<Response, void, void> {
     const watch = request.create_request;
     const isOnce = this.knowsOnce && request.synod_once === true;
-    const header = (revision: number) => ({ cluster_id: "7", revision: String(revision) });
+    const header = (revision: number) => ({ cluster_id: this.clusterId, revision: String(revision) });
     if (token !== undefined && this.tokens.get(token)?.length === 0) throw new RpcError(7, denied);
     if (watch === undefined) {
       yield { header: header(this.revision), watch_id: "-1" };

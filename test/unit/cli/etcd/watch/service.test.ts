@@ -1,6 +1,5 @@
-/** The bridge's Watch service against a model of Synod: requests, events, progress, and outages. */
+/** The bridge's Watch service against a model of Synod: requests, events and progress. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { failing, RpcError } from "../../../../../src/cli/etcd/errors.ts";
 import { elapse, fixture } from "./client.ts";
 import { b64, key, prefix, textOf } from "./model-synod.ts";
 
@@ -280,92 +279,5 @@ describe("progress", () => {
     expect(await client.lines(9_800)).toEqual(["1 @2 b@2"]);
     expect(await client.lines(200)).toEqual(["0 @2"]);
     expect(await client.lines(10_000)).toEqual(["0 @2", "1 @2"]);
-  });
-});
-
-describe("an outage", () => {
-  it("[I10] is not noticed by a running watch, and costs a request every 2 s", async () => {
-    const { synod, connect } = fixture();
-    const client = connect().watch(key("a"));
-    await client.lines();
-    synod.failure = failing.timedOut();
-    synod.write(["a", "1"]);
-    expect(await client.lines(60_000)).toEqual([]);
-    expect(synod.requests.length).toBeLessThan(40);
-    synod.failure = null;
-    expect(await client.lines(2_100)).toEqual(["0 @2 a@2"]);
-  });
-
-  it("[I10] is assumed after 30 s of silence", async () => {
-    const { synod, connect } = fixture();
-    await connect().watch(key("a")).lines(60_000);
-    const before = synod.requests.length;
-    synod.isSilent = true;
-    await elapse(21_000);
-    expect(synod.requests.length).toBe(before);
-    await elapse(10_000);
-    expect([synod.requests.length, synod.open.size]).toEqual([before + 1, 1]);
-  });
-
-  it.each([
-    ["a full replica", { cancelReason: "etcdserver: too many requests" }],
-    ["an internal error", { failure: new RpcError(13, "etcdserver: internal error") }],
-  ])("[I10] includes %s", async (_, fault) => {
-    const { synod, connect } = fixture();
-    const client = connect().watch(key("a"));
-    await client.lines();
-    Object.assign(synod, fault).write(["a", "1"]);
-    expect(await client.lines(1_000)).toEqual([]);
-    Object.assign(synod, { cancelReason: null, failure: null });
-    expect(await client.lines(2_000)).toEqual(["0 @2 a@2"]);
-  });
-
-  it("[I16] ends a stream without watches after 5 s, and delays the requests of the others", async () => {
-    const { synod, connect } = fixture();
-    const running = connect().watch(key("a"));
-    await running.lines();
-    synod.failure = failing.timedOut();
-    const late = connect().watch(key("a"));
-    await running.send(progress).watch(key("b")).lines(4_900);
-    expect(late.error).toBeNull();
-    expect(await running.lines(1_000)).toEqual([]);
-    expect([late.error, running.error]).toEqual([synod.failure, null]);
-    expect(synod.requests.length).toBeLessThan(40);
-    synod.failure = null;
-    expect((await running.lines(3_000)).toSorted()).toEqual(["-1 @1", "1 @1 created"]);
-  });
-
-  it("[I16] without any response ends a stream without watches after 10 s", async () => {
-    const { synod, connect } = fixture();
-    synod.isSilent = true;
-    const client = connect().watch(key("a"));
-    await elapse(10_500);
-    expect(client.error).toMatchObject({ code: 14 });
-  });
-
-  it("[I10] with a compaction cancels only the watches that needed the lost revisions", async () => {
-    const { synod, connect } = fixture();
-    const client = connect().watch(key("a"), { ...key("a"), start_revision: "4" });
-    await client.lines();
-    synod.failure = failing.timedOut();
-    for (const value of ["1", "2", "3"]) synod.write(["a", value]);
-    await elapse();
-    Object.assign(synod, { compacted: 4, failure: null });
-    expect((await client.lines(1_000)).toSorted()).toEqual(["0 @0 canceled compacted 4", "1 @4 a@4"]);
-  });
-
-  it("after which the store has a lower revision ends all streams, and new ones get the new events", async () => {
-    const { synod, connect } = fixture();
-    const old = connect().watch(key("a"));
-    await elapse();
-    synod.write(["a", "old"]);
-    await elapse();
-    Object.assign(synod, { revision: 1, events: [] }).cut();
-    await connect().watch(key("a")).lines();
-    expect(old.error).toMatchObject({ code: 14 });
-    const client = connect().watch(key("a"));
-    await client.lines();
-    synod.write(["a", "new"]);
-    expect(await client.lines()).toEqual(["0 @2 a@2"]);
   });
 });

@@ -190,6 +190,27 @@ describe("a client that does not read", () => {
     expect(reads()).toHaveLength(12);
   });
 
+  it("[I14] keeps its pages of history for at most 10 s", async () => {
+    const { synod, connect } = fixture();
+    for (const name of ["a", "b"]) synod.write([name, "1"]);
+    const client = connect();
+    client.onMessage = ({ events }) => (client.isReading = events === undefined);
+    await client.watch(...["a", "b"].map((name) => ({ ...key(name), start_revision: "2" }))).lines(10_100);
+    const before = synod.requests.length;
+    client.isReading = true;
+    expect([await client.lines(), synod.requests.length]).toEqual([["1 @3 b@3"], before + 1]);
+  });
+
+  it("[I18] gets the same buffers as other clients, which keep no other memory", async () => {
+    const { synod, connect } = fixture();
+    const clients = [true, false, false].map((previous) => connect().watch({ ...key("a"), prev_kv: previous }));
+    for (const value of ["1", "2"]) await elapse().then(() => synod.write(["a", value]));
+    await elapse();
+    const [whole, plain, same] = clients.map(({ encoded }) => encoded[1]);
+    expect(plain).toBe(same);
+    expect([whole?.buffer.byteLength, plain?.buffer === whole?.buffer]).toEqual([whole?.length, true]);
+  });
+
   it("[I14] leaves the feeds of all API tokens with 32 MiB together", async () => {
     const { synod, connect } = fixture();
     for (let index = 0; index < 31; index += 1) {
@@ -204,5 +225,21 @@ describe("a client that does not read", () => {
     slow.isReading = true;
     await elapse();
     expect(synod.requests.length).toBe(before + 1);
+  });
+
+  it("[I14] gets no smaller share of that memory because of feeds that have ended", async () => {
+    const { synod, connect } = fixture();
+    for (let index = 0; index < 40; index += 1) {
+      const gone = connect().watch(key("b"));
+      await gone.lines();
+      gone.leave();
+    }
+    const slow = connect().watch(key("a"));
+    slow.isReading = false;
+    await slow.lines();
+    for (let count = 0; count < 2; count += 1) await elapse(synod.write(["a", "v".repeat(1 << 20)]));
+    const before = synod.requests.length;
+    slow.isReading = true;
+    expect([(await slow.lines()).length, synod.requests.length]).toEqual([2, before]);
   });
 });

@@ -1,0 +1,102 @@
+/**
+ * Writes the messages of streams, and limits the memory of those that wait for their clients (SPEC I18). The gRPC
+ * library copies each message, so 1,000 watchers of a large value would need gigabytes. This writes to the library's
+ * HTTP/2 stream instead, and streams that get the same events share one buffer.
+ */
+import { constants } from "node:http2";
+import type { Http2Stream } from "node:http2";
+import { encode } from "./codec.ts";
+import { etcdLimits } from "./limits.ts";
+import type { MessageName } from "./schema.ts";
+
+/** `events` is the last field of a `WatchResponse`. Equal events must be the same buffers. */
+export interface Outgoing {
+  readonly events?: readonly Buffer[];
+}
+
+export type Target = Pick<Http2Stream, "write" | "close">;
+
+/** The encoded field `events` of messages that are not sent yet. */
+interface Shared {
+  readonly events: readonly Buffer[];
+  readonly bytes: Buffer;
+  writes: number;
+}
+
+interface Write {
+  readonly target: Target;
+  readonly shared: Shared;
+  readonly since: number;
+}
+
+export class Unsent {
+  /** By the first event. */
+  readonly #shared = new Map<Buffer | undefined, readonly Shared[]>();
+  /** The oldest first. */
+  readonly #writes = new Set<Write>();
+  #bytes = 0;
+
+  /** @param sent is called later, also if the stream ends first. @returns the size of the message. */
+  write(target: Target, name: MessageName, message: Outgoing, sent: () => void): number {
+    const { events = [] } = message;
+    if (events.reduce((sum, { length }) => sum + length, 0) <= etcdLimits.smallBytes) {
+      const bytes = framed(encode(name, message), 0);
+      target.write(bytes, sent);
+      return bytes.length;
+    }
+    const write = { target, shared: this.#share(name, events), since: performance.now() };
+    const { bytes } = write.shared;
+    const start = framed(encode(name, { ...message, events: [] }), bytes.length);
+    this.#writes.add(write);
+    target.write(start);
+    target.write(bytes, () => {
+      this.#forget(write);
+      sent();
+    });
+    this.#resetStalled();
+    return start.length + bytes.length;
+  }
+
+  #share(name: MessageName, events: readonly Buffer[]): Shared {
+    const similar = this.#shared.get(events[0]) ?? [];
+    let shared = similar.find((other) => areSame(other.events, events));
+    if (shared === undefined) {
+      shared = { events, bytes: encode(name, { events }), writes: 0 };
+      this.#shared.set(events[0], [...similar, shared]);
+      this.#bytes += shared.bytes.length;
+    }
+    shared.writes += 1;
+    return shared;
+  }
+
+  #forget(write: Write): void {
+    const { shared } = write;
+    if (!this.#writes.delete(write)) return;
+    shared.writes -= 1;
+    if (shared.writes > 0) return;
+    const others = this.#shared.get(shared.events[0])?.filter((other) => other !== shared) ?? [];
+    if (others.length === 0) this.#shared.delete(shared.events[0]);
+    else this.#shared.set(shared.events[0], others);
+    this.#bytes -= shared.bytes.length;
+  }
+
+  /** A status would wait behind the message. Clients report this reset as `UNAVAILABLE`. */
+  #resetStalled(): void {
+    for (const write of this.#writes) {
+      if (this.#bytes <= etcdLimits.unsentBytes || performance.now() - write.since < etcdLimits.stalledMs) return;
+      this.#forget(write);
+      write.target.close(constants.NGHTTP2_REFUSED_STREAM);
+    }
+  }
+}
+
+const areSame = (a: readonly Buffer[], b: readonly Buffer[]): boolean =>
+  a.length === b.length && a.every((event, index) => event === b[index]);
+
+/** Adds gRPC's prefix: no compression, and the length. @param more the bytes of the message that follow. */
+function framed(start: Buffer, more: number): Buffer {
+  const bytes = Buffer.alloc(5 + start.length);
+  bytes.writeUInt32BE(start.length + more, 1);
+  start.copy(bytes, 5);
+  return bytes;
+}
