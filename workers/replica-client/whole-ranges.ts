@@ -4,7 +4,7 @@
  * gets a compaction error (SPEC R6).
  */
 import { revision } from "../../src/support/brand.ts";
-import type { Revision } from "../../src/support/brand.ts";
+import type { ByteString, Revision } from "../../src/support/brand.ts";
 import { byteString } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
 import type { Consistency } from "../../src/replica/messages.ts";
@@ -25,6 +25,8 @@ export interface AtMost {
   readonly tooLarge: () => Error;
   /** A range in the order of keys ends with the page that reaches this size, and its caller continues it. */
   readonly enoughBytes?: number;
+  /** Such a continuation begins at the last key and a zero byte. It is not counted, so its count is 0. */
+  readonly skipsCount?: boolean;
 }
 
 export interface WholeRanges {
@@ -77,7 +79,7 @@ async function readOnce(
   for (const wanted of queries) {
     const query = isSortedHere(wanted) ? { ...wanted, sort: byKey } : wanted;
     const entries: Entry[] = [];
-    let [count, position, more] = [0, rangeStart, true];
+    let [count, position, more] = [0, atMost?.skipsCount === true ? uncountedStart(wanted) : rangeStart, true];
     while (more && (query.limit === 0 || entries.length < query.limit)) {
       // In a runtime that holds gateway and replicas, reading continues from page to page without serving other
       // requests. This pause lets them in.
@@ -118,6 +120,13 @@ function sorted(entries: readonly Entry[], { target, descending }: RangeQuery["s
     .map((entry) => ({ entry, by: target === "value" ? byteString(entry.value) : entry[fields[target]] }))
     .toSorted((a, b) => (a.by === b.by ? 0 : a.by < b.by ? -sign : sign))
     .map(({ entry }) => entry);
+}
+
+/** A replica counts only at `rangeStart`. No key lies between a key and the same with a zero byte, so the range is the same. */
+function uncountedStart(query: RangeQuery): RangePosition {
+  const { key } = query.range;
+  const continues = inKeyOrder(query) && !query.countOnly && key.endsWith("\0");
+  return continues ? { after: key.slice(0, -1) as ByteString, skip: 0 } : rangeStart;
 }
 
 function positionAfter(query: RangeQuery, entries: readonly Entry[]): RangePosition {

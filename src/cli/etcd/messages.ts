@@ -31,6 +31,8 @@ export interface RangeRequest {
   readonly max_mod_revision?: string;
   readonly min_create_revision?: string;
   readonly max_create_revision?: string;
+  /** Synod's own field for the later pages of a range. */
+  readonly skip_count?: boolean;
 }
 
 export interface RangeResponse {

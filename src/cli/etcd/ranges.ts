@@ -20,6 +20,13 @@ export const onlyReads = ({ success = [], failure = [] }: TxnRequest): boolean =
 /** The revision that the bridge chose for a call was compacted before the last page. */
 class Overtaken extends Error {}
 
+/** A transaction whose ranges are read one by one. */
+interface Reading {
+  readonly revision: string;
+  /** The size of its ranges so far. */
+  bytes: number;
+}
+
 export class Ranges {
   readonly #upstream: Pick<Upstream, "call">;
   #paging = 0;
@@ -48,7 +55,7 @@ export class Ranges {
     if (whole !== null) return whole;
     return this.#inTurn(caller, async () => {
       const outline = await this.#send<TxnResponse>("kv/txn", withoutResults(request), caller);
-      return this.#filled(request, outline, outline.header?.revision ?? "0", caller);
+      return this.#filled(request, outline, { revision: outline.header?.revision ?? "0", bytes: 0 }, caller);
     });
   }
 
@@ -94,27 +101,29 @@ export class Ranges {
   }
 
   /** Adds the results to the branch that the transaction took. */
-  async #filled(request: TxnRequest, outline: TxnResponse, revision: string, caller: Caller): Promise<object> {
+  async #filled(request: TxnRequest, outline: TxnResponse, reading: Reading, caller: Caller): Promise<object> {
     const responses: object[] = [];
     for (const [at, operation] of ((outline.succeeded === true ? request.success : request.failure) ?? []).entries()) {
       const { response_range: range = {}, response_txn: nested = {} } = outline.responses?.[at] ?? {};
       if (operation.request_txn === undefined) {
-        const part = { revision, header: range.header };
-        responses.push({ response_range: await this.#whole(operation.request_range ?? {}, caller, null, part) });
-      } else responses.push({ response_txn: await this.#filled(operation.request_txn, nested, revision, caller) });
+        const part = { ...reading, header: range.header };
+        const encoded = await this.#whole(operation.request_range ?? {}, caller, null, part);
+        reading.bytes += encoded.length;
+        responses.push({ response_range: encoded });
+      } else responses.push({ response_txn: await this.#filled(operation.request_txn, nested, reading, caller) });
     }
     return { ...outline, responses };
   }
 
   /**
    * @param known the first page, if it was already read.
-   * @param part the revision and the header of a range in a transaction.
+   * @param part of a range in a transaction.
    */
   async #whole(
     request: RangeRequest,
     caller: Caller,
     known: RangeResponse | null,
-    part: { readonly revision: string; readonly header: Header | undefined } | undefined,
+    part: (Reading & { readonly header: Header | undefined }) | undefined,
   ): Promise<Buffer> {
     const named = Number(request.revision ?? 0) > 0 ? request.revision : undefined;
     const read = async (page: RangeRequest): Promise<RangeResponse> =>
@@ -131,11 +140,13 @@ export class Ranges {
     let [page, count] = [first, 0];
     for (;;) {
       const { kvs = [] } = page;
-      result.add(kvs);
+      const bytes = result.add(kvs) + (part?.bytes ?? 0);
+      if (bytes > etcdLimits.responseBytes) throw failing.responseTooLarge(bytes, etcdLimits.responseBytes);
       count += kvs.length;
       if (isLast(page, count, limit)) break;
       const rest = limit === Infinity ? "0" : String(limit - count);
-      page = await read({ ...query, key: successorOf(kvs.at(-1)), limit: rest, revision });
+      // Counting the rest for each page would take time with the square of the size.
+      page = await read({ ...query, skip_count: true, key: successorOf(kvs.at(-1)), limit: rest, revision });
     }
     return result.finish(part?.header ?? first.header, page.more === true, first.count);
   }
@@ -199,13 +210,13 @@ class Result {
     return { ...byKey, limit: String(limit), keys_only: request.keys_only === true && request.sort_target !== "VALUE" };
   }
 
-  /** @throws {RpcError} if no client could accept the response. */
-  add(kvs: readonly KeyValue[]): void {
+  /** @returns the size of the entries that are held. */
+  add(kvs: readonly KeyValue[]): number {
     if (this.#isSorted) for (const entry of kvs) this.#hold([this.#shown(entry)], this.#rankOf(entry));
     else this.#hold(kvs, 0);
     // Entries beyond the limit are dropped early, so that memory follows the response.
     if (this.#isSorted && this.#parts.length > 2 * limitOf(this.#request)) this.#sort();
-    if (this.#bytes > etcdLimits.responseBytes) throw failing.responseTooLarge(this.#bytes, etcdLimits.responseBytes);
+    return this.#bytes;
   }
 
   finish(header: Header | undefined, more: boolean, count: string | undefined): Buffer {

@@ -38,7 +38,8 @@ export async function range({ context }: Call, from: Message): Promise<object | 
   const request = readRangeRequest(from);
   checkRange(request);
   const consistency = consistencyOf(request.serializable);
-  const found = await readRange(context, consistency, rangeQuery(request), from.count("max_bytes"));
+  const paging = { enoughBytes: from.count("max_bytes"), skipsCount: from.flag("skip_count") };
+  const found = await readRange(context, consistency, rangeQuery(request), paging);
   const responseHeader = header(context, found.region, found.revision);
   if (found.result.entries.length <= limits.entriesEncodedAtOnce)
     return rangeAnswer(request, found.result, responseHeader);
@@ -55,16 +56,17 @@ export interface FoundRange {
 
 /**
  * Reads a whole range at one revision.
- * @param enoughBytes if above 0, a range in the order of keys ends with `more` soon after this size.
+ * @param paging with `enoughBytes` above 0, a range in the order of keys ends with `more` soon after this size.
  * @throws {EtcdError} if it is too large for one answer.
  */
 export async function readRange(
   context: RequestContext,
   consistency: Consistency,
   query: RangeQuery,
-  enoughBytes = 0,
+  paging = { enoughBytes: 0, skipsCount: false },
 ): Promise<FoundRange> {
-  const bounds = enoughBytes > 0 ? { ...atMost, enoughBytes: Math.min(enoughBytes, limits.etcdPageBytes) } : atMost;
+  const enoughBytes = Math.min(paging.enoughBytes, limits.etcdPageBytes);
+  const bounds = enoughBytes > 0 ? { ...atMost, ...paging, enoughBytes } : atMost;
   const { ranges, revision: at, headers } = await readWhole(context, consistency, [query], bounds);
   const [result] = ranges;
   assert(result !== undefined, "one range is read as one");

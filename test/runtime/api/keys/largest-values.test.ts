@@ -98,6 +98,13 @@ it("a range with max_bytes ends early, unless it is sorted otherwise", async () 
   expect(await page({ max_bytes: "700000", limit: 10 })).toEqual([2, true, "3"]);
   expect(await page({ max_bytes: 1, key: b64("c") })).toEqual([1, undefined, "1"]);
   expect(await page({ max_bytes: 1, sort_order: "DESCEND" })).toEqual([3, undefined, "3"]);
+  const later = { max_bytes: 1, key: b64("a\0"), skip_count: true };
+  expect(await page(later)).toEqual([1, true, undefined]);
+  expect(await page({ ...later, key: b64("b\0") })).toEqual([1, undefined, undefined]);
+  expect(await page({ ...later, skip_count: false })).toEqual([1, true, "2"]);
+  expect(await page({ ...later, key: b64("bb") })).toEqual([1, undefined, "1"]);
+  expect(await page({ ...later, sort_order: "DESCEND" })).toEqual([2, undefined, "2"]);
+  expect(await etcd(`${ns}/v3/kv/range`, { ...later, range_end: "AA==", count_only: true })).toHaveProperty("count", "2");
 });
 
 it("Consul's transaction writes it, and its listing has it", async () => {

@@ -1,10 +1,11 @@
 /** How the bridge pages through a store that changes. `test/processes/etcd-bridge.test.ts` compares orders and filters. */
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { Caller } from "../../../../src/cli/etcd/calls.ts";
 import { decode, encode } from "../../../../src/cli/etcd/codec.ts";
 import { failing, RpcError } from "../../../../src/cli/etcd/errors.ts";
-import type { RangeRequest, RangeResponse, TxnRequest } from "../../../../src/cli/etcd/messages.ts";
+import type { RangeRequest, RangeResponse, RequestOp, TxnRequest } from "../../../../src/cli/etcd/messages.ts";
 import { onlyReads, Ranges } from "../../../../src/cli/etcd/ranges.ts";
+import { limit } from "./bridged.ts";
 
 const compacted = new RpcError(11, "etcdserver: mvcc: required revision has been compacted");
 const all = { key: btoa("a"), range_end: btoa("z") };
@@ -48,6 +49,7 @@ it.each([
   const { read, requests } = store();
   expect(await read({ ...all, ...fields })).toBe(expected);
   expect(requests).toEqual(Array<unknown>(count).fill(expect.objectContaining({ max_bytes: "4194304" })));
+  expect(requests.map((one) => one.skip_count)).toEqual([undefined, true, true].slice(0, count));
 });
 
 it("[I4] starts again after a compaction, unless the client named the revision, and three times at most", async () => {
@@ -57,6 +59,24 @@ it("[I4] starts again after a compaction, unless the client named the revision, 
   const always = store(async (_, count) => count % 2 === 0 && Promise.reject(compacted));
   await expect(always.read(all)).rejects.toThrow("too many requests");
   expect(always.requests).toHaveLength(6);
+});
+
+it("[I7] stops reading when the ranges of a transaction together exceed what a client accepts", async () => {
+  limit({ responseBytes: 3500 });
+  const call = vi.fn<(name: string, request: object) => Promise<never>>(async (name, request) => {
+    if (name === "kv/range") return { kvs: [{ value: Buffer.alloc(1000).toString("base64") }] } as never;
+    if (!JSON.stringify(request).includes("count_only")) throw failing.messageTooLarge(1, 0);
+    return { responses: [{}, { response_txn: { succeeded: true } }] } as never;
+  });
+  const range = { request_range: all };
+  const withNested = async (count: number): Promise<object> =>
+    new Ranges({ call }).transaction(
+      { failure: [range, { request_txn: { success: Array<RequestOp>(count).fill(range) } }] },
+      caller,
+    );
+  await expect(withNested(100)).rejects.toThrow("trying to send message larger than max (4024 vs. 3500)");
+  expect(call).toHaveBeenCalledTimes(2 + 4);
+  expect(await withNested(2)).toHaveProperty("responses.1.response_txn.responses.length", 2);
 });
 
 it("reads a serializable page linearizably only if its replica is behind", async () => {
