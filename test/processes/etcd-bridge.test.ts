@@ -230,6 +230,8 @@ describe("the command", () => {
     [`--listen unix:/${"a".repeat(103)}`, "103 bytes at most"],
     ["--advertise-client-urls a:1", 'needs URLs, as https://HOST:2379, not "a:1"'],
     ["--listen 192.0.2.1:0 --token-file @token", "would give its permissions to everyone"],
+    ["--listen https://127.0.0.1:0", "https://127.0.0.1:0 needs --cert-file and --key-file"],
+    ["--listen unixs://@plain", "plain needs --cert-file and --key-file"],
     ["--trusted-ca-file @token", "TLS needs both"],
     ["--cert-file @none --key-file @none", "none cannot be read"],
     ["--cert-file @token --key-file @token", "token contains no certificate in PEM"],
@@ -253,6 +255,9 @@ describe("the command", () => {
     }
     await expect(run("--cert-file @server.pem --key-file @client.key")).rejects.toThrow("client.key is not the key of");
     await expect(run("--cert-file @server.pem --key-file @server.pem")).rejects.toThrow("contains no private key");
+    await expect(
+      run("--cert-file @server.pem --key-file @server.key --listen 192.0.2.1:0 --token-file @token"),
+    ).rejects.toThrow("would give its permissions to everyone");
     const flags = ["--cert-file", file("server.pem"), "--key-file", file("server.key")];
     const [open, closed] = await Promise.all([
       startBridge(synod.url, flags),

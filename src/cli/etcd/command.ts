@@ -43,6 +43,8 @@ async function run({ values }: Invocation<keyof typeof flags>): Promise<number> 
   if (invalid !== undefined)
     throw new UsageError(`--advertise-client-urls needs URLs, as https://HOST:2379, not "${invalid}"`);
   const tls = certificatesIn(values);
+  if (tls === undefined && /^\s*(http|unix)s:/.test(values.listen ?? ""))
+    throw new UsageError(`--listen ${values.listen} needs --cert-file and --key-file`);
   const token = apiTokenIn(values["token-file"]);
   if (token !== undefined && "address" in listen && !isLoopback(listen.address) && tls?.ca === undefined) {
     const advice = "add --trusted-ca-file, or let clients log in";
@@ -71,7 +73,7 @@ const socketPathBytes = 103;
 /** Also accepts the URLs of etcd's `--listen-client-urls`. */
 function addressIn(text: string): Address {
   const [, given] = /^unixs?:(?:\/\/)?(.+)$/.exec(text.trim()) ?? [];
-  if (given === undefined) return readEndpoint("--listen", text.trim().replace(/^http:\/\//, ""));
+  if (given === undefined) return readEndpoint("--listen", text.trim().replace(/^https?:\/\//, ""));
   const path = resolve(given);
   if (Buffer.byteLength(path) <= socketPathBytes) return { path };
   throw new UsageError(`the path of a socket may have ${socketPathBytes} bytes at most, and ${path} has more`);
