@@ -58,7 +58,7 @@ export interface Events {
 
 type Followed = Pick<EventQuery, "range" | "also">;
 
-export const isFollowed = ({ range, also = [] }: Followed, key: ByteString): boolean =>
+const isFollowed = ({ range, also = [] }: Followed, key: ByteString): boolean =>
   covers(range, key) || also.some((one) => covers(one, key));
 
 /**
