@@ -8,6 +8,7 @@ import type { ServerHttp2Stream } from "node:http2";
 import type { Method, Stream } from "./calls.ts";
 import { decode, encode } from "./codec.ts";
 import { codes, failing, RpcError } from "./errors.ts";
+import { peerOf } from "./greeting.ts";
 import { etcdLimits } from "./limits.ts";
 import type { Majority } from "./majority.ts";
 import type { MessageName } from "./schema.ts";
@@ -114,15 +115,15 @@ export class Dispatcher {
   /** @throws {RpcError} if the client does not read. The call may have written, so its outcome is unknown. */
   #countUnread(call: UnaryCall, bytes: number): void {
     if (bytes <= etcdLimits.smallBytes || call.cancelled) return;
-    const peer = call.getPeer();
+    const [peer, counted] = [peerOf(call), Math.min(bytes, etcdLimits.countedBytes)];
     const add = (more: number): void => {
       const sum = (this.#unread.get(peer) ?? 0) + more;
       if (sum === 0) this.#unread.delete(peer);
       else this.#unread.set(peer, sum);
     };
     if ((this.#unread.get(peer) ?? 0) >= etcdLimits.unreadBytes) throw failing.timedOut();
-    add(bytes);
-    call.once("cancelled", () => add(-bytes));
+    add(counted);
+    call.once("cancelled", () => add(-counted));
   }
 
   #errorOf(error: unknown, path: string): RpcError {

@@ -2,9 +2,10 @@
  * Reads a new connection up to its first call, and then hands it to the gRPC library. If that call's `:authority`
  * is valid, Node reads the connection directly, which is faster. All others pass through a filter that repairs it.
  */
+import type { Metadata } from "@grpc/grpc-js";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import { framesIn, frameTypes, repaired } from "./authority.ts";
+import { framesIn, frameTypes, repaired, withHeader } from "./authority.ts";
 import { etcdLimits } from "./limits.ts";
 
 const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
@@ -13,6 +14,16 @@ const tlsHandshake = 0x16;
 const notHttp =
   "HTTP/1.1 505 HTTP Version Not Supported\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n" +
   "This port serves only gRPC. Send HTTP requests to Synod itself.\n";
+
+/** The library sees no address behind the filter, so the filter adds this header to each call. */
+const peerHeader = "synod-peer";
+
+/** The name of a connection, as the library writes it. */
+export const nameOf = (socket: Socket): string => `${socket.remoteAddress}:${socket.remotePort}`;
+
+/** The name of a call's connection. */
+export const peerOf = (call: { readonly metadata: Metadata; getPeer(): string }): string =>
+  String(call.metadata.get(peerHeader)[0] ?? call.getPeer());
 
 const isAcknowledgement = (frame: Buffer): boolean => frame[3] === frameTypes.settings && frame[4] === 1;
 const isSetUp = (frame: Buffer): boolean => frame[3] === frameTypes.settings || frame[3] === frameTypes.windowUpdate;
@@ -76,12 +87,14 @@ function filtered(socket: Socket, begun: Buffer): Duplex {
       destroyed(error);
     },
   });
+  const peer = nameOf(socket);
+  const changed = (frame: Buffer): readonly Buffer[] => withHeader(repaired(frame), peerHeader, peer);
   let held: Buffer = Buffer.alloc(0);
   const take = (chunk: Buffer): void => {
     const { frames, rest } = framesIn(Buffer.concat([held, chunk]));
     held = rest;
     if (held.length > etcdLimits.greetingBytes) connection.destroy();
-    else if (frames.length > 0 && !connection.push(Buffer.concat(frames.map(repaired)))) socket.pause();
+    else if (frames.length > 0 && !connection.push(Buffer.concat(frames.flatMap(changed)))) socket.pause();
   };
   connection.push(preface);
   take(begun);

@@ -21,6 +21,8 @@ export const etcdLimits = {
   /** While a client leaves this much of its responses unread, further ones above `smallBytes` are replaced by errors. */
   unreadBytes: 128 * MiB,
   smallBytes: 4096,
+  /** The most that one response counts. A client that reads may be receiving `pagedRanges` huge ones, and needs more. */
+  countedBytes: 24 * MiB,
   /** The responses that wait on one stream before `send` reports a full buffer, and what each takes besides its size. */
   streamBytes: 64 * 1024,
   writeOverheadBytes: 512,
@@ -47,7 +49,7 @@ export const etcdLimits = {
   /** The pause before a stream's request is repeated. */
   retryMs: 500,
 
-  /** A page of a range. Synod holds it in memory, and counts the rest of the range for each page. */
+  /** A page of a range. Synod holds it in memory. */
   pageBytes: 4 * MiB,
   /** Ranges of several pages that are read at once. Each is held in memory until it is complete. */
   pagedRanges: 4,

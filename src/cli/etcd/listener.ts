@@ -7,7 +7,7 @@ import type { Duplex } from "node:stream";
 import { createServer as createTlsServer } from "node:tls";
 import type { TLSSocket } from "node:tls";
 import type { Endpoint } from "../flags.ts";
-import { greet } from "./greeting.ts";
+import { greet, nameOf } from "./greeting.ts";
 import { etcdLimits } from "./limits.ts";
 
 export type Address = Endpoint | { readonly path: string };
@@ -48,7 +48,7 @@ export async function listen(
     // The library tells connections apart by address and port, and a Unix socket has neither.
     if ("path" in address)
       Object.defineProperties(socket, { remoteAddress: { value: "unix" }, remotePort: { value: count } });
-    const peer = `${socket.remoteAddress}:${socket.remotePort}`;
+    const peer = nameOf(socket);
     sockets.set(peer, socket);
     socket.on("error", () => socket.destroy());
     socket.on("close", () => void (sockets.get(peer) === socket && sockets.delete(peer)));

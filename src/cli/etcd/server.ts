@@ -5,6 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import type { Method } from "./calls.ts";
 import { Dispatcher } from "./dispatch.ts";
 import { RpcError } from "./errors.ts";
+import { peerOf } from "./greeting.ts";
 import { etcdLimits } from "./limits.ts";
 import { listen } from "./listener.ts";
 import type { Address, Certificates } from "./listener.ts";
@@ -47,7 +48,7 @@ export async function serveEtcd({
     token,
     majority,
     log,
-    clientUrls: (call) => clientUrls ?? [listener.urlFor(call.getPeer(), call.getHost())],
+    clientUrls: (call) => clientUrls ?? [listener.urlFor(peerOf(call), call.getHost())],
   });
   const server = new Server({
     "grpc.enable_channelz": 0,

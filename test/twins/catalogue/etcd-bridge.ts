@@ -63,7 +63,7 @@ const twins: readonly (Omit<Twin, "area" | "check" | "expected"> & { readonly te
     file: "src/cli/etcd/dispatch.ts",
     find: "this.#countUnread(call, response.length);",
     replace: "",
-    test: "server",
+    test: "connections",
   },
   {
     name: "observes-only-the-current-leader",

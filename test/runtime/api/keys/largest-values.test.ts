@@ -104,7 +104,10 @@ it("a range with max_bytes ends early, unless it is sorted otherwise", async () 
   expect(await page({ ...later, skip_count: false })).toEqual([1, true, "2"]);
   expect(await page({ ...later, key: b64("bb") })).toEqual([1, undefined, "1"]);
   expect(await page({ ...later, sort_order: "DESCEND" })).toEqual([2, undefined, "2"]);
-  expect(await etcd(`${ns}/v3/kv/range`, { ...later, range_end: "AA==", count_only: true })).toHaveProperty("count", "2");
+  expect(await etcd(`${ns}/v3/kv/range`, { ...later, range_end: "AA==", count_only: true })).toHaveProperty(
+    "count",
+    "2",
+  );
 });
 
 it("Consul's transaction writes it, and its listing has it", async () => {

@@ -1,55 +1,11 @@
-/** The bridge's server between a gRPC client and an HTTP server that a test scripts, which fails as Synod rarely does. */
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { IncomingMessage, ServerResponse } from "node:http";
-import { connect as connectHttp2 } from "node:http2";
-import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
-import { connect } from "node:net";
-import { text } from "node:stream/consumers";
-import { describe, expect, it, onTestFinished } from "vitest";
-import { framesIn } from "../../../../src/cli/etcd/authority.ts";
-import { etcdLimits } from "../../../../src/cli/etcd/limits.ts";
-import { serveEtcd } from "../../../../src/cli/etcd/server.ts";
-import type { EtcdOptions } from "../../../../src/cli/etcd/server.ts";
-import { EtcdCalls } from "../../../support/etcd-calls.ts";
-import { served } from "../../../support/served.ts";
+/** The bridge's calls, with a scripted HTTP server that fails as Synod rarely does. */
+import type { ServerResponse } from "node:http";
+import { describe, expect, it } from "vitest";
+import { bridged, limit } from "./bridged.ts";
+import type { Script } from "./bridged.ts";
 
-type Script = (response: ServerResponse, path: string, request: IncomingMessage) => unknown;
 const timedOut = "14 etcdserver: request timed out";
 const needsLeader = { hasleader: "true" };
-
-function limit(changed: Partial<Record<keyof typeof etcdLimits, number>>): void {
-  const before = { ...etcdLimits };
-  Object.assign(etcdLimits, changed);
-  onTestFinished(() => void Object.assign(etcdLimits, before));
-}
-
-async function bridged(script: Script = (response) => response.end("{}"), options: Partial<EtcdOptions> = {}) {
-  const seen: { path: string; token: string | undefined; body: string; port: number | undefined }[] = [];
-  const synod = await served(
-    createServer((request, response) => {
-      const { url: path = "", headers, socket } = request;
-      void text(request).then((body) => {
-        seen.push({ path, token: headers.authorization, body, port: socket.remotePort });
-        return script(response, path, request);
-      });
-    }),
-  );
-  const lines: string[] = [];
-  const log = (line: string): void => void lines.push(line.replace(synod.url, "URL"));
-  const bridge = await serveEtcd({
-    listen: { address: "127.0.0.1", port: 0 },
-    from: `${synod.url}/ns/a`,
-    log,
-    ...options,
-  });
-  const client = new EtcdCalls(bridge.url);
-  onTestFinished(async () => {
-    client.close();
-    await Promise.all([bridge.stop(), synod.stop()]);
-  });
-  return { synod, bridge, client, seen, lines, port: Number(new URL(bridge.url).port) };
-}
 
 const failWith = (response: ServerResponse, status: number, code: number, error: string): unknown =>
   response.writeHead(status).end(JSON.stringify({ error, message: error, code }));
@@ -216,98 +172,5 @@ describe("the end of calls", () => {
     held.get("/ns/a/v3/kv/put")?.end('{"header":{"revision":"2"}}');
     expect(await put).toEqual({ header: { revision: "2" } });
     await stopped;
-  });
-});
-
-describe("connections", () => {
-  /** A call of `Range` that reads nothing unless the test does. @returns the stream and its early status. */
-  async function rangeOn(session: ClientHttp2Session): Promise<readonly [ClientHttp2Stream, string | undefined]> {
-    const stream = session.request({
-      ":method": "POST",
-      ":path": "/etcdserverpb.KV/Range",
-      "content-type": "application/grpc",
-    });
-    stream.on("error", () => undefined).end(Buffer.alloc(5));
-    const [headers] = (await once(stream, "response")) as [Readonly<Record<string, string>>];
-    return [stream, headers["grpc-status"]];
-  }
-
-  it("[I7] a client that does not read gets errors instead of more data, and others are served", async () => {
-    limit({ unreadBytes: 1_500_000 });
-    const body = JSON.stringify({ kvs: [{ value: Buffer.alloc(1_000_000).toString("base64") }] });
-    const { bridge, client } = await bridged((response) => response.end(body));
-    const session = connectHttp2(bridge.url);
-    const calls = [await rangeOn(session), await rangeOn(session), await rangeOn(session)];
-    expect(calls.map(([, status]) => status)).toEqual([undefined, undefined, "14"]);
-    for (let count = 0; count < 3; count += 1) await client.call("Range");
-    calls[0]?.[0].close();
-    calls[0]?.[0].resume();
-    await expect.poll(async () => (await rangeOn(session))[1]).toBeUndefined();
-    session.destroy();
-  });
-
-  it("a client may ping as often as it likes, also before its first call", async () => {
-    const session = connectHttp2((await bridged()).bridge.url);
-    await once(session, "connect");
-    for (let count = 0; count < 20; count += 1) {
-      expect(await new Promise((resolve) => session.ping(resolve))).toBeNull();
-    }
-    expect((await rangeOn(session))[1]).toBeUndefined();
-    session.destroy();
-  });
-
-  it.each([false, true])("calls with a URL as authority arrive (after an idle start: %s)", async (isIdle) => {
-    if (isIdle) limit({ greetingMs: 0 });
-    const { port } = await bridged((response) => response.end('{"members":[{}]}'));
-    const frame = (type: number, flags: number, id: number, payload: string): Buffer =>
-      Buffer.from([0, 0, payload.length, type, flags, 0, 0, 0, id, ...Buffer.from(payload, "latin1")]);
-    const field = (name: number, value: string): string => `${String.fromCharCode(name, value.length)}${value}`;
-    const fields = [field(0x44, "/etcdserverpb.Cluster/MemberList"), field(0x5f, "application/grpc")];
-    const call = (id: number, host: string): Buffer =>
-      Buffer.concat([
-        frame(1, 4, id, `\x83\x86${field(0x41, `http://${host}`)}${fields.join("")}`),
-        frame(0, 1, id, "\0\0\0\0\0"),
-      ]);
-    const socket = connect(port, "127.0.0.1");
-    let received = Buffer.alloc(0);
-    socket.on("data", (chunk: Buffer) => (received = Buffer.concat([received, chunk])));
-    socket.write(Buffer.concat([Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), frame(4, 0, 0, "")]));
-    await once(socket, "data");
-    socket.write(frame(4, 1, 0, ""));
-    await expect.poll(() => framesIn(received).frames.length).toBeGreaterThan(isIdle ? 1 : 0);
-    for (const [id, host] of [
-      [1, "one:1"],
-      [3, "two:2"],
-    ] as const) {
-      socket.write(call(id, host));
-      await expect.poll(() => String(received)).toContain(`http://${host}`);
-    }
-    socket.destroy();
-  });
-
-  it.each([
-    [{}, {}, "http://127.0.0.1:PORT"],
-    [{}, { "grpc.default_authority": "etcd.test:7" }, "http://etcd.test:7"],
-    [{}, { "grpc.default_authority": "etcd-endpoints" }, "http://127.0.0.1:PORT"],
-    [{ clientUrls: ["https://a.test:1"] }, {}, "https://a.test:1"],
-  ])("members have the bridge's URL (%j, %j)", async (options, channel, expected) => {
-    const { bridge, port } = await bridged(
-      (response) => response.end('{"members":[{"name":"a","clientURLs":["x"]}]}'),
-      options,
-    );
-    const client = new EtcdCalls(bridge.url, undefined, channel);
-    const clientURLs = [expected.replace("PORT", String(port))];
-    expect(await client.call("MemberList")).toEqual({ members: [{ name: "a", clientURLs }] });
-    client.close();
-  });
-
-  it("other protocols get an explanation, and a silent client is disconnected", async () => {
-    const { bridge, port, lines } = await bridged();
-    const response = await fetch(`${bridge.url}/health`);
-    expect([response.status, await response.text()]).toEqual([505, expect.stringContaining("only gRPC")]);
-    for (const _ of [1, 2]) await fetch(`https://127.0.0.1:${port}`).catch(() => undefined);
-    expect(lines).toEqual(["a connection failed: the client uses TLS, which needs --cert-file and --key-file"]);
-    limit({ greetingMs: 0, pingTimeoutMs: 0 });
-    await once(connect(port, "127.0.0.1").resume(), "close");
   });
 });
