@@ -58,13 +58,14 @@ export async function printBridge(
     return [];
   }
   const generate = grpcGenerator(resources, await buildGoProgram(resources.directory, "measurements"));
-  const both = [await startBridges(resources, synod), { ...etcd, name: "etcd, gRPC" }];
-  const warmUp = { connections: defaultConnections, seconds: options.preparedSeconds / 4, turn: 0 };
+  const bridged = await startBridges(resources, synod);
+  const systems = [{ system: bridged }, { system: { ...etcd, name: "etcd, gRPC" } }];
+  const warmUp = { connections: defaultConnections, seconds: options.preparedSeconds / 2, turn: 0 };
   const [all, rows] = [[] as Series[], [] as (readonly string[])[]];
   for (const load of ["puts", "linearizable"] as const) {
-    for (const system of both) await generate(system, load, warmUp);
-    for (const connections of [1, defaultConnections]) {
-      const systems = both.map((system) => ({ system }));
+    // Node compiles the hot code of the bridges meanwhile.
+    await generate(bridged, load, warmUp);
+    for (const connections of [defaultConnections, 1]) {
       const [subject, rival] = await compare(resources, options, { load, connections, systems, generate });
       if (subject === undefined || rival === undefined) throw new Error("a system was not measured");
       all.push(subject, rival);

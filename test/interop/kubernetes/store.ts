@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import type { AddressInfo } from "node:net";
+import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { startEtcdMembers } from "../../../bench/compare/etcd.ts";
 import type { Resources } from "../../../bench/compare/resources.ts";
@@ -14,7 +15,7 @@ export interface Store {
   readonly endpoints: () => string;
   /** Kills the process that leads. @returns its name, and a function that starts it again. */
   readonly killLeader?: () => Promise<{ readonly region: string; readonly revive: () => Promise<unknown> }>;
-  /** Kills all processes, and starts them again. */
+  /** Kills all processes, and starts them again. The bridge then listens on a Unix socket, as in the manual. */
   readonly restart?: () => Promise<void>;
 }
 
@@ -44,7 +45,7 @@ export async function startSynodStore(resources: Resources): Promise<Store> {
       await bridge.stop("SIGKILL");
       await Promise.all(names.map(async (name) => cluster.kill(name)));
       await Promise.all(names.map(async (name) => cluster.restart(name)));
-      bridge = await startBridge(url);
+      bridge = await startBridge(url, ["--listen", `unix:${join(resources.directory, "etcd.sock")}`]);
     },
   };
 }
