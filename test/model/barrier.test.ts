@@ -43,7 +43,7 @@ const largeModels: readonly Pinned[] = [
   {
     title: "two reads that overlap",
     budgets: { slots: 1, ballots: [1, 0], reads: 2 },
-    states: 16_248,
+    states: 15_958,
     reached: served,
   },
   {
