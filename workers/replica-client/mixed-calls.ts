@@ -9,8 +9,8 @@ import { Lru } from "../../src/support/lru.ts";
 
 interface Traffic {
   leader: string;
-  /** The shortest duration of a call of this leader, in ms. Null before the first. */
-  quickestMs: number | null;
+  /** The shortest duration of a call of this leader, in ms. */
+  quickestMs: number;
   /** The writes since the last call with reads, and the moving average of that number at each such call. */
   writes: number;
   writesPerCall: number;
@@ -41,10 +41,10 @@ export class MixedCalls {
   record(namespace: string, { region, leader, reads, writes, startedAt, answeredAt }: AnsweredCall): void {
     let traffic = this.#traffic.get(namespace);
     if (traffic?.leader !== leader) {
-      traffic = { leader, quickestMs: null, writes: 0, writesPerCall: 0, writingUntil: 0 };
+      traffic = { leader, quickestMs: Infinity, writes: 0, writesPerCall: 0, writingUntil: 0 };
       this.#traffic.set(namespace, traffic);
     }
-    if (region === leader) traffic.quickestMs = Math.min(traffic.quickestMs ?? Infinity, answeredAt - startedAt);
+    if (region === leader) traffic.quickestMs = Math.min(traffic.quickestMs, answeredAt - startedAt);
     // Counted from the start of the call, so reads do not join writes that are slow.
     if (writes > 0) traffic.writingUntil = Math.max(traffic.writingUntil, startedAt + limits.quietStoreMs);
     traffic.writes += writes;
@@ -60,8 +60,7 @@ export class MixedCalls {
     const traffic = this.#traffic.get(namespace);
     if (traffic === null || traffic.writesPerCall < this.#enough || traffic.writingUntil <= now) return null;
     const { leader, quickestMs } = traffic;
-    // A write must reach the leader in any case, so it measures the distance.
-    const isNear = quickestMs === null ? kind === "write" : quickestMs <= limits.coalescingMs;
-    return isNear || leader === nearest ? leader : null;
+    // A write must reach the leader in any case, so writes measure the distance.
+    return kind === "write" || leader === nearest || quickestMs <= limits.coalescingMs ? leader : null;
   }
 }

@@ -52,9 +52,9 @@ describe("reads and writes share calls", () => {
 
   it("only if the leader is the nearest replica, or has once answered within the gap between calls", () => {
     const far = (): MixedCalls => after(40, { answeredAt: 1_001 + limits.coalescingMs });
-    expect(routes(far())).toEqual(neither);
+    expect(routes(far())).toEqual([null, "enam"]);
     expect(routes(far(), "enam")).toEqual(both);
-    expect(routes(after(1, { region: "wnam" }, far()))).toEqual(neither);
+    expect(routes(after(1, { region: "wnam" }, far()))).toEqual([null, "enam"]);
     expect(
       routes(after(1, { answeredAt: 1_200 }, after(1, { answeredAt: 1_000 + limits.coalescingMs }, far()))),
     ).toEqual(both);
