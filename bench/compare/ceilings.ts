@@ -7,7 +7,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { bundleWorker, compatibilityDate } from "../../src/launcher/bundle.ts";
-import { remoteCalls, storageName } from "../../src/launcher/config.ts";
+import { engineFlags, remoteCalls, storageName } from "../../src/launcher/config.ts";
 import { RuntimeProcess } from "../../src/launcher/process.ts";
 import { untilAnswering } from "../../src/launcher/ready.ts";
 import type { Resources } from "./resources.ts";
@@ -34,6 +34,7 @@ const config = (
   peers: readonly string[],
 ): string => `using Workerd = import "/workerd/workerd.capnp";
 const config :Workerd.Config = (
+  ${engineFlags},
   services = [
     (name = "main", worker = .worker),
     (name = "${storageName}", disk = (path = "${storageName}", writable = true)),

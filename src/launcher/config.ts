@@ -24,6 +24,12 @@ export interface SocketConfig {
 /** Uses the runtime's remote calls instead of HTTP. The host name is required, but never resolved. */
 export const remoteCalls = `http = (capnpConnectHost = "synod-door")`;
 
+/**
+ * Fewer collections of young objects, on one thread. Under load this saves about 5 % of the processor time, for 15 MB in
+ * each process.
+ */
+export const engineFlags = `v8Flags = ["--min-semi-space-size=8", "--no-parallel-scavenge"]`;
+
 /** The name of the storage directory in the configuration. The command line contains its path. */
 export const storageName = "objects";
 
@@ -39,6 +45,7 @@ export function writeConfig(config: RuntimeConfig): string {
   return `using Workerd = import "/workerd/workerd.capnp";
 
 const config :Workerd.Config = (
+  ${engineFlags},
   services = [
     (name = "main", worker = .worker),
     (name = ${quote(storageName)}, disk = (path = "objects", writable = true)),

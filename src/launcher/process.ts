@@ -54,7 +54,8 @@ export class RuntimeProcess {
       stdio: ["ignore", "pipe", "pipe", "pipe"],
       // In its own process group, because only the launcher handles Ctrl-C.
       detached: true,
-      env: { TZ: "UTC" },
+      // The runtime's allocator can use its fast caches only if glibc leaves restartable sequences to it.
+      env: { TZ: "UTC", GLIBC_TUNABLES: "glibc.pthread.rseq=0" },
     });
     // Errors of starting and signalling are visible otherwise: the process id is missing, or the process does not end.
     this.#child.on("error", () => undefined);
