@@ -14,7 +14,7 @@ import { instant } from "../src/support/brand.ts";
 import { bytesOf } from "../src/support/bytes.ts";
 import { limits } from "../src/support/limits.ts";
 import { refOf, recordOf } from "../test/unit/registry/examples.ts";
-import { Driver, key, put, txn } from "../test/unit/store/driver.ts";
+import { Driver, key, loadFrom, put, txn } from "../test/unit/store/driver.ts";
 import { printHead, printTable } from "./report.ts";
 
 const rows = [["request", "answer", "processor time, s"]];
@@ -118,6 +118,18 @@ inNewStore((driver) => {
     driver.apply(...Array.from({ length: limits.batchCommands }, () => driver.command(put("k", "v"), keyed)));
   }
   rows.push([`a snapshot after ${counted(writes)} writes with idempotency keys`, "starts over", ""]);
+});
+
+inNewStore((driver) => {
+  // Control characters are sent in base64, which makes the longest batch.
+  const value = "\u0001".repeat(limits.valueBytes);
+  measure("40 puts of 1.5 MiB, and their snapshot", "equal", () => {
+    for (let at = 0; at < 40; at += 1) driver.one(put(`k${at}`, value));
+    const peer = loadFrom(driver);
+    const isEqual = peer.store.digest() === driver.store.digest();
+    peer.sql.close();
+    return isEqual ? "equal" : "different";
+  });
 });
 
 printTable(rows);

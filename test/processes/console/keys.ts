@@ -136,11 +136,11 @@ it("refuses incomplete hex, and loads and downloads a file", async () => {
     page.getByLabel("Load a file").setInputFiles({ name: "a.bin", mimeType: "application/octet-stream", buffer });
   await load(Buffer.alloc(1536 * 1024 + 1));
   await sees('The file "a.bin" is larger than the 1.5 MiB');
-  const buffer = Buffer.alloc(512 * 1024, 0xfe);
+  const buffer = Buffer.alloc(1536 * 1024, 0xfe);
   await load(buffer);
-  await sees("The value has 512 KiB");
+  await sees("The value has 1.5 MiB");
   await button("Save").click();
-  await sees("The first 64 KiB of 512 KiB");
+  await sees("The first 64 KiB of 1.5 MiB");
   const [download] = await Promise.all([page.waitForEvent("download"), button("Download").click()]);
   expect(readFileSync(await download.path()).equals(buffer)).toBe(true);
 });
