@@ -3,6 +3,7 @@ import { evictDurableObject, runInDurableObject } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import { base64Of } from "../../../../src/support/bytes.ts";
+import { lower } from "../../../sim/small-pages.ts";
 import { freshNamespace, get, patiently, postJson, put, send } from "../../api.ts";
 import { b64, etcd, etcdError, Lines, post } from "../../compat/etcd/client.ts";
 import { ClientEnd, upgrade } from "../../sockets.ts";
@@ -115,4 +116,18 @@ it("Consul's transaction writes it, and its listing has it", async () => {
   const body = JSON.stringify([{ KV: { Verb: "set", Key: "a", Value: value, Flags: 7 } }]);
   expect((await send("PUT", `${ns}/v1/txn`, { body })).status).toBe(200);
   expect(named(await (await get(`${ns}/v1/kv/?recurse`)).json())).toMatchObject([{ Value: "value", Flags: 7 }]);
+});
+
+it("[L17] each API refuses a large body that finds no room at the gateway", async () => {
+  const ns = freshNamespace();
+  const part = "AAAA".repeat(50_000);
+  const restore = lower({ largeBodiesBytes: 0, largeBodyMs: 0 });
+  try {
+    expect(await (await put(`${ns}/kv/a`, part)).json()).toMatchObject({ code: "overloaded", outcome: "not-applied" });
+    const refused = await post(`${ns}/v3/kv/put`, { key, value: part });
+    expect(await etcdError(refused)).toEqual([429, 8, "etcdserver: too many requests"]);
+    expect((await send("PUT", `${ns}/v1/kv/a`, { body: part })).status).toBe(429);
+  } finally {
+    restore();
+  }
 });

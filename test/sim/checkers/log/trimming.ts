@@ -1,13 +1,23 @@
 /**
  * L5, M12: a vote is deleted only after a majority of its set's replicas has durably applied its slot and `keptSlots` more.
- * The floor that a new set inherits rests on the replicas of the set before, and needs no reserve.
+ * Each further piece of a recent batch counts as one of those (L17). The floor that a new set inherits rests on the replicas of the set before, and needs no reserve.
  */
+import { utf8Length } from "../../../../src/support/bytes.ts";
+import { limits } from "../../../../src/support/limits.ts";
 import type { CheckerOf } from "../checker.ts";
 import { violated } from "../../violated.ts";
 
-export const trimming: CheckerOf = ({ cluster, keptSlots }) => {
+export const trimming: CheckerOf = ({ cluster, chosen, keptSlots }) => {
   const applied = new Map<string, number>();
   const floors = new Map<string, number>();
+  const reserveAt = (floor: number): number => {
+    let reserve = keptSlots;
+    const first = Math.max(1, floor - limits.keptSlots - limits.spareVotes - 2 * limits.trimStep);
+    for (let at = first, value = chosen.at(at); value !== null; value = chosen.at((at += 1))) {
+      if (3 * value.length > limits.pieceBytes) reserve -= Math.ceil(utf8Length(value) / limits.pieceBytes) - 1;
+    }
+    return Math.max(0, reserve);
+  };
   return {
     onReplicaStep({ replica: { region }, instance }) {
       if (!instance.store.loading) applied.set(region, Math.max(applied.get(region) ?? 0, instance.durableSlot));
@@ -20,9 +30,8 @@ export const trimming: CheckerOf = ({ cluster, keptSlots }) => {
       const isInherited = request.body.type === "inherit";
       const { members: own, set } = storage.storedIdentity ?? {};
       const members = (isInherited ? set?.previous?.members : own) ?? [];
-      const had = members.filter(
-        (member) => (applied.get(member.region) ?? 0) >= floor + (isInherited ? 0 : keptSlots),
-      ).length;
+      const reserve = isInherited ? 0 : reserveAt(floor);
+      const had = members.filter((member) => (applied.get(member.region) ?? 0) >= floor + reserve).length;
       if (2 * had <= members.length)
         violated(
           isInherited ? "M12" : "L5",
