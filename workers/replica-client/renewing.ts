@@ -14,12 +14,13 @@ import { Problem } from "../http/responses/problems.ts";
  * @throws {Problem} if the header is invalid.
  */
 export function renewing(context: RequestContext, headers: Headers): RequestContext {
-  const asked = headers.get("synod-renewal")?.toLowerCase() ?? null;
-  if (asked !== null && asked !== "wait" && asked !== "now") {
+  // The header arrives as a list if both the library and its user set it.
+  const asked = headers.get("synod-renewal")?.toLowerCase().split(/\s*,\s*/);
+  if (asked?.some((one) => one !== "wait" && one !== "now") === true) {
     throw new Problem("invalid-header", "the header Synod-Renewal must be wait or now");
   }
   const { renewalsWait } = context.config;
-  const mayWait = asked === null ? renewalsWait === "all" : asked === "wait" && renewalsWait !== "never";
+  const mayWait = asked === undefined ? renewalsWait === "all" : !asked.includes("now") && renewalsWait !== "never";
   return mayWait ? { ...context, mayWait, coalesces: false } : context;
 }
 

@@ -6,6 +6,7 @@ import { equalBytes } from "../../support/bytes.ts";
 import type { LeaseId } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import type { Operation, Outcome } from "../../store/commands/command.ts";
+import type { Lease } from "../../store/leases/lease.ts";
 import type { Store } from "../../store/store.ts";
 import type { Step } from "../step.ts";
 
@@ -14,13 +15,16 @@ type Leases = Pick<Store, "get" | "lease" | "nextNearEnd">;
 /** @param latest in steady time. @returns the steady time until which the command may wait. */
 export function waitsUntil(store: Leases, { now, logNow }: Step, operation: Operation, latest: number): number {
   if (latest <= now) return now;
-  const id = renewedBy(store, operation);
-  const lease = id === null ? null : store.lease(id);
-  if (lease === null || lease.heldUntil !== null || lease.graced === true) return now;
-  if (lease.ttlMs < limits.waitingTtlMs) return now;
-  const ageMs = Math.min(lease.ttlMs * limits.waitingTtlShare, limits.waitingAgeMs);
-  const until = Math.min(lease.renewedAt + ageMs, store.nextNearEnd(logNow));
+  const renewed = renewedBy(store, operation);
+  if (renewed.length === 0) return now;
+  const until = Math.min(...renewed.map((id) => latestFor(store.lease(id))), store.nextNearEnd(logNow));
   return Math.min(latest, now + until - logNow);
+}
+
+/** The log time until which a renewal of this lease may wait. */
+function latestFor(lease: Lease | null): number {
+  if (lease === null || lease.heldUntil !== null || lease.graced === true || lease.ttlMs < limits.waitingTtlMs) return 0;
+  return lease.renewedAt + Math.min(lease.ttlMs * limits.waitingTtlShare, limits.waitingAgeMs);
 }
 
 /** True if the command has only renewed leases. */
@@ -28,9 +32,9 @@ export const isRenewal = (outcome: Outcome): boolean =>
   outcome.type === "renewed" ||
   (outcome.type === "put" && outcome.renewedOnly && (outcome.others ?? 0) <= outcome.revision);
 
-/** The lease of an operation that seems to change nothing else. Null for any other operation. */
-function renewedBy(store: Leases, operation: Operation): LeaseId | null {
-  if (operation.type === "renew") return operation.lease;
+/** The leases of an operation that seems to change nothing else. Empty for any other operation. */
+function renewedBy(store: Leases, operation: Operation): readonly LeaseId[] {
+  if (operation.type === "renew") return [operation.lease];
   const parts = operation.type === "atomic" ? operation.required : [operation];
   const puts = parts.filter((part) => part.type === "put");
   const isUnchanged = puts.every(({ key, value, lease, keepIfEqual }) => {
@@ -38,5 +42,6 @@ function renewedBy(store: Leases, operation: Operation): LeaseId | null {
     const hasSameTtl = lease !== undefined && store.lease(lease.id)?.ttlMs === lease.ttlMs;
     return keepIfEqual === true && hasSameTtl && entry?.lease === lease.id && equalBytes(entry.value, value);
   });
-  return isUnchanged ? (puts[0]?.lease?.id ?? null) : null;
+  const named = puts.flatMap(({ lease, needs }) => [lease?.id, needs?.renew === true ? needs.lease : undefined]);
+  return isUnchanged ? named.filter((id) => id !== undefined) : [];
 }

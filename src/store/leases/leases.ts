@@ -44,7 +44,7 @@ const end = "max(renewed_at + ttl_ms, coalesce(held_until, 0))";
 const checkpoint = "renewed_at + iif(renewed_at + ttl_ms * 7 / 16 > ?, ttl_ms / 2, ttl_ms * 7 / 8)";
 const hasCheckpoint = "WHERE held_until IS NULL AND renewed_at + ttl_ms * 13 / 16 > ?";
 /** The same as `nearEndOf` there. */
-const nearEnd = `${end} - min(ttl_ms / 3, ${limits.nearEndMs})`;
+const nearEnd = `${end} - min(ttl_ms * 3 / 5, ${limits.nearEndMs})`;
 
 /** The platform allows 100 bound values per statement. */
 const rowsAtOnce = 14;

@@ -13,7 +13,10 @@ export const renewalLimits = {
   waitingTtlShare: 0.4,
   /** Nor beyond this age of its lease, in ms. It limits how much waiting prolongs a loop over many long leases. */
   waitingAgeMs: 35_000,
-  /** No renewal waits while a lease is this near to its end, in ms, and in the last third of its ttl. */
+  /**
+   * No renewal waits while a lease is this near to its end, in ms, and older than 0.4 ttl. Its own renewal may be stuck
+   * behind waiting ones in a client with few connections, and the library gives a short lock up at half its ttl.
+   */
   nearEndMs: 3_000,
   /** The row that renewals share, in bytes: about 500 leases. Each batch with a renewal writes all of it. */
   sharedRenewalBytes: 32 * KiB,

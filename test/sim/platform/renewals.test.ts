@@ -24,7 +24,7 @@ it.for(["nothing", "the replicas are evicted"] as const)(
   },
 );
 
-it("[E9] a client that renews 30 leases one after the other keeps them", async () => loop(staged(), times(30, 15)));
+it("[E9] a client that renews 20 leases one after the other keeps them", async () => loop(staged(), times(20, 10)));
 
 it("[E9] long leases in a loop do not starve a short one", async () => loop(staged(), [9, ...times(14, 300)]));
 

@@ -1,10 +1,12 @@
 /** Renewals that wait at the leader: for how long, and what ends the wait. */
 import { expect, it } from "vitest";
 import type { WriteRequest } from "../../../../src/replica/messages.ts";
+import { Step } from "../../../../src/replica/step.ts";
 import type { StepEffects } from "../../../../src/replica/step.ts";
+import { waitsUntil } from "../../../../src/replica/writes/renewal-wait.ts";
 import { encodeCommand } from "../../../../src/store/commands/command-codec.ts";
 import type { Operation } from "../../../../src/store/commands/command.ts";
-import { leaseId, logTime, requestId } from "../../../../src/support/brand.ts";
+import { instant, leaseId, logTime, requestId } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { Driver, grant, put, remove, renew, together } from "../../store/driver.ts";
@@ -12,6 +14,8 @@ import { members, read, ReplicaHarness } from "../harness.ts";
 
 const own = (value: string, parts: object = {}) =>
   put("k", value, { lease: "own", ttlMs: 30_000, keepIfEqual: true, ...parts });
+
+const short = put("s", "v", { lease: "short", ttlMs: 9_000, keepIfEqual: true });
 
 class Follower extends ReplicaHarness {
   readonly source = new Driver();
@@ -150,8 +154,12 @@ it.for<readonly [string, number, Operation]>([
   ["a put that makes a revision", 0, own("v", { keepIfEqual: false })],
   ["that put beside a change", 0, together([own("v"), put("b", "x")])],
   ["the renewal of a missing lease", 0, renew("none")],
+  ["a put that also renews a long lease", 900, own("v", { needs: { lease: "1", renew: true } })],
+  ["a put that also renews a short lease", 0, own("v", { needs: { lease: "short", renew: true } })],
+  ["a put that only needs a short lease", 900, own("v", { needs: { lease: "short", renew: false } })],
+  ["a long and a short lease in one command", 0, together([own("v"), short])],
 ])("[E9] %s waits for %i ms", ([, ms, operation]) => {
-  const one = leader();
+  const one = leader(1_000, short);
   expect(one.waited(one.send(operation))).toBe(ms);
 });
 
@@ -172,8 +180,8 @@ it("[E9] a long lease waits until the age of 35 s", () => {
 });
 
 it.for([
-  [3_000, 1_600, 400],
-  [3_000, 2_000, 0],
+  [3_000, 800, 400],
+  [3_000, 1_200, 0],
   [12_000, 8_800, 200],
 ] as const)("[E9] beside a lease of %i ms at the age of %i ms, a renewal waits for %i ms", ([ttlMs, ageMs, ms]) => {
   const one = leader(ageMs, grant("2", ttlMs));
@@ -184,7 +192,7 @@ it("[E9] a new short lease limits the wait, and its end lifts that limit", () =>
   const one = leader();
   one.waited(one.send(renew("1")));
   one.waited(one.send(grant("2", 900), false));
-  expect(one.waited(one.send(renew("1")))).toBe(600);
+  expect(one.waited(one.send(renew("1")))).toBe(360);
   one.now += 1_000;
   one.waited(one.send({ type: "revoke", lease: leaseId("2") }, false));
   expect(one.waited(one.send(renew("1")))).toBe(1_000);
@@ -194,6 +202,18 @@ it("[E9] a lease with a grace does not wait", () => {
   const one = leader(1_000, grant("2", 30_000), { type: "grace", lease: leaseId("2"), renewal: 1 });
   expect(one.store.lease(leaseId("2"))?.graced).toBe(true);
   expect(one.waited(one.send(renew("2")))).toBe(0);
+});
+
+it("[E9] a suspect lease does not wait, even if this replica's clock shows it as young", () => {
+  const suspect = { id: leaseId("2"), ttlMs: 30_000, renewal: 1, renewedAt: 1, granted: true, group: "g" };
+  const until = (heldUntil: number | null): number =>
+    waitsUntil(
+      { get: () => null, lease: () => ({ ...suspect, heldUntil }), nextNearEnd: () => Infinity },
+      new Step(instant(5)),
+      renew("2"),
+      1_000,
+    );
+  expect([until(null), until(90_000)].map((at) => at > 5)).toEqual([true, false]);
 });
 
 /** A follower that has told its peers all that it has. */

@@ -1,14 +1,16 @@
 /** Renewals that share a row behave like those in the rows of their leases. */
 import { describe, expect, it } from "vitest";
+import { SEMANTICS } from "../../../../src/store/commands/command.ts";
 import type { Operation } from "../../../../src/store/commands/command.ts";
+import { Leases } from "../../../../src/store/leases/leases.ts";
 import { storeKind } from "../../../../src/store/schema.ts";
-import { instant, leaseId } from "../../../../src/support/brand.ts";
+import { instant, leaseId, logTime, slot } from "../../../../src/support/brand.ts";
 import { migrate, NewerFormat } from "../../../../src/support/formats.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { backToFormat1, backToFormat3, backToFormat5, backToFormat6 } from "../../../support/older-formats.ts";
 import { Driver, expire, grant, loadFrom, put, renew, revoke, startTime } from "../driver.ts";
 import { beat, Jobs } from "../jobs/driver.ts";
-import { backUp, newStore, restore } from "../restore/driver.ts";
+import { backUp, commandsOf, newStore, restore, run } from "../restore/driver.ts";
 
 const ttlMs = 30_000;
 const own = (id: string, parts: object = {}) =>
@@ -102,6 +104,14 @@ it.for(Object.entries(rewrites))("[E11] an old entry does not count for a lease 
   expect(driver.store.lease(leaseId("b"))).toEqual(lease);
 });
 
+it("[E11] a lease that becomes granted writes its own row", () => {
+  const driver = renewed();
+  const leases = new Leases(driver.sql, 0, () => undefined);
+  leases.renew(leaseId("b"), { granted: true }, { slot: slot(3), now: logTime(driver.now) });
+  leases.flush();
+  expect(leases.get(leaseId("b"))).toMatchObject({ granted: true, renewal: 3 });
+});
+
 it("[E11] a renewal ends a grace and a hold in the lease's own row", () => {
   const driver = renewed();
   driver.now += 31_000;
@@ -176,6 +186,25 @@ it("[E11] [Y4] a restore leaves no renewal of the replaced store", () => {
   expect(times()).toEqual([driver.now, driver.now, driver.now]);
   driver.reopen();
   expect(times()).toEqual([driver.now, driver.now, driver.now]);
+});
+
+it("[E13] [Y4] a restore that began in format 6 ends alike, and its leases can be renewed", () => {
+  const commands = commandsOf(backUp(renewed(newStore())));
+  const [upgraded, other] = [true, false].map((isUpgraded) => {
+    const driver = renewed(Object.assign(new Driver(), { semantics: SEMANTICS }));
+    run(driver, commands.slice(0, -1));
+    if (isUpgraded) backToFormat6(driver.sql);
+    driver.reopen();
+    driver.now += 1_000;
+    all(driver, renew("1"), renew("c"));
+    driver.now += 1_000;
+    run(driver, commands.slice(-1));
+    driver.now += 1_000;
+    all(driver, renew("b"));
+    driver.reopen();
+    return { digest: driver.store.digest(), ages: ["1", "b", "c"].map((id) => driver.now - (renewedAt(driver, id) ?? 0)) };
+  });
+  expect(upgraded).toEqual({ digest: other?.digest, ages: [1_000, 0, 1_000] });
 });
 
 it("[E11] [L7] the renewals come back with the tables after an abandoned snapshot", () => {

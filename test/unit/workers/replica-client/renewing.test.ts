@@ -63,6 +63,13 @@ it.for([
   expect([null, "Wait", "now"].map((value) => renewing(context, headersOf(value)).mayWait === true)).toEqual(expected);
 });
 
+it("[E10] the header may be set by the library and by its user, and `now` wins", () => {
+  const { context } = cluster();
+  const isMarked = (value: string): boolean => renewing(context, headersOf(value)).mayWait === true;
+  expect(["wait, wait", "now, wait", "wait,NOW"].map(isMarked)).toEqual([true, false, false]);
+  expect(() => isMarked("wait, later")).toThrow("must be wait or now");
+});
+
 it("refuses another setting", () => {
   expect(() => configWith("true")).toThrow("SYNOD_RENEWALS_WAIT must be asked, all or never");
 });

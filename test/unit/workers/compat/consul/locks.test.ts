@@ -5,12 +5,12 @@ import type { Endpoints, Method } from "../../../../../workers/compat/consul/cal
 import { kvEndpoints } from "../../../../../workers/compat/consul/kv/kv.ts";
 import { sessionEndpoints } from "../../../../../workers/compat/consul/kv/session.ts";
 import { txnEndpoints } from "../../../../../workers/compat/consul/kv/txn.ts";
-import { compact } from "../../../store/driver.ts";
+import { compact, revoke } from "../../../store/driver.ts";
 import { OneStore } from "../../one-store.ts";
 
 const endpoints: Endpoints = { ...kvEndpoints, ...sessionEndpoints, ...txnEndpoints };
 
-async function ask(store: OneStore, method: Method, path: string, body?: unknown): Promise<unknown> {
+async function ask(store: Pick<OneStore, "context">, method: Method, path: string, body?: unknown): Promise<unknown> {
   const name = Object.keys(endpoints).find((one) => path.startsWith(one)) ?? "";
   const sent = body === undefined ? {} : { body: typeof body === "string" ? body : JSON.stringify(body) };
   const request = new Request(`http://synod.test/v1/${path}`, { method, ...sent });
@@ -76,6 +76,22 @@ describe("a session", () => {
     // Without renewals, the session expires.
     await store.pass(60_000);
     expect(await pairAt(store, "l")).not.toHaveProperty("Session");
+  });
+
+  it.each(["0s", "15s"])("is renewed by the log, whatever the nearest replica knows (lock-delay %s)", async (LockDelay) => {
+    const [store, empty] = [new OneStore(), new OneStore()];
+    const id = await newSession(store, { TTL: "10s", LockDelay });
+    const call: typeof store.context.transport.call = async (port, to, message, timeoutMs) =>
+      (message.includes('"local"') ? empty : store).context.transport.call(port, to, message, timeoutMs);
+    const behind = { context: { ...store.context, transport: { ...store.context.transport, call } } };
+    expect(await ask(behind, "PUT", `session/renew/${id}`)).toMatchObject([{ ID: id }]);
+    expect(empty.asked).toHaveLength(1);
+    // The session ends after the read, as if that had been stale.
+    store.before = ({ type }) => {
+      if (type === "write") store.do(revoke(`session/${id}`));
+      return "answered";
+    };
+    await expect(ask(store, "PUT", `session/renew/${id}`)).rejects.toThrow("not found");
   });
 
   it.each([
