@@ -29,6 +29,7 @@ const regions = ["wnam", "enam", "weur"];
 const countedMs = 3 * everyMs;
 const monthMs = 30 * 86_400_000;
 const namespace = "fleet";
+const rootToken = "the-root-token-of-the-counted-fleet";
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -42,6 +43,19 @@ const library: Instance = async (url, instance, headers, signal) => {
   await synod.register("web", { instance, ...address, ttl });
   await new Promise((resolve) => signal.addEventListener("abort", resolve));
   synod.close();
+};
+
+/** The worst case for API tokens: no gateway sees one twice within 10 s, so each renewal looks its token up. */
+const withApiToken: Instance = async (url, name, headers, signal) => {
+  const body = JSON.stringify({ name, rules: [{ ns: namespace, on: "services", may: ["read", "write"] }] });
+  const created = await fetch(`${url}/tokens`, {
+    method: "POST",
+    headers: { ...headers, "content-type": "application/json" },
+    body,
+  });
+  if (!created.ok) throw new Error(`POST /tokens: ${await created.text()}`);
+  const { secret } = (await created.json()) as { readonly secret: string };
+  await library(url, name, { ...headers, authorization: `Bearer ${secret}` }, signal);
 };
 
 type Ask = (method: string, path: string, body?: object) => Promise<string>;
@@ -86,6 +100,7 @@ const etcd = overHttp(async (ask) => {
 const cases: readonly (readonly [title: string, Instance, setting: string])[] = [
   ["library", library, "asked"],
   ["library", library, "never"],
+  ["API tokens", withApiToken, "asked"],
   ...Object.entries({ curl, "Consul check": consulCheck, "Consul session": consulSession, etcd }).flatMap(
     ([title, instance]) => ["asked", "all"].map((setting) => [title, instance, setting] as const),
   ),
@@ -100,12 +115,18 @@ async function count(instance: Instance, setting: string) {
     await new Client(synod.url, namespace).put("first");
     const began = performance.now();
     for (let at = 0; at < instances; at += 1) {
-      const variables = { SYNOD_HOME: regions[at % regions.length], SYNOD_RENEWALS_WAIT: setting };
-      const life = instance(synod.url, `i-${at}`, { [variablesHeader]: JSON.stringify(variables) }, stop.signal);
+      const variables = {
+        SYNOD_HOME: regions[at % regions.length],
+        SYNOD_RENEWALS_WAIT: setting,
+        SYNOD_OPEN: "false",
+        SYNOD_TOKEN: rootToken,
+      };
+      const headers = { [variablesHeader]: JSON.stringify(variables), authorization: `Bearer ${rootToken}` };
+      const life = instance(synod.url, `i-${at}`, headers, stop.signal);
       // An error is thrown below, after which the runtime is stopped.
       life.catch(() => undefined);
       living.push(life);
-      await pause(began + ((at + 1) * everyMs) / instances - performance.now());
+      await pause(Math.max(0, began + ((at + 1) * everyMs) / instances - performance.now()));
     }
     await pause(everyMs / 2);
     const [before, from] = [await synod.reading(), performance.now()];
@@ -141,7 +162,9 @@ export async function printFleet(only: string): Promise<void> {
       awakeObjects: Object.values(awakeMs).reduce((sum, one) => sum + one, 0) / ms,
     };
     const millions = [use.workerRequests, slots, use.objectRequests, use.rowsWritten].map((n) => (n / 1e6).toFixed(1));
-    const dollars = [use, { ...use, awakeObjects: 2 * regions.length }].map((one) => monthlyBill(one).toFixed(2));
+    const dollars = [use, { ...use, awakeObjects: Object.keys(awakeMs).length }].map((one) =>
+      monthlyBill(one).toFixed(2),
+    );
     bills.push([title, setting, ...millions, use.awakeObjects.toFixed(2), ...dollars]);
     const each = [rowsByTable(counts), requestsByKind(counts)].map((found) => listed(found, ms / 1000));
     parts.push([title, setting, ...each, listed(Object.entries(awakeMs), ms)]);

@@ -15,7 +15,10 @@ import { Problem } from "../http/responses/problems.ts";
  */
 export function renewing(context: RequestContext, headers: Headers): RequestContext {
   // The header arrives as a list if both the library and its user set it.
-  const asked = headers.get("synod-renewal")?.toLowerCase().split(/\s*,\s*/);
+  const asked = headers
+    .get("synod-renewal")
+    ?.toLowerCase()
+    .split(/\s*,\s*/);
   if (asked?.some((one) => one !== "wait" && one !== "now") === true) {
     throw new Problem("invalid-header", "the header Synod-Renewal must be wait or now");
   }

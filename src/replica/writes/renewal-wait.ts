@@ -23,7 +23,8 @@ export function waitsUntil(store: Leases, { now, logNow }: Step, operation: Oper
 
 /** The log time until which a renewal of this lease may wait. */
 function latestFor(lease: Lease | null): number {
-  if (lease === null || lease.heldUntil !== null || lease.graced === true || lease.ttlMs < limits.waitingTtlMs) return 0;
+  if (lease === null || lease.heldUntil !== null || lease.graced === true || lease.ttlMs < limits.waitingTtlMs)
+    return 0;
   return lease.renewedAt + Math.min(lease.ttlMs * limits.waitingTtlShare, limits.waitingAgeMs);
 }
 

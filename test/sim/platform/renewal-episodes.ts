@@ -100,6 +100,34 @@ export async function loop(stage: Stage, ttls: readonly number[]): Promise<void>
   stage.world.count("loop-survived");
 }
 
+/** A client with six connections, such as a Worker, renews a short lease behind long ones. @param ttl in seconds. */
+export async function fewConnections(stage: Stage, ttl: number): Promise<void> {
+  const { world } = stage;
+  const region = world.pick(stage.cluster.regions);
+  const granted = async (seconds: number): Promise<Call> => {
+    const { id } = await stage.call({ method: "POST", path: "/leases", body: { ttl: seconds } }, region);
+    return { method: "PUT", path: `/leases/${String(id)}` };
+  };
+  const queue: Call[] = [];
+  while (queue.length < 24) queue.push(asking(await granted(60)));
+  const began = world.now;
+  const short = await granted(ttl);
+  queue.push(short);
+  let isRenewed = false;
+  const sendNext = (): void => {
+    const call = queue.shift();
+    if (call === undefined) return;
+    stage.send(region, call, (answer) => {
+      isRenewed ||= call === short && answer?.status === 200;
+      sendNext();
+    });
+  };
+  for (let connection = 0; connection < 6; connection += 1) sendNext();
+  // The library gives a lock up 1 s before its end.
+  await stage.pass(began + (ttl - 1) * 1000 - world.now);
+  if (!isRenewed) violated("E9", `the renewal of a lease of ${ttl} s is stuck behind waiting ones`);
+}
+
 /** A client gives up on a waiting registration, and removes its instance in another region. */
 export async function removalBehindRenewal(stage: Stage): Promise<void> {
   const { regions } = stage.cluster;

@@ -4,7 +4,7 @@ import { digestAtOnce, drawUuids } from "../http.ts";
 import type { HttpAnswer } from "../http.ts";
 import { World } from "../world.ts";
 import { acquire } from "./owners.ts";
-import { fleet, loop, removalBehindRenewal } from "./renewal-episodes.ts";
+import { fewConnections, fleet, loop, removalBehindRenewal } from "./renewal-episodes.ts";
 import { Stage } from "./stage.ts";
 import type { Call } from "./stage.ts";
 
@@ -27,6 +27,8 @@ it.for(["nothing", "the replicas are evicted"] as const)(
 it("[E9] a client that renews 20 leases one after the other keeps them", async () => loop(staged(), times(20, 10)));
 
 it("[E9] long leases in a loop do not starve a short one", async () => loop(staged(), [9, ...times(14, 300)]));
+
+it("[E9] a client with few connections keeps a short lock beside long leases", async () => fewConnections(staged(), 3));
 
 it("[E8] a removal does not pass a waiting registration", async () => removalBehindRenewal(staged()));
 

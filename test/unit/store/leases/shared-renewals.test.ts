@@ -202,7 +202,10 @@ it("[E13] [Y4] a restore that began in format 6 ends alike, and its leases can b
     driver.now += 1_000;
     all(driver, renew("b"));
     driver.reopen();
-    return { digest: driver.store.digest(), ages: ["1", "b", "c"].map((id) => driver.now - (renewedAt(driver, id) ?? 0)) };
+    return {
+      digest: driver.store.digest(),
+      ages: ["1", "b", "c"].map((id) => driver.now - (renewedAt(driver, id) ?? 0)),
+    };
   });
   expect(upgraded).toEqual({ digest: other?.digest, ages: [1_000, 0, 1_000] });
 });

@@ -78,21 +78,24 @@ describe("a session", () => {
     expect(await pairAt(store, "l")).not.toHaveProperty("Session");
   });
 
-  it.each(["0s", "15s"])("is renewed by the log, whatever the nearest replica knows (lock-delay %s)", async (LockDelay) => {
-    const [store, empty] = [new OneStore(), new OneStore()];
-    const id = await newSession(store, { TTL: "10s", LockDelay });
-    const call: typeof store.context.transport.call = async (port, to, message, timeoutMs) =>
-      (message.includes('"local"') ? empty : store).context.transport.call(port, to, message, timeoutMs);
-    const behind = { context: { ...store.context, transport: { ...store.context.transport, call } } };
-    expect(await ask(behind, "PUT", `session/renew/${id}`)).toMatchObject([{ ID: id }]);
-    expect(empty.asked).toHaveLength(1);
-    // The session ends after the read, as if that had been stale.
-    store.before = ({ type }) => {
-      if (type === "write") store.do(revoke(`session/${id}`));
-      return "answered";
-    };
-    await expect(ask(store, "PUT", `session/renew/${id}`)).rejects.toThrow("not found");
-  });
+  it.each(["0s", "15s"])(
+    "is renewed by the log, whatever the nearest replica knows (lock-delay %s)",
+    async (LockDelay) => {
+      const [store, empty] = [new OneStore(), new OneStore()];
+      const id = await newSession(store, { TTL: "10s", LockDelay });
+      const call: typeof store.context.transport.call = async (port, to, message, timeoutMs) =>
+        (message.includes('"local"') ? empty : store).context.transport.call(port, to, message, timeoutMs);
+      const behind = { context: { ...store.context, transport: { ...store.context.transport, call } } };
+      expect(await ask(behind, "PUT", `session/renew/${id}`)).toMatchObject([{ ID: id }]);
+      expect(empty.asked).toHaveLength(1);
+      // The session ends after the read, as if that had been stale.
+      store.before = ({ type }) => {
+        if (type === "write") store.do(revoke(`session/${id}`));
+        return "answered";
+      };
+      await expect(ask(store, "PUT", `session/renew/${id}`)).rejects.toThrow("not found");
+    },
+  );
 
   it.each([
     ["unknown", "after the lock-delay was shortened", "9s"],
