@@ -55,6 +55,8 @@ export class AcceptorObjects {
   readonly outdated = new Set<string>();
   /** The size of each region's databases. */
   readonly usedBytes = new Map<string, number>();
+  /** The clock of all objects. */
+  now = 0;
   readonly #random = seededRandom(7);
   readonly #databases = new Map<string, NodeSql>();
   readonly first: AcceptorSet;
@@ -86,7 +88,7 @@ export class AcceptorObjects {
       sql: this.sql(region, isOld ? null : plan),
       random: this.#random,
       object: "object",
-      now: () => 0,
+      now: () => this.now,
       usedBytes: () => this.usedBytes.get(region) ?? 0,
       transaction: (work) => work(),
     });

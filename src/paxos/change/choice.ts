@@ -10,7 +10,7 @@ import type { Attempt, AttemptStep } from "../decision.ts";
 import { isMajority, setDigest } from "../membership.ts";
 import type { AcceptorSet, SetObjects } from "../membership.ts";
 import { SUCCESSOR } from "../messages.ts";
-import { askAll, regionsOf, reportsOf } from "./task.ts";
+import { askAll, reportsOf } from "./task.ts";
 import type { Ask, Move, Round } from "./task.ts";
 
 export interface Choice {
@@ -25,8 +25,8 @@ export interface Choice {
   readonly kind: "own" | "abandoned" | "named";
   /** The chosen successor about which this attempt decides again. Null for the first decision. */
   readonly doubted: AcceptorSet | null;
-  /** A chosen set, while its acceptors are asked whether they still exist. */
-  readonly confirming: { readonly set: AcceptorSet; readonly isDoubted: boolean } | null;
+  /** The chosen set, while its acceptors are asked whether they still exist. */
+  readonly confirming: AcceptorSet | null;
 }
 
 /** Only `startChoosing` writes this register. */
@@ -41,7 +41,9 @@ export function startChoosing(
 ): Move<Choice> {
   const { previous: from } = proposed;
   assert(from !== null, "M1 the first set is not chosen");
-  const first = startAttempt(SUCCESSOR, from.members, ballot, JSON.stringify(proposed));
+  // M26: a plan that stays can never be replaced. So only its followers propose that, and others complete earlier votes.
+  const value = proposed.plan === doubted?.plan && kind !== "named" ? null : JSON.stringify(proposed);
+  const first = startAttempt(SUCCESSOR, from.members, ballot, value);
   return follow({ type: "choice", proposed, from, attempt: first.state, kind, doubted, confirming: null }, first);
 }
 
@@ -57,8 +59,11 @@ export function stepChoice(task: Choice, round: Round): Move<Choice> {
   }
   if (reply?.type === "change" && reply.body.type === "doubted") {
     const { set } = reply.body;
-    if (set.epoch >= task.proposed.epoch) return inspect(task, set, true);
-    if (set.epoch + 1 === task.proposed.epoch) return startChoosing(task.proposed, task.attempt.ballot, task.kind, set);
+    const { proposed, attempt, kind } = task;
+    if (set.epoch + 1 === proposed.epoch) return startChoosing(proposed, attempt.ballot, kind, set);
+    // That set may have been replaced, so it is not named before the decision about it.
+    if (set.epoch >= proposed.epoch)
+      return kind === "own" ? replaceable(task, set) : startChoosing(set, attempt.ballot, kind, set);
   }
   const vote = reply?.type === "change" && reply.body.type === "voted" ? reply.body.step : null;
   return follow(task, stepAttempt(task.attempt, region, vote));
@@ -86,24 +91,19 @@ function follow(before: Choice, { state: attempt, send, result }: AttemptStep): 
 function confirm(task: Choice, set: AcceptorSet): Move<Choice> {
   const { proposed, kind, doubted } = task;
   if (set.plan === doubted?.plan) return { task, chosen: set, isKept: true };
-  if ((kind === "own" && set.plan === proposed.plan) || proposed.restart !== null) return { task, chosen: set };
-  return inspect(task, set, false);
+  const isFresh = kind === "own" && set.plan === proposed.plan;
+  if (isFresh || kind === "named" || proposed.restart !== null) return { task, chosen: set };
+  return { task: { ...task, confirming: set }, ask: askAll("new", set, { type: "inspect" }) };
 }
 
-function inspect(task: Choice, set: AcceptorSet, isDoubted: boolean): Move<Choice> {
-  if (task.kind === "named") return complete(task, set, isDoubted);
-  return { task: { ...task, confirming: { set, isDoubted } }, ask: askAll("new", set, { type: "inspect" }) };
-}
-
-/** A doubted set may have been replaced, so it is not named before the decision about it. */
-const complete = (task: Choice, set: AcceptorSet, isDoubted: boolean): Move<Choice> =>
-  isDoubted ? startChoosing(set, task.attempt.ballot, task.kind, set) : { task, chosen: set };
-
-function confirmed(task: Choice, { set, isDoubted }: NonNullable<Choice["confirming"]>, round: Round): Move<Choice> {
+function confirmed(task: Choice, set: AcceptorSet, round: Round): Move<Choice> {
   const members = [...reportsOf(round, "new")].filter(([, { member }]) => member === setDigest(set.members));
   const present = members.map(([region]) => region);
-  if (isMajority(set.members, present)) return complete(task, set, isDoubted);
-  if (round.pending.length > 0) return { task };
-  const regions = regionsOf(set).filter((region) => !present.includes(region));
-  return { task, result: { type: "lost", successor: set, regions } };
+  if (isMajority(set.members, present)) return { task, chosen: set };
+  return round.pending.length > 0 ? { task } : replaceable(task, set);
 }
+
+const replaceable = (task: Choice, successor: AcceptorSet): Move<Choice> => ({
+  task,
+  result: { type: "lost", successor },
+});

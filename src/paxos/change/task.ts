@@ -63,8 +63,8 @@ export type DriverResult =
   | { readonly type: "contended"; readonly above: Ballot }
   /** The plan has ended, and nothing was decided. */
   | { readonly type: "refused"; readonly why: Refusal; readonly regions: readonly string[] }
-  /** This successor is chosen, but no majority of it has answered. A plan that replaces it may be proposed (M27). */
-  | { readonly type: "lost"; readonly successor: AcceptorSet; readonly regions: readonly string[] }
+  /** This successor is chosen, but is doubted or has no majority. A plan that replaces it may be proposed (M27). */
+  | { readonly type: "lost"; readonly successor: AcceptorSet }
   /**
    * The choice or the handover needs some of these regions. It can be started again. `doubt`: an old acceptor refuses
    * the seal until `startKeeping` has decided about that successor (M28).

@@ -1,17 +1,11 @@
 /**
- * One set of three acceptors has chosen the plan `b`, whose seal may arrive at any time. Real drivers try to replace it,
- * to keep it and to complete it. Every call stays in the network for ever, as in `choice.ts`.
+ * One set of three acceptors has chosen the plan `b`, whose seal may arrive at any time. Real drivers try to replace it
+ * and to keep it. Every call stays in the network for ever, as in `choice.ts`.
  */
 import { slot } from "../../../src/support/brand.ts";
 import { ballot } from "../../../src/paxos/ballot.ts";
 import { successorIn } from "../../../src/paxos/change/choice.ts";
-import {
-  startChoice,
-  startCompletion,
-  startHandover,
-  startKeeping,
-  stepDriver,
-} from "../../../src/paxos/change/driver.ts";
+import { startChoice, startHandover, startKeeping, stepDriver } from "../../../src/paxos/change/driver.ts";
 import type { DriverCall, DriverStep } from "../../../src/paxos/change/driver.ts";
 import type { AcceptorSet } from "../../../src/paxos/membership.ts";
 import { SUCCESSOR } from "../../../src/paxos/messages.ts";
@@ -34,7 +28,6 @@ const starts = {
   "x for b": (round) => startChoice(place, plans.x, ballot(round, "p", "p"), plans.b),
   "d for c": (round) => startChoice(place, plans.d, ballot(round, "p", "p"), plans.c),
   "keep b": (round) => startKeeping(place, { set: plans.b, round: round - 1 }, "p"),
-  "complete b": (round) => startCompletion(place, { set: plans.b, round: round - 1 }, "p"),
 } satisfies Record<string, (round: number) => DriverStep>;
 
 export interface Bounds {
@@ -162,6 +155,7 @@ export function replacingLostPlans({ drivers }: Bounds): Model<State> {
       "M27 one decision about a plan": (state) => twice(factsOf(state).decided.map(([plan = ""]) => plan)).length === 0,
       "M28 a replaced plan never inherits": (state) =>
         factsOf(state).decided.every(([plan = "", by]) => by === plan || !factsOf(state).openable.includes(plan)),
+      "M28 at most one plan inherits": (state) => factsOf(state).openable.length <= 1,
       "M2 only a chosen set is named": (state) =>
         namedIn(state).every((plan) => plan === "b" || factsOf(state).decided.some(([, by]) => by === plan)),
       "M28 any majority can go on": (state) => factsOf(state).goesOn,

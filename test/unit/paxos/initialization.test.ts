@@ -179,3 +179,30 @@ test("[F6] a set that a majority has used is not reported as unfounded after one
   const again = { type: "minted", incarnation: "b-0000000002" } as const;
   expect(look({ b: again, c: enrolled, a: null })).not.toEqual({ type: "uninitialized" });
 });
+
+const setIn = (names: readonly string[]) => firstSet(names.map((region) => ({ region, incarnation: region })));
+const opened = (names: readonly string[]): Identity => ({ ...enrolled, members: setIn(names).members, open: true });
+
+/** How many of these answers a lookup with the lists `d,e,f;a,b,c` needs, and the origin of the set that it finds. */
+function lookWithLists(answers: Readonly<Record<string, Identity | null>>): readonly [number, string] | null {
+  let { state } = startInitialization("lookup", "test", ["d", "e", "f"], false, [regions]);
+  for (const [at, [region, identity]] of Object.entries(answers).entries()) {
+    const step = stepInitialization(state, region, identity);
+    if (step.result !== null) return [at + 1, step.result.type === "initialized" ? step.result.set.origin : ""];
+    state = step.state;
+  }
+  return null;
+}
+
+test("[M29] one answer is enough for a set of the newest list, and one of an earlier list waits for a majority of it", () => {
+  const newest = ["d", "e", "f"];
+  expect(lookWithLists({ d: opened(newest) })).toEqual([1, setIn(newest).origin]);
+  const answers = { a: opened(regions), b: opened(regions), d: null, e: { type: "empty" } } as const;
+  expect(lookWithLists(answers)).toEqual([4, setIn(regions).origin]);
+});
+
+test("[M29] of two namespaces, a lookup takes the one that more regions of the newest list name", () => {
+  const [second, original] = [setIn(regions), { ...setIn(["d", "e", "f"]), epoch: 1, origin: "original" }];
+  const moved = { type: "moved", set: original } as const;
+  expect(lookWithLists({ d: { type: "moved", set: second }, e: moved, f: moved })).toEqual([3, "original"]);
+});

@@ -118,6 +118,14 @@ describe("a request", () => {
     expect(await epochAt(gateway)).toBe(1);
   });
 
+  it("[M25] for an earlier epoch is refused, although a later change had the same id", async () => {
+    const { gateway } = await initialized();
+    await gateway.change(first);
+    await gateway.change(first);
+    const { json } = await gateway.send("POST /regions", { regions: first, epoch: 0, id: "operator" });
+    expect(json).toMatchObject({ code: "regions-changed", outcome: "unknown" });
+  });
+
   it("[M25] for a later epoch than the gateway remembers is carried out, and one for a future epoch is not", async () => {
     const { deployment, gateway } = await initialized();
     await gateway.change(first);

@@ -37,10 +37,22 @@ export interface Progress {
   readonly revision: number;
 }
 
-/** The characters that make each attempt's plan a new one: 65 random bits. */
+/** The characters that make each attempt's plan a new one: 65 random bits, less the mark of `planName`. */
 const attemptCharacters = 13;
 
+/** @param epochs how far the plan's epoch lies above the request's. If it skips some, the name ends with `u` and that number. */
+function planName(context: RequestContext, { id }: ChangeRequest, epochs: number): string {
+  const mark = epochs === 1 ? "" : `u${epochs}`;
+  return id + randomIdentity(context.random).slice(0, attemptCharacters - mark.length) + mark;
+}
+
+/** M25: an earlier or later change may have had the same id. No random identity contains a `u`. */
+const isMadeBy = ({ plan, epoch }: AcceptorSet, request: ChangeRequest): boolean =>
+  plan?.slice(0, -attemptCharacters) === request.id &&
+  epoch - request.epoch === Number(/u(\d+)$/.exec(plan.slice(-attemptCharacters))?.[1] ?? 1);
+
 const refusal = (detail: string): Problem => new Problem("regions-refused", detail, { outcome: "not-applied" });
+const undecided = (detail: string): Problem => new Problem("no-quorum", detail, { outcome: "unknown" });
 
 /** @throws {Problem} if the plan is refused, if another one has won, or if the current set has no majority. */
 export async function changeRegions(context: RequestContext, request: ChangeRequest): Promise<Progress> {
@@ -54,19 +66,19 @@ export async function changeRegions(context: RequestContext, request: ChangeRequ
   const wanted = { from, regions: request.regions, floor: readiness.floor, restart: null };
   // M27: each chosen plan that has lost its acceptors gets one in its place.
   for (let lost: AcceptorSet | null = null; ;) {
-    const plan = request.id + randomIdentity(context.random).slice(0, attemptCharacters);
+    const plan = planName(context, request, (lost ?? from).epoch + 1 - from.epoch);
     const planned = await drive(
       context,
       startPlan(placeOf(context), { ...wanted, plan, ...(lost && { lost }) }),
       until,
     );
     if (planned.type === "superseded") return finish(context, request, planned.set, until);
-    if (planned.type !== "prepared") {
-      const detail = planned.type === "refused" ? describeRefusal(planned) : "the previous change is not complete";
-      // The lost plan may be this request's own, and its acceptors may return.
-      throw lost === null ? refusal(detail) : new Problem("no-quorum", detail, { outcome: "unknown" });
-    }
-    if (!request.allowSharedDataCentre) await checkDataCentres(context, planned.set);
+    // The lost plan may be this request's own, and its acceptors may return.
+    const failure = lost === null ? refusal : undecided;
+    if (planned.type !== "prepared")
+      throw failure(planned.type === "refused" ? describeRefusal(planned) : "the previous change is not complete");
+    const fault = request.allowSharedDataCentre ? null : await dataCentreFault(context, planned.set);
+    if (fault !== null) throw failure(fault);
     const { set, isLost } = await choose(context, planned.set, lost, until);
     if (!isLost) return finish(context, request, set, until);
     lost = set;
@@ -81,19 +93,18 @@ async function currentSet(context: RequestContext, until: number): Promise<Accep
   return set ?? known.current;
 }
 
-async function checkDataCentres(context: RequestContext, set: AcceptorSet): Promise<void> {
+/** Why the places of the new acceptors end the plan, or null. */
+async function dataCentreFault(context: RequestContext, set: AcceptorSet): Promise<string | null> {
   const located = await Promise.all(
     regionsOf(set).map(async (region) => ({ region, status: await acceptorStatus(context, region, set.plan) })),
   );
   for (const [dataCentre, sharing] of Map.groupBy(located, ({ status }) => status?.dataCentre)) {
     const names = sharing.map(({ region }) => region).join(", ");
-    if (dataCentre === undefined)
-      throw refusal(describeRefusal({ type: "refused", why: "unreachable", regions: [names] }));
+    if (dataCentre === undefined) return describeRefusal({ type: "refused", why: "unreachable", regions: [names] });
     if (sharing.length < 2 || dataCentre === "local" || dataCentre === "unknown") continue;
-    throw refusal(
-      `the new acceptors of ${names} share the data centre ${dataCentre}: choose regions that are farther apart`,
-    );
+    return `the new acceptors of ${names} share the data centre ${dataCentre}: choose regions that are farther apart`;
   }
+  return null;
 }
 
 /** @returns the chosen successor, which may be that of another plan, or a later set. `isLost`: nothing is sealed for it. */
@@ -117,28 +128,34 @@ async function choose(
     round = 1 + (result.type === "contended" ? result.above.round : round);
     await pause(context, backOffMs(attempt, limits.askAgainMs, limits.backOffMaxMs, context.random));
   }
-  const detail = `the current acceptors have not chosen a successor. These did not answer: ${silent.join(", ")}`;
-  throw new Problem("no-quorum", detail, { outcome: "unknown" });
+  throw undecided(`the current acceptors have not chosen a successor. These did not answer: ${silent.join(", ")}`);
 }
 
 /** Completes the change to a set that is not the one that the request replaces, whichever plan it belongs to. */
 async function finish(
   context: RequestContext,
-  { id, epoch }: ChangeRequest,
+  request: ChangeRequest,
   set: AcceptorSet,
   until: number,
 ): Promise<Progress> {
   followSet(context, set);
   const result = set.epoch === 0 ? null : await drive(context, startHandover(placeOf(context), set), until);
+  // M27: unless it has a successor, the set may never have opened.
+  if (result?.type === "superseded" && result.set.previous?.plan !== set.plan)
+    return finish(context, request, result.set, until);
   const [floor, statuses] = await Promise.all([floorOf(context, set), tellReplicas(context, set)]);
   const revision = highestRevision([...statuses.values()]);
-  if (set.epoch <= epoch || set.plan?.slice(0, -attemptCharacters) !== id) {
+  const stalled = result?.type === "stalled" ? result : null;
+  // M28: the replicas settle a doubt, which may put this request's plan in the set's place.
+  if (!isMadeBy(set, request) && stalled?.doubt === undefined) {
+    const { epoch } = request;
     const now = `the namespace is at epoch ${set.epoch}, in ${regionsOf(set).join(", ")}`;
     const detail = set.epoch < epoch ? `epoch ${epoch} does not exist: ${now}` : `another change came first: ${now}`;
-    // The request's own change may lie between the two epochs.
-    throw new Problem("regions-changed", detail, { outcome: set.epoch > epoch + 1 ? "unknown" : "not-applied" });
+    // The request's own change may lie between the two epochs, or silent acceptors may have replaced the set by it.
+    const mayHaveWon = set.epoch > epoch + 1 || (set.epoch > epoch && stalled !== null);
+    throw new Problem("regions-changed", detail, { outcome: mayHaveWon ? "unknown" : "not-applied" });
   }
-  if (result?.type === "stalled") return { state: "inheriting", set, waitingFor: result.regions, revision };
+  if (stalled !== null) return { state: "inheriting", set, waitingFor: stalled.regions, revision };
   // The operator may shut the old regions down next.
   const lacking = await replicasBelow(context, set, floor, statuses);
   if (lacking.length > 0) return { state: "inheriting", set, waitingFor: lacking, revision };

@@ -52,6 +52,17 @@ export const lostPlan: readonly Twin[] = [
     expected: /\[M28\]/,
   },
   {
+    name: "keeps-a-plan-that-nobody-follows",
+    area,
+    rule: "M28",
+    wrong: "A plan that is lost again cannot be replaced, and the next change seals a working set for it.",
+    file: "src/paxos/change/choice.ts",
+    find: `kind !== "named" ? null`,
+    replace: "false ? null",
+    check: "test/unit/paxos/change/lost-plan.test.ts",
+    expected: /\[M26, M27\]/,
+  },
+  {
     name: "leaves-before-the-set-opens",
     area,
     rule: "M22",

@@ -80,10 +80,19 @@ test("[M28] callers that follow a replaced plan go on to the one in its place, a
   expect(keep(lost).chosen).toEqual(set);
 });
 
-test("[M27] a driver that meets a doubt names a plan only after the decision about it", () => {
-  const kept = withChosenPlan();
-  kept.propose(preparing(...all));
-  expect(kept.complete(kept.lost)).toMatchObject({ chosen: kept.lost, opened: kept.lost });
+test("[M26, M27] without a seal, no driver votes for a doubted plan, so it can still be replaced if it is lost again", () => {
+  const { objects, lost, propose, complete } = withChosenPlan();
+  propose(preparing(...all));
+  const other = objects.prepare(objects.first);
+  const beforeTheSeal: Fate = ({ request }) =>
+    ["choose", "inspect"].includes(request.body.type) ? "delivered" : "late";
+  objects.choose(other, beforeTheSeal, 2);
+  expect(complete(lost).chosen).toBeNull();
+  objects.wipe(...elsewhere);
+  expect(propose(undefined, 9).opened?.epoch).toBe(2);
+});
+
+test("[M27] a driver that completes a doubted plan finds the one in its place", () => {
   const { objects, lost, complete } = withChosenPlan();
   const set = objects.change(objects.first, { lost }, onlyChoosing);
   expect(complete(lost)).toMatchObject({ chosen: set, opened: set });
@@ -93,7 +102,10 @@ test("[M27] the plan in the place of a lost one can be lost too", () => {
   const { objects, lost, seal, propose } = withChosenPlan();
   const second = objects.change(objects.first, { lost, regions: elsewhere }, onlyChoosing);
   objects.wipe(...elsewhere);
-  expect(objects.choose(objects.prepare(objects.first), undefined, 2).result).toMatchObject({ successor: lost });
+  expect(objects.choose(objects.prepare(objects.first), undefined, 2).result).toEqual({
+    type: "lost",
+    successor: lost,
+  });
   expect(propose(undefined, 2).result).toMatchObject({ type: "lost", successor: second });
   const third = objects.change(objects.first, { lost: second }, onlyChoosing);
   expect([seal("enam"), seal("enam", second)]).toEqual(["doubted", "doubted"]);
@@ -146,4 +158,40 @@ test("[M17, M28] a doubt is no proof of a seal for a restart", () => {
   propose(preparing(...all));
   objects.wipe(...elsewhere);
   expect(objects.plan(lost, { restart: "first" })).toMatchObject({ type: "refused", why: "may-vote" });
+});
+
+test("[M27] a proposal for the place of a plan that has opened ends at the set after it", () => {
+  const { objects, lost } = withChosenPlan();
+  const late = objects.prepare(objects.first, { lost });
+  objects.run(startHandover(objects.place, lost));
+  const next = objects.change(lost);
+  expect(objects.choose(late, undefined, 1, lost)).toMatchObject({ chosen: next });
+});
+
+test("[M28] the plan that stays ends the doubt about no earlier one", () => {
+  const { objects, lost, seal, keep } = withChosenPlan();
+  const second = objects.change(objects.first, { lost }, onlyChoosing);
+  objects.choose(objects.prepare(objects.first, { lost: second }), preparing(...all), 1, second);
+  objects.down.add("sam");
+  objects.run(startKeeping(objects.place, { set: second, round: 1 }, "0"), ({ request }) =>
+    ["choose", "seal"].includes(request.body.type) ? "delivered" : "late",
+  );
+  expect([seal("enam"), seal("enam", second)]).toEqual(["report", "page"]);
+  expect(keep(lost)).toMatchObject({ opened: null, result: { type: "superseded", set: second } });
+});
+
+test("[M17] a survivor with a doubt votes in a restart, and so tells of the plan", () => {
+  const { objects, lost, propose } = withChosenPlan();
+  propose(preparing(...all));
+  objects.wipe("weur", "wnam");
+  expect(objects.choose(objects.prepare(objects.first, { restart: "first" }), onlyChoosing, 2).chosen).toEqual(lost);
+});
+
+test("[M26] the driver of the plan in the place of a lost one gets the whole time for its seal", () => {
+  const { objects, lost, propose } = withChosenPlan();
+  objects.now = 10_000;
+  propose(onlyChoosing);
+  const storage = new AcceptorStorage(objects.sql("enam", null));
+  const epochAfter = (ms: number) => abandonedPlan(storage, storage.storedIdentity, objects.now + ms)?.set.epoch;
+  expect([limits.abandonedPlanMs - 1, limits.abandonedPlanMs].map(epochAfter)).toEqual([undefined, lost.epoch + 1]);
 });

@@ -320,7 +320,7 @@ test("[M26] an earlier plan seals nothing while a majority of its acceptors is l
   const earlier = objects.change(objects.first, { regions: elsewhere }, onlyChoosing);
   objects.wipe("apac");
   objects.down.add("oc");
-  const stalled = { chosen: null, result: { type: "lost", successor: earlier, regions: ["apac", "oc"] } };
+  const stalled = { chosen: null, result: { type: "lost", successor: earlier } };
   expect(objects.choose(objects.prepare(objects.first), undefined, 2)).toMatchObject(stalled);
   expect(objects.run(startCompletion(objects.place, { set: earlier, round: 2 }, "0"))).toMatchObject(stalled);
   expect(objects.state(objects.first, "enam", LOG)).toMatchObject({ votes: [] });
