@@ -15,6 +15,9 @@ import { oldestSemantics, SEMANTICS } from "./commands/command.ts";
 import type { Batch, Outcome } from "./commands/command.ts";
 import { ChangeLog, mostTouched } from "./history/change-log.ts";
 import type { Touched } from "./history/change-log.ts";
+import { startOf } from "./history/events.ts";
+import type { EventBounds, EventQuery } from "./history/events.ts";
+import { RecentKeys } from "./history/recent-keys.ts";
 import type { Malformed } from "../support/json-shape.ts";
 import type { LocalNotes } from "./local-notes.ts";
 import type { BatchContext } from "./keys/key-changes.ts";
@@ -62,6 +65,7 @@ export class Store extends StoreReader {
   #load: SnapshotLoad | null = null;
   #reload: Reload | null = null;
   #touched: Touched = [];
+  readonly #recentKeys = new RecentKeys();
 
   constructor(sql: Sql, options: StoreOptions = {}) {
     super();
@@ -143,6 +147,7 @@ export class Store extends StoreReader {
     keys.endBatch({ slot: slot(at - 1), revision: before }, position, encoded.length, mostDelayed);
     appendBatch(this.tables, position, { outcomes: outcomes.takeAdded(), changes: changes.end(), value: encoded });
     this.#touch(changes.touched);
+    this.#recentKeys.add({ before: first, revision: context.revision, stamp: now }, changes.touched);
     outcomes.forget(now);
     if (at % limits.migrationSlots === 0) moveSomeValues(this.tables);
     this.#space.applied();
@@ -183,6 +188,13 @@ export class Store extends StoreReader {
     const { history, keys } = this.tables;
     if (this.hasTables && history.newest !== null) keys.rest(history.newest, this.#limits.unwrittenRows);
     this.#memory.hold("delayedRows", keys.delayedBytes);
+  }
+
+  /** Like `events`, for a watch that is open already. It passes over a compaction if it has missed nothing (N6). */
+  furtherEvents(query: EventQuery, bounds: EventBounds): ReturnType<StoreReader["events"]> {
+    const result = this.events(query, bounds);
+    if (result.type === "events" || !this.#recentKeys.isUnchanged(query, result.compactedRevision)) return result;
+    return this.events({ ...query, from: startOf(result.compactedRevision) }, bounds);
   }
 
   /** The keys that have changed since the last call, for watches that wait for them. */
@@ -297,6 +309,7 @@ export class Store extends StoreReader {
 
   #reopen(): void {
     this.#touch(null);
+    this.#recentKeys.clear();
     this.tables = openTables(this.#sql, this.#limits, this.hasTables);
     this.#commands = new CommandRunner(this.tables);
     this.#space = new Space(this.tables, this.#usedBytes);

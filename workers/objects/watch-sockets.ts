@@ -402,7 +402,7 @@ function read({ kind, window }: Watcher, round: Pass): Page | "compacted" {
   const name = `${encodePosition(window.next)} ${kind}`;
   const known = round.pages.get(name);
   if (known !== undefined) return known;
-  const answer = round.store.events({ ...window.query, from: window.next }, bounds);
+  const answer = round.store.furtherEvents({ ...window.query, from: window.next }, bounds);
   // An estimate of the changes that were read: most revisions have one or few.
   const end = answer.type === "events" ? answer.next.revision : 0;
   round.changesLeft -= Math.min(Math.max(1, end - window.next.revision), bounds.changes);

@@ -2,7 +2,8 @@
  * Remembers the leader of each namespace, as replicas reported it. Several simultaneous writes are sent directly to the
  * leader, because the nearest replica would decode, store and encode them again. Single writes go to the nearest
  * replica. It combines the writes of all gateways around it, and one object can serve only a limited number of calls
- * (docs/internals/decisions/0022). They go to the leader too while that replica is slow. This is a hint: a replica that does not lead forwards what it gets.
+ * (docs/internals/decisions/0022). They go to the leader too while that replica is slow. This is a hint:
+ * a replica that does not lead forwards what it gets.
  */
 import { limits } from "../../src/support/limits.ts";
 import type { ClientRequest } from "../../src/replica/messages.ts";

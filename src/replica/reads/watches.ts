@@ -107,9 +107,11 @@ export class Watches {
 
   /** @returns false if there are no events yet. */
   #sendEvents(step: Step, waiting: Waiting, ageMs: number | null): boolean {
-    const { query, maxBytes } = waiting.request;
+    const { maxBytes, waitMs } = waiting.request;
+    const query = { ...waiting.request.query, from: waiting.from };
     const bounds = { events: limits.watchEvents, bytes: maxBytes, changes: changesPerAnswer };
-    const result = this.#store.events({ ...query, from: waiting.from }, bounds);
+    // A watch that begins at a revision of its client first reads without waiting, and must learn of any compaction.
+    const result = waitMs === 0 ? this.#store.events(query, bounds) : this.#store.furtherEvents(query, bounds);
     const { revision } = this.#store;
     if (result.type === "events") {
       waiting.from = result.next;

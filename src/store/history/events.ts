@@ -58,7 +58,7 @@ export interface Events {
 
 type Followed = Pick<EventQuery, "range" | "also">;
 
-const isFollowed = ({ range, also = [] }: Followed, key: ByteString): boolean =>
+export const isFollowed = ({ range, also = [] }: Followed, key: ByteString): boolean =>
   covers(range, key) || also.some((one) => covers(one, key));
 
 /**

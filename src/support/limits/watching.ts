@@ -34,7 +34,8 @@ export const watchLimits = {
   sharedWatchRestMs: 20,
   /**
    * While writes follow each other closely, a second pause leaves the thread to them: at most this many ms. Otherwise it is
-   * tried after every so many answers. It is left out if the watchers return this many ms after the answer.
+   * tried after every so many answers. After this many ms an answer is stale: watchers that return
+   * then get no pause, and the count of answers begins again.
    */
   sharedWatchFreeMs: 100,
   sharedWatchTrialEvery: 4,
@@ -48,6 +49,9 @@ export const watchLimits = {
   /** The bytes of events that cost as much as a call. A feed that costs more than it saves is closed for so many ms. */
   feedBytesPerCall: 16 * KiB,
   feedClosedMs: 60_000,
+  /** A replica remembers the changed keys of this many ms of log time, up to so many bytes (N6). */
+  recentKeyMs: 5_000,
+  recentKeyBytes: 256 * KiB,
   /** Shared answers that are kept for late watches, and their bytes. An isolate has 128 MB. */
   sharedAnswers: 1024,
   sharedAnswerBytes: 4 * MiB,

@@ -9,6 +9,7 @@ import { userRange } from "../../../src/store/key-space.ts";
 import { covers } from "../../../src/store/transactions/transaction.ts";
 import { isSpent, pause } from "../../context.ts";
 import type { RequestContext } from "../../context.ts";
+import { Problem } from "../../http/responses/problems.ts";
 import type { Ask, EventPage, WatchFilter } from "./event-page.ts";
 import { Feed } from "./feed.ts";
 import type { Member } from "./feed.ts";
@@ -31,7 +32,9 @@ export async function readThroughFeed(
   const feed = from.index === 0 && isOfClients(followed) ? feedOf(context, followed) : null;
   if (feed?.isWanted(name, context.now(), context.memory.feedFilters) === true) {
     if (feed.admits(from, context.now())) return wait(context, feed, { followed, from }, ask);
-    const page = await ask(followed, from, 0, limits.watchBytes);
+    // N6: only a request that waits passes over a compaction.
+    const page = await ask(followed, from, 0, limits.watchBytes).catch(ifCompacted);
+    if (page === null) return ask(followed, from, limits.sharedWatchMs, limits.watchBytes);
     if (page.events.length > 0 || page.next.index > 0) return page;
     feed.offer(page, context.now());
     if (feed.admits(page.next, context.now())) {
@@ -41,6 +44,11 @@ export async function readThroughFeed(
     }
   }
   return ask(followed, from, limits.sharedWatchMs, limits.watchBytes);
+}
+
+function ifCompacted(error: unknown): null {
+  if (error instanceof Problem && error.code === "revision-compacted") return null;
+  throw error;
 }
 
 function feedOf({ memory, namespace }: RequestContext, { previous }: WatchFilter): Feed {

@@ -11,13 +11,13 @@ export interface Rest {
   /** The usual time for answering the watchers, in ms. */
   readonly ms: number;
   readonly hasSecondPause: boolean;
-  /** The answers in a row that had a single revision. */
+  /** The answers in close succession that had a single revision. */
   readonly singles: number;
 }
 
 /**
  * The second pause only delays a writer that waits for the watchers' reaction. So it lasts while it gathers several
- * revisions, and is otherwise tried now and then.
+ * revisions, and is otherwise tried now and then. Rare writes never get it.
  * @returns null if there is no pause.
  */
 export function restAfter(
@@ -29,7 +29,8 @@ export function restAfter(
   const restMs = Math.min(limits.sharedWatchRestMs, Math.floor(notified / limits.sharedWatchRepliesPerMs));
   if (restMs === 0) return null;
   const isSeveral = events[0]?.entry.modRevision !== events.at(-1)?.entry.modRevision;
-  const singles = isSeveral ? 0 : (before?.singles ?? 0) + 1;
+  const isClose = before !== null && now - before.answeredAt < limits.sharedWatchStaleMs;
+  const singles = isSeveral ? 0 : (isClose ? before.singles : 0) + 1;
   const hasSecondPause = events.length > 0 && singles % limits.sharedWatchTrialEvery === 0;
   return { answeredAt: now, ms: restMs, hasSecondPause, singles };
 }

@@ -67,6 +67,26 @@ it("stores the positions of idle sockets after many other writes", async () => {
   await expect.poll(oldest, { timeout: 30_000 }).toBe(operations.length + 2);
 });
 
+it("[N6] keeps an idle socket whose pass comes after a compaction", async () => {
+  const ns = freshNamespace();
+  const last = (await crowd(ns)).at(-1) as Socket;
+  await put(`${ns}/kv/a`, "1");
+  await last.events();
+  dropEventTimers();
+  for (const value of ["1", "2"]) await put(`${ns}/kv/b`, value);
+  expect((await postJson(`${ns}/v3/kv/compaction`, { revision: 4 })).status).toBe(200);
+  expect(await last.progress()).toMatchObject({ type: "progress", next: "5" });
+});
+
+it("[N2] finds the sockets of keys that were written in any order", async () => {
+  const ns = freshNamespace();
+  const socket = await Socket.open(ns, "?key=a");
+  await put(`${ns}/kv/z`, "1");
+  const operations = ["z", "y", "a"].map((key) => ({ put: { key, value: key } }));
+  await postJson(`${ns}/batch`, { operations });
+  expect(await socket.progress()).toMatchObject({ type: "events", events: [{ key: "a" }] });
+});
+
 it("[N4] reports progress only after the events that wait for their timer", async () => {
   const ns = freshNamespace();
   const sockets = await crowd(ns);

@@ -100,6 +100,16 @@ describe("a watch", () => {
     await watch.close();
   });
 
+  it("[N6] ends at a compacted start revision also if its key has not changed since", async () => {
+    const ns = freshNamespace();
+    for (const value of ["1", "2", "3"]) await put(`${ns}/kv/b`, value);
+    await etcd(`${ns}/v3/kv/compaction`, { revision: 4 });
+    const watch = await Lines.open(`${ns}/v3/watch`, { create_request: { key: b64("a"), start_revision: 3 } });
+    expect(await watch.result()).toEqual({ header: header(4), created: true });
+    expect(await watch.result()).toEqual({ header: {}, canceled: true, compact_revision: "4" });
+    await watch.close();
+  });
+
   it("sends an oversized revision in one message, or in fragments", async () => {
     const ns = freshNamespace();
     const value = b64("v".repeat(160 * 1024));

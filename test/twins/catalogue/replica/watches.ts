@@ -19,6 +19,17 @@ export const watches: readonly Twin[] = [
     expected: /\[N5\]/,
   },
   {
+    name: "passes-over-a-compacted-event",
+    area,
+    rule: "N6",
+    wrong: "A watch continues after a compaction that has deleted one of its events.",
+    file: "src/store/history/recent-keys.ts",
+    find: "revision >= from &&",
+    replace: "revision > from &&",
+    check: "test/unit/replica/reads/watches.test.ts",
+    expected: /\[N6\]/,
+  },
+  {
     name: "skips-the-event-it-resumes-from",
     area,
     rule: "N3",

@@ -185,6 +185,43 @@ describe("a watch at a replica", () => {
     expect(answered(1)).toEqual(["a@8", place(9)]);
   });
 
+  it("[N6] that returns just after a compaction continues if it has missed nothing", () => {
+    chosen(put("a", "1"));
+    chosen(put("b", "1"));
+    chosen(put("c", "1"));
+    chosen(put("d", "1"));
+    chosen(compact(5));
+    for (const [handle, name] of ["a", "b", "c", "d"].entries()) harness.ask(handle + 1, watch(name, place(3)));
+    harness.ask(5, watch("a", place(3), { waitMs: 0 }));
+    expect([1, 2, 3, 4, 5].map(answered)).toEqual([
+      null,
+      "compacted 5",
+      "compacted 5",
+      ["d@5", place(6)],
+      "compacted 5",
+    ]);
+    chosen(put("a", "2"));
+    expect(answered(1)).toEqual(["a@6", place(7)]);
+  });
+
+  it("[N3] [N6] gets `compacted` if the replica no longer knows the keys that have changed", () => {
+    chosen(put("a", "1"));
+    harness.now += limits.recentKeyMs + 1;
+    chosen(put("b", "1"));
+    chosen(put("b", "2"), compact(4));
+    harness.ask(1, watch("a", place(2)));
+    harness.ask(2, watch("a", place(3)));
+    expect([1, 2].map(answered)).toEqual(["compacted 4", null]);
+  });
+
+  it("[N4] ends on time beside one that waits longer", () => {
+    chosen(put("a", "1"));
+    harness.ask(1, watch("a", place(3), { waitMs: 5_000 }));
+    harness.ask(2, watch("a", place(3)));
+    passes(1_000);
+    expect([1, 2].map(answered)).toEqual([null, ["", place(3)]]);
+  });
+
   it("scans a bounded amount and then yields", () => {
     for (let n = 0; n < 11; n += 1) chosen(...Array.from({ length: 1000 }, (_, i) => put(`b${i}`, String(n))));
     harness.ask(1, watch("a", place(1)));

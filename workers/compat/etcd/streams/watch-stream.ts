@@ -173,7 +173,8 @@ class WatchStream {
     };
     const { fragments, progress, start } = request;
     const from = start === 0 ? startOf(now + 1) : positionOf(Math.max(0, start));
-    return new Watch(this.#call.context, this.#lines, this.#buffer, { id, followed, fragments, progress }, from);
+    const wanted = { id, followed, fragments, progress, isPast: from.revision <= now };
+    return new Watch(this.#call.context, this.#lines, this.#buffer, wanted, from);
   }
 
   async #refuse(now: number, reason: string): Promise<void> {

@@ -27,6 +27,8 @@ export interface WatchWanted {
   readonly followed: WatchFilter;
   readonly fragments: boolean;
   readonly progress: boolean;
+  /** It begins at a revision that may be compacted. */
+  readonly isPast: boolean;
 }
 
 export class Watch {
@@ -36,6 +38,8 @@ export class Watch {
   readonly #wanted: WatchWanted;
   #from: EventPosition;
   #cancelled = false;
+  /** Only a read that does not wait reports every compaction (N6). */
+  #mayWait: boolean;
 
   constructor(
     context: RequestContext,
@@ -49,6 +53,7 @@ export class Watch {
     this.#buffer = buffer;
     this.#wanted = wanted;
     this.#from = from;
+    this.#mayWait = !wanted.isPast;
   }
 
   get #over(): boolean {
@@ -135,8 +140,10 @@ export class Watch {
   async #step(): Promise<void> {
     await this.#buffer.free();
     if (this.#over) return;
-    let answer = await readEvents(this.#context, this.#wanted.followed, this.#from);
-    if (answer.events.length === 0) return this.#nothing(answer);
+    const waits = this.#mayWait;
+    let answer = await readEvents(this.#context, this.#wanted.followed, this.#from, waits ? limits.watchWaitMs : 0);
+    this.#mayWait = true;
+    if (answer.events.length === 0) return this.#nothing(answer, waits);
     const taken = this.#buffer.take(sizeOf(answer.events));
     if (taken === null) return;
     try {
@@ -186,9 +193,9 @@ export class Watch {
     this.#from = next;
   }
 
-  async #nothing(answer: EventPage): Promise<void> {
+  async #nothing(answer: EventPage, hasWaited: boolean): Promise<void> {
     this.#from = answer.next;
-    if (!this.#over && (this.#wanted.progress || this.#lines.tooSilent)) await this.#sendProgress(answer);
+    if (hasWaited && !this.#over && (this.#wanted.progress || this.#lines.tooSilent)) await this.#sendProgress(answer);
   }
 
   async #sendProgress({ next, revision: at }: EventPage): Promise<void> {

@@ -46,7 +46,7 @@ function fixture(answers: (number: number) => QueryResult) {
   };
   const timed = { ...context, after };
   const lines = new JsonStream(timed, client.signal);
-  const wanted = { id: 0n, followed, fragments: false, progress: false };
+  const wanted = { id: 0n, followed, fragments: false, progress: false, isPast: false };
   const watch = new Watch(timed, lines, new BufferLimit(1_000_000), wanted, { revision: at, index: 0 });
   return { watch, lines, client, pauses, asked: () => asked };
 }

@@ -150,6 +150,46 @@ it("[N3] leaves a compaction to the watches' own requests", async () => {
   expect(told).toEqual({ ka: ">10" });
 });
 
+it("[N6] lets a watch whose position was just compacted wait alone", async () => {
+  await startFeed();
+  await watch("kb", 5);
+  const result = { type: "compacted", compactedRevision: revision(8) } as const;
+  await fixture.reply(3, { type: "result", result, revision: revision(9), ageMs: 0 });
+  expect(last()).toMatchObject({ waitMs: limits.sharedWatchMs, query: { range: range("kb"), from: startOf(5) } });
+});
+
+it("[N5] serves no watch of another namespace", async () => {
+  await startFeed();
+  await watch("kb", 10, {}, { namespace: "other" });
+  await fixture.reply(2, {
+    type: "result",
+    result: { type: "events", events: [event("kb", 10)], next: startOf(11) },
+    revision: revision(10),
+    ageMs: 0,
+  });
+  expect(told["kb"]).toBeUndefined();
+});
+
+it("[N1] serves no watch that continues within a revision", async () => {
+  await startFeed();
+  const followed = { range: range("kb", "kc"), puts: true, deletes: true, previous: false };
+  const from = { revision: revision(10), index: 2 };
+  void readEvents({ ...fixture.context, memory }, followed, from, limits.watchProgressMs);
+  await settled();
+  expect(last()).toMatchObject({ waitMs: limits.sharedWatchMs, query: { range: followed.range, from } });
+});
+
+it("[N4] reports no revision below that of the replica at which a watch has caught up", async () => {
+  await startFeed();
+  const followed = { range: range("kb"), puts: true, deletes: true, previous: false };
+  const page = readEvents({ ...fixture.context, memory }, followed, startOf(5), limits.watchProgressMs);
+  await settled();
+  await answer([], 15);
+  const result = { type: "events", events: [], next: startOf(10) } as const;
+  await fixture.reply(2, { type: "result", result, revision: revision(9), ageMs: 0 });
+  expect(await page).toEqual({ events: [], next: startOf(15), revision: 14 });
+});
+
 it("[N4] is given up when its answer is lost, and ignores a late one", async () => {
   await startFeed();
   await fixture.pass(5_000);

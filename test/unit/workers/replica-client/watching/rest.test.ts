@@ -26,3 +26,15 @@ it("the second grows with the time that the watchers took, unless they have been
   const seconds = [40, 499, 500].map((ms) => rest && secondPauseMs(rest, 1_000 + ms));
   expect(seconds).toEqual([80, limits.sharedWatchFreeMs, 0]);
 });
+
+it.each([
+  [limits.sharedWatchStaleMs - 1, [0, 0, 0, 32, 32]],
+  [limits.sharedWatchStaleMs, [0, 0, 0, 0, 32]],
+])("the second is left out for rare writes: answers that are %i ms apart", (gapMs, expected) => {
+  let rest: Rest | null = null;
+  const seconds = [[1], [2], [3], [4], [5, 6]].map((revisions, at) => {
+    rest = restAfter(rest, 160, eventsAt(...revisions), at * gapMs);
+    return rest && secondPauseMs(rest, at * gapMs + 16);
+  });
+  expect(seconds).toEqual(expected);
+});
