@@ -26,8 +26,12 @@ export class Gathering<Item> {
     this.#pace = new CallPacing(gapMs);
   }
 
-  /** @param send sends all waiting items. A request must stay alive until the result is settled. */
-  async carry(item: Item, send: (items: readonly Item[]) => Promise<void>): Promise<void> {
+  /** @param send sends all waiting items. @param stay keeps the call alive if this request is cancelled. */
+  async carry(
+    item: Item,
+    send: (items: readonly Item[]) => Promise<void>,
+    stay: (work: Promise<void>) => void,
+  ): Promise<void> {
     const since = Date.now();
     this.#pace.requestsArrived(since);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -36,7 +40,7 @@ export class Gathering<Item> {
     const [first = mine] = this.#waiting;
     while (this.#waiting[0] === mine && this.#nextAt() > Date.now()) await pause(1);
     const waitsOn = first !== mine && since <= first.since + lostMs && this.#nextAt() > since;
-    if (!waitsOn && this.#waiting.includes(mine)) return this.#leave(send);
+    if (!waitsOn && this.#waiting.includes(mine)) return this.#leave(send, stay);
     const timer = setTimeout(() => undefined, longMs);
     return promise.finally(() => clearTimeout(timer));
   }
@@ -45,7 +49,7 @@ export class Gathering<Item> {
     return this.#pace.nextAt(this.#underWay, this.#waiting.length);
   }
 
-  async #leave(send: (items: readonly Item[]) => Promise<void>): Promise<void> {
+  async #leave(send: (items: readonly Item[]) => Promise<void>, stay: (work: Promise<void>) => void): Promise<void> {
     const waiters = this.#waiting;
     this.#waiting = [];
     const leftAt = Date.now();
@@ -56,7 +60,7 @@ export class Gathering<Item> {
       const now = Date.now();
       this.#pace.callAnswered(now, now - leftAt, this.#waiting.length);
     };
-    return send(waiters.map(({ item }) => item)).then(
+    const work = send(waiters.map(({ item }) => item)).then(
       () => {
         ended();
         for (const waiter of waiters) waiter.carried();
@@ -67,5 +71,7 @@ export class Gathering<Item> {
         throw error;
       },
     );
+    stay(work);
+    return work;
   }
 }

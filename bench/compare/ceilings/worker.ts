@@ -108,10 +108,7 @@ export class Replicate extends WorkerEntrypoint<Env> {
       if (this.env.LEADS === "true") await only(this.env.LEADER).put(text);
       else await this.env.PEER_1.put(text);
     };
-    const work = gathering.carry(await putOf(request), send);
-    // Other requests depend on this one, or settle its promise, even if its client disconnects.
-    this.ctx.waitUntil(work);
-    await work;
+    await gathering.carry(await putOf(request), send, (work) => this.ctx.waitUntil(work));
     return answer();
   }
 }
@@ -138,7 +135,11 @@ export class Leader extends DurableObject<Env> {
   }
 
   async put(puts: string): Promise<void> {
-    await this.#rounds.carry(puts, (all) => this.#round(JSON.stringify(all)));
+    await this.#rounds.carry(
+      puts,
+      (all) => this.#round(JSON.stringify(all)),
+      () => undefined,
+    );
   }
 
   async #round(round: string): Promise<void> {
