@@ -97,9 +97,9 @@ describe("through the gRPC library", () => {
     });
     const reader = client.open("Watch", [watch]);
     await expect.poll(() => reader.received).toHaveLength(1);
-    const put = async (): Promise<void> => {
+    const put = async (length = 1_000_000): Promise<void> => {
       revision += 1;
-      const kv = { key: "YQ==", mod_revision: revision, value: "v".repeat(1_000_000) };
+      const kv = { key: "YQ==", mod_revision: revision, value: "v".repeat(length) };
       (await feed.promise).write(line({ events: [{ kv }] }));
       await expect.poll(() => reader.received).toHaveLength(revision);
     };
@@ -120,7 +120,7 @@ describe("through the gRPC library", () => {
 
   it("a stream whose deadline passes while a message waits gets no further one, and then its status", async () => {
     const { bridge, put, log } = await bridged();
-    const session = connect(bridge.url);
+    const session = connect(bridge.url, { settings: { initialWindowSize: 100 } });
     onTestFinished(() => session.destroy());
     const timers = vi.spyOn(globalThis, "setTimeout");
     onTestFinished(() => timers.mockRestore());
@@ -132,10 +132,10 @@ describe("through the gRPC library", () => {
     });
     const request = encode("WatchRequest", watch);
     stream.write(Buffer.concat([Buffer.from([0, 0, 0, 0, request.length]), request]));
-    await once(stream, "response");
-    await put();
-    await put();
+    await once(stream.pause(), "response");
+    await put(10_000);
     timers.mock.calls.find(([, ms]) => ms === 3_600_000)?.[0]();
+    await put(10_000);
     const [trailers] = (await once(stream.resume(), "trailers")) as [object];
     expect(trailers).toMatchObject({ "grpc-status": "4" });
     expect(log).not.toHaveBeenCalled();
