@@ -114,3 +114,5 @@ async function transactionalMemory(): Promise<void> {
 
 for (const part of [keys, watches, leases, locks, elections, transactionalMemory]) await part();
 client.close();
+// If a keep-alive's response arrives after the lease was revoked, the library starts a timer that lasts for the TTL.
+process.stdout.write("", () => process.exit());
