@@ -77,9 +77,10 @@ export class Upstream {
   /** @param name such as `kv/range`. @throws {RpcError} */
   async call<T>(name: string, request: object, options: CallOptions): Promise<T> {
     const body = JSON.stringify(request);
+    const endsAt = performance.now() + (options.timeoutMs ?? etcdLimits.silenceMs);
     const { status, text } = await this.#exchange(`/v3/${name}`, body, options).catch(async (error: unknown) => {
       if (options.onlyReads !== true || !(error instanceof ClosedConnection)) throw error;
-      return this.#exchange(`/v3/${name}`, body, options);
+      return this.#exchange(`/v3/${name}`, body, { ...options, timeoutMs: Math.max(1, endsAt - performance.now()) });
     });
     return this.#documentIn(status, text, options.token) as T;
   }

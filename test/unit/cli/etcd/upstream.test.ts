@@ -12,7 +12,7 @@ import { methodsOf } from "../../../../src/cli/etcd/services.ts";
 import { Upstream } from "../../../../src/cli/etcd/upstream.ts";
 import { served } from "../../../support/served.ts";
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
+beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] }));
 afterEach(() => void vi.useRealTimers());
 const settled = async (): Promise<unknown> => new Promise((resolve) => setImmediate(resolve));
 const caller = { token: undefined, needsLeader: false, signal: new AbortController().signal, clientUrls: () => [] };
@@ -46,6 +46,24 @@ it("[I7] a stream fails after 90 s of silence, which do not include the time in 
   await settled();
   vi.advanceTimersByTime(90_000);
   expect(await last).toBe("RpcError: etcdserver: request timed out");
+});
+
+it("[I7] a read that is repeated on a new connection still fails after 10 s in all", async () => {
+  const { upstream, next } = await scripted();
+  const first = upstream.call("kv/range", {}, caller);
+  (await next()).end("{}");
+  await first;
+  await settled();
+  const failed = vi.fn<() => void>();
+  upstream.call("kv/range", {}, { ...caller, onlyReads: true }).catch(failed);
+  const response = await next();
+  vi.advanceTimersByTime(9_000);
+  response.destroy();
+  await next();
+  await vi.advanceTimersByTimeAsync(999);
+  expect(failed).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1);
+  expect(failed).toHaveBeenCalledOnce();
 });
 
 it("a stream is closed by its signal, and fails if it ends within a line", async () => {
