@@ -217,7 +217,8 @@ function remember(context: RequestContext, answered: Answered): void {
       region,
       leader,
       reads: requests.length - writes,
-      writes,
+      // Refusals are quick while other writes wait, and bring no votes.
+      writes: replies.reduce((sum, { type }) => sum + Number(type === "outcome"), 0),
       startedAt,
       answeredAt,
     });

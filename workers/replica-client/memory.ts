@@ -107,11 +107,12 @@ export class Memory {
     quietMs: number = limits.quietStoreMs,
     several: number = limits.straightWrites,
     feedFilters: number = limits.feedFilters,
+    mixedCallWrites: number = limits.mixedCallWrites,
   ) {
     this.feedFilters = feedFilters;
     this.entries = new EntryCache(quietMs);
     this.leaders = new Leaders(several);
-    this.mixedCalls = new MixedCalls(limits.mixedCallWrites);
+    this.mixedCalls = new MixedCalls(mixedCallWrites);
   }
 }
 

@@ -24,6 +24,7 @@ export interface AnsweredCall {
   /** The leader that the answer names. */
   readonly leader: string;
   readonly reads: number;
+  /** Only those with an outcome. */
   readonly writes: number;
   readonly startedAt: number;
   readonly answeredAt: number;

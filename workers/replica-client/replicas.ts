@@ -104,6 +104,9 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
   askNext();
   // If the leader has failed, the nearest replica needs enough time to detect that and take over.
   const hedgeDelays = [firstHedgeDelay(request)];
+  // A read must not wait for slow writes in its call. After this time reads leave them, so a second copy gets its own call.
+  let mayRepeat = isRead && leader === null && mixingLeader(context, request) === nearest;
+  if (mayRepeat) hedgeDelays[0] = limits.quietStoreMs;
   if (leader !== null)
     hedgeDelays.unshift(mayWait ? limits.leaderHedgeMostMs : context.memory.leaders.hedgeDelayMs(context.namespace));
   while (requested.size > 0) {
@@ -112,8 +115,17 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
     const settled = await firstOf(
       context,
       requested.values(),
-      waiting.length === 0 ? left : Math.min(hedgeAfterMs, left),
+      waiting.length === 0 && !mayRepeat ? left : Math.min(hedgeAfterMs, left),
     );
+    const repeats = mayRepeat && settled === null && context.now() < until;
+    mayRepeat = false;
+    if (repeats) {
+      const both = [...requested.values(), ask(context, nearest, request, until - context.now())];
+      outlast(context, both);
+      requested.set(nearest, Promise.race(both));
+      hedgeDelays.push(limits.hedgeMs - limits.quietStoreMs);
+      continue;
+    }
     if (settled === null) {
       // The replica is asked last for a while. Its answer is still accepted, because it may only be slow.
       for (const region of requested.keys()) avoid(context, region);
@@ -125,7 +137,7 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
     requested.delete(region);
     if (reply !== null && !isOpen(reply)) copies.settled();
     if (reply !== null && reply.type !== "failed") {
-      outlast(context, requested);
+      outlast(context, [...requested.values()]);
       resumeCleanUps(context);
       return { region, reply, inDoubt: copies.inDoubt };
     }
@@ -139,7 +151,7 @@ async function askAdmitted(context: RequestContext, request: ClientRequest, late
     }
     askNext();
   }
-  outlast(context, requested);
+  outlast(context, [...requested.values()]);
   throw failureOf(failures.at(-1), copies.outcome);
 }
 
@@ -153,10 +165,10 @@ async function findLeader(context: RequestContext): Promise<void> {
  * A copy that shares the call of another request has no I/O of its own. The runtime takes a request without any for hung,
  * and cancels it despite `afterwards`. So a timer keeps this request alive until its copies are answered.
  */
-function outlast(context: RequestContext, copies: ReadonlyMap<string, Promise<Settled>>): void {
-  if (copies.size === 0 || !context.coalesces) return;
+function outlast(context: RequestContext, copies: readonly Promise<Settled>[]): void {
+  if (copies.length === 0 || !context.coalesces) return;
   const cancel = context.after(limits.sharedCallMs, () => undefined);
-  void Promise.allSettled(copies.values()).then(cancel);
+  void Promise.allSettled(copies).then(cancel);
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
  * Sends bursts of simultaneous reads to one gateway. The gateway then answers some from its entry cache, and shares one
  * linearizable read among several clients (SPEC R5). Other reads share a message with a write that changes nothing (R8).
+ * All gateways but one also put reads into the calls of other clients' writes.
  */
 import { logTime, requestId } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -25,6 +26,7 @@ export class Crowds {
   }
 
   start(): void {
+    for (const region of this.#cluster.regions.slice(1)) this.#cluster.gateway(region).mixEagerly();
     this.#later(0);
   }
 
@@ -75,7 +77,6 @@ export class Crowds {
       if (received?.type !== "answer") return;
       const reply = received.answer.type === "batch" ? received.answer.replies[1] : received.answer;
       if (reply?.type === "result") operation.reply = reply;
-      if (reply?.type === "result" && withWrite) world.count("read-with-write");
     });
   }
 }

@@ -11,6 +11,7 @@ import type { Decided, Proposal } from "../../../src/wire/decision-value.ts";
 import { decisionDeadline, inquire, propose } from "../../../workers/operations/decisions/decide.ts";
 import { Memory } from "../../../workers/replica-client/memory.ts";
 import { Problem } from "../../../workers/http/responses/problems.ts";
+import { mixingLeader } from "../../../workers/replica-client/coalescing.ts";
 import { askInLogTime, deadlineIn } from "../../../workers/replica-client/deadlines.ts";
 import { askReplicas, leaderFor } from "../../../workers/replica-client/replicas.ts";
 import { fromNow, readEvents } from "../../../workers/replica-client/watching/watching.ts";
@@ -34,7 +35,8 @@ const quietMs = 5;
 /** Few clients share a simulated gateway, so two writes count as several. */
 const severalWrites = 2;
 /** For the same reason, one region's gateway starts a feed for a single filter. */
-const memoryIn = (region: string): Memory => new Memory(quietMs, severalWrites, region === "enam" ? 1 : undefined);
+const memoryIn = (region: string, mixedCallWrites?: number): Memory =>
+  new Memory(quietMs, severalWrites, region === "enam" ? 1 : undefined, mixedCallWrites);
 
 /** The platform cancels the work of a request this long after its response. */
 const waitUntilMs = 30_000;
@@ -73,6 +75,7 @@ export class GatewayNode {
   readonly #earlier: readonly (readonly string[])[];
   readonly #wires: GatewayWires;
   #memory: Memory;
+  #mixedCallWrites: number | undefined;
   #counted = { remembered: 0, inferred: 0 };
   #counterMonitor = new CounterMonitor();
   #life = 0;
@@ -101,6 +104,12 @@ export class GatewayNode {
     return this.#life;
   }
 
+  /** Lets any recent write draw the reads into the calls of writes. Call it before the first request. */
+  mixEagerly(): void {
+    this.#mixedCallWrites = 0;
+    this.#memory = memoryIn(this.region, 0);
+  }
+
   /** Ends the isolate. Open requests get no response, and the caches are emptied. */
   restart(): void {
     this.#world.count("gateway-restart", this.region);
@@ -108,7 +117,7 @@ export class GatewayNode {
     const abandoned = [...this.#waiting];
     this.#waiting.clear();
     for (const hearNothing of abandoned) hearNothing();
-    this.#memory = memoryIn(this.region);
+    this.#memory = memoryIn(this.region, this.#mixedCallWrites);
     this.#counterMonitor = new CounterMonitor();
     this.#counted = { remembered: 0, inferred: 0 };
   }
@@ -117,6 +126,7 @@ export class GatewayNode {
     this.serve(async (context) => {
       const leader = leaderFor(context, request);
       if (leader !== null) this.#world.count("asked-leader", leader);
+      if (request.type === "read" && mixingLeader(context, request) !== null) this.#world.count("read-mixed");
       const { reply, inDoubt } = await askInLogTime(context, request);
       // Deadline rejections concern only this attempt and become problems. Other rejections stay outcomes to compare.
       if (reply.type === "outcome" && isDeadlineRejection(reply.outcome)) throw refusal(reply.outcome, inDoubt);

@@ -94,6 +94,7 @@ export class ReplicaInstance {
   #leaving: (() => void)[] = [];
   #wasLoading = false;
   #isInTurn = false;
+  #inquiries = 0;
   #durable = { state: -1, slot: 0 };
   #pusher: Pusher | null = null;
   readonly #counterMonitor = new CounterMonitor();
@@ -132,6 +133,7 @@ export class ReplicaInstance {
       after: (ms, then) => this.#timers.after(ms, () => this.#turn(then)),
       call: (port, to, message, timeoutMs, answer) => {
         const received = port === "acceptor" ? this.#counterMonitor.asks(message) : () => undefined;
+        if (port === "acceptor" && message.includes('"type":"inquire"')) this.#inquiries += 1;
         const counted = this.#invocations.call(port, message);
         if (counted === null) {
           this.#executor.invocation.refused();
@@ -257,10 +259,19 @@ export class ReplicaInstance {
   // --- incoming events ---
 
   client(message: string, answer: Answer): void {
-    const { wireVersion } = this.#around;
+    const { world, wireVersion } = this.#around;
+    const inquiries = this.#inquiries;
     this.#hear(answer, (reply) => {
       this.#invocations.begin(2);
-      this.#executor.client(this.#address, wireVersion.hear(message), (text) => reply(() => text()));
+      this.#executor.client(this.#address, wireVersion.hear(message), (text) => {
+        const hadNoBarrier = inquiries === this.#inquiries && message.includes('"linearizable"');
+        reply(() => {
+          const sent = text();
+          if (hadNoBarrier && sent.includes('"type":"outcome"') && sent.includes('"type":"result"'))
+            world.count("read-without-barrier");
+          return sent;
+        });
+      });
     });
   }
 

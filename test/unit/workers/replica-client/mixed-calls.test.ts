@@ -1,6 +1,7 @@
 /** When a gateway sends its linearizable reads to the leader, in the calls of its writes. */
 import { describe, expect, it } from "vitest";
 import type { ClientReply, ClientRequest } from "../../../../src/replica/messages.ts";
+import { failed } from "../../../../src/replica/replies.ts";
 import { userKey } from "../../../../src/store/key-space.ts";
 import { logTime, requestId, revision } from "../../../../src/support/brand.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
@@ -8,6 +9,8 @@ import { limits } from "../../../../src/support/limits.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../src/wire/client-codec.ts";
 import { pause } from "../../../../workers/context.ts";
 import { askBatch } from "../../../../workers/replica-client/batches.ts";
+import { mixingLeader } from "../../../../workers/replica-client/coalescing.ts";
+import { Memory } from "../../../../workers/replica-client/memory.ts";
 import { MixedCalls } from "../../../../workers/replica-client/mixed-calls.ts";
 import type { AnsweredCall } from "../../../../workers/replica-client/mixed-calls.ts";
 import { askReplicas } from "../../../../workers/replica-client/replicas.ts";
@@ -130,6 +133,55 @@ describe("a gateway with many reads and writes", () => {
     expect(request).toMatchObject({ requests: [{ type: "read" }, { type: "write" }] });
     await fixture.reply(0, answerTo(request));
     expect(await parts).toMatchObject([{ reply: { type: "outcome" } }, { reply: { type: "result" } }]);
+  });
+
+  /** The nearest replica leads, and has just answered a call in which the write got `written`. */
+  async function mixing(written: ClientReply = answerTo(write)): Promise<Fixture> {
+    const fixture = new Fixture();
+    Object.assign(fixture.context, { memory: new Memory(undefined, undefined, undefined, 0) });
+    const asked = askReplicas(fixture.context, write).catch(() => null);
+    await fixture.pass(0);
+    fixture.calls.shift()?.end(encodeClientReply(written, "wnam"));
+    await asked;
+    return fixture;
+  }
+
+  /** A write is under way, and its call is never answered. Another write and a read then share call 1. */
+  async function behindSlowWrites(fixture: Fixture): Promise<{ readonly read: Promise<unknown> }> {
+    const [, read] = [write, get, write].map(async (one) => askReplicas(fixture.context, one).catch(() => "failed"));
+    await fixture.pass(0);
+    await fixture.pass(limits.coalescingWaitMs);
+    expect(fixture.call(1).request).toMatchObject({ requests: [{ type: "write" }, { type: "read" }] });
+    await fixture.pass(limits.quietStoreMs - limits.coalescingWaitMs - 1);
+    expect(fixture.calls).toHaveLength(2);
+    await fixture.pass(1);
+    expect(fixture.calls.slice(2)).toMatchObject([{ request: { type: "read" } }]);
+    return { read: Promise.resolve(read) };
+  }
+
+  it("asks the same replica again for a read whose writes are slow, and takes the first answer", async () => {
+    for (const call of [1, 2]) {
+      const fixture = await mixing();
+      const { read } = await behindSlowWrites(fixture);
+      await fixture.reply(call, answerTo(fixture.call(call).request));
+      expect(await read).toMatchObject({ region: "wnam", reply: { type: "result" } });
+      expect(fixture.context.memory.counters.replicasGivenUp).toBe(0);
+    }
+  });
+
+  it("asks the next replica for such a read as early as for any other", async () => {
+    const fixture = await mixing();
+    await behindSlowWrites(fixture);
+    const reads = (): number => fixture.calls.filter(({ request }) => request.type === "read").length;
+    await fixture.pass(limits.hedgeMs - limits.quietStoreMs - 1);
+    expect(reads()).toBe(1);
+    await fixture.pass(1);
+    expect(reads()).toBe(2);
+  });
+
+  it("sends no read with writes that are refused", async () => {
+    expect(mixingLeader((await mixing()).context, get)).toBe("wnam");
+    expect(mixingLeader((await mixing(failed("overloaded", "not-applied", ""))).context, get)).toBeNull();
   });
 
   it("keeps local reads at the nearest replica", async () => {
