@@ -105,6 +105,17 @@ export const reads: readonly Twin[] = [
     expected: /\[R8\] is not confirmed by a slot/,
   },
   {
+    name: "serves-a-weak-read-before-its-rows",
+    area,
+    rule: "D1",
+    wrong: "After a crash, the next weak read at this replica finds an older state.",
+    file: "src/replica/reads/readers.ts",
+    find: `if (consistency.type !== "linearizable") step.restsOnRows = true;`,
+    replace: "",
+    check: "test/unit/replica/reads/batch-reads.test.ts",
+    expected: /\[D1\]/,
+  },
+  {
     name: "trusts-its-own-leadership",
     area,
     rule: "T3",

@@ -191,6 +191,20 @@ describe("a read barrier", () => {
     expect(barriers.target).toBe(1);
   });
 
+  it("[R7] [R1] takes the third lowest report of five acceptors, whatever its digits", () => {
+    const five = [...regions, "eeur", "apac"];
+    const set = firstSet(membersOf(five.map((region) => ({ region, incarnation: `i-${region}` }))));
+    const group = new AcceptorGroup({ ...place, lists: [five] }, new Calls(), set);
+    barriers = new Barriers(group, new Log(place, group, "x", 0), acceptorLatency);
+    barriers.join("a");
+    start(10);
+    const targets = five.map((region, at) => {
+      barriers.answered(region, 1, standing([100, 9, 11, 10, 8][at] ?? 0), applied(0));
+      return barriers.target;
+    });
+    expect(targets).toEqual([null, null, 100, 11, 10]);
+  });
+
   it("[R7] keeps its target if further acceptors fail", () => {
     halfVoted(1);
     for (const region of ["weur", "wnam"]) expect(barriers.answered(region, 2, null, applied(0))).toBe("nothing");

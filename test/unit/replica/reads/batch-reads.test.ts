@@ -1,12 +1,17 @@
 /** Reads that reach a replica in one message with a write, and the rows that a read waits for. */
 import { describe, expect, it } from "vitest";
 import { logTime, requestId, slot } from "../../../../src/support/brand.ts";
+import { utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
 import { ballot } from "../../../../src/paxos/ballot.ts";
+import { firstSet } from "../../../../src/paxos/membership.ts";
 import type { ProtocolReply } from "../../../../src/paxos/messages.ts";
 import type { BatchRequest, ReadRequest, WriteRequest } from "../../../../src/replica/messages.ts";
 import type { Send, StepEffects } from "../../../../src/replica/step.ts";
+import { encodeBatch } from "../../../../src/store/commands/batch-codec.ts";
+import { SEMANTICS } from "../../../../src/store/commands/command.ts";
+import { userKey } from "../../../../src/store/key-space.ts";
 import { batchText } from "../../../support/batch-text.ts";
 import { ReplicaHarness, members, read, write } from "../harness.ts";
 
@@ -15,9 +20,10 @@ const batch = (...requests: readonly (WriteRequest | ReadRequest)[]): BatchReque
 const typeOf = ({ message }: Send): string => (message.type === "protocol" ? message.body.type : message.type);
 const count = (sends: readonly Send[], type: string): number => sends.filter((send) => typeOf(send) === type).length;
 
-/** A leader that has applied slot 1, with the write `first`. */
-function leader(): ReplicaHarness {
-  const harness = new ReplicaHarness(seededRandom(1), members);
+const standing = { type: "standing", promised: null, votes: [], next: null, floor: slot(0), highest: slot(1) } as const;
+
+/** A leader that has applied the write `first`. */
+function leader(harness = new ReplicaHarness(seededRandom(1), members)): ReplicaHarness {
   harness.ask(1, put("first"));
   harness.acceptorsHaveNothing();
   harness.acceptorsPromise();
@@ -66,6 +72,51 @@ describe("a read in one message with a write", () => {
     expect(harness.answer(2)).toBeNull();
     harness.acceptorsHaveNothing();
     expect(harness.answer(2)).toMatchObject({ replies: [{ type: "outcome" }, { type: "result" }] });
+  });
+
+  it("[R8] waits for its own batch while the reads of the batch before are served", () => {
+    const harness = leader();
+    harness.ask(2, batch(put("second"), read));
+    harness.ask(3, batch(put("third"), read));
+    harness.acceptorsVote();
+    expect(harness.answer(2)).toMatchObject({ replies: [{ revision: 3 }, { type: "result", revision: 3 }] });
+    harness.now += limits.batchGapMs;
+    harness.step({ type: "wake" });
+    harness.acceptorsVote();
+    expect(harness.answer(3)).toMatchObject({ replies: [{ revision: 4 }, { type: "result", revision: 4 }] });
+  });
+
+  it("ends in time if the set changes, and the new one does not open", () => {
+    const harness = leader();
+    harness.ask(2, batch(put("second"), read));
+    const first = firstSet(members);
+    harness.ask(3, { type: "status", digest: false, set: { ...first, epoch: 1, plan: "p", previous: first } });
+    harness.now += Math.max(limits.readMs, limits.writeMs);
+    harness.step({ type: "wake" });
+    expect(harness.answer(2)).toMatchObject({ replies: [{ type: "failed" }, { failure: "no-quorum" }] });
+  });
+
+  it("is sent elsewhere at once when the replica begins to load a snapshot", () => {
+    const harness = leader();
+    harness.ask(2, batch(put("second"), read));
+    const { send } = harness.ask(3, { type: "status", digest: false, reload: true });
+    expect(count(send, "inquire")).toBe(0);
+    harness.now += limits.writeMs;
+    harness.step({ type: "wake" });
+    expect(harness.answer(2)).toMatchObject({ replies: [{ type: "failed" }, { failure: "catching-up" }] });
+  });
+
+  it("[O4] is treated differently from a write over the quota, which always gets a barrier", () => {
+    const harness = new ReplicaHarness(seededRandom(1), members);
+    const entries = [{ slot: slot(1), value: encodeBatch(logTime(harness.now), [], SEMANTICS) }];
+    harness.step({ type: "peer", handle: 0, from: "enam", request: { type: "learn", entries, leader: null } });
+    leader(harness).usedBytes = limits.defaultQuotaBytes;
+    const target = { key: userKey(utf8("b")), condition: { type: "always" } } as const;
+    const admitted = { ...put("second"), operation: { type: "delete", ...target } } as const;
+    const refused = { ...put("third"), operation: { type: "put", value: utf8("1"), ...target } } as const;
+    const { send } = harness.ask(2, batch(admitted, refused));
+    expect(count(send, "accept")).toBe(3);
+    expect(count(send, "inquire")).toBeGreaterThan(1);
   });
 
   it("gets a barrier when the leadership is lost", () => {
@@ -118,25 +169,39 @@ describe("a read in one message with a write", () => {
   });
 });
 
+describe("a read at a follower", () => {
+  it("[R7] is served once the third acceptor has no vote in a slot that only the second reports", () => {
+    const harness = new ReplicaHarness(seededRandom(1), members);
+    const answer = (send: Send | undefined, highest: number): StepEffects => {
+      const body = { ...standing, highest: slot(highest) };
+      const reply = { type: "protocol", counter: 9, body } as const;
+      return harness.step({ type: "acceptor-answer", call: send?.call ?? 0, reply });
+    };
+    harness.ask(1, read);
+    harness.acceptorsHaveNothing();
+    const [first, second, ...others] = harness.ask(2, read).send;
+    expect(others).toEqual([]);
+    answer(first, 0);
+    const [third] = answer(second, 1).send;
+    expect(harness.answer(2)).toBeNull();
+    answer(third, 0);
+    expect(harness.answer(2)).toMatchObject({ type: "result" });
+  });
+});
+
 describe("the rows of a replica", () => {
-  const afterBarrier = (request: ReadRequest): StepEffects | undefined => {
+  const afterBarrier = (request: ReadRequest | BatchRequest): StepEffects | undefined => {
     const harness = new ReplicaHarness(seededRandom(1), members);
     harness.learn(batchText({ stamp: logTime(1), commands: [] }));
     harness.ask(1, request);
-    const standing = {
-      type: "standing",
-      promised: null,
-      votes: [],
-      next: null,
-      floor: slot(0),
-      highest: slot(1),
-    } as const;
     return answerAll(harness, "inquire", standing).find(({ reply }) => reply.length > 0);
   };
 
   it("[D1] need not be written for a linearizable read of a key, but for any other read", () => {
     expect(afterBarrier(read)?.restsOnRows).toBe(false);
     expect(afterBarrier({ ...read, query: { type: "position" } })?.restsOnRows).toBe(true);
+    expect(afterBarrier(batch(read, read))?.restsOnRows).toBe(false);
+    expect(afterBarrier(batch(read, { ...read, query: { type: "position" } }))?.restsOnRows).toBe(true);
     expect(afterBarrier({ ...read, consistency: { type: "local", maxAgeMs: 0 } })?.restsOnRows).toBe(true);
   });
 });
