@@ -24,7 +24,7 @@ const cases = [
 
 it("[M1-M12] [M14-M16] [M27, M28] all rules hold while the set changes, and changes complete without an operator", async () => {
   const kinds = [...crashPoints.map((point) => `struck-${point}`), ...cases];
-  const { missing } = await exercise([7, 17], kinds, () => ({ changes: true }), 60);
+  const { missing } = await exercise([5, 7, 8], kinds, () => ({ changes: true }), 60);
   expect(missing).toEqual([]);
 });
 

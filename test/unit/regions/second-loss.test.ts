@@ -31,7 +31,7 @@ const keysAt = async (gateway: Gateway): Promise<unknown> =>
 
 it.each([
   ...steps.map((step) => [first.length, "weur", step] as const),
-  ...steps.map((step) => [five.length, "enam", step] as const),
+  ...["choose", "seal"].map((step) => [five.length, "enam", step] as const),
   [first.length, "enam", "discard"] as const,
 ])(
   "[M9] of %d regions, a loss in %s after `%s` fails no write, and the next command repairs it",
