@@ -33,7 +33,7 @@ export interface Handover {
 
 /**
  * @param part a single decision, or the beginning of the log for the whole handover.
- * @param isKept the old acceptors have decided that this set stays, although it was doubted.
+ * @param isKept this set stays, although it was doubted.
  */
 export function startHandingOver(set: AcceptorSet, place: Place, part: Part, isKept = false): Move<Handover> {
   const { previous: old } = set;
@@ -116,6 +116,10 @@ function sealed(task: Handover, round: Round, place: Place, helped: boolean): Mo
     return ask.length > 0 ? { task: { ...task, stage: "inherit" }, ask } : { task, result: resultOf(task) };
   }
   if (round.pending.length > 0) return { task };
+  // M28: a replaced plan never inherits, so one inherited log proves that this set stays.
+  const isDoubted = [...repliesOf(round, "old", "doubted").values()].some((doubt) => doubt.set.epoch === set.epoch);
+  if (isDoubted && regionsWith(task, ({ log }) => log === null).length > 0)
+    return startHandingOver(set, place, part, true);
   // The old set may be gone because nothing of it is needed any more.
   const next = part.kind === "decision" ? part : nextPart(task);
   if (next !== null && JSON.stringify(next) !== JSON.stringify(part)) return read(task, next, place);

@@ -63,6 +63,17 @@ export const lostPlan: readonly Twin[] = [
     expected: /\[M26, M27\]/,
   },
   {
+    name: "doubts-a-set-that-has-inherited",
+    area,
+    rule: "M28",
+    wrong: "An acceptor that has missed the change never inherits, so one lost region stops the new set.",
+    file: "src/paxos/change/handover.ts",
+    find: "if (isDoubted &&",
+    replace: "if (false &&",
+    check: "test/unit/paxos/change/lost-plan.test.ts",
+    expected: /\[M28\] an acceptor that has inherited/,
+  },
+  {
     name: "leaves-before-the-set-opens",
     area,
     rule: "M22",

@@ -195,3 +195,17 @@ test("[M26] the driver of the plan in the place of a lost one gets the whole tim
   const epochAfter = (ms: number) => abandonedPlan(storage, storage.storedIdentity, objects.now + ms)?.set.epoch;
   expect([limits.abandonedPlanMs - 1, limits.abandonedPlanMs].map(epochAfter)).toEqual([undefined, lost.epoch + 1]);
 });
+
+test("[M28] an acceptor that has inherited proves that its set stays, so any driver ends a doubt", () => {
+  const objects = new AcceptorObjects();
+  objects.vote(objects.first, all, LOG, 1, ballot(1, "p", "p"), "v");
+  const set = objects.change(objects.first, {}, onlyChoosing);
+  objects.choose(objects.prepare(objects.first, { lost: set }), preparing("wnam"), 1, set);
+  objects.down.add("wnam");
+  expect(objects.run(startHandover(objects.place, set)).opened).toEqual(set);
+  objects.down.clear();
+  objects.wipe("weur");
+  // The set needs its acceptor in wnam now, and that one needs the page of the acceptor with the doubt.
+  const next = objects.change(set);
+  expect(objects.state(next, "wnam", LOG)).toMatchObject({ votes: [{ value: "v" }] });
+});
