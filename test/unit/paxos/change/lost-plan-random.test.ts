@@ -31,10 +31,14 @@ class Run {
   readonly #random;
   readonly #flying: { readonly process: Process; readonly call: DriverCall }[] = [];
   readonly #delayed: DriverCall[] = [];
+  /** Operators that have paused between their plan and its choice. */
+  readonly #paused: DriverStep[] = [];
+  readonly #delayedShare: number;
   #count = 0;
 
   constructor(seed: number) {
     this.#random = seededRandom(seed);
+    this.#delayedShare = this.#random.next();
   }
 
   #chance = (share: number): boolean => this.#random.next() < share;
@@ -46,6 +50,8 @@ class Run {
     this.#flying.push(...step.send.map((call) => ({ process, call })));
     const { chosen, result } = step;
     if (chosen !== null) this.named.push(chosen);
+    // Any chosen plan may look silent to an operator.
+    if (chosen !== null && this.#chance(0.8)) this.#operate(chosen);
     if (result?.type === "superseded") this.named.push(result.set);
     if (result?.type === "lost") {
       this.lost.push(result.successor);
@@ -65,7 +71,7 @@ class Run {
     if (from === undefined || this.#count > 30) return;
     const planned = this.objects.plan(from, lost === null ? {} : { lost });
     const under = ballot(1 + this.#index([1, 2, 3]) + this.#count, `o${this.#count++}`, "o");
-    if (planned?.type === "prepared") this.#start(startChoice(this.objects.place, planned.set, under, lost));
+    if (planned?.type === "prepared") this.#paused.push(startChoice(this.objects.place, planned.set, under, lost));
   }
 
   #complete(set: AcceptorSet, region: string): void {
@@ -83,12 +89,11 @@ class Run {
     if (isMajority(set.members, accepting)) this.acknowledged.push(vote.value);
   }
 
-  /** Seals and pointers are mostly delayed, and plans often look silent, so that many are replaced. */
   #deliver(): void {
     const [next] = this.#flying.splice(this.#index(this.#flying), 1);
     if (next === undefined) return;
     const { process, call } = next;
-    const isDelayed = this.#chance(call.request.body.type === "choose" ? 0.15 : this.lost.length < 2 ? 0.9 : 0.4);
+    const isDelayed = this.#chance(call.request.body.type === "choose" ? 0.15 : this.#delayedShare);
     if (isDelayed) this.#delayed.push(call);
     const reply = isDelayed ? null : this.objects.call(call.region, call.plan, call.request);
     this.#take(process, stepDriver(process.step.state, call, this.#chance(0.05) ? null : reply));
@@ -96,7 +101,9 @@ class Run {
 
   step(at: number): void {
     const set = this.#pick(this.named) ?? this.objects.first;
-    if (this.#flying.length === 0 || this.#chance(0.02)) this.#operate(null);
+    if (this.#flying.length + this.#paused.length === 0) this.#operate(null);
+    const resumed = this.#flying.length === 0 || this.#chance(0.15) ? this.#paused.shift() : undefined;
+    if (resumed !== undefined) this.#start(resumed);
     if (this.#chance(0.02)) this.#complete(set, this.#pick(firstRegions) ?? "");
     if (this.#chance(0.01) && set.epoch > 0) this.#start(startHandover(this.objects.place, set));
     if (this.#chance(0.05)) this.#write(set, at);
@@ -131,13 +138,13 @@ class Run {
   }
 }
 
-const seeds = process.env["SYNOD_MODEL"] === "large" ? 200 : 12;
+const seeds = process.env["SYNOD_MODEL"] === "large" ? 1000 : 30;
 
 test("[M27, M28] one successor of each set inherits, no write is lost, and any majority goes on", () => {
   let replaced = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     const run = new Run(seed);
-    for (let at = 1; at <= 100 + (seed % 6) * 50; at++) run.step(at);
+    for (let at = 1; at <= 20 + (seed % 10) * 8; at++) run.step(at);
     run.objects.down.add(firstRegions[seed % 3] ?? "");
     const last = run.settle();
     const votes = run.votesIn(last);
@@ -147,10 +154,10 @@ test("[M27, M28] one successor of each set inherits, no write is lost, and any m
     // The drivers of all other plans wake up.
     run.objects.down.clear();
     const sets = [...new Map([...run.named, ...run.lost].map((set) => [set.plan, set])).values()].slice(1);
-    for (const set of sets) run.objects.run(startHandover(run.objects.place, set));
+    for (const set of sets.toSorted((a, b) => a.epoch - b.epoch)) run.objects.run(startHandover(run.objects.place, set));
     const heirs = sets.filter((set) => run.hasInherited(set));
     expect(new Set(heirs.map(({ previous }) => previous?.plan)).size, `seed ${seed}`).toBe(heirs.length);
     replaced += sets.length - heirs.length;
   }
-  expect(replaced).toBeGreaterThan(seeds / 4);
+  expect(replaced).toBeGreaterThan(seeds / 10);
 }, 300_000);

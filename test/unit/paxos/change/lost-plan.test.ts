@@ -209,3 +209,21 @@ test("[M28] an acceptor that has inherited proves that its set stays, so any dri
   const next = objects.change(set);
   expect(objects.state(next, "wnam", LOG)).toMatchObject({ votes: [{ value: "v" }] });
 });
+
+test("[M27] a seal for a replaced plan is no vote for the one in its place", () => {
+  const { objects, lost, seal } = withChosenPlan();
+  objects.down.add("enam");
+  const second = objects.change(objects.first, { lost, regions: elsewhere }, onlyChoosing);
+  const third = objects.prepare(objects.first, { lost: second, regions: elsewhere });
+  objects.down.clear();
+  expect(seal("enam")).toBe("page");
+  expect(objects.choose(third, undefined, 1, second).opened).toEqual(third);
+});
+
+test("[M28] a late proposal about an earlier plan does not end the doubt about a later one", () => {
+  const { objects, lost, seal, propose } = withChosenPlan();
+  const second = objects.change(objects.first, { lost }, onlyChoosing);
+  objects.change(objects.first, { lost: second }, onlyChoosing);
+  propose(preparing(...all), 9);
+  expect(all.map((region) => seal(region, second))).toEqual(["doubted", "doubted", "doubted"]);
+});
