@@ -66,8 +66,7 @@ class Run {
   }
 
   #operate(lost: AcceptorSet | null): void {
-    const from =
-      lost === null ? this.#pick(this.named) : this.named.find(({ plan }) => plan === lost.previous?.plan);
+    const from = lost === null ? this.#pick(this.named) : this.named.find(({ plan }) => plan === lost.previous?.plan);
     if (from === undefined || this.#count > 30) return;
     const planned = this.objects.plan(from, lost === null ? {} : { lost });
     const under = ballot(1 + this.#index([1, 2, 3]) + this.#count, `o${this.#count++}`, "o");
@@ -154,7 +153,8 @@ test("[M27, M28] one successor of each set inherits, no write is lost, and any m
     // The drivers of all other plans wake up.
     run.objects.down.clear();
     const sets = [...new Map([...run.named, ...run.lost].map((set) => [set.plan, set])).values()].slice(1);
-    for (const set of sets.toSorted((a, b) => a.epoch - b.epoch)) run.objects.run(startHandover(run.objects.place, set));
+    for (const set of sets.toSorted((a, b) => a.epoch - b.epoch))
+      run.objects.run(startHandover(run.objects.place, set));
     const heirs = sets.filter((set) => run.hasInherited(set));
     expect(new Set(heirs.map(({ previous }) => previous?.plan)).size, `seed ${seed}`).toBe(heirs.length);
     replaced += sets.length - heirs.length;
