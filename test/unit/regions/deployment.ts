@@ -2,7 +2,7 @@
  * A deployment on virtual time for directed tests: the real routes, and the real executors of acceptors, replicas and
  * Checkers. A call between two regions takes `tripMs`, and a test can lose or delay any of them.
  */
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { expect } from "vitest";
 import type { RegionChangeJson } from "../../../src/client/json-types.ts";
 import type { Trimming } from "../../../src/replica/start.ts";
@@ -110,6 +110,8 @@ export class Deployment {
       await setImmediate();
       if (state.hasEnded) return work;
       const event = this.#events.shift();
+      // Without an event, only real work can be left, such as a digest in the thread pool.
+      if (event === undefined) await setTimeout(5);
       this.now = event?.at ?? this.now + 1_000;
       if (this.now > latest) throw new Error("the work has not ended within an hour");
       event?.run();
