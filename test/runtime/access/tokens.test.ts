@@ -66,12 +66,12 @@ it("/status warns root, and no other token, of a root token below 20 characters"
 it("turns go by the token, whatever the client calls itself, and a guessed secret does not take them", async () => {
   const { id, secret } = await createToken([keysIn(freshNamespace())]);
   await at("GET /tokens/self", secret);
-  const admit = vi.spyOn(isolateMemory.clients, "admit");
-  onTestFinished(() => admit.mockRestore());
+  const arrived = vi.spyOn(isolateMemory.clients.activity, "arrived");
+  onTestFinished(() => arrived.mockRestore());
   const sent = { a: secret, b: secret, c: drawSecret(platformRandom, id, "synod"), d: "first" };
   for (const [agent, one] of Object.entries(sent))
     await at("GET /version", one, { headers: { "user-agent": agent } }, { SYNOD_GATHER: "true" });
-  expect(admit.mock.calls.map(([name]) => name.trim())).toEqual([id, id, "c", "d"]);
+  expect(arrived.mock.calls.map(([name]) => name.trim())).toEqual([id, id, "c", "d"]);
 });
 
 it("[Z18] default is listed and backed up even if no request has used it since an upgrade", async () => {
