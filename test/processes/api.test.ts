@@ -65,7 +65,7 @@ describe("over a raw socket", () => {
 
   it.each([
     ["announced", "Content-Length: 999999999\r\n\r\nabc"],
-    ["as it comes", `Transfer-Encoding: chunked\r\n\r\n${`10000\r\n${"x".repeat(65_536)}\r\n`.repeat(9)}0\r\n\r\n`],
+    ["as it comes", `Transfer-Encoding: chunked\r\n\r\n${`10000\r\n${"x".repeat(65_536)}\r\n`.repeat(25)}0\r\n\r\n`],
   ])("refuses too large a body, %s", async (_, rest) => {
     const { status } = await raw(synod.url, `PUT /kv/large HTTP/1.1\r\nHost: synod\r\nConnection: close\r\n${rest}`);
     expect(status).toBe(413);

@@ -91,7 +91,8 @@ describe("reading", () => {
   test("a transaction that would answer too much is refused before it is read", () => {
     let refused: unknown;
     const most = mostRows((store) => {
-      refused = store.readTransaction(transaction([], [rangeStep("", "~"), rangeStep("", "~", { limit: 1_000_000 })]));
+      const steps = Array.from({ length: 4 }, () => [rangeStep("", "~"), rangeStep("", "~", { limit: 1_000_000 })]);
+      refused = store.readTransaction(transaction([], steps.flat()));
     });
     expect([refused, most]).toEqual(["result-too-large", expect.any(Number)]);
     expect(most).toBeLessThanOrEqual(onePage);

@@ -11,7 +11,8 @@ import { readWhole } from "../../../../workers/replica-client/whole-ranges.ts";
 import { compact, put } from "../../store/driver.ts";
 import { OneStore } from "../one-store.ts";
 
-const value = "v".repeat(400 * 1024);
+/** Three of these exceed the result of a transaction. */
+const value = "v".repeat(Math.ceil(limits.transactionResultBytes / 3));
 const names = Array.from({ length: 3 }, (_, at) => `k${at}`);
 const linearizable = { type: "linearizable" } as const;
 
