@@ -31,6 +31,7 @@ const all: readonly (readonly [Load, number])[] = [
   ["puts", 63],
   ["puts", 255],
   ["linearizable", 63],
+  ["local", 63],
   ["mixed", 63],
   ["batch", 1],
   ["pipeline", 1],
