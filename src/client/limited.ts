@@ -39,7 +39,8 @@ const longestTimerMs = 2 ** 31 - 1;
 
 /** Calls `run` after `ms`, however long that is. @returns a function that cancels the call. */
 export function after(ms: number, run: () => void): () => void {
-  let timer: ReturnType<typeof setTimeout> | undefined;
+  // Without a deadline it stays undefined, which every `clearTimeout` accepts, though not in the types of Workers.
+  let timer: ReturnType<typeof setTimeout>;
   const start = (leftMs: number): void => {
     const next = leftMs > longestTimerMs ? () => start(leftMs - longestTimerMs) : run;
     timer = setTimeout(next, Math.max(0, Math.min(leftMs, longestTimerMs)));
