@@ -10,6 +10,8 @@ import type { System } from "./system.ts";
 import { runWrk } from "./wrk.ts";
 
 const probeMs = 1_000;
+/** With the default name, the gateway would take the probe and the pipeline for one client that sends two requests at once. */
+const put = { method: "PUT", body: "x", headers: { "user-agent": "probe" } };
 const loads: readonly (readonly [title: string, requests: readonly string[] | "pipeline"])[] = [
   ["puts of 512 KiB", [http("PUT", "/kv/large", "x".repeat(512 * 1024))]],
   ["`/batch` of 100 puts", requestsOf("batch", "synod")],
@@ -21,7 +23,7 @@ export async function printProbed(resources: Resources, options: Options, { gate
   const [gateway = ""] = gateways;
   const probe = async (): Promise<void> => {
     for (const until = performance.now() + seconds * 1_000; performance.now() < until; await setTimeout(probeMs))
-      await (await fetch(`${gateway}/kv/probe`, { method: "PUT", body: "x" })).text();
+      await (await fetch(`${gateway}/kv/probe`, put)).text();
   };
   const rows = [["one connection sends", "alone, per s", "beside a put each second", "ratio"]];
   for (const [title, requests] of loads) {
