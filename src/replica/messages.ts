@@ -165,8 +165,11 @@ export type Query =
     }
   | ({ readonly type: "outline" } & OutlineWanted)
   | ({ readonly type: "wait-lists" } & PageWanted)
-  /** One page of a range. All later pages have the revision of the first in `range.revision`. */
-  | { readonly type: "range"; readonly range: RangeQuery; readonly place: RangePosition }
+  /**
+   * One page of a range. All later pages have the revision of the first in `range.revision`. `inParts` on a first page lets
+   * the replica end the range after `rangePartKeys`, or refuse it in another order than by key. Older replicas ignore it.
+   */
+  | { readonly type: "range"; readonly range: RangeQuery; readonly place: RangePosition; readonly inParts?: true }
   /** A transaction that only reads. */
   | { readonly type: "transaction"; readonly transaction: Transaction }
   /** `keys`: the greatest number of the lease's keys to return. */
@@ -264,7 +267,8 @@ export type QueryResult =
   | ({ readonly type: "wait-lists"; readonly revision: Revision } & WaitLists)
   | { readonly type: "compacted"; readonly compactedRevision: Revision }
   | { readonly type: "future" }
-  | { readonly type: "range"; readonly range: RangeResult; readonly revision: Revision }
+  /** With `next`, the result is that of the range up to this key. Only `inParts` allows it. */
+  | { readonly type: "range"; readonly range: RangeResult; readonly revision: Revision; readonly next?: ByteString }
   | { readonly type: "transaction"; readonly succeeded: boolean; readonly responses: readonly TxnResponse[] }
   | { readonly type: "refused"; readonly why: Refusal; readonly compactedRevision: Revision }
   | { readonly type: "lease"; readonly lease: LeaseState | null; readonly keys: readonly ByteString[] }

@@ -30,7 +30,7 @@ import type { EventBounds, EventQuery, Events } from "./history/events.ts";
 import type { Remembered } from "./commands/outcomes.ts";
 import type { RestoreState } from "./restore/state.ts";
 import type { StoreTables } from "./tables.ts";
-import type { RangePosition, Stretch } from "./keys/ranges.ts";
+import type { RangePart, RangePosition, Stretch } from "./keys/ranges.ts";
 import { pageDigest, rangesAfter } from "./page-digest.ts";
 import type { Cursor, PageDigest, RowRange } from "./page-digest.ts";
 import type { KeyRange, RangeQuery, RangeResult, Transaction } from "./transactions/transaction.ts";
@@ -138,6 +138,11 @@ export abstract class StoreReader {
   countWithin(range: KeyRange, at: Revision | null, atMost: number, limit: number): number | null {
     const { keys, deleted } = this.tables.ranges.scan(range, at ?? this.revision, Math.min(atMost, limit + 1), limit);
     return keys + deleted > limit ? null : keys;
+  }
+
+  /** As in `Ranges`. */
+  firstPart(range: KeyRange, at: Revision | null, size: number): RangePart {
+    return this.tables.ranges.firstPart(range, at ?? this.revision, size);
   }
 
   /** As in `Ranges`, at the current revision. */

@@ -23,7 +23,7 @@ import {
   withRegions,
 } from "./envelope.ts";
 import type { Decoded } from "./envelope.ts";
-import { withMore } from "./extension.ts";
+import { moreIn, withMore } from "./extension.ts";
 import { status, withDetails } from "./status-codec.ts";
 import { fitToMessage } from "./message-size.ts";
 import { listOf, readWrite, decodeFastReply, decodeFastRequest } from "./fast-path.ts";
@@ -146,8 +146,19 @@ const packEventQuery = (query: EventQuery): object => ({
   ...(query.also === undefined ? {} : { also: query.also.map(packRange) }),
 });
 
-export const decodeClientRequest = (message: unknown): Decoded<ClientRequest> =>
-  decode<ClientRequest>(requestSchema, message, decodeFastRequest);
+/** Adds what older replicas would refuse in the body. @param message has only this request. */
+export const withReadHints = (message: string, request: ClientRequest | undefined): string =>
+  request?.type === "read" && request.query.type === "range" && request.query.inParts === true
+    ? withMore(message, { inParts: true })
+    : message;
+
+const readHints = v.object({ inParts: v.literal(true) });
+
+export function decodeClientRequest(message: unknown): Decoded<ClientRequest> {
+  const decoded = decode<ClientRequest>(requestSchema, message, decodeFastRequest);
+  if (!decoded.ok || decoded.body.type !== "read" || decoded.body.query.type !== "range") return decoded;
+  return { ...decoded, body: { ...decoded.body, query: { ...decoded.body.query, ...moreIn(decoded, readHints) } } };
+}
 
 const failure = v.picklist([
   "no-quorum",

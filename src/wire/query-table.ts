@@ -76,13 +76,14 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
   },
   range: {
     since: 1,
-    fields: { range: 1, place: 1 },
+    fields: { range: 1, place: 1, inParts: 1 },
     schema: v.strictObject({
       type: v.literal("range"),
       range: readBy(readRangeQuery, "a range"),
       place: v.strictObject({ after: v.nullable(byteStringSchema), skip: whole }),
     }),
-    pack: (query) => ({ ...query, range: packRangeQuery(query.range) }),
+    // `inParts` travels in the envelope: see `withReadHints`.
+    pack: ({ type, range, place }) => ({ type, range: packRangeQuery(range), place }),
     coalesces: false,
   },
   transaction: {

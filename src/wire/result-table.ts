@@ -97,6 +97,7 @@ export const resultCodec = objectCodecOf<QueryResult>({
       type: v.literal("range"),
       range: readBy(readRangeResult, "a range's result"),
       revision: revisionSchema,
+      next: v.exactOptional(byteStringSchema),
     }),
     pack: (result) => ({ ...result, range: packRangeResult(result.range) }),
   },

@@ -11,7 +11,7 @@ import { oldestSemantics } from "../../src/store/commands/command.ts";
 import { operationTable } from "../../src/store/commands/operation-table.ts";
 import type { Instant } from "../../src/support/brand.ts";
 import { limits } from "../../src/support/limits.ts";
-import { clientMessage, decodeClientReply, encodeClientBody } from "../../src/wire/client-codec.ts";
+import { clientMessage, decodeClientReply, encodeClientBody, withReadHints } from "../../src/wire/client-codec.ts";
 import { withMayWait } from "../../src/wire/envelope.ts";
 import { queryTable } from "../../src/wire/query-table.ts";
 import { replicaName } from "../context.ts";
@@ -144,7 +144,7 @@ async function send(
   const [nearest = region] = replicasOf(context);
   const bodies = requests.map(({ body }) => body);
   const message = clientMessage(bodies, region === nearest ? null : nearest, context.clock());
-  const marked = context.mayWait === true ? withMayWait(message) : message;
+  const marked = withReadHints(context.mayWait === true ? withMayWait(message) : message, requests[0]?.request);
   const text = await context.transport.call("client", context.address(region), marked, timeoutMs);
   const decoded = text === null ? null : decodeClientReply(text);
   if (decoded?.ok !== true) return [];

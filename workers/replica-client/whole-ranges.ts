@@ -9,7 +9,7 @@ import { byteString } from "../../src/support/bytes.ts";
 import { limits } from "../../src/support/limits.ts";
 import type { Consistency } from "../../src/replica/messages.ts";
 import type { Entry } from "../../src/store/keys/entry.ts";
-import { inKeyOrder, rangeStart } from "../../src/store/keys/ranges.ts";
+import { inKeyOrder, isStart, rangeStart } from "../../src/store/keys/ranges.ts";
 import type { RangePosition } from "../../src/store/keys/ranges.ts";
 import type { RangeQuery, RangeResult } from "../../src/store/transactions/transaction.ts";
 import { Problem } from "../http/responses/problems.ts";
@@ -27,11 +27,15 @@ export interface AtMost {
   readonly enoughBytes?: number;
   /** Such a continuation begins at the last key and a zero byte. It is not counted, so its count is 0. */
   readonly skipsCount?: boolean;
+  /** A range of many keys may end early, with `next`. If a replica must sort it, it is refused instead. */
+  readonly inParts?: boolean;
 }
 
 export interface WholeRanges {
   /** In the order of the queries. */
   readonly ranges: readonly RangeResult[];
+  /** With `inParts`: the key at which the last range was ended. Entries, `more` and `count` are those up to it. */
+  readonly next: ByteString | null;
   /**
    * The store's revision at the replica that answered first. The ranges are read at it, unless a query names another
    * one.
@@ -75,11 +79,14 @@ async function readOnce(
 ): Promise<WholeRanges> {
   const ranges: RangeResult[] = [];
   let first: Read<"range"> | null = null;
+  let next: ByteString | null = null;
   let bytes = 0;
+  const inParts = atMost?.inParts === true;
   for (const wanted of queries) {
     const query = isSortedHere(wanted) ? { ...wanted, sort: byKey } : wanted;
     const entries: Entry[] = [];
     let [count, position, more] = [0, atMost?.skipsCount === true ? uncountedStart(wanted) : rangeStart, true];
+    let [{ range }, sortedKeys] = [query, 0];
     while (more && (query.limit === 0 || entries.length < query.limit)) {
       // In a runtime that holds gateway and replicas, reading continues from page to page without serving other
       // requests. This pause lets them in.
@@ -88,9 +95,18 @@ async function readOnce(
       const at = query.revision ?? first?.revision ?? null;
       // Later pages are read at the revision of the first, so any replica that has reached it can answer.
       const level = first === null ? consistency : ({ type: "session", atLeast: first.revision } as const);
-      const request = { type: "range", range: { ...query, limit, revision: at }, place: position } as const;
-      const page: Read<"range"> = await read(context, level, request, "range");
+      // A replica sorts the whole range again for each page.
+      if (!inKeyOrder(query)) sortedKeys += count;
+      if (inParts && sortedKeys > limits.rangePartKeys) throw atMost.tooLarge();
+      const request = { type: "range", range: { ...query, range, limit, revision: at }, place: position } as const;
+      const hint = inParts && isStart(position) ? { inParts } : {};
+      const page: Read<"range"> = await read(context, level, { ...request, ...hint }, "range");
       first ??= page;
+      if (page.result.next !== undefined) {
+        if (!inKeyOrder(wanted)) throw new Problem("too-many-keys", "a sorted range cannot be read in parts");
+        ({ next } = page.result);
+        range = { ...range, end: next };
+      }
       if (entries.length === 0) ({ count } = page.result.range);
       entries.push(...page.result.range.entries);
       ({ more } = page.result.range);
@@ -102,7 +118,7 @@ async function readOnce(
     ranges.push({ entries: query === wanted ? entries : sorted(entries, wanted.sort), more, count });
   }
   if (first === null) throw new Error("there is something to read");
-  return { ranges, revision: first.revision, headers: first.headers };
+  return { ranges, next, revision: first.revision, headers: first.headers };
 }
 
 const byKey = { target: "key", descending: false } as const;

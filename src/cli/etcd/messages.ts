@@ -40,6 +40,8 @@ export interface RangeResponse {
   readonly kvs?: readonly KeyValue[];
   readonly more?: boolean;
   readonly count?: string;
+  /** Synod's own field: the response covers the range only up to this key. */
+  readonly next_key?: string;
 }
 
 export interface RequestOp {

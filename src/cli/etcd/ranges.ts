@@ -1,6 +1,7 @@
 /**
  * Reads ranges of any size, alone or in a transaction that only reads. Synod returns one page for each request, and all
- * pages of a call are read at one revision. Upholds I4.
+ * pages of a call are read at one revision. Synod divides a range of many keys into parts, and the first page of each part
+ * has its count and its end. Upholds I4.
  */
 import type { Caller } from "./calls.ts";
 import { encode } from "./codec.ts";
@@ -40,12 +41,12 @@ export class Ranges {
   /** @returns a `RangeResponse`, which may be encoded. */
   async range(request: RangeRequest, caller: Caller): Promise<object> {
     const isPaged = isInKeyOrder(request) && request.range_end !== undefined && request.count_only !== true;
-    const first = await this.#send<RangeResponse>("kv/range", isPaged ? pageOf(request) : request, caller).catch(
-      ifTooLarge,
-    );
-    if (first !== null && (!isPaged || isLast(first, first.kvs?.length ?? 0, limitOf(request)))) return first;
+    const sent = isPaged ? pageOf(request) : partOf(request);
+    const first = await this.#send<RangeResponse>("kv/range", sent, caller).catch(ifTooLarge);
+    const isWhole = first !== null && first.next_key === undefined;
+    if (isWhole && (!isPaged || isLast(first, first.kvs?.length ?? 0, limitOf(request)))) return first;
     // The first page is used once, and is not held while the call waits.
-    const known = first === null || this.#paging >= etcdLimits.pagedRanges ? [] : [first];
+    const known = first === null || !isInKeyOrder(request) || this.#paging >= etcdLimits.pagedRanges ? [] : [first];
     return this.#inTurn(caller, async () => this.#whole(request, caller, known.pop() ?? null, undefined));
   }
 
@@ -137,18 +138,27 @@ export class Ranges {
     const first = known ?? (await read(query));
     const revision = named ?? part?.revision ?? first.header?.revision ?? "0";
     const limit = limitOf(query);
-    let [page, count] = [first, 0];
+    let [page, next, count] = [first, first.next_key, Number(first.count ?? 0)];
+    let [taken, more] = [0, false];
     for (;;) {
       const { kvs = [] } = page;
-      const bytes = result.add(kvs) + (part?.bytes ?? 0);
+      const kept = kvs.slice(0, limit - taken);
+      const bytes = result.add(kept) + (part?.bytes ?? 0);
       if (bytes > etcdLimits.responseBytes) throw failing.responseTooLarge(bytes, etcdLimits.responseBytes);
-      count += kvs.length;
-      if (isLast(page, count, limit)) break;
-      const rest = limit === Infinity ? "0" : String(limit - count);
-      // Counting the rest for each page would take time with the square of the size.
-      page = await read({ ...query, skip_count: true, key: successorOf(kvs.at(-1)), limit: rest, revision });
+      taken += kept.length;
+      more ||= kept.length < kvs.length || (taken === limit && page.more === true);
+      // After the limit, the other parts are still counted. One entry of them shows that there are more.
+      const rest = { ...query, limit: limit === Infinity ? "0" : String(Math.max(1, limit - taken)), revision };
+      if (!isLast(page, taken, limit)) {
+        const end = next ?? query.range_end ?? "";
+        // Counting the rest for each page would take time with the square of the size.
+        page = await read({ ...rest, skip_count: true, key: successorOf(kvs.at(-1)), range_end: end });
+      } else if (next !== undefined) {
+        page = await read({ ...rest, key: next });
+        next = page.next_key;
+        count += Number(page.count ?? 0);
+      } else return result.finish(part?.header ?? first.header, more, count === 0 ? undefined : String(count));
     }
-    return result.finish(part?.header ?? first.header, page.more === true, first.count);
   }
 }
 
@@ -157,10 +167,14 @@ function ifTooLarge(error: unknown): null {
   throw error;
 }
 
-const pageOf = (request: RangeRequest): object => ({ ...request, max_bytes: String(etcdLimits.pageBytes) });
+const partOf = (request: RangeRequest): object =>
+  request.range_end === undefined ? request : { ...request, in_parts: true };
+const pageOf = (request: RangeRequest): object => ({ ...partOf(request), max_bytes: String(etcdLimits.pageBytes) });
 const successorOf = (entry: KeyValue | undefined): string =>
   Buffer.concat([Buffer.from(entry?.key ?? "", "base64"), Buffer.alloc(1)]).toString("base64");
-const limitOf = ({ limit }: RangeRequest): number => (Number(limit ?? 0) > 0 ? Number(limit) : Infinity);
+/** No range reaches a limit above the exact integers, and a rounded one could exceed int64. */
+const limitOf = ({ limit = "0" }: RangeRequest): number =>
+  Number(limit) > 0 && Number.isSafeInteger(Number(limit)) ? Number(limit) : Infinity;
 const isLast = ({ more }: RangeResponse, count: number, limit: number): boolean => more !== true || count >= limit;
 
 /** etcd does not sort in an unknown order, and without an order it sorts upwards. Synod refuses an unknown target. */

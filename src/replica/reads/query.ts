@@ -23,16 +23,8 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       return { type: "position", slot: store.appliedSlot, isClosed };
     case "backup":
       return { type: "backup", page: store.backupPage(query.id, query.cursor) };
-    case "range": {
-      const bounds = { limit: limits.pageKeys, maxBytes: limits.pageBytes };
-      // In another order, each page reads the whole range.
-      const wanted = isStart(query.place) || !inKeyOrder(query.range) ? Infinity : 0;
-      const count = store.countWithin(query.range.range, query.range.revision, wanted, limits.rangeKeys);
-      if (count === null) return tooManyKeys(store);
-      const range = store.range(query.range, query.place, bounds, isStart(query.place) ? count : 0);
-      if ("type" in range) return unreadable(range);
-      return { type: "range", range, revision: query.range.revision ?? store.revision };
-    }
+    case "range":
+      return rangePage(store, query);
     case "transaction": {
       const read = store.readTransaction(query.transaction);
       if (typeof read !== "string") return { type: "transaction", ...read };
@@ -107,6 +99,21 @@ export function answerIfSmall(store: Store, query: Query, clock: Instant): Query
   }
   const isOneKey = query.type === "range" && query.range.range.end === null;
   return examinesMany[query.type] && !isOneKey ? null : answer(store, query, clock);
+}
+
+function rangePage(store: Store, query: Extract<Query, { readonly type: "range" }>): QueryResult {
+  const { range: wanted, place } = query;
+  const part = query.inParts === true ? store.firstPart(wanted.range, wanted.revision, limits.rangePartKeys) : null;
+  const next = part?.next ?? null;
+  // In another order, each page reads the whole range.
+  const atMost = isStart(place) || !inKeyOrder(wanted) ? Infinity : 0;
+  const count = part?.count ?? store.countWithin(wanted.range, wanted.revision, atMost, limits.rangeKeys);
+  if (count === null || (next !== null && !inKeyOrder(wanted))) return tooManyKeys(store);
+  const shortened = next === null ? wanted : { ...wanted, range: { ...wanted.range, end: next } };
+  const bounds = { limit: limits.pageKeys, maxBytes: limits.pageBytes };
+  const range = store.range(shortened, place, bounds, isStart(place) ? count : 0);
+  if ("type" in range) return unreadable(range);
+  return { type: "range", range, revision: wanted.revision ?? store.revision, ...(next === null ? {} : { next }) };
 }
 
 function lookUp(

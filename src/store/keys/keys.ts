@@ -398,21 +398,29 @@ export class Keys {
     for (let rest = span; keys < atMost && deleted <= deletedAtMost;) {
       // The steps grow with the deleted keys, so few statements are needed.
       const step = Math.max(atMost - keys, Math.min(deleted, scannedAtOnce));
-      const [row] = this.#sql.all(
-        `${namesIn(rest)} SELECT count(*) AS n, max(name) AS last,
-           total((SELECT version FROM entries WHERE key = name AND mod <= ? ORDER BY mod DESC LIMIT 1) > 0) AS living
-         FROM (SELECT name FROM names WHERE name IS NOT NULL LIMIT ? + 0)`,
-        ...spanBindings(rest),
-        at,
-        step,
-      );
-      assert(row !== undefined, "a count has a row");
-      keys += numberIn(row, "living");
-      deleted += numberIn(row, "n") - numberIn(row, "living");
-      if (numberIn(row, "n") < step) break;
-      rest = { ...span, from: byteString(bytesIn(row, "last")), exclusive: true };
+      const part = this.countPart(rest, at, step);
+      keys += part.keys;
+      deleted += part.deleted;
+      if (part.last === null) break;
+      rest = { ...span, from: part.last, exclusive: true };
     }
     return { keys: Math.min(keys, atMost), deleted };
+  }
+
+  /** Counts among the first `size` keys of a span, deleted ones included. `last` is null if the span has fewer. */
+  countPart(span: Span, at: Revision, size: number): Scanned & { readonly last: ByteString | null } {
+    this.flush(span);
+    const [row] = this.#sql.all(
+      `${namesIn(span)} SELECT count(*) AS n, max(name) AS last,
+           total((SELECT version FROM entries WHERE key = name AND mod <= ? ORDER BY mod DESC LIMIT 1) > 0) AS living
+         FROM (SELECT name FROM names WHERE name IS NOT NULL LIMIT ? + 0)`,
+      ...spanBindings(span),
+      at,
+      size,
+    );
+    assert(row !== undefined, "a count has a row");
+    const [all, keys] = [numberIn(row, "n"), numberIn(row, "living")];
+    return { keys, deleted: all - keys, last: all < size ? null : byteString(bytesIn(row, "last")) };
   }
 
   /** The number of the first keys of a span, deleted ones included, and the last of them. Null if there are none. */

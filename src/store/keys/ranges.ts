@@ -28,6 +28,13 @@ export interface Stretch {
   readonly more: boolean;
 }
 
+/** The beginning of a range, and the number of keys that exist in it. */
+export interface RangePart {
+  readonly count: number;
+  /** The end of the part, where the rest of the range begins. Null if the part is the whole range. */
+  readonly next: ByteString | null;
+}
+
 export const rangeStart: RangePosition = { after: null, skip: 0 };
 
 export const isStart = ({ after, skip }: RangePosition): boolean => after === null && skip === 0;
@@ -83,6 +90,15 @@ export class Ranges {
     const scanned = this.#keys.scan(asSpan(range, null), at, atMost, deletedAtMost);
     this.#examined += scanned.keys + scanned.deleted;
     return scanned;
+  }
+
+  /** @param size keys, deleted ones included. */
+  firstPart(range: KeyRange, at: Revision, size: number): RangePart {
+    if (this.#isEmpty(range)) return { count: 0, next: null };
+    const { keys, deleted, last } = this.#keys.countPart(asSpan(range, null), at, size);
+    this.#examined += keys + deleted;
+    const next = last === null ? null : (`${last}\0` as ByteString);
+    return { count: keys, next: next === range.end ? null : next };
   }
 
   /** As in `Keys`. */

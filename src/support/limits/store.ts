@@ -22,6 +22,8 @@ export const storeSizes = {
   transactionDeletedKeys: 500_000,
   /** The keys that one read counts or passes over, deleted ones included. Sorting them takes about 10 s. */
   rangeKeys: 1_200_000,
+  /** The same for one part of a range that is read in parts. Counting them must end well before a gateway's `hedgeMs`. */
+  rangePartKeys: 200_000,
   /** The values of ranges that a transaction compares, in bytes: limits the time of applying it, too. */
   comparedBytes: 64 * MiB,
   /** Comparing this many bytes of values takes about as long as examining one key. */

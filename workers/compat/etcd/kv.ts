@@ -1,7 +1,7 @@
 /** The service `KV`: reads ranges, and applies puts, deletions, transactions and compactions. */
 import { assert } from "../../../src/support/assert.ts";
 import { leaseId, revision } from "../../../src/support/brand.ts";
-import type { Revision } from "../../../src/support/brand.ts";
+import type { ByteString, Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { onlyReads, readsThePast } from "../../../src/store/transactions/transaction.ts";
@@ -38,17 +38,23 @@ export async function range({ context }: Call, from: Message): Promise<object | 
   const request = readRangeRequest(from);
   checkRange(request);
   const consistency = consistencyOf(request.serializable);
-  const paging = { enoughBytes: from.count("max_bytes"), skipsCount: from.flag("skip_count") };
+  const paging = {
+    enoughBytes: from.count("max_bytes"),
+    skipsCount: from.flag("skip_count"),
+    inParts: from.flag("in_parts"),
+  };
   const found = await readRange(context, consistency, rangeQuery(request), paging);
   const responseHeader = header(context, found.region, found.revision);
-  if (found.result.entries.length <= limits.entriesEncodedAtOnce)
-    return rangeAnswer(request, found.result, responseHeader);
-  const text = await rangeAnswerText(request, found.result, responseHeader, async () => pause(context, 0));
+  const result = found.next === null ? found.result : { ...found.result, next: found.next };
+  if (result.entries.length <= limits.entriesEncodedAtOnce) return rangeAnswer(request, result, responseHeader);
+  const text = await rangeAnswerText(request, result, responseHeader, async () => pause(context, 0));
   return new Response(text, { headers: { "content-type": "application/json", "cache-control": "no-store" } });
 }
 
 export interface FoundRange {
   readonly result: RangeResult;
+  /** With `inParts`: where the rest of the range begins. */
+  readonly next: ByteString | null;
   /** The store's revision at the replica that answered first. */
   readonly revision: Revision;
   readonly region: string;
@@ -63,14 +69,14 @@ export async function readRange(
   context: RequestContext,
   consistency: Consistency,
   query: RangeQuery,
-  paging = { enoughBytes: 0, skipsCount: false },
+  paging = { enoughBytes: 0, skipsCount: false, inParts: false },
 ): Promise<FoundRange> {
   const enoughBytes = Math.min(paging.enoughBytes, limits.etcdPageBytes);
-  const bounds = enoughBytes > 0 ? { ...atMost, ...paging, enoughBytes } : atMost;
-  const { ranges, revision: at, headers } = await readWhole(context, consistency, [query], bounds);
+  const bounds = enoughBytes > 0 ? { ...atMost, ...paging, enoughBytes } : { ...atMost, inParts: paging.inParts };
+  const { ranges, next, revision: at, headers } = await readWhole(context, consistency, [query], bounds);
   const [result] = ranges;
   assert(result !== undefined, "one range is read as one");
-  return { result, revision: at, region: regionIn(headers) };
+  return { result, next, revision: at, region: regionIn(headers) };
 }
 
 const atMost = {

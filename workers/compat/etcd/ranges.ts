@@ -9,7 +9,7 @@ import { limits } from "../../../src/support/limits.ts";
 import type { Entry } from "../../../src/store/keys/entry.ts";
 import { userKey, userRange } from "../../../src/store/key-space.ts";
 import type { KeyRange, RangeQuery, RangeResult, SortTarget } from "../../../src/store/transactions/transaction.ts";
-import { keyValue, message } from "./responses.ts";
+import { base64OfKey, keyValue, message } from "./responses.ts";
 import { failing } from "./errors.ts";
 import type { Enumeration, Message } from "./message.ts";
 
@@ -116,9 +116,20 @@ function finished(request: RangeRequest, result: RangeResult): RangeResult {
   return { entries, more: result.entries.length > request.limit, count: result.count };
 }
 
-export function rangeAnswer(request: RangeRequest, result: RangeResult, header: object): object {
+/** `next` is where the rest begins, if the client has allowed a part of its range. */
+type Answered = RangeResult & { readonly next?: ByteString };
+
+const nextKeyOf = ({ next }: Answered): string | null => (next === undefined ? null : base64OfKey(next));
+
+export function rangeAnswer(request: RangeRequest, result: Answered, header: object): object {
   const { entries, more, count } = finished(request, result);
-  return message({ header, kvs: entries.map(entryEncoderFor(request)), more, count: String(count) });
+  return message({
+    header,
+    kvs: entries.map(entryEncoderFor(request)),
+    more,
+    count: String(count),
+    next_key: nextKeyOf(result),
+  });
 }
 
 const entryEncoderFor = ({ keysOnly }: RangeRequest) => {
@@ -129,7 +140,7 @@ const entryEncoderFor = ({ keysOnly }: RangeRequest) => {
 /** The same answer as text. `rest` is awaited between parts, so that other requests are served. */
 export async function rangeAnswerText(
   request: RangeRequest,
-  result: RangeResult,
+  result: Answered,
   header: object,
   rest: () => Promise<void>,
 ): Promise<string> {
@@ -140,6 +151,6 @@ export async function rangeAnswerText(
     const some = entries.slice(at, at + limits.entriesEncodedAtOnce).map(entryEncoderFor(request));
     parts.push(JSON.stringify(some).slice(1, -1));
   }
-  const after = JSON.stringify(message({ more, count: String(count) })).slice(1);
+  const after = JSON.stringify(message({ more, count: String(count), next_key: nextKeyOf(result) })).slice(1);
   return `{"header":${JSON.stringify(header)},"kvs":[${parts.join()}]${after === "}" ? "" : ","}${after}`;
 }
