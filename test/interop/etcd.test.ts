@@ -32,7 +32,7 @@ describe.skipIf(!installed)("the etcd API", () => {
   });
 
   it("answers a few hundred random operations as etcd does", async () => {
-    const { run } = await differential({ etcd: etcd.url, synod: synod.url }, 1, 330);
+    const { run } = await differential({ etcd: etcd.url, synod: synod.url }, 1, 400);
     expect(run.differences).toEqual([]);
     // Most operations succeeded, and some were refused.
     expect(run.errors).toBeGreaterThan(50);

@@ -66,6 +66,23 @@ describe.skipIf(!installed)("etcdctl", () => {
     expect(await use(onBridge)).toEqual(await use(onEtcd));
   });
 
+  it("gets a version from the bridge with which Kubernetes asks for progress", async () => {
+    expect(await onBridge.ctl.says("endpoint status")).toContain(", 3.5.13, ");
+  });
+
+  it("logs in with an API token as the password, on a Unix socket", async () => {
+    const token = crypto.randomUUID();
+    const synod = await servedSynod({ environment: { SYNOD_TOKEN: token } });
+    undo.push(synod.stop);
+    const bridge = await startBridge(synod.url, ["--listen", `unix:${join(onBridge.directory, "socket")}`]);
+    undo.push(bridge.stop);
+    const ctl = new Etcdctl(bridge.url);
+    expect(await ctl.says(`--user me:${token} put key value`)).toBe("OK\n");
+    expect(await ctl.says(`--user me:${token} lock mutex echo held`)).toBe("held\n");
+    await expect(ctl.says("get key")).rejects.toThrow("user name is empty");
+    await expect(ctl.says("--user me:wrong get key")).rejects.toThrow("authentication failed");
+  });
+
   it.each(Object.entries(unsupported))("%s fails, and says why", async (command, use) => {
     const [args, error] = use(onBridge);
     const { code, stdout, stderr } = await onBridge.ctl.attempt(`${command} ${args}`.trim(), "password\n");

@@ -80,6 +80,15 @@ export const keepAlive: Action = async (run) => {
   await run.call("lease keepalive", "/v3/lease/keepalive", body);
 };
 
+/** The bridge sends these in one request, and must give each response to its keep-alive. */
+export const severalKeepAlives: Action = async (run) => {
+  const ids = [601, 602, 603];
+  for (const ID of ids) await run.call("lease grant", "/v3/lease/grant", { ID, TTL: seconds(run) });
+  const body = [...ids, 604, ...ids.toReversed()].map((ID) => JSON.stringify({ ID })).join("");
+  await run.call("lease keepalive", "/v3/lease/keepalive", body);
+  for (const ID of ids) await run.call("lease revoke", "/v3/lease/revoke", { ID });
+};
+
 /** Revokes all leases with generated ids, so that their number stays bounded. */
 export const forgetLeases: Action = async (run) => {
   for (const name of run.drawnLeases) {

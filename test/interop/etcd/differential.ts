@@ -15,6 +15,7 @@ import {
   range,
   remove,
   revoke,
+  severalKeepAlives,
   timeToLive,
   transact,
 } from "./actions.ts";
@@ -22,6 +23,7 @@ import type { Action } from "./actions.ts";
 import { largeValues, manyKeys } from "./bulk.ts";
 import { weighted } from "./choices.ts";
 import type { Weighted } from "./choices.ts";
+import { everyField } from "./fields.ts";
 import { elections, locks } from "./queues.ts";
 import { Run } from "./run.ts";
 import type { Sides } from "./run.ts";
@@ -66,7 +68,16 @@ export async function differential(
   const startedAt = performance.now();
   const run = new Run(urls, seededRandom(seed));
   try {
-    for (const action of [everyMistake, manyKeys, largeValues]) await action(run);
+    // A short run would not draw the rare actions.
+    const first = [
+      everyMistake,
+      manyKeys,
+      largeValues,
+      everyField,
+      severalKeepAlives,
+      ...actions.map(({ item }) => item),
+    ];
+    for (const action of first) await action(run);
     let told = 0;
     while (run.operations < operations && run.differences.length < mostDifferences) {
       await weighted(run.random, actions)(run);

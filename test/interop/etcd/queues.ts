@@ -6,7 +6,8 @@ import { normalised, normalisedLine } from "./normalise.ts";
 import { memberOf } from "./run.ts";
 import type { Run } from "./run.ts";
 
-const [first, second] = ["501", "502"];
+/** The later entry has the lower key, so a server that orders entries by their keys differs. */
+const [first, second] = ["502", "501"];
 
 async function withLeases(run: Run, body: () => Promise<void>): Promise<void> {
   for (const ID of [first, second]) await run.call("lease grant", "/v3/lease/grant", { ID, TTL: 5000 });
@@ -68,11 +69,13 @@ export const elections: Action = async (run) => {
     });
     await run.call("proclaim", "/v3/election/proclaim", { leader, value: valueIn(run.random) });
     await run.call("proclaim", "/v3/election/proclaim", { leader: { ...leader, rev: "1" }, value });
+    const answered = waiting(run, "campaign", "/v3/election/campaign", { name: base64(name), lease: second, value });
+    await untilPlaces(run, name, 2);
+    // Now the leader's entry is the oldest, but neither the first by key nor the first by its last change.
+    await run.call("proclaim", "/v3/election/proclaim", { leader, value: base64("later") });
     await run.call("leader", "/v3/election/leader", { name: base64(name) });
     const observed = observing(run, name);
     await observed.started;
-    const answered = waiting(run, "campaign", "/v3/election/campaign", { name: base64(name), lease: second, value });
-    await untilPlaces(run, name, 2);
     await run.call("proclaim", "/v3/election/proclaim", { leader, value: base64("again") });
     await run.call("resign", "/v3/election/resign", { leader });
     await answered();

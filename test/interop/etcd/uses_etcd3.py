@@ -5,12 +5,24 @@ The library has a lock, but no election. Usage: /usr/bin/python3 uses_etcd3.py H
 
 import itertools
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import etcd3
 import grpc
+import tenacity
 
 # Long enough that no lease ends because the machine is slow.
 LONG_TTL = 600
+
+
+def with_old_wait(retry):
+    """The lock of version 0.12.0 expects the arguments that tenacity passed to `wait` before its version 7."""
+    return lambda wait, **rest: retry(wait=lambda retry_state: wait(0, retry_state.seconds_since_start), **rest)
+
+
+if not hasattr(tenacity, "compat"):
+    tenacity.retry = with_old_wait(tenacity.retry)
 
 
 def say(step, *results):
@@ -78,12 +90,14 @@ def locks(client):
     say("lock", first.acquire(), first.is_acquired(), second.is_acquired())
     say("lock renewed", [response.TTL for response in first.refresh()])
     say("released by another", second.release(), first.is_acquired())
-    try:
-        say("taken by another", second.acquire(timeout=0), first.is_acquired())
-    except TypeError:
-        # Version 0.12.0 cannot wait with tenacity 8. It fails after the server has refused the lock, also with etcd.
-        say("taken by another", second.is_acquired(), first.is_acquired())
-    say("released", first.release(), second.acquire(), second.is_acquired())
+    with ThreadPoolExecutor() as threads:
+        watching = set(client.watcher._callbacks)
+        acquired = threads.submit(second.acquire, timeout=None)
+        # The library would miss a release between its attempt and its watch.
+        while set(client.watcher._callbacks) <= watching and not acquired.done():
+            time.sleep(0.02)
+        say("taken by another", acquired.done(), second.is_acquired(), first.is_acquired())
+        say("handed over", first.release(), acquired.result(), second.is_acquired())
     second.lease.revoke()
     say("lock after a revocation", second.is_acquired(), first.acquire(), first.release())
 
