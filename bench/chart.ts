@@ -5,12 +5,17 @@ import { summaryOf, tableOf } from "./compare/summary.ts";
 import type { Run } from "./compare/summary.ts";
 import { printTable } from "./report.ts";
 
-const [file] = process.argv.slice(2);
-if (file === undefined) {
-  console.error("name the file that `npm run bench -- --json FILE` has written");
-  process.exit(2);
+function main(file: string | undefined): void {
+  if (file === undefined) throw new Error("name the file that `npm run bench -- --json FILE` has written");
+  const run = JSON.parse(readFileSync(file, "utf8")) as Run;
+  const summary = summaryOf(run);
+  printTable(tableOf(summary));
+  writeFileSync(new URL("../docs/images/performance.svg", import.meta.url), chartOf(run, summary));
 }
-const run = JSON.parse(readFileSync(file, "utf8")) as Run;
-const summary = summaryOf(run);
-printTable(tableOf(summary));
-writeFileSync(new URL("../docs/images/performance.svg", import.meta.url), chartOf(run, summary));
+
+try {
+  main(process.argv[2]);
+} catch (error) {
+  console.error(`bench:chart: ${(error as Error).message}`);
+  process.exitCode = 2;
+}

@@ -36,10 +36,11 @@ const shown: readonly (readonly [string, string, string?])[] = [
 
 const rate = ({ turns }: Series): number => median(turns.map(({ perSecond }) => perSecond));
 
-export function summaryOf({ series }: Run): readonly Compared[] {
+/** @throws {Error} if the run has none of the loads, or lacks etcd's side of one. */
+export function summaryOf({ series = [] }: Partial<Run>): readonly Compared[] {
   const find = (system: string, load: string, clients: number): Series | undefined =>
     series.find((one) => one.system === system && one.load === load && one.connections === clients);
-  return shown.flatMap(([title, load, rivalLoad = load]) =>
+  const summary = shown.flatMap(([title, load, rivalLoad = load]) =>
     series
       .filter((one) => one.system === "Synod" && one.load === load)
       .map((synod) => {
@@ -51,6 +52,8 @@ export function summaryOf({ series }: Run): readonly Compared[] {
         return { title, clients, synod: rate(synod), etcd: rate(etcd), ratio: median(ratios(synod, etcd)), share };
       }),
   );
+  if (summary.length > 0) return summary;
+  throw new Error("the run has no load to show: it needs puts, linearizable, local, mixed, batch or fan-out");
 }
 
 const whole = (value: number): string => Math.round(value).toLocaleString("en-US");

@@ -43,3 +43,10 @@ test("bars start at zero and have the length of their ratios", () => {
   ]);
   expect(chart).toContain("2 cores &lt;A&amp;B>, 2026-12-26, revision abc");
 });
+
+test("a run without a shown load is refused, so that no empty chart replaces the manual's", () => {
+  for (const other of [{}, { series: [series("synod etcd", loads.puts, 1, 100)] }]) {
+    expect(() => summaryOf(other)).toThrow("no load to show");
+  }
+  expect(() => summaryOf({ series: run.series.slice(0, 1) })).toThrow("no puts of etcd with 1 connections");
+});
