@@ -3,8 +3,10 @@ import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { buildGoProgram, goPackages, hasGo } from "../../test/interop/etcd/go-program.ts";
 import { startBridge } from "../../test/support/etcd-bridge.ts";
+import type { RunningBridge } from "../../test/support/etcd-bridge.ts";
 import { median, print, printTable } from "../report.ts";
 import { defaultConnections, keyCount, loads, valueBytes } from "./loads.ts";
+import type { Load } from "./loads.ts";
 import { compare } from "./measure.ts";
 import type { Generator, Series } from "./measure.ts";
 import type { Options } from "./options.ts";
@@ -15,33 +17,50 @@ import type { Answered } from "./wrk.ts";
 
 const bridgeRole = "bridges";
 
+/** Starts a bridge that ends with `resources`, also if this process is killed. */
+export async function startKeptBridge(
+  resources: Resources,
+  from: string,
+  flags: readonly string[] = [],
+): Promise<RunningBridge> {
+  const bridge = await startBridge(from, flags);
+  resources.keeper.keep(bridge.pid);
+  const stop: RunningBridge["stop"] = async (signal) =>
+    bridge.stop(signal).finally(() => resources.keeper.forget(bridge.pid));
+  resources.add(async () => void (await stop()));
+  return { ...bridge, stop };
+}
+
 /** Puts a bridge before each region, so that callers are spread over three endpoints as with etcd. */
 async function startBridges(resources: Resources, synod: System): Promise<System> {
   const bridges = [];
-  for (const gateway of synod.gateways) {
-    const bridge = await startBridge(gateway);
-    resources.add(async () => void (await bridge.stop()));
-    bridges.push(bridge);
-  }
+  for (const gateway of synod.gateways) bridges.push(await startKeptBridge(resources, gateway));
   const roots = [...synod.roots, ...bridges.map(({ pid }) => ({ role: bridgeRole, pid }))];
   return { name: "synod etcd", language: "etcd", gateways: bridges.map(({ url }) => url), roots };
+}
+
+/** The arguments of the Go program. Each turn begins with another endpoint, which is the only one for a lone caller. */
+export function loadArguments(
+  gateways: readonly string[],
+  load: Load,
+  { connections, seconds, turn }: Parameters<Generator>[2],
+): readonly string[] {
+  const flags = {
+    endpoints: gateways.map((_, index) => gateways[(index + turn) % gateways.length]).join(","),
+    callers: connections,
+    duration: `${seconds}s`,
+    "put-every": load === "puts" ? 1 : 0,
+    keys: keyCount,
+    "value-bytes": valueBytes,
+  };
+  return ["load", ...Object.entries(flags).map(([flag, value]) => `-${flag}=${value}`)];
 }
 
 /** @param program from `buildGoProgram`. */
 const grpcGenerator =
   (resources: Resources, program: string): Generator =>
-  async ({ name, gateways }, load, { connections, seconds, turn }) => {
-    const endpoints = gateways.map((_, index) => gateways[(index + turn) % gateways.length]);
-    const flags = {
-      endpoints: endpoints.join(","),
-      callers: connections,
-      duration: `${seconds}s`,
-      "put-every": load === "puts" ? 1 : 0,
-      keys: keyCount,
-      "value-bytes": valueBytes,
-    };
-    const args = Object.entries(flags).map(([flag, value]) => `-${flag}=${value}`);
-    const child = resources.spawn(program, ["load", ...args], ["ignore", "pipe", "pipe"], "SIGKILL");
+  async ({ name, gateways }, load, turn) => {
+    const child = resources.spawn(program, loadArguments(gateways, load, turn), ["ignore", "pipe", "pipe"], "SIGKILL");
     if (child.stdout === null || child.stderr === null) throw new Error("the generator has no output");
     const [said, errors] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "close")]);
     if (child.exitCode !== 0) throw new Error(`${name} failed under the load ${load}: ${errors}`);

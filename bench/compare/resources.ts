@@ -28,10 +28,13 @@ export class Resources {
   private constructor(directory: string, keeper: Keeper) {
     this.directory = directory;
     this.keeper = keeper;
+    keeper.remove(directory);
+    // The keeper may have been killed.
     this.add(() => rmSync(directory, { recursive: true, force: true }));
     this.add(() => keeper.release());
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-      process.once(signal, () => void this.end().finally(() => process.exit(1)));
+      // A second Ctrl-C must not end the clean-up.
+      process.on(signal, () => void this.end().finally(() => process.exit(1)));
     }
   }
 
@@ -68,6 +71,11 @@ export class Resources {
       clearTimeout(timer);
     });
     return child;
+  }
+
+  /** True from the first signal or call of `end` on. */
+  get isEnding(): boolean {
+    return this.#ending !== undefined;
   }
 
   async end(): Promise<void> {

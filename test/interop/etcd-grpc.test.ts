@@ -5,7 +5,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Etcd3 } from "etcd3";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { loadArguments } from "../../bench/compare/bridge.ts";
 import { startBridge } from "../support/etcd-bridge.ts";
 import type { RunningBridge } from "../support/etcd-bridge.ts";
 import { servedSynod } from "../support/served.ts";
@@ -16,7 +18,7 @@ import { differentialOverGrpc } from "./etcd/differential.ts";
 import { buildGoProgram, goPackages, hasGo } from "./etcd/go-program.ts";
 import { etcdVersion, packages, startEtcd } from "./etcd/servers.ts";
 import type { Server } from "./etcd/servers.ts";
-import { endPrograms } from "./registry/programs.ts";
+import { endPrograms, run as runProgram } from "./registry/programs.ts";
 
 function isInstalled(found: boolean, debianPackages: string): boolean {
   if (!found) console.warn(`SKIPPED: tests of synod etcd need apt-get install ${debianPackages}`);
@@ -26,6 +28,15 @@ function isInstalled(found: boolean, debianPackages: string): boolean {
 const withEtcd = isInstalled(etcdVersion() !== null, packages.etcd);
 const withPython = isInstalled(hasPythonModule("etcd3"), packages.etcd3);
 const withGo = isInstalled(hasGo(), goPackages);
+
+async function revisionAt(hosts: string): Promise<number> {
+  const client = new Etcd3({ hosts, dialTimeout: 120_000 });
+  try {
+    return Number((await client.get("none").exec()).header.revision);
+  } finally {
+    client.close();
+  }
+}
 
 describe.skipIf(!withEtcd)("synod etcd", () => {
   let directory: string;
@@ -77,10 +88,26 @@ describe.skipIf(!withEtcd)("synod etcd", () => {
   );
 
   it.skipIf(!withGo)("answers a few hundred random gRPC calls as etcd does", async () => {
-    const { run } = await differentialOverGrpc(program, { etcd: etcd.url, synod: bridge.url }, 2, 500);
+    const { run } = await differentialOverGrpc(program, { etcd: etcd.url, synod: bridge.url }, 2, 550);
     expect(run.differences).toEqual([]);
     expect(run.errors).toBeGreaterThan(50);
     expect(run.revision).toBeGreaterThan(50);
-    expect(run.counts.get("watch")).toBeGreaterThan(0);
+    expect([...run.counts.keys()]).toEqual(expect.arrayContaining(["watch", "watch control", "lock", "observe"]));
+  });
+
+  it.skipIf(!withGo)("gets the puts and gets that the benchmark counts", async () => {
+    const sent = async (load: "puts" | "linearizable"): Promise<unknown> => {
+      // Without a duration, each caller makes one request. The second endpoint comes first in this turn.
+      const args = loadArguments([etcd.url, bridge.url], load, { connections: 3, seconds: 0, turn: 1 });
+      const { stdout, stderr } = await runProgram(program, args, 150_000);
+      expect(stderr).toBe("");
+      const revisions = [bridge, etcd].map(async ({ url }) => (await revisionAt(url)) - 1);
+      return {
+        requests: (JSON.parse(stdout) as { readonly requests: number }).requests,
+        puts: await Promise.all(revisions),
+      };
+    };
+    expect(await sent("puts")).toEqual({ requests: 3, puts: [2, 1] });
+    expect(await sent("linearizable")).toEqual({ requests: 3, puts: [2, 1] });
   });
 });

@@ -1,5 +1,6 @@
 /** Counts the requests, calls and rows of an idle control plane with the Worker of `npm run cost`, and prints a month's bill. */
 import { setTimeout as pause } from "node:timers/promises";
+import { startKeptBridge } from "../../../bench/compare/bridge.ts";
 import type { Resources } from "../../../bench/compare/resources.ts";
 import { startCounted } from "../../../bench/cost/counted.ts";
 import {
@@ -15,7 +16,6 @@ import {
 import type { Counts } from "../../../bench/cost/counts.ts";
 import { monthlyBill } from "../../../bench/cost/prices.ts";
 import { print, printTable } from "../../../bench/report.ts";
-import { startBridge } from "../../support/etcd-bridge.ts";
 import type { ControlPlane } from "./control-plane.ts";
 
 const regions = 3;
@@ -29,8 +29,7 @@ const monthSeconds = 30 * 86_400;
 export async function printBill(resources: Resources, plane: ControlPlane, seconds: number): Promise<void> {
   const synod = await startCounted(resources.subdirectory("counted"));
   resources.add(synod.single.stop);
-  const bridge = await startBridge(synod.url);
-  resources.add(async () => void (await bridge.stop()));
+  const bridge = await startKeptBridge(resources, synod.url);
   await plane.startApiServer(bridge.url, { "etcd-compaction-interval": `${seconds}s` });
   await plane.startControllers();
   await pause(2.5 * seconds * 1000);

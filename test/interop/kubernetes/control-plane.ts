@@ -19,17 +19,19 @@ const programs = ["kube-apiserver", ...controllers] as const;
 type Program = (typeof programs)[number];
 type Flags = Readonly<Record<string, string | number>>;
 
-export const howToInstall = `kube-apiserver, kube-controller-manager, kube-scheduler and openssl must be on the PATH:
+/** @throws {Error} that says how to get the programs, if one is missing. */
+export function kubernetesVersion(): string {
+  const versionOf = (program: string): string | null => {
+    const { status, stdout } = spawnSync(program, [program === "openssl" ? "version" : "--version"]);
+    return status === 0 ? stdout.toString().trim() : null;
+  };
+  const missing = [...programs, "openssl"].filter((program) => versionOf(program) === null);
+  if (missing.length === 0) return versionOf("kube-apiserver") ?? "";
+  throw new Error(`Not on the PATH: ${missing.join(", ")}. To install Kubernetes from conda-forge:
 
   micromamba create -p ~/kubernetes -c conda-forge kubernetes-server=1.34.3 openssl
   PATH=~/kubernetes/bin:$PATH npm run interop:kubernetes
-`;
-
-/** @returns null if a program is missing. */
-export function kubernetesVersion(): string | null {
-  const versions = programs.map((program) => spawnSync(program, ["--version"], { encoding: "utf8" }));
-  if ([...versions, spawnSync("openssl", ["version"])].some(({ status }) => status !== 0)) return null;
-  return versions[0]?.stdout.trim() ?? null;
+`);
 }
 
 /** Long enough for a busy machine. */

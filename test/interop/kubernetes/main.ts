@@ -16,7 +16,7 @@ import {
   restart,
   Secrets,
 } from "./checks.ts";
-import { ControlPlane, howToInstall, kubernetesVersion } from "./control-plane.ts";
+import { ControlPlane, kubernetesVersion } from "./control-plane.ts";
 import { canSeeSockets, inspectSockets } from "./sockets.ts";
 import { startEtcdStore, startSynodStore } from "./store.ts";
 import type { Store } from "./store.ts";
@@ -81,19 +81,21 @@ async function main(): Promise<void> {
   const billSeconds = values.bill === undefined ? null : integer("bill", values.bill);
   if (billSeconds !== null && values.etcd) throw new TypeError("--bill counts only Synod, so omit --etcd");
   const version = kubernetesVersion();
-  if (version === null) throw new Error(howToInstall);
   printHead(
     `npm run interop:kubernetes -- ${process.argv.slice(2).join(" ")}`.replace(/ -- $/, ""),
     `${version} on ${values.etcd ? "three members of etcd" : "three regions of Synod"}, all on this machine.`,
   );
   const resources = await Resources.open();
   let plane: ControlPlane | undefined;
+  let store: Store | undefined;
   try {
     plane = await ControlPlane.prepare(resources);
-    if (billSeconds !== null) await printBill(resources, plane, billSeconds);
-    else await runChecks(plane, await (values.etcd ? startEtcdStore : startSynodStore)(resources), megabytes);
+    if (billSeconds !== null) return await printBill(resources, plane, billSeconds);
+    store = await (values.etcd ? startEtcdStore : startSynodStore)(resources);
+    await runChecks(plane, store, megabytes);
   } catch (error) {
-    throw new Error(`${plane?.logs() ?? ""}\nFAILED: ${inspect(error)}`, { cause: error });
+    if (resources.isEnding) throw new Error("interrupted", { cause: error });
+    throw new Error(`${plane?.logs() ?? ""}\n${store?.logs?.() ?? ""}\nFAILED: ${inspect(error)}`, { cause: error });
   } finally {
     await resources.end();
   }

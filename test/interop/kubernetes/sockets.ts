@@ -6,6 +6,10 @@ import { treesOf } from "../../../bench/compare/usage.ts";
 const loopback = /^((0{16}FFFF0000)?\w{6}7F|0{24}01000000):/;
 const unconnected = /^0+:0000$/;
 
+/** @param local and `remote` are as in `/proc/net/tcp`. */
+export const isOutside = (local: string, remote: string): boolean =>
+  !loopback.test(local) || !(loopback.test(remote) || unconnected.test(remote));
+
 export const canSeeSockets = existsSync("/proc/net/tcp");
 
 function socketsOf(pid: number): readonly string[] {
@@ -34,7 +38,7 @@ export function inspectSockets(): { readonly count: number; readonly outside: re
         .map(([, local = "", remote = ""]) => ({ table, local, remote })),
     );
   const outside = sockets
-    .filter(({ local, remote }) => !loopback.test(local) || !(loopback.test(remote) || unconnected.test(remote)))
+    .filter(({ local, remote }) => isOutside(local, remote))
     .map(({ table, local, remote }) => `${table} from ${local} to ${remote}`);
   return { count: sockets.length, outside };
 }

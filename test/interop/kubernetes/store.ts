@@ -4,15 +4,17 @@ import { connect, createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
+import { startKeptBridge } from "../../../bench/compare/bridge.ts";
 import { startEtcdMembers } from "../../../bench/compare/etcd.ts";
 import type { Resources } from "../../../bench/compare/resources.ts";
 import { startCluster } from "../../../src/launcher/cluster.ts";
 import { leaderAt, put, urlOf } from "../../processes/support/gateway.ts";
-import { startBridge } from "../../support/etcd-bridge.ts";
 
 export interface Store {
   /** The value of `--etcd-servers`. It changes with `restart`. */
   readonly endpoints: () => string;
+  /** The end of the bridge's log. */
+  readonly logs?: () => string;
   /** Kills the process that leads. @returns its name, and a function that starts it again. */
   readonly killLeader?: () => Promise<{ readonly region: string; readonly revive: () => Promise<unknown> }>;
   /** Kills all processes, and starts them again. The bridge then listens on a Unix socket, as in the manual. */
@@ -31,10 +33,10 @@ export async function startSynodStore(resources: Resources): Promise<Store> {
   let [nearest = ""] = names;
   await put(`${urlOf(cluster, nearest)}/kv/first`, "");
   const url = await serveOneAddress(resources, () => urlOf(cluster, nearest));
-  let bridge = await startBridge(url);
-  resources.add(async () => void (await bridge.stop()));
+  let bridge = await startKeptBridge(resources, url);
   return {
     endpoints: () => bridge.url,
+    logs: () => `synod etcd:\n${bridge.said().slice(-4000)}`,
     async killLeader() {
       const region = await leaderAt(url);
       await cluster.kill(region);
@@ -45,7 +47,7 @@ export async function startSynodStore(resources: Resources): Promise<Store> {
       await bridge.stop("SIGKILL");
       await Promise.all(names.map(async (name) => cluster.kill(name)));
       await Promise.all(names.map(async (name) => cluster.restart(name)));
-      bridge = await startBridge(url, ["--listen", `unix:${join(resources.directory, "etcd.sock")}`]);
+      bridge = await startKeptBridge(resources, url, ["--listen", `unix:${join(resources.directory, "etcd.sock")}`]);
     },
   };
 }
