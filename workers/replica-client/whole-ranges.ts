@@ -97,13 +97,13 @@ async function readOnce(
       const level = first === null ? consistency : ({ type: "session", atLeast: first.revision } as const);
       // A replica sorts the whole range again for each page.
       if (!inKeyOrder(query)) sortedKeys += count;
-      if (inParts && sortedKeys > limits.rangePartKeys) throw atMost.tooLarge();
+      if (inParts && sortedKeys > limits.rangePartKeys) throw tooManyToSort();
       const request = { type: "range", range: { ...query, range, limit, revision: at }, place: position } as const;
       const hint = inParts && isStart(position) ? { inParts } : {};
       const page: Read<"range"> = await read(context, level, { ...request, ...hint }, "range");
       first ??= page;
       if (page.result.next !== undefined) {
-        if (!inKeyOrder(wanted)) throw new Problem("too-many-keys", "a sorted range cannot be read in parts");
+        if (!inKeyOrder(wanted)) throw tooManyToSort();
         ({ next } = page.result);
         range = { ...range, end: next };
       }
@@ -120,6 +120,8 @@ async function readOnce(
   if (first === null) throw new Error("there is something to read");
   return { ranges, next, revision: first.revision, headers: first.headers };
 }
+
+const tooManyToSort = (): Problem => new Problem("too-many-keys", "a sorted range cannot be read in parts");
 
 const byKey = { target: "key", descending: false } as const;
 

@@ -4,8 +4,10 @@ import { decode, encode } from "../../../../src/cli/etcd/codec.ts";
 import { RpcError } from "../../../../src/cli/etcd/errors.ts";
 import type { RangeRequest, RangeResponse } from "../../../../src/cli/etcd/messages.ts";
 import { Ranges } from "../../../../src/cli/etcd/ranges.ts";
+import { answer } from "../../../../src/replica/reads/query.ts";
 import { allOf, rangeStart } from "../../../../src/store/keys/ranges.ts";
 import { userRange } from "../../../../src/store/key-space.ts";
+import { instant } from "../../../../src/support/brand.ts";
 import { decodeClientRequest, encodeClientRequest, withReadHints } from "../../../../src/wire/client-codec.ts";
 import { lower } from "../../../sim/small-pages.ts";
 import { Gateway, rule } from "../../access/gateway.ts";
@@ -22,7 +24,7 @@ const small = { rangeKeys: 12, rangePartKeys: 10, transactionKeys: 10, pageKeys:
 let gateway: Gateway;
 let client: Client;
 let requests: number;
-let afterRequest: () => void;
+let afterRequest: (response: RangeResponse) => void;
 
 /** Of the keys 0 to 64, those from 20 to 44 and from 50 on are deleted. Key n is created at revision n + 2, and key 47 changes at 67. */
 beforeEach(() => {
@@ -37,7 +39,7 @@ const ranges = new Ranges({
   async call<T>(path: string, request: object): Promise<T> {
     const { status, json } = await client.send(`POST /v3/${path}`, request);
     requests += 1;
-    afterRequest();
+    afterRequest(json);
     if (status !== 200) throw new RpcError(Number(json["code"]), String(json["error"]));
     return json as T;
   },
@@ -59,6 +61,7 @@ it.each<RangeRequest>([
   ...["1", "8", "10", "11", "20", "24", "25", "26", "9223372036854775807"].map((most) => ({ limit: most })),
   span(20, 45),
   { ...span(20, 46), limit: "1" },
+  { ...span(0, 46), limit: "20" },
   { revision: "60", limit: "55" },
   { min_mod_revision: "67" },
   { max_create_revision: "4", limit: "3" },
@@ -86,6 +89,82 @@ it("[I4] all parts are read at one revision", async () => {
   const expected = await read(all);
   lowerLimits();
   afterRequest = () => void gateway.store.do(put(name(98 - requests), "later"));
+  expect(await read(all)).toEqual(expected);
+});
+
+function compactAfter(request: number): void {
+  afterRequest = () => {
+    if (requests !== request) return;
+    gateway.store.do(remove(name(0)));
+    gateway.store.do(put(name(60), "later"));
+    gateway.store.do({ type: "compact", revision: gateway.store.driver.store.revision });
+  };
+}
+
+it.each([1, 2, 3, 4, 5, 6])("[I4] starts again after a compaction that follows part %i", async (part) => {
+  const request = { ...all, limit: "2" };
+  const restore = lower(small);
+  compactAfter(part);
+  const found = await read(request).finally(restore);
+  expect(found).toEqual(await client.must("POST /v3/kv/range", request));
+  expect(found.kvs?.[0]?.key).toBe(btoa(name(1)));
+});
+
+it("[I4] a compaction between parts fails a range at a named revision", async () => {
+  lowerLimits();
+  compactAfter(2);
+  await expect(read({ ...all, count_only: true, revision: "60" })).rejects.toThrow("has been compacted");
+});
+
+it("[I4] after the limit, each part returns at most one entry", async () => {
+  onTestFinished(lower(small));
+  const sizes: number[] = [];
+  afterRequest = ({ kvs = [] }) => void sizes.push(kvs.length);
+  await read({ ...all, limit: "2" });
+  expect(sizes).toEqual([2, 1, 0, 0, 1, 0, 0]);
+});
+
+it("[I4] a response with several pages of a replica ends at its next_key", async () => {
+  const expected = await client.must("POST /v3/kv/range", span(0, 10));
+  lowerLimits();
+  const found = await client.must("POST /v3/kv/range", { ...all, in_parts: true });
+  expect(found).toEqual({ ...expected, next_key: btoa(`${name(9)}\0`) });
+});
+
+it("[I4] a replica refuses to sort a part of a range", () => {
+  lowerLimits();
+  const range = { ...allOf(userRange), limit: 1, sort: { target: "mod", descending: false } } as const;
+  const query = { type: "range", range, place: rangeStart, inParts: true } as const;
+  expect(answer(gateway.store.driver.store, query, instant(0))).toMatchObject({ why: "too-many-keys" });
+});
+
+it("[Z1] next_key lies inside a range that the API token may read", async () => {
+  gateway.store.do(put("l/secret", ""));
+  const prefix = { key: btoa("k/"), range_end: btoa("k0") };
+  const expected = await read(prefix);
+  // The last part is full, and the next key is outside the rule.
+  onTestFinished(lower({ rangePartKeys: 13 }));
+  client = gateway.token(rule("keys", "read", "k/"));
+  const ends: string[] = [];
+  afterRequest = ({ next_key: next = "" }) => void ends.push(atob(next));
+  expect(await read(prefix)).toEqual(expected);
+  expect(ends).toEqual([...[12, 25, 38, 51, 64].map((at) => `${name(at)}\0`), ""]);
+  const beyond = await client.send("POST /v3/kv/range", { ...prefix, range_end: btoa("m"), in_parts: true });
+  expect([beyond.status, beyond.json["next_key"]]).toEqual([403, undefined]);
+});
+
+it.each([1, 2, 3, 4])("[L10] a range is whole if replicas ignore the hint in one of %i messages", async (period) => {
+  const expected = await read(all);
+  onTestFinished(lower({ rangePartKeys: 10, pageKeys: 3 }));
+  limit({ pageBytes: 400 });
+  const { transport } = gateway.context;
+  let calls = 0;
+  const call: typeof transport.call = async (port, to, message, timeoutMs) => {
+    calls += 1;
+    const understood = calls % period === 0 ? message.replace('"inParts"', '"unknown"') : message;
+    return transport.call(port, to, understood, timeoutMs);
+  };
+  gateway.context = { ...gateway.context, transport: { ...transport, call } };
   expect(await read(all)).toEqual(expected);
 });
 
@@ -118,7 +197,7 @@ it("[I4] Synod refuses to sort more than a part for the bridge, also in several 
     (await client.send("POST /v3/kv/range", { sort_order: "DESCEND", in_parts: true, ...fields })).status;
   expect([await sort(all), await sort({ ...all, limit: 1 })]).toEqual([400, 400]);
   expect(gateway.store.asked).toHaveLength(2);
-  expect([await sort({ ...span(0, 9), limit: 6 }), await sort({ ...span(0, 9), limit: 7 })]).toEqual([200, 429]);
+  expect([await sort({ ...span(0, 9), limit: 6 }), await sort({ ...span(0, 9), limit: 7 })]).toEqual([200, 400]);
   expect(await sort({ ...span(0, 9), limit: 7, in_parts: false })).toBe(200);
 });
 
