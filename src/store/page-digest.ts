@@ -12,6 +12,7 @@ import type { SqlRow, SqlValue } from "../support/sql.ts";
 import { decodeOutcome, encodeOutcome } from "./commands/outcome-codec.ts";
 import { compareEntries } from "./jobs/storage/order-table.ts";
 import type { ListEntry } from "./jobs/storage/order-table.ts";
+import { currentPage } from "./keys/current-page.ts";
 import type { Span } from "./keys/key-spans.ts";
 import type { StoreTables } from "./tables.ts";
 
@@ -104,12 +105,10 @@ export function pageDigest(tables: StoreTables, ranges: readonly RowRange[], row
 }
 
 function addKeys(hash: Hash, { keys, history }: StoreTables, range: RowRange, limit: number): Cursor {
-  const span = spanOf(range);
-  // A failed write must stop the replica, so delayed rows are written before errors are caught.
-  keys.flush(span);
   if (history.newest === null) return range.upTo;
   try {
-    const { rows, more } = keys.page(span, history.newest.revision, { limit, maxBytes: limits.digestPageBytes });
+    const bounds = { limit, maxBytes: limits.digestPageBytes };
+    const { rows, more } = currentPage(keys, spanOf(range), history.newest.revision, bounds);
     for (const { key, modRevision, createRevision, version, lease, value } of rows)
       hash.add(key, modRevision, createRevision, version, lease ?? 0, byteString(value));
     hash.add(Number(more));

@@ -323,6 +323,23 @@ export class Keys {
   /** The entries of a span at one revision. */
   page(span: Span, at: Revision, bounds: PageBounds, selection: Selection = everything): Rows<Entry> {
     this.flush(span);
+    return this.storedPage(span, at, bounds, selection);
+  }
+
+  /** The newest delayed row of each key of a span, in reverse order. */
+  delayedEntries(span: Span): Entry[] {
+    return this.#behind.newestWithin(span);
+  }
+
+  /** Reads only the table. */
+  hasStoredRowAfter(key: ByteString, mod: Revision): boolean {
+    return (
+      this.#sql.all("SELECT 1 AS one FROM entries WHERE key = ? AND mod > ? LIMIT 1", bytesOf(key), mod).length > 0
+    );
+  }
+
+  /** Like `page`, but reads only the table. */
+  storedPage(span: Span, at: Revision, bounds: PageBounds, selection: Selection = everything): Rows<Entry> {
     const rows = this.#sql.all(
       `${namesIn(span)} SELECT ${selection.keysOnly ? keyColumns : columns} ${atRevision}${clausesOf(selection)} LIMIT ? + 0 OFFSET ?`,
       ...spanBindings(span),

@@ -172,6 +172,12 @@ export class WriteBehind {
     return this.#keysWithin(span).at(-count) ?? null;
   }
 
+  /** The newest delayed row of each key of a span, in reverse order. */
+  newestWithin(span: Span): WaitingRow[] {
+    const keys = this.#keysWithin(span).filter((key) => !span.exclusive || key !== span.from);
+    return keys.flatMap((key) => this.newest(key) ?? []);
+  }
+
   /** The keys of a span, or all, in reverse order. */
   #keysWithin(span: Span | null): ByteString[] {
     const keys = span === null ? [...this.#rows.keys()] : [...this.#rows.keys()].filter((key) => isWithin(key, span));

@@ -54,6 +54,8 @@ it.for([
   "UPDATE stored_outcomes SET outcome = '[\"late\"]' WHERE id = 'o9'",
 ])("[L13] some page differs after: %s", (statement) => {
   const [sound, damaged] = [filled(), filled()];
+  // Reading a range writes its delayed rows.
+  damaged.page("");
   const pages = allRanges(sound.store);
   const expected = digests(sound.store, pages);
   expect(digests(damaged.store, pages)).toEqual(expected);
@@ -99,8 +101,15 @@ it("[L13] no page differs because of expired rows that only one replica has dele
   expect(digests(loaded.store, pages)).toEqual(digests(source.store, pages));
 });
 
-it("a page writes only the delayed rows of its range", () => {
+it("[L13] a page differs if a deletion is lost that followed a delayed row", () => {
+  const [sound, damaged] = [filled(), filled()];
+  const pages = allRanges(sound.store);
+  damaged.sql.all("DELETE FROM entries WHERE version = 0");
+  expect(digests(damaged.store, pages)).not.toEqual(digests(sound.store, pages));
+});
+
+it("a page writes no delayed rows", () => {
   const driver = new Driver();
   for (let at = 0; at < 50; at += 1) driver.one(put(`k${at}`, "v"));
-  expect(driver.rowsWritten(() => driver.store.pageDigest(driver.store.rangesAfter([], rows), rows))).toBe(rows);
+  expect(driver.rowsWritten(() => driver.store.pageDigest(driver.store.rangesAfter([], rows), rows))).toBe(0);
 });

@@ -31,6 +31,17 @@ export const comparison: readonly Twin[] = [
     expected: /\[L13\] no page differs/,
   },
   {
+    name: "hashes-a-delayed-row-of-a-deleted-key",
+    area,
+    rule: "L13",
+    wrong: "Replicas write delayed rows at different slots, so sound replicas differ.",
+    file: "src/store/keys/current-page.ts",
+    find: "if (!keys.hasStoredRowAfter(next.key, next.modRevision)) yield next;",
+    replace: "yield next;",
+    check: "test/unit/store/current-page.test.ts",
+    expected: /\[L13\] a page is the same/,
+  },
+  {
     name: "reloads-without-a-majority",
     area,
     rule: "L13",
