@@ -8,7 +8,7 @@
 import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
 import { failed } from "../../src/replica/replies.ts";
 import { oldestSemantics } from "../../src/store/commands/command.ts";
-import { operationTable } from "../../src/store/commands/operation-table.ts";
+import { isCoalesced } from "../../src/store/commands/operation-table.ts";
 import type { Instant } from "../../src/support/brand.ts";
 import { limits } from "../../src/support/limits.ts";
 import { clientMessage, decodeClientReply, encodeClientBody, withReadHints } from "../../src/wire/client-codec.ts";
@@ -352,7 +352,7 @@ export function mixingLeader(context: RequestContext, request: ClientRequest): s
  * The group of requests that can share a call, or null. Their answers are short, and none of them waits for an event.
  */
 function kindOf(request: ClientRequest): Kind | null {
-  if (request.type === "write") return operationTable[request.operation.type].coalesces ? "write" : null;
+  if (request.type === "write") return isCoalesced(request.operation) ? "write" : null;
   if (request.type !== "read" || !queryTable[request.query.type].coalesces) return null;
   const { consistency } = request;
   if (consistency.type === "linearizable") return "read";

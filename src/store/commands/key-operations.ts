@@ -8,6 +8,7 @@ import type { Malformed } from "../../support/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { packTransaction, readTransaction } from "../transactions/transaction-codec.ts";
 import { costOfTransaction } from "../transactions/transaction-cost.ts";
+import { isPlain } from "../transactions/transaction.ts";
 import type { Condition } from "./command.ts";
 import { semanticsOfTransaction, semanticsOfValue } from "./large-commands.ts";
 import { packNeeds, packOwnLease, readNeeds, readOwnLease } from "./lease-operations.ts";
@@ -45,7 +46,7 @@ export const txn: OperationKind<"txn"> = {
     return transaction === null ? malformed("transaction") : { type: "txn", transaction };
   },
   cost: (ranges, at, { transaction }) => costOfTransaction(ranges, at, transaction, true),
-  coalesces: false,
+  coalesces: ({ transaction }) => isPlain(transaction),
 };
 
 export const compact: OperationKind<"compact"> = {

@@ -12,7 +12,7 @@ export interface OperationKind<Type extends Operation["type"]>
   /** The keys that it would examine at a revision (SPEC L11). */
   readonly cost: (ranges: Ranges, at: Revision, operation: OperationOf<Type>) => number | "too-large";
   /** True if a gateway may send it in one call with other clients' writes. Its outcome must be short, or be shortened by `message-size.ts`. */
-  readonly coalesces: boolean;
+  readonly coalesces: boolean | ((operation: OperationOf<Type>) => boolean);
 }
 
 /** The cost of an operation that examines no range of a client's choice. */

@@ -90,3 +90,11 @@ export const costOf = <Type extends Operation["type"]>(
   at: Revision,
   operation: OperationOf<Type> & { readonly type: Type },
 ): number | "too-large" => operationTable[operation.type as Type].cost(ranges, at, operation);
+
+/** True if a gateway may send the operation in one call with other clients' writes. */
+export function isCoalesced<Type extends Operation["type"]>(
+  operation: OperationOf<Type> & { readonly type: Type },
+): boolean {
+  const { coalesces } = operationTable[operation.type as Type];
+  return typeof coalesces === "boolean" ? coalesces : coalesces(operation);
+}

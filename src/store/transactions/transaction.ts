@@ -88,6 +88,17 @@ export interface RangeResult {
 export const onlyReads = ({ success, failure }: Transaction): boolean =>
   [...success, ...failure].every((one) => one.type === "range" || (one.type === "txn" && onlyReads(one.transaction)));
 
+/** The responses to this many plain operations are so short that no message leaves them out (`message-size.ts`). */
+const plainOperations = 16;
+
+/** True if it compares and changes only a few single keys, and returns no entries. */
+export const isPlain = ({ compares, success, failure }: Transaction): boolean =>
+  compares.length + success.length + failure.length <= plainOperations &&
+  compares.every(({ range }) => range.end === null) &&
+  [...success, ...failure].every(
+    (one) => (one.type === "put" || (one.type === "delete" && one.range.end === null)) && !one.previous,
+  );
+
 /** All keys with this prefix. It must not be empty or end in the highest byte. */
 export const prefixRange = (prefix: ByteString): KeyRange => ({ key: prefix, end: prefixEnd(prefix) });
 

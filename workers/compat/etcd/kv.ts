@@ -71,12 +71,36 @@ export async function readRange(
   query: RangeQuery,
   paging = { enoughBytes: 0, skipsCount: false, inParts: false },
 ): Promise<FoundRange> {
+  if (consistency.type === "linearizable" && isOneEntry(query) && !paging.skipsCount) return readEntry(context, query);
   const enoughBytes = Math.min(paging.enoughBytes, limits.etcdPageBytes);
   const bounds = enoughBytes > 0 ? { ...atMost, ...paging, enoughBytes } : { ...atMost, inParts: paging.inParts };
   const { ranges, next, revision: at, headers } = await readWhole(context, consistency, [query], bounds);
   const [result] = ranges;
   assert(result !== undefined, "one range is read as one");
   return { result, next, revision: at, region: regionIn(headers) };
+}
+
+const isOneEntry = (query: RangeQuery): boolean =>
+  query.range.end === null &&
+  query.revision === null &&
+  !query.keysOnly &&
+  !query.countOnly &&
+  [query.minMod, query.maxMod, query.minCreate, query.maxCreate].every((bound) => bound === 0);
+
+/** Unlike a range, the read of one key shares a call with others. */
+async function readEntry(context: RequestContext, { range: { key } }: RangeQuery): Promise<FoundRange> {
+  const {
+    result,
+    revision: at,
+    headers,
+  } = await read(context, { type: "linearizable" }, { type: "get", key }, "entry");
+  const entries = result.entry === null ? [] : [result.entry];
+  return {
+    result: { entries, more: false, count: entries.length },
+    next: null,
+    revision: at,
+    region: regionIn(headers),
+  };
 }
 
 const atMost = {

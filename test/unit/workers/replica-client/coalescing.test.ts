@@ -2,6 +2,8 @@
 import { describe, expect, it } from "vitest";
 import type { ClientReply, ClientRequest } from "../../../../src/replica/messages.ts";
 import { userKey } from "../../../../src/store/key-space.ts";
+import { allOf } from "../../../../src/store/keys/ranges.ts";
+import type { Transaction } from "../../../../src/store/transactions/transaction.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { logTime, requestId, revision } from "../../../../src/support/brand.ts";
 import { byteString, utf8 } from "../../../../src/support/bytes.ts";
@@ -112,19 +114,38 @@ describe("requests to one replica", () => {
     void fixture.ask(put("large", limits.coalescedBytes));
     const range = { key: byteString(utf8("ka")), end: null };
     void fixture.ask({
-      type: "write",
-      id: requestId("t"),
-      deadline: logTime(1),
-      operation: { type: "txn", transaction: { compares: [], success: [], failure: [] } },
-    });
-    void fixture.ask({
       type: "watch",
       query: { range, from: { revision: revision(1), index: 0 }, puts: true, deletes: true, previous: false },
       maxBytes: 1,
       waitMs: 1,
     });
     await settled();
-    expect(fixture.sizes).toEqual([1, 1, 1, 1]);
+    expect(fixture.sizes).toEqual([1, 1, 1]);
+  });
+
+  const one = { key: userKey(utf8("a")), end: null };
+  const many = { ...one, end: userKey(utf8("b")) };
+  const compare = { range: one, result: "equal", operand: { type: "mod", number: 2 } } as const;
+  const change = { type: "put", key: one.key, value: utf8("v"), lease: null, previous: false } as const;
+  const removal = { type: "delete", range: one, previous: false } as const;
+  const empty = { compares: [], success: [], failure: [] };
+
+  it.for<readonly [string, Partial<Transaction>, number]>([
+    ["changes single keys", { compares: [compare], success: [change], failure: [removal] }, 0],
+    ["has 16 parts", { compares: Array(14).fill(compare), success: [change], failure: [change] }, 0],
+    ["has 17 parts", { compares: Array(15).fill(compare), success: [change], failure: [change] }, 1],
+    ["compares a range", { compares: [compare, { ...compare, range: many }], success: [change] }, 1],
+    ["deletes a range", { success: [change], failure: [{ ...removal, range: many }] }, 1],
+    ["returns a replaced entry", { success: [{ ...change, previous: true }], failure: [change] }, 1],
+    ["returns a deleted entry", { success: [{ ...removal, previous: true }] }, 1],
+    ["reads a key", { success: [change], failure: [{ type: "range", query: allOf(one) }] }, 1],
+    ["is nested", { success: [{ type: "txn", transaction: { ...empty, success: [change] } }] }, 1],
+  ])("gather only plain transactions: one that %s", async ([, parts, alone]) => {
+    const fixture = await busy();
+    const operation = { type: "txn", transaction: { ...empty, ...parts } } as const;
+    void fixture.ask({ type: "write", id: requestId("t"), deadline: logTime(1), operation });
+    await settled();
+    expect(fixture.sizes).toHaveLength(1 + alone);
   });
 
   it("leave without waiting any longer once one call can carry no more", async () => {
