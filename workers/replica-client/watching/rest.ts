@@ -38,8 +38,8 @@ export function restAfter(
 /** On a busy thread, this timer fires only when all watchers have been answered. */
 export const firstPauseMs = ({ answeredAt, ms }: Rest, now: number): number => Math.min(ms, answeredAt + ms - now);
 
-/** Writers get twice the time that the watchers have taken. */
+/** Writers get four times as long as the watchers have taken. */
 export function secondPauseMs({ answeredAt, hasSecondPause }: Rest, now: number): number {
   const tookMs = now - answeredAt;
-  return hasSecondPause && tookMs < limits.sharedWatchStaleMs ? Math.min(2 * tookMs, limits.sharedWatchFreeMs) : 0;
+  return hasSecondPause && tookMs < limits.sharedWatchStaleMs ? Math.min(4 * tookMs, limits.sharedWatchFreeMs) : 0;
 }

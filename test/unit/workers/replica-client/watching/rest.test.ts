@@ -18,18 +18,18 @@ it("the second follows answers with several revisions, and every fourth one with
     rest = restAfter(rest, 160, eventsAt(...revisions), 0);
     return rest && secondPauseMs(rest, 16);
   });
-  expect(seconds).toEqual([0, 0, 0, 32, 0, 32, 0, 0, 0, 0]);
+  expect(seconds).toEqual([0, 0, 0, 64, 0, 64, 0, 0, 0, 0]);
 });
 
 it("the second grows with the time that the watchers took, unless they have been away", () => {
   const rest = restAfter(null, 160, eventsAt(1, 2), 1_000);
-  const seconds = [40, 499, 500].map((ms) => rest && secondPauseMs(rest, 1_000 + ms));
+  const seconds = [20, 499, 500].map((ms) => rest && secondPauseMs(rest, 1_000 + ms));
   expect(seconds).toEqual([80, limits.sharedWatchFreeMs, 0]);
 });
 
 it.each([
-  [limits.sharedWatchStaleMs - 1, [0, 0, 0, 32, 32]],
-  [limits.sharedWatchStaleMs, [0, 0, 0, 0, 32]],
+  [limits.sharedWatchStaleMs - 1, [0, 0, 0, 64, 64]],
+  [limits.sharedWatchStaleMs, [0, 0, 0, 0, 64]],
 ])("the second is left out for rare writes: answers that are %i ms apart", (gapMs, expected) => {
   let rest: Rest | null = null;
   const seconds = [[1], [2], [3], [4], [5, 6]].map((revisions, at) => {

@@ -232,7 +232,7 @@ describe("watchers that follow the same keys", () => {
     for (let i = 0; i < 50; i += 1) await fixture.watch(place(10));
     await fixture.answer(0, told(11, 12));
     await fixture.watch(place(13));
-    for (const ms of [8, 15]) await fixture.pass(ms);
+    for (const ms of [8, 31]) await fixture.pass(ms);
     expect(fixture.calls.length).toBe(1);
     await fixture.pass(1);
     expect(fixture.calls.length).toBe(2);
