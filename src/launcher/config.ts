@@ -26,9 +26,9 @@ export const remoteCalls = `http = (capnpConnectHost = "synod-door")`;
 
 /**
  * Fewer collections of young objects, on one thread. Under load this saves about 5 % of the processor time, for 15 MB in
- * each process.
+ * each process. Each full collection discards most optimized code, so the slowest compiler costs more than it saves.
  */
-export const engineFlags = `v8Flags = ["--min-semi-space-size=8", "--no-parallel-scavenge"]`;
+export const engineFlags = `v8Flags = ["--min-semi-space-size=8", "--no-parallel-scavenge", "--no-turbofan"]`;
 
 /** The name of the storage directory in the configuration. The command line contains its path. */
 export const storageName = "objects";
