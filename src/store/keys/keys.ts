@@ -4,7 +4,7 @@
  * later writes continue.
  */
 import { assert } from "../../support/assert.ts";
-import { leaseId, revision } from "../../support/brand.ts";
+import { revision } from "../../support/brand.ts";
 import type { ByteString, Revision } from "../../support/brand.ts";
 import { byteString, asBytes, bytesOf, isAscii } from "../../support/bytes.ts";
 import type { BytesOrText } from "../../support/bytes.ts";
@@ -17,6 +17,7 @@ import type { Selection, Span } from "./key-spans.ts";
 import { largeValueBytes, LargeValues } from "./large-values.ts";
 import { WaitingRow, WriteBehind } from "./write-behind.ts";
 import type { StorePosition } from "./write-behind.ts";
+import { entryOf, keyRow, rowOf, sizeIn } from "./row-codec.ts";
 import type { KeyRow, SizedRow, StoredRow } from "./row.ts";
 
 export interface PageBounds {
@@ -525,27 +526,4 @@ export class Keys {
     if (size === 0) return noBytes;
     return size <= inlineBytes ? bytesIn(row, "small") : this.value(key, revision(numberIn(row, "mod")));
   }
-}
-
-/** Some drivers bind empty bytes as NULL, so both mean an empty value. Only `version` marks a deletion. */
-const sizeIn = (row: SqlRow): number => (row["size"] === null ? 0 : numberIn(row, "size"));
-
-const rowOf = ({ modRevision, createRevision, version, lease }: StoredRow): KeyRow => ({
-  modRevision,
-  createRevision,
-  version,
-  lease,
-});
-
-const entryOf = (key: ByteString, row: KeyRow, value: BytesOrText | null): Entry | null =>
-  value === null ? null : { key, ...row, value: asBytes(value) };
-
-function keyRow(row: SqlRow): KeyRow {
-  const lease = row["lease"];
-  return {
-    modRevision: revision(numberIn(row, "mod")),
-    createRevision: revision(numberIn(row, "create_revision")),
-    version: numberIn(row, "version"),
-    lease: typeof lease === "string" ? leaseId(lease) : null,
-  };
 }
