@@ -18,7 +18,7 @@ import { largeValueBytes, LargeValues } from "./large-values.ts";
 import { WaitingRow, WriteBehind } from "./write-behind.ts";
 import type { StorePosition } from "./write-behind.ts";
 import { entryOf, keyRow, rowOf, sizeIn } from "./row-codec.ts";
-import type { KeyRow, SizedRow, StoredRow } from "./row.ts";
+import type { KeyRow, SizedRow, StoredRow, UnreadEntry } from "./row.ts";
 
 export interface PageBounds {
   readonly limit: number;
@@ -324,7 +324,10 @@ export class Keys {
   /** The entries of a span at one revision. */
   page(span: Span, at: Revision, bounds: PageBounds, selection: Selection = everything): Rows<Entry> {
     this.flush(span);
-    return this.storedPage(span, at, bounds, selection);
+    return this.#bounded(this.#select(span, at, bounds.limit + 1, selection), bounds, (row) => {
+      const key = byteString(bytesIn(row, "key"));
+      return { key, ...keyRow(row), value: selection.keysOnly ? noBytes : this.#valueOf(key, row) };
+    });
   }
 
   /** The newest delayed row of each key of a span, in reverse order. */
@@ -339,19 +342,23 @@ export class Keys {
     );
   }
 
-  /** Like `page`, but reads only the table. */
-  storedPage(span: Span, at: Revision, bounds: PageBounds, selection: Selection = everything): Rows<Entry> {
-    const rows = this.#sql.all(
+  /** The first entries of a span. Reads only the table. */
+  storedEntries(span: Span, at: Revision, atMost: number): readonly UnreadEntry[] {
+    return this.#select(span, at, atMost, everything).map((row) => {
+      const [key, found] = [byteString(bytesIn(row, "key")), keyRow(row)];
+      const read = (): Entry => ({ key, ...found, value: this.#valueOf(key, row) });
+      return { key, modRevision: found.modRevision, size: sizeIn(row), read };
+    });
+  }
+
+  #select(span: Span, at: Revision, atMost: number, selection: Selection): readonly SqlRow[] {
+    return this.#sql.all(
       `${namesIn(span)} SELECT ${selection.keysOnly ? keyColumns : columns} ${atRevision}${clausesOf(selection)} LIMIT ? + 0 OFFSET ?`,
       ...spanBindings(span),
       at,
-      bounds.limit + 1,
+      atMost,
       selection.skip,
     );
-    return this.#bounded(rows, bounds, (row) => {
-      const key = byteString(bytesIn(row, "key"));
-      return { key, ...keyRow(row), value: selection.keysOnly ? noBytes : this.#valueOf(key, row) };
-    });
   }
 
   /** The first keys of a span, deleted ones included. Reads no value. */

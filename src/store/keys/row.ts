@@ -1,5 +1,6 @@
 /** The rows of the table of keys: one for each change of a key. */
 import type { ByteString, LeaseId, Revision } from "../../support/brand.ts";
+import type { Entry } from "./entry.ts";
 
 /** A row without its value, which may be large. `version` 0: this row deleted the key. */
 export interface KeyRow {
@@ -19,4 +20,9 @@ export interface StoredRow extends KeyRow {
 export interface SizedRow extends KeyRow {
   readonly key: ByteString;
   readonly size: number;
+}
+
+/** An entry whose value may be large, and is therefore read only if it is needed. */
+export interface UnreadEntry extends Pick<SizedRow, "key" | "modRevision" | "size"> {
+  readonly read: () => Entry;
 }
