@@ -29,7 +29,7 @@ function* merged(keys: Keys, entries: readonly UnreadEntry[], delayed: Entry[]):
   function* delayedBefore(end: ByteString | null): Generator<UnreadEntry, void> {
     for (let next = delayed.at(-1); next !== undefined && (end === null || next.key < end); next = delayed.at(-1)) {
       delayed.pop();
-      if (!keys.hasStoredRowAfter(next.key, next.modRevision)) yield unread(next);
+      if (!keys.hasStoredRowSince(next.key, next.modRevision)) yield unread(next);
     }
   }
   for (const stored of entries) {

@@ -336,9 +336,9 @@ export class Keys {
   }
 
   /** Reads only the table. */
-  hasStoredRowAfter(key: ByteString, mod: Revision): boolean {
+  hasStoredRowSince(key: ByteString, mod: Revision): boolean {
     return (
-      this.#sql.all("SELECT 1 AS one FROM entries WHERE key = ? AND mod > ? LIMIT 1", bytesOf(key), mod).length > 0
+      this.#sql.all("SELECT 1 AS one FROM entries WHERE key = ? AND mod >= ? LIMIT 1", bytesOf(key), mod).length > 0
     );
   }
 

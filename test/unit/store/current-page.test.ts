@@ -69,12 +69,16 @@ it("[L13] a page reads no large value that a delayed row has replaced, or that l
   expect(statements).toHaveBeenCalledTimes(1);
 });
 
-it("[L13] a page shows damage to a row that a restart has also restored as a delayed one", () => {
+it.for<readonly [string, readonly number[]]>([
+  ["value = x'00'", [1]],
+  ["version = 0", []],
+])("[L13] a page shows damage to a row that a restart has also restored as a delayed one: %s", ([damage, sizes]) => {
   const [driver, store] = opened();
   driver.one(put("a", "sound"));
   store.keys.flush();
-  driver.sql.all("UPDATE entries SET value = x'00'");
+  driver.sql.all(`UPDATE entries SET ${damage}`);
   const { keys, revision } = new OpenStore(driver.sql);
   expect(keys.delayedEntries(all)).toHaveLength(1);
-  expect(currentPage(keys, all, revision, { limit: 1, maxBytes: 1000 }).rows).toMatchObject([{ value: { length: 1 } }]);
+  const { rows } = currentPage(keys, all, revision, { limit: 1, maxBytes: 1000 });
+  expect(rows.map(({ value }) => value.length)).toEqual(sizes);
 });

@@ -36,7 +36,7 @@ export const comparison: readonly Twin[] = [
     rule: "L13",
     wrong: "Replicas write delayed rows at different slots, so sound replicas differ.",
     file: "src/store/keys/current-page.ts",
-    find: "if (!keys.hasStoredRowAfter(next.key, next.modRevision)) yield unread(next);",
+    find: "if (!keys.hasStoredRowSince(next.key, next.modRevision)) yield unread(next);",
     replace: "yield unread(next);",
     check: "test/unit/store/current-page.test.ts",
     expected: /\[L13\] a page is the same/,

@@ -23,6 +23,7 @@ it.for<readonly [fields: object, query: string]>([
   for (const change of [put("a", "old"), put("a", "new", { lease: "7" }), put("b", "other")]) gateway.store.do(change);
   const request = { key: btoa("a"), ...fields };
   const { status, json } = await gateway.root.send("POST /v3/kv/range", request);
-  expect([status, gateway.store.asked.at(-1)]).toMatchObject([200, { query: { type: query } }]);
+  const consistency = { type: "serializable" in fields ? "local" : "linearizable" };
+  expect([status, gateway.store.asked.at(-1)]).toMatchObject([200, { consistency, query: { type: query } }]);
   expect(json).toEqual((await gateway.root.send("POST /v3/kv/range", { ...request, serializable: true })).json);
 });
