@@ -13,6 +13,9 @@ import { runtimeBinary } from "./programs.ts";
 /** How many characters of the runtime's output are kept, to explain an unexpected end. */
 const maxPrintedCharacters = 16_384;
 
+/** The runtime prints this because of `engineFlags`. It has no measurable cost, and would mislead in an error message. */
+const staleCacheWarning = "bootstrap compile cache failed its compatibility check";
+
 /** How long a runtime may take to end before it is killed. */
 const stopTimeoutMs = 2_000;
 
@@ -71,6 +74,7 @@ export class RuntimeProcess {
       });
     });
     const onLine = (line: string): void => {
+      if (line.includes(staleCacheWarning)) return;
       this.#printed = `${this.#printed}${line}\n`.slice(-maxPrintedCharacters);
       // Output before the sockets listen is only shown in an error message.
       if (this.#listens) log(line);

@@ -74,7 +74,7 @@ describe("over a raw socket", () => {
 
   it("goes on after all of that", async () => {
     expect((await fetch(`${synod.url}/status`)).status).toBe(200);
-    expect(synod.lastOutput()).not.toContain("unexpected error");
+    expect(synod.lastOutput()).not.toMatch(/unexpected error|compile cache/);
   });
 });
 
