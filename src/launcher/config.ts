@@ -26,7 +26,7 @@ export const remoteCalls = `http = (capnpConnectHost = "synod-door")`;
 
 /**
  * Fewer collections of young objects, on one thread. Under load this saves about 5 % of the processor time, for 15 MB in
- * each process. Each full collection discards most optimized code, so the slowest compiler costs more than it saves.
+ * each process. Each full collection discards most optimized code, so Turbofan costs more than it saves.
  */
 export const engineFlags = `v8Flags = ["--min-semi-space-size=8", "--no-parallel-scavenge", "--no-turbofan"]`;
 
