@@ -2,7 +2,8 @@
 import { expect, it } from "vitest";
 import type { Cursor, RowRange } from "../../../src/store/page-digest.ts";
 import type { Store } from "../../../src/store/store.ts";
-import { Driver, loadFrom, put, remove, smallLimits } from "./driver.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { Driver, key, loadFrom, put, remove, smallLimits } from "./driver.ts";
 import { Jobs } from "./jobs/driver.ts";
 
 const rows = 3;
@@ -113,3 +114,19 @@ it("a page writes no delayed rows", () => {
   for (let at = 0; at < 50; at += 1) driver.one(put(`k${at}`, "v"));
   expect(driver.rowsWritten(() => driver.store.pageDigest(driver.store.rangesAfter([], rows), rows))).toBe(0);
 });
+
+it.for<readonly [number, string]>([
+  [0, "b"],
+  [1, "a"],
+])(
+  "[L13] if two entries exceed the size limit of a page by %i bytes, the next page begins after %s",
+  ([excess, last]) => {
+    const driver = new Driver();
+    const half = limits.digestPageBytes / 2 - key("a").length;
+    driver.one(put("a", "v".repeat(half)));
+    driver.one(put("b", "v".repeat(half + excess)));
+    driver.one(put("c", "v"));
+    const { next } = driver.store.pageDigest(driver.store.rangesAfter([], rows), rows);
+    expect(next[0]).toEqual([key(last)]);
+  },
+);
