@@ -1,7 +1,13 @@
 /** The entry of the web console. `src/launcher/console.ts` builds it, and `workers/console/serve.ts` serves it. */
-import { render } from "preact";
+import { options, render } from "preact";
+import { visibleLines } from "../src/support/visible.ts";
 import { App } from "./app.tsx";
 import { followActivity } from "./state/activity.ts";
+
+// Every text of the page is a node whose `props` is a string. Escaping it here means that no view can forget to.
+options.vnode = (node: { props: unknown }): void => {
+  if (typeof node.props === "string") node.props = visibleLines(node.props);
+};
 
 followActivity();
 render(<App />, document.body);

@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { bytesText, hexText, indented, plainText, visible } from "../state/format.ts";
 import { utf8In } from "../state/names.ts";
+import { Clipped } from "./clipped.tsx";
 
 /** Longer values are cut off, because a browser would need seconds to lay them out. */
 export const shownBytes = 64 * 1024;
@@ -25,11 +26,11 @@ export const shortened = (text: string, length = previewLength): string =>
 export function previewOf(bytes: Uint8Array): string {
   const text = utf8In(bytes);
   if (text === null) return shortened(`hex ${hexText(bytes.subarray(0, previewLength)).replaceAll("\n", " ")}`);
-  return text === "" ? "(empty)" : visible(shortened(text).replaceAll(/\s+/g, " "));
+  return text === "" ? "(empty)" : visible(shortened(text).replaceAll(/[ \t\r\n]+/g, " "));
 }
 
 export const JsonPreview = ({ of }: { readonly of: unknown }): VNode => (
-  <span class="code">{visible(shortened(JSON.stringify(of ?? null)))}</span>
+  <Clipped class="code" text={JSON.stringify(of ?? null)} />
 );
 
 function download(bytes: Uint8Array, name: string): void {

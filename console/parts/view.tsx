@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { activity, checkHold, refresh, togglePause } from "../state/activity.ts";
 import { address } from "../state/address.ts";
-import { relativeText, timeText } from "../state/format.ts";
+import { relativeText, timeText, visible } from "../state/format.ts";
 import type { Name } from "../state/names.ts";
 import type { Resource } from "../state/resource.ts";
 import { settings } from "../state/settings.ts";
@@ -35,7 +35,7 @@ export const focusTitle = (): void => document.querySelector<HTMLElement>("main 
 
 export function View({ title, above = [], about, tools, source, isFixed = false, children }: Props): VNode {
   const text = typeof title === "string" ? title : title.text;
-  useEffect(() => void (document.title = `${text} · Synod`), [text]);
+  useEffect(() => void (document.title = `${visible(text)} · Synod`), [text]);
   useEffect(checkHold);
   return (
     <>

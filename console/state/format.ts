@@ -1,6 +1,8 @@
 /** Formats numbers, times and values as text. Pure. */
 import { hexOfByte, utf8In } from "./names.ts";
 
+export { visible } from "../../src/support/visible.ts";
+
 export const countText = (count: number): string => count.toLocaleString("en");
 
 /** As in "1 key" and "3 keys". */
@@ -56,13 +58,6 @@ export function timeText(at: number, zone: string): string {
 }
 
 export const millisecondsText = (ms: number): string => `${Number(ms.toFixed(1))} ms`.replace("-", "−");
-
-/** Escapes characters that would be invisible, or would change the direction of the text around them. */
-export const visible = (text: string): string =>
-  text.replaceAll(
-    /[\p{Cc}\u200b\u202a-\u202e\u2066-\u2069\ufeff]/gu,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
 
 /** Adds `--namespace` to a `synod` command line, before any `--` that starts another program's arguments. */
 export const commandIn = (namespace: string, command: string): string =>

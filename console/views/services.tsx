@@ -2,11 +2,11 @@
 import type { VNode } from "preact";
 import type { InstanceJson, LookupJson, ServicePageJson } from "../../src/client/json-types.ts";
 import { Action } from "../parts/action.tsx";
+import { Clipped } from "../parts/clipped.tsx";
 import { PrefixLookup } from "../parts/controls.tsx";
 import { Badge, Code, Count, Muted, State } from "../parts/inline.tsx";
 import { Empty } from "../parts/panel.tsx";
 import { ListPanel } from "../parts/table.tsx";
-import { Block } from "../parts/value.tsx";
 import { View } from "../parts/view.tsx";
 import { linkTo, parameter } from "../state/address.ts";
 import { jsonBody } from "../state/api.ts";
@@ -55,7 +55,7 @@ function checksOf(instance: InstanceJson): VNode {
       {checks.map(({ id, name = id, kind, status, output, notes }) => (
         <li>
           <State state={status} /> <bdi>{name}</bdi> <span class="tag">{kind}</span>
-          {(output || notes) && <Block text={output || (notes ?? "")} />}
+          {(output || notes) && <Clipped class="code" text={output || (notes ?? "")} />}
         </li>
       ))}
     </ul>

@@ -139,7 +139,11 @@ const layers: readonly Layer[] = [
     packages: ["valibot", "node:"],
   },
   { folder: "src/", mayImport: [], packages: [] },
-  { folder: "console/", mayImport: ["src/client/", "src/tokens/rules.ts"], packages: ["preact", "preact/hooks"] },
+  {
+    folder: "console/",
+    mayImport: ["src/client/", "src/tokens/rules.ts", "src/support/visible.ts"],
+    packages: ["preact", "preact/hooks"],
+  },
   { folder: "workers/console/", mayImport: ["workers/http/"], packages: [] },
   { folder: routes, mayImport: below("features/") },
   { folder: "workers/compat/", mayImport: below("features/") },

@@ -1,5 +1,5 @@
 /** Errors that are explained in one line, each with its exit code. Any other error is a bug, and is printed in full. */
-import { log } from "./output.ts";
+import { log, printErrors } from "./output.ts";
 
 export class CommandError extends Error {
   readonly exitCode: number = 1;
@@ -15,6 +15,7 @@ export function explain(error: unknown): void {
   if (!(error instanceof CommandError)) throw error;
   // `hasColors` follows NO_COLOR and TERM.
   const hasColours = process.stderr.isTTY && process.stderr.hasColors();
-  log(`${hasColours ? "\u001b[31msynod:\u001b[39m" : "synod:"} ${error.message}`);
+  if (hasColours) printErrors("\u001b[31msynod:\u001b[39m ");
+  log(hasColours ? error.message : `synod: ${error.message}`);
   process.exitCode = error.exitCode;
 }

@@ -1,7 +1,9 @@
 /**
  * Output of long-running programs. The reader of standard output and standard error may end or stop reading. Neither
- * may end or block the program, so all long-running commands and launchers print through here.
+ * may end or block the program, so all long-running commands and launchers print through here. A terminal gets
+ * invisible characters escaped. A pipe or a file gets the exact bytes.
  */
+import { visibleLines } from "../support/visible.ts";
 
 /** How many characters of log lines may wait for the reader. Further lines are dropped and only counted. */
 const maxWaitingCharacters = 64 * 1024;
@@ -10,9 +12,16 @@ const maxWaitingCharacters = 64 * 1024;
 const flushMs = 1_000;
 
 interface Stream {
+  readonly isTTY?: boolean;
   readonly writableLength: number;
   write(text: string | Uint8Array): unknown;
   on(event: "error", listener: (error: Error) => void): unknown;
+}
+
+/** A stored value or an error must not move the cursor of a terminal, or reverse or hide its text. */
+function shownOn({ isTTY }: Stream, text: string | Uint8Array): string | Uint8Array {
+  if (isTTY !== true) return text;
+  return visibleLines(typeof text === "string" ? text : new TextDecoder("utf-8", { ignoreBOM: true }).decode(text));
 }
 
 class Output {
@@ -45,7 +54,7 @@ class Output {
     if (this.#dropped > 0)
       this.print(`synod: ${this.#dropped} log lines were dropped, because the output was not read\n`);
     this.#dropped = 0;
-    this.print(`${line}\n`);
+    this.print(shownOn(this.#stream, `${line}\n`));
   }
 }
 
@@ -58,7 +67,8 @@ function stopBlocking(stream: Stream): void {
 let outputs: { readonly standard: Output; readonly errors: Output } | null = null;
 const opened = () => (outputs ??= { standard: new Output(process.stdout), errors: new Output(process.stderr) });
 
-export const print = (text: string | Uint8Array): void => opened().standard.print(text);
+export const print = (text: string | Uint8Array): void => opened().standard.print(shownOn(process.stdout, text));
+/** Escapes nothing, because it prints colours, progress, and the output of child programs. */
 export const printErrors = (text: string | Uint8Array): void => opened().errors.print(text);
 export const log = (line: string): void => opened().errors.log(line);
 
@@ -66,7 +76,7 @@ export const log = (line: string): void => opened().errors.log(line);
 export async function deliver(text: string): Promise<boolean> {
   if (opened().standard.closed.aborted) return false;
   return new Promise((resolve) => {
-    process.stdout.write(text, (error) => resolve(error === null || error === undefined));
+    process.stdout.write(shownOn(process.stdout, text), (error) => resolve(error === null || error === undefined));
   });
 }
 

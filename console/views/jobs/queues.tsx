@@ -7,7 +7,8 @@ import { Tabs } from "../../parts/controls.tsx";
 import { Badge, Code, Count, Muted, State, Time, timeForms } from "../../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
 import { ListPanel, type Column } from "../../parts/table.tsx";
-import { JsonPreview, shortened } from "../../parts/value.tsx";
+import { JsonPreview } from "../../parts/value.tsx";
+import { Clipped } from "../../parts/clipped.tsx";
 import { View } from "../../parts/view.tsx";
 import { linkTo, parameter } from "../../state/address.ts";
 import { bytesText, capitalized, countText, durationText, plural } from "../../state/format.ts";
@@ -48,7 +49,7 @@ export function Queues(): VNode {
       <ListPanel
         title="Queues"
         list={list}
-        empty={<Empty command={`synod queue add mail '{"to":"ada"}'`}>This namespace has no job queues.</Empty>}
+        empty={<Empty command={`synod enqueue mail '{"to":"ada"}'`}>This namespace has no job queues.</Empty>}
         idOf={({ queue }) => queue}
         textOf={({ queue }) => queue}
         columns={[
@@ -139,7 +140,7 @@ function Jobs({ name, counts }: { readonly name: Name; readonly counts: QueueJso
   );
   const details = (job: ListedJob): VNode => (
     <div class="stack">
-      {state !== "done" && lastError(job) !== "" && <bdi class="error">{shortened(lastError(job), 400)}</bdi>}
+      {state !== "done" && lastError(job) !== "" && <Clipped class="error" text={lastError(job)} />}
       <Muted>
         {job.dataBytes === undefined ? <JsonPreview of={job.data} /> : `${bytesText(job.dataBytes)} of data`}
       </Muted>

@@ -7,7 +7,8 @@ import { Icon } from "../../parts/icon.tsx";
 import { Code, Muted, State, Time } from "../../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
 import { ListPanel } from "../../parts/table.tsx";
-import { JsonPreview, shortened } from "../../parts/value.tsx";
+import { JsonPreview } from "../../parts/value.tsx";
+import { Clipped } from "../../parts/clipped.tsx";
 import { View } from "../../parts/view.tsx";
 import { linkTo, linkWith, parameter } from "../../state/address.ts";
 import { jsonBody } from "../../state/api.ts";
@@ -58,7 +59,7 @@ export function Run({ name }: { readonly name: Name }): VNode {
       {data?.error !== undefined && (
         <p class="notice bad">
           <Icon name="bad" />
-          <bdi>{shortened(data.error.split("\n", 1).join(), 400)}</bdi>
+          <Clipped text={data.error} />
         </p>
       )}
       <Panel title="Run">
@@ -106,7 +107,7 @@ function useChosenStep(run: RunJson | undefined): string | undefined {
 
 function outcomeOf({ error, result, sameAs }: PartJson): VNode | false {
   if (sameAs !== undefined) return <Muted>the same as no. {sameAs}</Muted>;
-  if (error !== undefined) return <bdi class="error">{shortened(error, 400)}</bdi>;
+  if (error !== undefined) return <Clipped class="error" text={error} />;
   return result !== undefined && <JsonPreview of={result} />;
 }
 

@@ -6,7 +6,7 @@ import { Tabs } from "../../parts/controls.tsx";
 import { Code, State, Time, timeForms } from "../../parts/inline.tsx";
 import { Empty, Loaded, Panel } from "../../parts/panel.tsx";
 import { ListPanel } from "../../parts/table.tsx";
-import { shortened } from "../../parts/value.tsx";
+import { Clipped } from "../../parts/clipped.tsx";
 import { View } from "../../parts/view.tsx";
 import { linkTo, parameter } from "../../state/address.ts";
 import { capitalized, durationText } from "../../state/format.ts";
@@ -75,7 +75,7 @@ function Runs({ name, counts }: { readonly name: Name; readonly counts: Workflow
           ["Run", ({ id }) => <Code of={id} href={linkTo("runs", id)} />],
           ["State", (run) => <State state={run.state} />],
           state === "failed"
-            ? ["Error", ({ error = "" }) => <bdi class="error">{shortened(error, 400)}</bdi>, "wide"]
+            ? ["Error", ({ error = "" }) => <Clipped class="error" text={error} />, "wide"]
             : ["Key", ({ key }) => key && <Code of={key} />, "wide"],
           ["Duration", durationOf, "number"],
           ["Started", ({ createdAt }) => <Time at={createdAt} />],

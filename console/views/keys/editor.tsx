@@ -5,7 +5,9 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { invalid, type SynodError } from "../../../src/client/error.ts";
+import { visibleLines } from "../../../src/support/visible.ts";
 import { announce } from "../../parts/announcer.tsx";
+import { Clipped } from "../../parts/clipped.tsx";
 import { Form } from "../../parts/controls.tsx";
 import { Empty } from "../../parts/panel.tsx";
 import { Problem } from "../../parts/problem.tsx";
@@ -128,6 +130,11 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
       </div>
       {draft.form === "text" && looksLikeJson(draft) && indented(draft.text) === null && (
         <p class="muted">This is not valid JSON. It is saved as it is.</p>
+      )}
+      {draft.form === "text" && visibleLines(draft.text) !== draft.text && (
+        <p class="muted">
+          This text has invisible characters, which are saved with it: <Clipped class="code" text={draft.text} />
+        </p>
       )}
       <div class="buttons">
         <label class="button file first">
