@@ -4,13 +4,13 @@ import type { ElectionPageJson, LeaderJson, LockJson, LockPageJson } from "../..
 import { decodeValue } from "../../src/client/keys/value.ts";
 import { Action } from "../parts/action.tsx";
 import { PrefixLookup } from "../parts/controls.tsx";
-import { Badge, Code, Count, Muted } from "../parts/inline.tsx";
+import { Badge, Code, Count, Muted, Time } from "../parts/inline.tsx";
 import { Empty, Loaded, Panel } from "../parts/panel.tsx";
 import { ListPanel, Table } from "../parts/table.tsx";
 import { previewOf } from "../parts/value.tsx";
 import { View } from "../parts/view.tsx";
 import { linkTo, parameter } from "../state/address.ts";
-import { durationText } from "../state/format.ts";
+import { durationText, visible } from "../state/format.ts";
 import { nameOf, path, type Name } from "../state/names.ts";
 import { useJson, useList, type List, type Resource } from "../state/resource.ts";
 
@@ -19,6 +19,10 @@ interface Entry {
   readonly who: string | null;
   readonly token: number;
   readonly ttl: number;
+  /** The name of a candidate's process. */
+  readonly candidate?: string | undefined;
+  readonly since?: number | undefined;
+  readonly remaining?: number | undefined;
 }
 
 const locks = {
@@ -45,13 +49,24 @@ const elections: typeof locks = {
   command: "synod elect primary --value host-1 -- sleep 60",
 };
 
-const ownerOf = ({ owner, token, ttl }: LockJson["waiting"][number]): Entry => ({ who: owner, token, ttl });
-const candidateOf = ({ value, encoding, token, ttl }: NonNullable<LeaderJson["waiting"]>[number]): Entry => ({
+const ownerOf = ({ owner, ...entry }: LockJson["waiting"][number]): Entry => ({ ...entry, who: owner });
+const candidateOf = ({ value, encoding, owner, ...entry }: NonNullable<LeaderJson["waiting"]>[number]): Entry => ({
+  ...entry,
   who: previewOf(decodeValue(value, encoding)),
-  token,
-  ttl,
+  candidate: owner,
 });
-const whoCell = ({ who }: Entry): VNode => (who === null ? <Muted>not named</Muted> : <Code of={who} />);
+const whoCell = ({ who, candidate }: Entry): VNode => (
+  <>
+    {who === null ? <Muted>not named</Muted> : <Code of={who} />}
+    {candidate !== undefined && <Muted> from {visible(candidate)}</Muted>}
+  </>
+);
+const sinceCell = ({ since }: Entry): VNode => (since === undefined ? <Muted>unknown</Muted> : <Time at={since} />);
+const leftCell = ({ ttl, remaining }: Entry): VNode => (
+  <>
+    {remaining === undefined ? "unknown" : durationText(remaining)} <Muted>of {durationText(ttl)}</Muted>
+  </>
+);
 
 type Held = Entry & { readonly name: Name; readonly waiting: number };
 
@@ -94,9 +109,10 @@ const WaitLists = ({ kind, list }: { readonly kind: typeof locks; readonly list:
       columns={[
         ["Name", ({ name }) => <Code of={name} href={linkTo(kind.view, name)} />],
         [kind.who, whoCell, "wide"],
+        ["Since", sinceCell],
         ["Waiting", ({ name, waiting }) => <Count of={waiting} tone="idle" href={linkTo(kind.view, name)} />, "number"],
         ["Fencing token", ({ token }) => token, "number"],
-        ["Time to live", ({ ttl }) => durationText(ttl), "number"],
+        ["Time left", leftCell, "number"],
       ]}
     />
   </View>
@@ -161,8 +177,9 @@ function WaitList({ kind, name, entries }: WaitListProps): VNode {
                       ),
                   ],
                   [kind.who, whoCell, "wide"],
+                  ["Since", sinceCell],
                   ["Fencing token", ({ token }) => token, "number"],
-                  ["Time to live", ({ ttl }) => durationText(ttl), "number"],
+                  ["Time left", leftCell, "number"],
                   ["Actions", remove, "actions"],
                 ]}
               />

@@ -538,6 +538,12 @@ export interface ElectionPageJson {
       /** Present if `value` is base64 instead of text. */
       readonly encoding?: "base64";
       readonly modRevision: number;
+      /** The name from the header `Synod-Owner`. */
+      readonly owner?: string;
+      /** When the holder or leader became the first, or a waiter began to wait, in ms since 1970. */
+      readonly since?: number;
+      /** Seconds until the entry expires without a renewal. */
+      readonly remaining?: number;
     };
     /** The number of entries that wait behind it. */
     readonly waiting: number;
@@ -772,6 +778,12 @@ export interface LeaderJson {
   /** Present if `value` is base64 instead of text. */
   readonly encoding?: "base64";
   readonly modRevision: number;
+  /** The name from the header `Synod-Owner`. */
+  readonly owner?: string;
+  /** When the holder or leader became the first, or a waiter began to wait, in ms since 1970. */
+  readonly since?: number;
+  /** Seconds until the entry expires without a renewal. */
+  readonly remaining?: number;
   /** With `waiting=true`. */
   readonly waiting?: readonly {
     /** The fencing token. It grows from one holder to the next. */
@@ -782,6 +794,12 @@ export interface LeaderJson {
     /** Present if `value` is base64 instead of text. */
     readonly encoding?: "base64";
     readonly modRevision: number;
+    /** The name from the header `Synod-Owner`. */
+    readonly owner?: string;
+    /** When the holder or leader became the first, or a waiter began to wait, in ms since 1970. */
+    readonly since?: number;
+    /** Seconds until the entry expires without a renewal. */
+    readonly remaining?: number;
   }[];
   /** The revision that was read or written. */
   readonly revision: number;
@@ -923,6 +941,10 @@ export interface LockEntryJson {
   readonly owner: string | null;
   /** In seconds. */
   readonly ttl: number;
+  /** When the holder or leader became the first, or a waiter began to wait, in ms since 1970. */
+  readonly since?: number;
+  /** Seconds until the entry expires without a renewal. */
+  readonly remaining?: number;
 }
 
 export interface LockPageJson {
@@ -2006,6 +2028,8 @@ export interface WatchChangesJson {
   /** The position at which a watch continues. */
   readonly next: string;
   readonly events: readonly ChangeJson[];
+  /** With `times=true`: when the revision was made, in ms since 1970. */
+  readonly at?: number;
   /** The revision has further changes. */
   readonly more: boolean;
 }

@@ -14,6 +14,7 @@ import type { AcceptorSet } from "../paxos/membership.ts";
 import type { CheckName, InstanceName, Lookup, NodeName, ServiceName } from "../services/model.ts";
 import type { Fence, Operation, Outcome, Refusal } from "../store/shared/command.ts";
 import type { Entry } from "../store/shared/entry.ts";
+import type { EntryTimes } from "../store/locks/times.ts";
 import type { RowRange } from "../store/tables/page-digest.ts";
 import type { FinishedRestore } from "../store/restore/state.ts";
 import type { BackupPage } from "../store/snapshot/open-backups.ts";
@@ -173,6 +174,10 @@ export type Query =
   | { readonly type: "leases"; readonly after: string; readonly limit: number }
   /** The newest change in each of these ranges, deletions included. */
   | { readonly type: "last-changes"; readonly ranges: readonly KeyRange[] }
+  /** When each of these revisions was made. */
+  | { readonly type: "revision-times"; readonly revisions: readonly Revision[] }
+  /** The times of these entries of wait lists. The keys are in order. */
+  | { readonly type: "entry-times"; readonly keys: readonly ByteString[] }
   | ({ readonly type: "jobs" } & JobsWanted)
   | { readonly type: "named-jobs"; readonly queue: string; readonly names: readonly string[] }
   | { readonly type: "claimable"; readonly queue: string }
@@ -270,6 +275,10 @@ export type QueryResult =
   | { readonly type: "leases"; readonly leases: readonly LeaseState[]; readonly more: boolean }
   /** In the order of the ranges. 0 if no change is known. */
   | { readonly type: "last-changes"; readonly revisions: readonly Revision[] }
+  /** In ms since 1970. Null for a revision whose history was cleared. */
+  | { readonly type: "revision-times"; readonly times: readonly (number | null)[] }
+  /** Null for an entry that has ended. */
+  | { readonly type: "entry-times"; readonly entries: readonly (EntryTimes | null)[] }
   | ({ readonly type: "jobs" } & JobsFound)
   /** `next` is where to continue. Its index is 0 exactly if all events of the earlier revisions were returned. */
   | { readonly type: "events"; readonly events: readonly StoreEvent[]; readonly next: EventPosition }

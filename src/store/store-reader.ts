@@ -22,6 +22,7 @@ import type { Outline, OutlineWanted, PageWanted, WaitLists } from "./engine/key
 import type { PageBounds } from "./engine/keys/keys.ts";
 import type { Lease } from "./engine/leases/lease.ts";
 import { EventReader, type EventBounds, type EventQuery, type Events } from "./engine/history/events.ts";
+import { entryTimes, type EntryTimes } from "./locks/times.ts";
 import type { KnownOutcome } from "./tables/outcomes.ts";
 import type { RestoreState } from "./restore/state.ts";
 import type { StoreTables } from "./tables/tables.ts";
@@ -196,6 +197,17 @@ export abstract class StoreReader {
     return (
       rowEvents(jobRows, query, this.revision) ?? new EventReader(keys, history).read(query, this.revision, bounds)
     );
+  }
+
+  /** When a revision was made. Null if its history was cleared. */
+  timeOf(at: Revision): LogTime | null {
+    return this.tables.history.timeOf(at);
+  }
+
+  /** The times of the entries of wait lists with these keys. */
+  entryTimes(keys: readonly ByteString[], now: number): readonly (EntryTimes | null)[] {
+    const entries = keys.map((key) => this.get(key));
+    return entryTimes(this.tables, entries, Math.max(now, this.logTime));
   }
 
   remembered(id: RequestId): KnownOutcome | null {

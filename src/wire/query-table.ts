@@ -106,6 +106,18 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
     pack: (query) => ({ ...query, ranges: query.ranges.map(packRange) }),
     coalesces: false,
   },
+  "revision-times": {
+    ...plainQuery("revision-times", logSemantics.jobRulesOf040, {
+      revisions: v.pipe(v.array(revisionSchema), v.maxLength(limits.watches.watchEvents), v.readonly()),
+    }),
+    coalesces: false,
+  },
+  "entry-times": {
+    ...plainQuery("entry-times", logSemantics.jobRulesOf040, {
+      keys: v.pipe(v.array(byteStringSchema), v.maxLength(limits.store.waitListEntries), v.readonly()),
+    }),
+    coalesces: false,
+  },
   jobs: {
     ...plainQuery("jobs", jobsAndAtomic, {
       queue: readBy((value) => (isQueueName(value) ? value : null), "a queue's name"),

@@ -133,6 +133,17 @@ export const resultCodec = objectCodecOf<QueryResult>({
     schema: v.strictObject({ type: v.literal("last-changes"), revisions: v.array(revisionSchema) }),
     pack: unchanged,
   },
+  "revision-times": {
+    schema: v.strictObject({ type: v.literal("revision-times"), times: v.array(v.nullable(whole)) }),
+    pack: unchanged,
+  },
+  "entry-times": {
+    schema: v.strictObject({
+      type: v.literal("entry-times"),
+      entries: v.array(v.nullable(v.strictObject({ remainingMs: whole, firstAt: v.nullable(whole) }))),
+    }),
+    pack: unchanged,
+  },
   jobs: {
     schema: v.strictObject({ type: v.literal("jobs"), jobs: v.array(entry), next: v.nullable(text(4096)) }),
     pack: (result) => ({ ...result, jobs: result.jobs.map(packEntry) }),

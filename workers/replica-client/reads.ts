@@ -30,6 +30,24 @@ export async function read<Type extends QueryResult["type"]>(
   return found(region, result === reply.result ? reply : { ...reply, result }, consistency, type);
 }
 
+/**
+ * Reads details that a response can do without, from a replica that has reached a revision.
+ * @returns null if the read fails, as it does at a replica of an older version.
+ */
+export async function readIfPossible<Type extends QueryResult["type"]>(
+  context: RequestContext,
+  atLeast: Revision,
+  query: StoreQuery,
+  type: Type,
+): Promise<Read<Type>["result"] | null> {
+  try {
+    return (await read(context, { type: "session", atLeast }, query, type)).result;
+  } catch (error) {
+    if (error instanceof Problem) return null;
+    throw error;
+  }
+}
+
 /** Reports a failed read as `not-applied`, because a read has no effect even if it was sent with POST. */
 function withoutDoubt(error: unknown): never {
   throw error instanceof Problem ? withOutcome(error, outcomeOf(false)) : error;

@@ -12,6 +12,8 @@ import { queryOf, type Query } from "../../state/names.ts";
 
 export interface Step {
   readonly changes: readonly ChangeJson[];
+  /** When the changes were made, in ms since 1970. Only if the query has `times`. */
+  readonly at: number | undefined;
   /** Where a new watch continues. */
   readonly next: string;
   /** The store's current revision. Set only in the first step after connecting. */
@@ -32,6 +34,7 @@ export async function* changesOf(
       events = [],
       next,
       revision,
+      at,
       compactedRevision,
     } = data as WatchPositionJson & Partial<WatchChangesJson & WatchCompactedJson>;
     if (event === "compacted") {
@@ -39,6 +42,6 @@ export async function* changesOf(
       throw new SynodError("revision-compacted", "the history no longer has the next changes", parts);
     }
     place = next;
-    yield { changes: events, next, head: event === "ready" ? revision : undefined };
+    yield { changes: events, at, next, head: event === "ready" ? revision : undefined };
   }
 }

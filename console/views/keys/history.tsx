@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { SynodError } from "../../../src/client/error.ts";
 import { decodeValue } from "../../../src/client/keys/value.ts";
 import { Action } from "../../parts/action.tsx";
-import { Badge, Code, Muted } from "../../parts/inline.tsx";
+import { Badge, Code, Muted, Time } from "../../parts/inline.tsx";
 import { Empty, Loaded, Panel } from "../../parts/panel.tsx";
 import { Table } from "../../parts/table.tsx";
 import { previewOf, shownBytes, Value } from "../../parts/value.tsx";
@@ -23,6 +23,7 @@ interface Version {
   readonly preview: string;
   /** The id of the API token that made the change. */
   readonly author: string | undefined;
+  readonly at: number | undefined;
 }
 
 interface Versions {
@@ -42,12 +43,13 @@ async function readVersions(key: Name, signal: AbortSignal, known?: Versions): P
     throw new SynodError("network", "the history could not be read to its end", { retryable: true });
   };
   try {
-    for await (const step of changesOf({ key }, next, signal, fail)) {
+    for await (const step of changesOf({ key, times: "true" }, next, signal, fail)) {
       for (const change of step.changes) {
         const bytes = change.type === "put" ? decodeValue(change.value ?? "", change.encoding) : null;
         const version = {
           revision: change.modRevision,
           author: change.author,
+          at: step.at,
           bytes,
           preview: bytes === null ? "" : previewOf(bytes),
         };
@@ -121,6 +123,7 @@ export function History({ name, stored }: { readonly name: Name; readonly stored
                       bytes === null ? <Badge tone="off">deleted</Badge> : <Code of={preview} />,
                     "wide",
                   ],
+                  ["Changed", ({ at: time }) => (time === undefined ? <Muted>unknown</Muted> : <Time at={time} />)],
                   ...authorColumn(versions),
                   ["Actions", restore, "actions"],
                 ]}

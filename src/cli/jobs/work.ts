@@ -1,5 +1,4 @@
 /** `synod work`: claims the jobs of a queue, and runs a command for each (`job-command.ts`). */
-import { hostname } from "node:os";
 import { command, type Invocation } from "../command.ts";
 import { CommandError } from "../errors.ts";
 import { readNumber } from "../flags.ts";
@@ -43,7 +42,6 @@ async function runWorker({
   const ending = new AbortController();
   const options = {
     concurrency: readNumber("--concurrency", values.concurrency),
-    worker: `${hostname()}:${process.pid}`,
     signal: ending.signal,
     sigterm: false,
     onError: (error: unknown): void => log(`synod: ${(error as Error).message}`),

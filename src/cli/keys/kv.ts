@@ -29,7 +29,7 @@ const forms = [
   "put KEY [VALUE] [--if CONDITION] [--ttl SECONDS] [--lease ID]",
   "delete [KEY] [--if CONDITION] [--prefix PREFIX]",
   `list [PREFIX] [--separator TEXT] [--keys-only] [--limit N] [--revision N] ${consistencyForm}`,
-  "history [KEY] [--prefix PREFIX] [--after REVISION] [--previous]",
+  "history [KEY] [--prefix PREFIX] [--after REVISION] [--previous] [--times]",
 ];
 
 const flags = {
@@ -47,6 +47,7 @@ const flags = {
   revision: { value: "N", about: "read the state at this revision" },
   after: { value: "REVISION", about: "begin after it (with the oldest change that is stored)" },
   previous: { about: "add the previous entry to each change" },
+  times: { about: "add the time of each change, in UTC" },
   ...consistencyFlags,
   json: { about: "print JSON, with revisions" },
   ...connectionFlags,
@@ -78,7 +79,9 @@ ${connectionNotes}`,
       const isOutline = values.separator !== undefined || switches.has("keys-only");
       if (verb === "list") return isOutline ? outline(invocation) : list(synod, invocation);
       const options = { after: readInteger("--after", values.after), previous: switches.has("previous") };
-      return printEach(synod.history(rangeOf(key, values.prefix), options), (change) => line(changeToJson(change)));
+      const timeOf = (at?: number) => (switches.has("times") && at !== undefined ? new Date(at) : undefined);
+      const changes = synod.history(rangeOf(key, values.prefix), options);
+      return printEach(changes, (change) => line({ time: timeOf(change.at), ...changeToJson(change) }));
     }),
 });
 

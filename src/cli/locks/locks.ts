@@ -18,7 +18,7 @@ export const lock = command({
   programAfter: "--",
   flags: {
     wait: { value: "SECONDS", about: "how long to wait for it (0)" },
-    owner: { value: "TEXT", about: "what other clients see" },
+    owner: { value: "TEXT", about: "a name that other clients see (HOST:PID)" },
     ...holdingFlags,
   },
   notes,
@@ -41,6 +41,7 @@ export const elect = command({
   programAfter: "--",
   flags: {
     value: { value: "VALUE", about: "what other clients read as the leader" },
+    owner: { value: "TEXT", about: "a name that other clients see (HOST:PID)" },
     wait: { value: "SECONDS", about: "how long to wait for it (for ever)" },
     ...holdingFlags,
   },
@@ -52,7 +53,7 @@ export const elect = command({
     if (value === undefined) throw new UsageError("--value is needed (see --help)");
     const wait = readNumber("--wait", values.wait);
     return runHolding(invocation, {
-      acquire: async (synod, options) => synod.stand(name, { ...options, wait, value }),
+      acquire: async (synod, options) => synod.stand(name, { ...options, wait, value, owner: values.owner }),
       variables: ({ token }, env) => fenceVariables("SYNOD_ELECTION", fenceOf(name, token), env),
     });
   },

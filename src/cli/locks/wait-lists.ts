@@ -26,6 +26,7 @@ const flags = { ...consistencyFlags, ...alwaysJson, ...connectionFlags };
 
 const notes = `list prints one line for each name that has an entry: the first one, and how many wait.
 get prints the first entry and those that wait. Its exit code is 1 if there is none.
+owner is HOST:PID by default. since is when the entry became the first or began to wait, in ms since 1970. remaining is in seconds.
 break removes the entry with the fencing token TOKEN, by default the first. The next client follows at once. The writes of the
 removed one are refused, but it may work on until its next renewal.
 ${connectionNotes}`;
@@ -91,7 +92,13 @@ const pagesOf = <Page extends LockPageJson | ElectionPageJson>(
 const breakOptionsOf = (token: string | undefined) => ({ token: readInteger("TOKEN", token, 1) });
 
 const candidateToJson = (candidate: Leader | null): object | null =>
-  candidate && { token: candidate.token, ...valueToJson(candidate) };
+  candidate && {
+    token: candidate.token,
+    ...valueToJson(candidate),
+    owner: candidate.owner,
+    since: candidate.since,
+    remaining: candidate.remaining,
+  };
 
 function printRemoved(name: string, token: number | null): number {
   if (token === null) throw new CommandError(`${name} has no such entry`);

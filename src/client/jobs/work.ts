@@ -8,6 +8,7 @@ import { invalid, SynodError } from "../error.ts";
 import type { ClaimedJobJson } from "../json-types.ts";
 import { after, onEnd, pause } from "../limited.ts";
 import { is, knownOptions } from "../options.ts";
+import { processName } from "../process-name.ts";
 import { isRefusal } from "./reports.ts";
 import { onSigterm } from "./sigterm.ts";
 import { Store } from "../keys/store.ts";
@@ -63,7 +64,7 @@ export type Handler<Data = unknown> = (job: Job<Data>) => unknown;
 export interface WorkOptions {
   /** How many jobs run at the same time. Default: 1. */
   readonly concurrency?: number | undefined;
-  /** A human-readable name for this worker. */
+  /** A name for this worker, which a job shows with its attempts. Default: `HOST:PID`. */
   readonly worker?: string | undefined;
   /** Ends the work: running jobs are aborted, and returned to the queue. */
   readonly signal?: AbortSignal | undefined;
@@ -128,7 +129,13 @@ export class Work {
   /** @internal */
   constructor(transport: Transport, queue: string, handler: (job: RunningJob) => unknown, given: WorkOptions) {
     if (typeof handler !== "function") throw invalid("the handler is missing: call work(queue, options, handler)");
-    const { concurrency = 1, worker, signal, sigterm = true, onError } = knownOptions("work", given, workRules);
+    const {
+      concurrency = 1,
+      worker = processName(),
+      signal,
+      sigterm = true,
+      onError,
+    } = knownOptions("work", given, workRules);
     this.#transport = transport;
     this.#handler = handler;
     this.#concurrency = concurrency;

@@ -62,6 +62,8 @@ interface Changed {
   readonly revision: number;
   /** The id of the API token that made the change. Undefined for root, for Synod itself, and for listed keys. */
   readonly author?: string | undefined;
+  /** When the change was made, in ms since 1970. Only in `history`, and only from servers of 0.4.0 or later. */
+  readonly at?: number;
   /** Null if the key did not exist. Undefined without the option `previous`. */
   readonly previous: Entry | null | undefined;
   /** Where a new watch continues after this change. Null while the existing keys are listed. */
@@ -204,20 +206,23 @@ export async function* changesFrom(
   transport: Transport,
   range: Range,
   start: string | null,
-  { previous, only }: WatchOptions,
+  { previous, only, times }: WatchOptions & { readonly times?: true | undefined },
   signal: AbortSignal,
   onBreak?: () => void,
 ): AsyncGenerator<WatchStep, void> {
   let position = start;
-  const query = { ...encodedRange(range, percent), previous: previous === true || undefined, events: only };
+  const query = { ...encodedRange(range, percent), previous: previous === true || undefined, events: only, times };
   const path = (): string => `/watch${queryOf(transport, {}, { ...query, place: position ?? undefined })}`;
   for await (const { event, data } of resumedEvents(transport, signal, path, onBreak)) {
-    const { next, events = [], revision, compactedRevision } = data as EventJson;
+    const { next, events = [], revision, at, compactedRevision } = data as EventJson;
     if (event === "compacted") throw compacted(compactedRevision);
     if (event === "ready" || event === "progress") await refuseReset(transport, revision, position, signal);
     transport.recognise(revision);
     // Only the last change gets the new position, because a watch that resumed there would skip the later changes.
-    const changes = events.map((one, at) => changeOf(one, at === events.length - 1 ? next : position));
+    const changes = events.map((one, index) => {
+      const change = changeOf(one, index === events.length - 1 ? next : position);
+      return at === undefined ? change : { ...change, at };
+    });
     yield { changes, next, revisionAtStart: event === "ready" ? revision : undefined };
     position = next;
   }

@@ -15,6 +15,12 @@ export interface LockInfo extends LockJson {}
 /** A candidate and the value that it publishes. */
 export interface Leader extends Value {
   readonly token: number;
+  /** The candidate's name, by default `HOST:PID`. Only in `electionInfo`, like `since` and `remaining`. */
+  readonly owner?: string;
+  /** When the leader was elected, or a waiting candidate began to wait, in ms since 1970. */
+  readonly since?: number;
+  /** Seconds until the candidate's entry expires without a renewal. */
+  readonly remaining?: number;
 }
 
 export interface ElectionInfo {
@@ -28,8 +34,20 @@ export interface BreakOptions extends CallOptions {
   readonly token?: number | undefined;
 }
 
-const leaderOf = ({ value, encoding, token }: LeaderEventJson): Leader =>
-  Object.assign(new Value(decodeValue(value, encoding)), { token });
+const leaderOf = ({
+  value,
+  encoding,
+  token,
+  owner,
+  since,
+  remaining,
+}: NonNullable<LeaderJson["waiting"]>[number]): Leader =>
+  Object.assign(new Value(decodeValue(value, encoding)), {
+    token,
+    ...(owner !== undefined && { owner }),
+    ...(since !== undefined && { since }),
+    ...(remaining !== undefined && { remaining }),
+  });
 
 export async function lockInfo(transport: Transport, name: string, given: ReadOptions): Promise<LockInfo> {
   const options = knownOptions("lockInfo", given, readRules);

@@ -9,7 +9,8 @@ import { SynodError } from "../error.ts";
 import type { ElectedJson, LockJson, LockTakenJson } from "../json-types.ts";
 import { valueFields, type Bytes } from "../keys/value.ts";
 import { Lifetime, moment, msSince, pause, type Moment } from "../limited.ts";
-import { callRules, is, knownOptions, orDigits, ttlRule } from "../options.ts";
+import { callRules, is, knownOptions, orDigits, ttlRule, type Rule } from "../options.ts";
+import { processName } from "../process-name.ts";
 import { jsonBody } from "../transport/request.ts";
 import { backOff, segment, type Request, type Transport } from "../transport/transport.ts";
 import { Lock, Seat, type Held, type Kind } from "./held-lock.ts";
@@ -23,32 +24,39 @@ export interface HoldOptions {
   readonly signal?: AbortSignal | undefined;
 }
 export interface LockOptions extends HoldOptions {
-  /** A name for the holder, which other clients see in `lockInfo`. */
+  /** A name for the holder, which other clients see in `lockInfo`, followed by a random id. Default: `HOST:PID`. */
   readonly owner?: string | undefined;
 }
 export interface StandOptions extends HoldOptions {
   /** What other clients read as the leader, such as an address. */
   readonly value: Bytes;
+  /** A name for the candidate, which other clients see in `electionInfo`. Default: `HOST:PID`. */
+  readonly owner?: string | undefined;
 }
 
 const longestWait = 60;
 /** The longest time to live of an entry while it waits, in seconds. */
 const waitingTtl = 15;
 export const defaultTtl = 15;
+const ownerCharacters = 256;
+/** `stand` ignored `owner` before 0.4.0, so it refuses no value. */
+const anything: Rule = ["anything", () => true];
 const holdRules = { ...callRules, ttl: ttlRule, wait: orDigits(is.number(0)) };
 
 export const waitListPath = (kind: Kind, name: string): string => `/${kind}s/${segment(name, `the ${kind}'s name`)}`;
 
 export async function takeLock(transport: Transport, name: string, given: LockOptions): Promise<Lock> {
   const options = knownOptions("lock", given, { ...holdRules, owner: is.either(is.string, is.number(0)) });
-  const owner = `${options.owner ?? "synod"} ${newIdentity().slice(-8)}`;
+  const owner = `${options.owner ?? processName()} ${newIdentity().slice(-8)}`;
   return new Lock(transport, await transport.track(acquire(transport, "lock", name, { owner }, options)));
 }
 
 export async function stand(transport: Transport, name: string, given: StandOptions): Promise<Seat> {
-  const options = knownOptions("stand", given, { ...holdRules, value: is.bytes }, "value");
+  const options = knownOptions("stand", given, { ...holdRules, value: is.bytes, owner: anything }, "value");
+  const owner = typeof options.owner === "string" ? options.owner : processName();
+  const headers = { "synod-owner": encodeURIComponent(owner.slice(0, ownerCharacters).toWellFormed()) };
   const fields = valueFields(options.value);
-  return new Seat(transport, await transport.track(acquire(transport, "election", name, fields, options)));
+  return new Seat(transport, await transport.track(acquire(transport, "election", name, fields, options, headers)));
 }
 
 async function acquire(
@@ -57,17 +65,23 @@ async function acquire(
   name: string,
   fields: Readonly<Record<string, string>>,
   { ttl = defaultTtl, wait = kind === "lock" ? 0 : Infinity, signal }: HoldOptions,
+  headers: Request["headers"] = {},
 ): Promise<Held> {
   const path = waitListPath(kind, name);
-  const waitUntil = performance.now() + wait * 1000;
+  const first = performance.now();
+  const waitUntil = first + wait * 1000;
   const until = waitUntil + transport.timeoutMs;
   for (;;) {
     signal?.throwIfAborted();
     const seconds = Math.min(longestWait, Math.max(0, Math.ceil((waitUntil - performance.now()) / 1000)));
+    const waited = Math.floor((performance.now() - first) / 1000);
     const request = {
       method: "POST",
       path,
-      ...jsonBody({ ...fields, ttl, wait: seconds }),
+      ...jsonBody(
+        { ...fields, ttl, wait: seconds },
+        { ...headers, ...(waited > 0 && { "synod-waited": String(waited) }) },
+      ),
       repeatable: "once",
       idempotencyKey: newIdentity(),
       final: ["lock-held", "not-elected"],

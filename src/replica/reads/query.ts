@@ -74,6 +74,10 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       const revisions = query.ranges.map((range) => store.lastChange(range, Math.max(0, until - store.examined)));
       return { type: "last-changes", revisions };
     }
+    case "revision-times":
+      return { type: "revision-times", times: query.revisions.map((at) => store.timeOf(at)) };
+    case "entry-times":
+      return { type: "entry-times", entries: store.entryTimes(query.keys, clock) };
     case "jobs":
       return { type: "jobs", ...store.jobs(query, clock) };
     case "named-jobs":
@@ -161,6 +165,8 @@ const examinesMany: Readonly<Record<Query["type"], boolean>> = {
   lease: false,
   leases: false,
   "last-changes": true,
+  "revision-times": false,
+  "entry-times": true,
   jobs: false,
   "named-jobs": false,
   claimable: false,

@@ -55,6 +55,8 @@ describe("synod kv", () => {
     expect(await past(`kv get a --revision ${revision} --json`)).toMatchObject([0, { value: "1" }]);
     expect(await past(`kv list --revision ${revision + 1} --json`)).toMatchObject([0, { value: "2" }]);
     expect(await past("kv history a")).toMatchObject([0, { value: "1" }, { value: "2" }, { type: "delete" }]);
+    const time = expect.stringMatching(/^\d{4}-.+Z$/) as string;
+    expect(await past("kv history a --times")).toMatchObject([0, { time }, { time }, { time }]);
     expect(await past(`kv history --prefix a --after ${revision + 1} --previous`)).toEqual([
       0,
       {
@@ -166,9 +168,11 @@ describe("wait lists", () => {
     await expect.poll(waiting).toHaveLength(1);
     await expect.poll(lines).toEqual([{ name: "led", leader: { token, value: "first" } }]);
     const second = { token: (await waiting())?.[0]?.token, value: "second" };
+    const [owner, number] = [expect.stringMatching(/.:\d+$/) as string, expect.any(Number) as number];
+    const more = { owner, since: number, remaining: number };
     expect(await json("elections get led")).toEqual([
       0,
-      { name: "led", leader: { token, value: "first" }, waiting: [second] },
+      { name: "led", leader: { token, value: "first", ...more }, waiting: [{ ...second, ...more }] },
     ]);
     expect(await json(`elections break led ${second.token}`)).toEqual([0, { name: "led", token: second.token }]);
     expect(await json("elections break led")).toEqual([0, { name: "led", token }]);

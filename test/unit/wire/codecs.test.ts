@@ -149,6 +149,8 @@ const clientRequests: readonly ClientRequest[] = [
   { type: "read", consistency: { type: "linearizable" }, query: { type: "transaction", transaction } },
   { type: "read", consistency: { type: "linearizable" }, query: { type: "lease", lease: leaseId("l"), keys: 10_000 } },
   { type: "read", consistency: { type: "linearizable" }, query: { type: "leases", after: "", limit: 1 } },
+  { type: "read", consistency: { type: "linearizable" }, query: { type: "revision-times", revisions: [revision(2)] } },
+  { type: "read", consistency: { type: "linearizable" }, query: { type: "entry-times", keys: [key] } },
   {
     type: "read",
     consistency: { type: "session", atLeast: revision(3) },
@@ -241,6 +243,8 @@ const clientReplies: readonly ClientReply[] = [
   { type: "result", result: { type: "lease", lease: null, keys: [] }, ...result },
   { type: "result", result: { type: "lease", lease, keys: [key] }, ...result },
   { type: "result", result: { type: "leases", leases: [lease], more: true }, ...result },
+  { type: "result", result: { type: "revision-times", times: [null, 9] }, ...result },
+  { type: "result", result: { type: "entry-times", entries: [null, { remainingMs: 5, firstAt: null }] }, ...result },
   { type: "result", result: { type: "last-changes", revisions: [revision(0), revision(9)] }, ...result },
   {
     type: "result",

@@ -9,16 +9,22 @@ export interface EntryValue {
   readonly owner: string | null;
   /** The value that a candidate publishes while it leads, such as its address. Null for a lock. */
   readonly value: Uint8Array | null;
+  /** When the entry was requested, in ms since 1970. Absent from entries that versions before 0.4.0 have written. */
+  readonly joinedAt?: number | undefined;
+  /** How long the client had already waited with earlier requests. */
+  readonly waitedMs?: number | undefined;
 }
 
 const schema = v.object({
   ttlMs: v.pipe(v.number(), v.safeInteger(), v.minValue(1)),
   owner: v.nullable(v.string()),
   value: v.nullable(v.string()),
+  joinedAt: v.optional(v.number()),
+  waitedMs: v.optional(v.number()),
 });
 
-export const encodeEntry = ({ ttlMs, owner, value }: EntryValue): Uint8Array =>
-  utf8(JSON.stringify({ ttlMs, owner, value: value === null ? null : packBytes(value) }));
+export const encodeEntry = ({ ttlMs, owner, value, joinedAt, waitedMs }: EntryValue): Uint8Array =>
+  utf8(JSON.stringify({ ttlMs, owner, value: value === null ? null : packBytes(value), joinedAt, waitedMs }));
 
 export function decodeEntry(bytes: Uint8Array): EntryValue {
   const read = v.safeParse(schema, parseJson(textOf(bytes) ?? ""));

@@ -45,6 +45,7 @@ export interface WaitList {
 }
 
 export interface WaitListEntry extends EntryValue {
+  readonly key: ByteString;
   readonly token: Revision;
   readonly lease: LeaseId | null;
   readonly modRevision: Revision;
@@ -85,8 +86,8 @@ async function entriesIn(
 
 export function entryIn({ prefix }: Pick<WaitList, "prefix">, entry: Entry): WaitListEntry | null {
   const token = fencingTokenOf(prefix, entry.key);
-  const { lease, modRevision, value } = entry;
-  return token === null ? null : { ...decodeEntry(value), token, lease, modRevision };
+  const { key, lease, modRevision, value } = entry;
+  return token === null ? null : { ...decodeEntry(value), key, token, lease, modRevision };
 }
 
 export interface Wanted {

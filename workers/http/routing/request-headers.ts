@@ -70,6 +70,14 @@ const meanings = {
     about: "`wait`: a renewal may wait up to 1 s for others, which costs less. `now`: it must not",
     code: null,
   },
+  "Synod-Waited": {
+    about: "The whole seconds that the client has already waited with earlier requests. It changes only `since`",
+    code: null,
+  },
+  "Synod-Owner": {
+    about: "A percent-encoded name of the candidate, which other clients see as `owner`. Cut after 256 characters",
+    code: null,
+  },
 } as const satisfies Readonly<Record<string, Meaning>>;
 
 export type RequestHeader = keyof typeof meanings;

@@ -60,12 +60,15 @@ function needsOfQuery(query: Query): readonly Need[] {
       return needsOfTransaction(query.transaction);
     case "last-changes":
       return query.ranges.map(reads);
+    case "entry-times":
+      return query.keys.map(readsKey);
     case "lease":
       return [onLease(query.lease)];
     case "backup":
       return [onAll("operator:backup")];
     // Any rule is enough for these queries. The list of leases is later filtered by their owner.
     case "position":
+    case "revision-times":
     case "leases":
       return [anyRule];
     case "wait-lists":

@@ -372,6 +372,13 @@ export class History {
     return { slot: slot(low), revision: this.#revisionAfter(low) };
   }
 
+  /** The log time of the batch that made this revision. Null if that batch was cleared, or does not exist yet. */
+  timeOf(at: Revision): LogTime | null {
+    const found = this.batchOf(at);
+    const batch = found && this.#position(`${selectPositions} WHERE slot <= ? ORDER BY slot DESC LIMIT 1`, found.slot);
+    return batch !== null && batch.before < at ? batch.stamp : null;
+  }
+
   #revisionAfter(batch: number): Revision {
     // Batches without a row have changed nothing.
     const [row] = this.#sql.all("SELECT revision FROM batches WHERE slot <= ? ORDER BY slot DESC LIMIT 1", batch);

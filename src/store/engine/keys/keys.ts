@@ -464,6 +464,20 @@ export class Keys {
     return { mod: revision(numberIn(row, "mod")), keys: numberIn(row, "n") };
   }
 
+  /** The newest change among the last `rows` rows of a span that has an end, deletions included. 0 if it has none. */
+  lastChangeAtEnd(span: KeySpan & { readonly until: ByteString }, rows: number): Revision {
+    this.flush(span);
+    const [row] = this.#sql.all(
+      `SELECT coalesce(max(mod), 0) AS mod
+       FROM (SELECT mod FROM entries WHERE key >= ? AND key < ? ORDER BY key DESC LIMIT ? + 0)`,
+      bytesOf(span.from),
+      bytesOf(span.until),
+      rows,
+    );
+    assert(row !== undefined, "a maximum has a row");
+    return revision(numberIn(row, "mod"));
+  }
+
   /** All rows up to one revision, history included, ordered by key and revision, from a position on. */
   history(
     from: { readonly key: ByteString; readonly mod: number },

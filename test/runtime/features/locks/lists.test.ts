@@ -14,12 +14,13 @@ it("lists the held locks with their holders, and counts those who wait", async (
   const page = await until("a waiting entry", async () =>
     locksIn(ns).then((one) => (one.locks[0]?.waiting === 1 ? one : null)),
   );
+  const times = { since: expect.any(Number) as number, remaining: expect.any(Number) as number };
   expect(page.locks).toEqual([
-    { name: "deploy", holder: { token: 2, owner: "ci-1", ttl: 300 }, waiting: 1 },
-    { name: "/w==", nameEncoding: "base64", holder: { token: 3, owner: null, ttl: 200 }, waiting: 0 },
+    { name: "deploy", holder: { token: 2, owner: "ci-1", ttl: 300, ...times }, waiting: 1 },
+    { name: "/w==", nameEncoding: "base64", holder: { token: 3, owner: null, ttl: 200, ...times }, waiting: 0 },
   ]);
   expect((await jsonIn(await get(`${ns}/elections`)))["elections"]).toEqual([
-    { name: "primary", leader: { token: 4, ttl: 100, value: "here", modRevision: 4 }, waiting: 0 },
+    { name: "primary", leader: { token: 4, ttl: 100, value: "here", modRevision: 4, ...times }, waiting: 0 },
   ]);
   await send("DELETE", `${ns}/locks/deploy/2`);
   await send("DELETE", `${ns}/locks/%FF/3`);

@@ -52,7 +52,8 @@ describe("POST /locks/{name}", () => {
     expect([response.status, await jsonIn(response)]).toEqual([201, { name: "deploy", token, ttl: 60, owner: "one" }]);
     const now = await get(lock(ns));
     expect(now.headers.get("synod-consistency")).toBe("linearizable");
-    const holder = { token, owner: "one", ttl: 60 };
+    const times = { since: expect.any(Number) as number, remaining: expect.any(Number) as number };
+    const holder = { token, owner: "one", ttl: 60, ...times };
     expect(await jsonIn(now)).toEqual({ name: "deploy", holder, waiting: [], revision: 2 });
   });
 

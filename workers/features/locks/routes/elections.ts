@@ -31,6 +31,7 @@ import { route, served, type Call, type Responds, type Served } from "../../../h
 import { pageParameters, readWaitLists } from "./wait-list-pages.ts";
 import * as waitLists from "./wait-list-routes.ts";
 import { proclaim, renew } from "../renewals.ts";
+import { timeFields, timesOf } from "../times.ts";
 import { entriesOf, type WaitListEntry, type WaitList } from "../wait-list.ts";
 import type { RequestContext } from "../../../context.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
@@ -59,10 +60,13 @@ const proclaimSchema = v.strictObject(valueSchemas);
 
 const valueFields = { value: v.string(), encoding: base64Mark("value") };
 const leaderFields = { token: waitLists.tokenField, ttl: seconds, ...valueFields, modRevision: integer };
-const waitingField = about("With `waiting=true`", v.optional(v.array(fields(leaderFields))));
+const ownerField = about("The name from the header `Synod-Owner`", v.optional(v.string()));
+/** Only for the list and for `waiting=true`, because the times cost a further read. */
+const candidateFields = { ...leaderFields, owner: ownerField, ...timeFields };
+const waitingField = about("With `waiting=true`", v.optional(v.array(fields(candidateFields))));
 const leaderSchema = named(
   "Leader",
-  fields({ ...waitLists.nameFields, ...leaderFields, waiting: waitingField, revision: revisionField }),
+  fields({ ...waitLists.nameFields, ...candidateFields, waiting: waitingField, revision: revisionField }),
 );
 const electedSchema = named("Elected", fields({ ...waitLists.heldFields, ...valueFields }));
 const proclaimedSchema = named(
@@ -81,7 +85,7 @@ const pageSchema = named(
   "ElectionPage",
   fields({
     elections: v.array(
-      fields({ ...waitLists.nameFields, leader: fields(leaderFields), waiting: waitLists.waitingCountField }),
+      fields({ ...waitLists.nameFields, leader: fields(candidateFields), waiting: waitLists.waitingCountField }),
     ),
     revision: revisionField,
     cursor: cursorField,
@@ -109,7 +113,18 @@ const listRoute = route({
     status: 200,
     response: {
       elections: [
-        { name: "primary", leader: { token: 2, ttl: 300, value: "10.0.0.1:80", modRevision: 2 }, waiting: 0 },
+        {
+          name: "primary",
+          leader: {
+            token: 2,
+            ttl: 300,
+            value: "10.0.0.1:80",
+            modRevision: 2,
+            since: 1_798_400_000_000,
+            remaining: 299.95,
+          },
+          waiting: 0,
+        },
       ],
       revision: 2,
       cursor: null,
@@ -122,7 +137,7 @@ const leadRoute = route({
   method: "GET",
   path: "/elections/{name}",
   segments: waitListSegments,
-  about: "the current leader; with `waiting=true` also the other candidates",
+  about: "the current leader; with `waiting=true` also the other candidates, and their times",
   permission: needs("path", "locks:read"),
   parameters: [waitingParameter, ...consistencyParameters],
   responses: { 200: { about: "The leader and its value", json: leaderSchema, headers: readResponseHeaders } },
@@ -142,7 +157,7 @@ const campaignRoute = route({
   segments: waitListSegments,
   about: "campaign for the leadership",
   permission: needs("path", "locks:write"),
-  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
+  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Owner", "Synod-Waited"],
   body: jsonBody(campaignSchema),
   responses: { 201: { about: "Elected, with this token", json: electedSchema, headers: writeResponseHeaders } },
   problems: [...readCodes, ...writeCodes, "not-elected", "queue-full"],
@@ -230,11 +245,18 @@ async function campaign(call: Call<typeof campaignRoute>): Responds<typeof campa
     body,
     ttl,
     wait,
-    owner: null,
+    owner: ownerIn(call.request.headers),
     value,
     json: valueToJson(value),
     taken: led,
   });
+}
+
+/** The owner is a header, because older versions refuse it in the body. It only informs people, so it is never refused. */
+function ownerIn(headers: Headers): string | null {
+  const sent = headers.get("synod-owner") ?? "";
+  const owner = new URLSearchParams(`=${sent.replaceAll(/[&+]/g, encodeURIComponent)}`).get("") ?? "";
+  return owner.slice(0, limits.store.ownerCharacters).toWellFormed() || null;
 }
 
 function led(first: WaitListEntry | null, mayRead: boolean): Problem {
@@ -282,9 +304,23 @@ const leaderToJson = ({ token, ttlMs, value, modRevision }: WaitListEntry) => ({
   modRevision,
 });
 
+const candidateToJson = (entry: WaitListEntry) => ({
+  ...leaderToJson(entry),
+  ...(entry.owner !== null && { owner: entry.owner }),
+});
+
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
   const { lists, headers, ...page } = await readWaitLists(context, query, electionSpace);
-  const elections = lists.map(({ name, entry, waiting }) => ({ ...name, leader: leaderToJson(entry), waiting }));
+  const times = await timesOf(
+    context,
+    lists.map(({ entry }) => entry),
+    page.revision,
+  );
+  const elections = lists.map(({ name, entry, waiting }) => ({
+    ...name,
+    leader: { ...candidateToJson(entry), ...times(entry, true) },
+    waiting,
+  }));
   return jsonResponse({ elections, ...page }, 200, headers);
 }
 
@@ -293,14 +329,11 @@ async function lead({ params, query, context }: Call<typeof leadRoute>): Respond
   const withWaiting = query.get(waitingParameter) ?? false;
   const most = withWaiting ? limits.store.waitListEntries : 1;
   const { entries, revision, headers } = await entriesOf(context, consistencyIn(query), waitList, most);
-  const [leader, ...others] = entries;
+  const times = withWaiting ? await timesOf(context, entries, revision) : null;
+  const [leader, ...others] = entries.map((entry, at) => ({ ...candidateToJson(entry), ...times?.(entry, at === 0) }));
   if (leader === undefined) throw new Problem("no-leader", "the election has no candidates", { headers });
-  const waiting = withWaiting ? { waiting: others.map(leaderToJson) } : {};
-  return jsonResponse(
-    { ...waitLists.nameToJson(waitList), ...leaderToJson(leader), ...waiting, revision },
-    200,
-    headers,
-  );
+  const waiting = withWaiting ? { waiting: others } : {};
+  return jsonResponse({ ...waitLists.nameToJson(waitList), ...leader, ...waiting, revision }, 200, headers);
 }
 
 async function observe({ request, params, context }: Call<typeof observeRoute>): Responds<typeof observeRoute> {

@@ -15,6 +15,7 @@ import { route, served, type Call, type Responds, type Served } from "../../../h
 import { pageParameters, readWaitLists } from "./wait-list-pages.ts";
 import * as waitLists from "./wait-list-routes.ts";
 import { renew } from "../renewals.ts";
+import { timeFields, timesOf } from "../times.ts";
 import { entriesOf, type WaitListEntry } from "../wait-list.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import {
@@ -45,7 +46,10 @@ const bodySchema = named(
 );
 
 const ownerField = v.nullable(v.string());
-const entrySchema = named("LockEntry", fields({ token: waitLists.tokenField, owner: ownerField, ttl: seconds }));
+const entrySchema = named(
+  "LockEntry",
+  fields({ token: waitLists.tokenField, owner: ownerField, ttl: seconds, ...timeFields }),
+);
 const lockSchema = named(
   "Lock",
   fields({
@@ -73,6 +77,8 @@ const pageSchema = named(
   }),
 );
 
+const exampleHolder = { token: 2, owner: "ci-1", ttl: 300, since: 1_798_400_000_000, remaining: 299.95 };
+
 const listRoute = route({
   id: "listLocks",
   method: "GET",
@@ -93,7 +99,7 @@ const listRoute = route({
     url: "/locks",
     status: 200,
     response: {
-      locks: [{ name: "deploy", holder: { token: 2, owner: "ci-1", ttl: 300 }, waiting: 0 }],
+      locks: [{ name: "deploy", holder: exampleHolder, waiting: 0 }],
       revision: 2,
       cursor: null,
     },
@@ -120,7 +126,7 @@ const showRoute = route({
     after: ["takeLock"],
     url: "/locks/deploy",
     status: 200,
-    response: { name: "deploy", holder: { token: 2, owner: "ci-1", ttl: 300 }, waiting: [], revision: 2 },
+    response: { name: "deploy", holder: exampleHolder, waiting: [], revision: 2 },
   },
 });
 
@@ -131,7 +137,7 @@ const takeRoute = route({
   segments: waitListSegments,
   about: "take a lock, or wait for it; first come, first served",
   permission: needs("path", "locks:write"),
-  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],
+  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Waited"],
   body: jsonBody(bodySchema),
   responses: {
     201: { about: "The client holds the lock with this token", json: takenSchema, headers: writeResponseHeaders },
@@ -224,14 +230,27 @@ const entryToJson = ({ token, owner, ttlMs }: WaitListEntry) => ({ token, owner,
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
   const { lists, headers, ...page } = await readWaitLists(context, query, lockSpace);
-  const locks = lists.map(({ name, entry, waiting }) => ({ ...name, holder: entryToJson(entry), waiting }));
+  const times = await timesOf(
+    context,
+    lists.map(({ entry }) => entry),
+    page.revision,
+  );
+  const locks = lists.map(({ name, entry, waiting }) => ({
+    ...name,
+    holder: { ...entryToJson(entry), ...times(entry, true) },
+    waiting,
+  }));
   return jsonResponse({ locks, ...page }, 200, headers);
 }
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const waitList = params.name;
   const { entries, revision, headers } = await entriesOf(context, consistencyIn(query), waitList);
-  const [holder = null, ...waiting] = entries.map(entryToJson);
+  const times = await timesOf(context, entries, revision);
+  const [holder = null, ...waiting] = entries.map((entry, at) => ({
+    ...entryToJson(entry),
+    ...times(entry, at === 0),
+  }));
   return jsonResponse({ ...waitLists.nameToJson(waitList), holder, waiting, revision }, 200, headers);
 }
 

@@ -82,12 +82,18 @@ export interface Taking<Json> {
   readonly taken: (first: WaitListEntry | null, mayRead: boolean) => Problem;
 }
 
+/** The header only informs people, so a wrong value is ignored. */
+function waitedIn(headers: Headers): number | undefined {
+  const seconds = headers.get("synod-waited") ?? "";
+  return /^[1-9]\d{0,7}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
+}
+
 /** Acquires the lock or the leadership, and builds the response. @throws {Problem} from `taking.taken`. */
 export async function take<Json extends object>({ request, context }: Call, taking: Taking<Json>) {
   const { headers, signal } = request;
   const { waitList, ttl, wait, owner, value } = taking;
   const parts = requestPartsOf("POST", waitList, undefined, taking.body);
-  const entry = { ttlMs: ttl * 1000, owner, value };
+  const entry = { ttlMs: ttl * 1000, owner, value, joinedAt: Math.floor(context.clock()), waitedMs: waitedIn(headers) };
   const acquiring = acquire(context, { waitList, value: entry, waitMs: wait * 1000, parts, headers, signal });
   // Keep `acquire` running if the client disconnects, so that it can still remove the client's entry.
   context.afterwards(acquiring.catch(() => undefined));

@@ -5,25 +5,29 @@ import { byRevision, encodePosition, eventJson, wholeRevisions } from "../../../
 import type { EventSource, ServerEvent } from "../../../http/streams/event-stream.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import type { RequestContext } from "../../../context.ts";
+import { readIfPossible } from "../../../replica-client/reads.ts";
 import { fromNow, readEvents } from "../../../replica-client/watching/watching.ts";
 import type { WatchFilter, EventPage } from "../../../replica-client/watching/event-page.ts";
 
 /**
  * Yields `ready` with the starting position, then the changes, and `progress` whenever there were none for a while.
  * @param marksCatchUp whether `progress` also follows the changes that were already stored when the watch began.
+ * @param withTimes whether changes get their time, which costs a further read for each page.
  */
 export async function* watchEvents(
   context: RequestContext,
   followed: WatchFilter,
   start: EventPosition | null,
   marksCatchUp = false,
+  withTimes = false,
 ): EventSource {
   let from = start ?? (await fromNow(context, followed));
   // The history is read before the response begins, so that a compacted revision gives an HTTP error.
   let answer = await readEvents(context, followed, from, 0);
   const ready = { revision: answer.revision, next: encodePosition(from) };
   yield [{ event: "ready", id: ready.next, data: ready }];
-  if (answer.events.length > 0) yield changes(answer, followed);
+  if (answer.events.length > 0)
+    yield withTimes ? await timedChanges(context, answer, followed) : changes(answer, followed);
   let isBehind = marksCatchUp && from.revision <= ready.revision;
   for (from = onwards(answer); ; from = onwards(answer)) {
     if (isBehind && from.revision > ready.revision) {
@@ -37,7 +41,8 @@ export async function* watchEvents(
       yield [{ event: "compacted", data: { detail: error.message, ...error.options.extra } }];
       return;
     }
-    yield answer.events.length > 0 ? changes(answer, followed) : [progress(answer)];
+    if (answer.events.length === 0) yield [progress(answer)];
+    else yield withTimes ? await timedChanges(context, answer, followed) : changes(answer, followed);
   }
 }
 
@@ -57,6 +62,19 @@ function changes(answer: EventPage, { previous }: WatchFilter): readonly ServerE
   });
   json.set(answer, encoded);
   return encoded;
+}
+
+async function timedChanges(
+  context: RequestContext,
+  answer: EventPage,
+  followed: WatchFilter,
+): Promise<readonly ServerEvent[]> {
+  const revisions = byRevision(wholeRevisions(answer)).map(({ revision }) => revision);
+  const found = await readIfPossible(context, answer.revision, { type: "revision-times", revisions }, "revision-times");
+  return changes(answer, followed).map((event, index) => ({
+    ...event,
+    data: { ...(event.data as object), at: found?.times[index] ?? undefined },
+  }));
 }
 
 function progress({ revision, next }: EventPage): ServerEvent {

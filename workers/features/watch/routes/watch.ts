@@ -2,6 +2,7 @@
 import * as v from "valibot";
 import { about, fields, integer, named } from "../../../http/bodies/schemas.ts";
 import { closingEvents, eventStream } from "../../../http/streams/event-stream.ts";
+import { flagParameter, invalidQuery } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { readCodes } from "../../../replica-client/route-parts.ts";
@@ -33,6 +34,7 @@ const events = {
     fields({
       ...positionFields,
       events: v.array(changeSchema),
+      at: about("With `times=true`: when the revision was made, in ms since 1970", v.optional(integer)),
       more: about("The revision has further changes", v.boolean()),
     }),
   ),
@@ -41,6 +43,8 @@ const events = {
   ...closingEvents,
 };
 
+const timesParameter = flagParameter("times", "`true`: add the time of each revision. Not for WebSockets");
+
 const watchRoute = route(
   {
     id: "watch",
@@ -48,7 +52,7 @@ const watchRoute = route(
     path: "/watch",
     about: "changes of keys, as Server-Sent Events or over a WebSocket",
     permission: needs("query", "keys:read"),
-    parameters: watchParameters,
+    parameters: [...watchParameters, timesParameter],
     responses: {
       101: { about: "The WebSocket" },
       200: { about: "One event for each revision", events, resumes: true },
@@ -68,8 +72,10 @@ export const watchRoutes: readonly Served[] = [served(watchRoute, watch)];
 
 async function watch({ request, query, context, env }: Call<typeof watchRoute>): Responds<typeof watchRoute> {
   const { followed, start } = parseWatch(query, request.headers);
+  const withTimes = query.get(timesParameter) ?? false;
+  if (withTimes && wantsSocket(request.headers)) throw invalidQuery("times is only for Server-Sent Events");
   if (wantsSocket(request.headers)) return openWatch(context, env, request, followed, start);
   // `catch-up` is in `Accept` because older servers ignore it there, and browsers need no CORS permission for it.
   const marksCatchUp = /;\s*catch-up=true\b/i.test(request.headers.get("accept") ?? "");
-  return eventStream(context, request.signal, watchEvents(context, followed, start, marksCatchUp));
+  return eventStream(context, request.signal, watchEvents(context, followed, start, marksCatchUp, withTimes));
 }

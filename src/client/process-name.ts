@@ -1,0 +1,37 @@
+/** Names this process for people who ask who holds a lock, leads an election or runs a job. */
+import { newIdentity } from "./transport/identity.ts";
+import { isInWorker } from "./transport/runtime.ts";
+
+/** The globals of Node, Bun and Deno that are used here. Any of them may be missing. */
+interface Platform {
+  readonly process?: {
+    readonly pid?: number;
+    readonly env: Readonly<Record<string, string | undefined>>;
+    readonly getBuiltinModule?: (name: "os") => { hostname(): string };
+  };
+  readonly Deno?: { readonly permissions: { querySync(wanted: object): { readonly state: string } } };
+}
+
+let known: string | undefined;
+
+/** `HOST:PID`. Workers and browsers have neither, and get a random id for the isolate or the page. */
+export const processName = (): string => (known ??= nameOn(globalThis as Platform));
+
+function nameOn(platform: Platform): string {
+  const id = newIdentity().slice(-6);
+  if (isInWorker()) return `worker:${id}`;
+  const pid = platform.process?.pid;
+  return pid === undefined ? `browser:${id}` : `${hostOn(platform) ?? "process"}:${pid}`;
+}
+
+function hostOn({ process, Deno }: Platform): string | undefined {
+  try {
+    // Without the permission, Deno would stop the program to ask for it.
+    if (Deno !== undefined && Deno.permissions.querySync({ name: "sys", kind: "hostname" }).state !== "granted")
+      return undefined;
+    // Node has `getBuiltinModule` since 20.16. Loading the module in the usual way would break bundlers for browsers.
+    return (process?.getBuiltinModule?.("os").hostname() ?? process?.env["HOSTNAME"])?.slice(0, 128);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,23 @@
+/** The times that the store derives from its history. */
+import { expect, test } from "vitest";
+import { entryKey } from "../../../../src/store/locks/wait-list.ts";
+import { revision } from "../../../../src/support/brand.ts";
+import { Driver, enqueue, put, queue } from "../../../support/store/driver.ts";
+
+test("an empty store knows no times", () => {
+  const { store } = new Driver();
+  expect(store.timeOf(revision(1))).toBeNull();
+  expect(store.entryTimes([entryKey(queue("q"), revision(2))], 0)).toEqual([null]);
+});
+
+test("only a revision that a batch has made has a time, and only the first entry of a wait list", () => {
+  const driver = new Driver();
+  const { store } = driver;
+  driver.one(enqueue("q", "one"));
+  const first = store.logTime;
+  driver.one(enqueue("q", "two"));
+  driver.one(put("a", "1"));
+  expect([1, 2, 4, 5].map((at) => store.timeOf(revision(at)))).toEqual([null, first, store.logTime, null]);
+  const keys = [2, 3, 4].map((token) => entryKey(queue("q"), revision(token)));
+  expect(store.entryTimes(keys, 0)).toMatchObject([{ firstAt: first }, { firstAt: null }, null]);
+});

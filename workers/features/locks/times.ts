@@ -1,0 +1,40 @@
+/** Adds to the entries of locks and elections since when they hold or wait, and how much of their time is left. */
+import * as v from "valibot";
+import type { Revision } from "../../../src/support/brand.ts";
+import type { RequestContext } from "../../context.ts";
+import { about, integer } from "../../http/bodies/schemas.ts";
+import { readIfPossible } from "../../replica-client/reads.ts";
+import type { WaitListEntry } from "./wait-list.ts";
+
+export const timeFields = {
+  since: about(
+    "When the holder or leader became the first, or a waiter began to wait, in ms since 1970",
+    v.optional(integer),
+  ),
+  remaining: about("Seconds until the entry expires without a renewal", v.optional(v.number())),
+};
+
+interface Times {
+  readonly since?: number;
+  readonly remaining?: number;
+}
+
+/**
+ * @param entries in key order, as read at the revision `at`.
+ * @returns a function that gives the times of one of them. It leaves out what is unknown.
+ */
+export async function timesOf(
+  context: RequestContext,
+  entries: readonly WaitListEntry[],
+  at: Revision,
+): Promise<(entry: WaitListEntry, isFirst: boolean) => Times> {
+  const query = { type: "entry-times", keys: entries.map(({ key }) => key) } as const;
+  const found = entries.length === 0 ? null : await readIfPossible(context, at, query, "entry-times");
+  const byKey = new Map(entries.map(({ key }, index) => [key, found?.entries[index]]));
+  return ({ key, joinedAt, waitedMs = 0 }, isFirst) => {
+    const times = byKey.get(key);
+    // Once the history is cleared, the holder counts from its last request, which has waited for at most a minute.
+    const since = isFirst ? (times?.firstAt ?? joinedAt) : joinedAt && joinedAt - waitedMs;
+    return { ...(since !== undefined && { since }), ...(times && { remaining: times.remainingMs / 1000 }) };
+  };
+}
