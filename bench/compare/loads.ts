@@ -22,11 +22,17 @@ export const loads = {
   batch: `${putsPerRequest} puts a request`,
   pipeline: "puts through a pipeline",
   enqueue: "enqueue",
+  putOne: "puts of one key",
+  add: "adds to one key",
 } as const;
 
 export type Load = keyof typeof loads;
+/** The loads that only a library can send. */
+const onlyLibrary = ["enqueue", "putOne", "add"] as const;
+export type OnlyLibrary = (typeof onlyLibrary)[number];
+export const isOnlyLibrary = (load: Load): load is OnlyLibrary => onlyLibrary.some((one) => one === load);
 /** The loads that wrk can send. */
-type HttpLoad = Exclude<Load, "pipeline" | "enqueue">;
+type HttpLoad = Exclude<Load, "pipeline" | OnlyLibrary>;
 
 /** How many operations one request carries. */
 export const operationsPerRequest = (load: Load): number => (load === "batch" ? putsPerRequest : 1);

@@ -3,7 +3,7 @@
  * affects all alike. A turn begins with an unmeasured warm-up, because the runtime evicts objects that are idle during
  * the other turns. Used by `bench/main.ts` and `bench/versions.ts`.
  */
-import { loads, operationsPerRequest, requestsOf, type Load } from "./loads.ts";
+import { isOnlyLibrary, loads, operationsPerRequest, requestsOf, type Load } from "./loads.ts";
 import type { Options } from "./options.ts";
 import { pipeline } from "./pipeline.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
@@ -75,7 +75,7 @@ export async function compare(
 const httpGenerator =
   (resources: Resources): Generator =>
   async ({ name, gateways, language, token }, load, turn) => {
-    if (load === "enqueue") throw new Error("only a library sends the load enqueue");
+    if (isOnlyLibrary(load)) throw new Error(`only a library sends the load ${load}`);
     return load === "pipeline"
       ? pipeline(gateways[turn.turn % gateways.length] ?? "", turn.seconds)
       : runWrk(resources, { gateways, requests: requestsOf(load, language, token), ...turn }).catch(

@@ -28,6 +28,17 @@ const batches = (size: number): Operation => ({
   prepare: fill,
   run: async (client) => inTurn(rounds, async () => client.batch(keys.slice(0, size))),
 });
+/** As the library sends them: with an idempotency key. */
+const adds = (size: number): Operation => ({
+  title: `add with an \`Idempotency-Key\`, \`/batch\` of ${size}`,
+  times: rounds * size,
+  run: async (client) => {
+    const operations = Array.from({ length: size }, () => ({ add: { key: "counter", by: 1 } }));
+    await inTurn(rounds, async (at) =>
+      client.ask("POST", "/batch", { operations }, { "idempotency-key": `add-${at}` }),
+    );
+  },
+});
 const concurrent = (size: number): Operation => ({
   title: `put, existing key, ${size} clients at once`,
   times: rounds * size,
@@ -92,6 +103,8 @@ export const writes: readonly Operation[] = [
     run: async (client) => inTurn(rounds, async (at) => client.batch(keysFrom(at * 100, 100))),
   },
   batches(1_000),
+  adds(1),
+  adds(100),
   concurrent(10),
   concurrent(100),
 ];

@@ -2,11 +2,11 @@
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import type * as Library from "../../src/client/index.ts";
-import { keyCount, keyOf, valueOf } from "../compare/loads.ts";
+import { keyCount, keyOf, valueOf, type OnlyLibrary } from "../compare/loads.ts";
 import type { BullMq } from "../jobs/bullmq.ts";
 import { data, times } from "../jobs/contender.ts";
 
-export type LibraryLoad = "puts" | "linearizable" | "enqueue";
+export type LibraryLoad = "puts" | "linearizable" | OnlyLibrary;
 
 /** A library and its server. `module` is the path from which the library is loaded. */
 export type Target =
@@ -42,6 +42,12 @@ function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Cli
     return {
       call: async (index) => synod.put(`${name}/${keyAt(index)}`, valueOf(keyAt(index))),
       applied: async () => sum((await synod.list(`${name}/`)).entries.map(({ version }) => version)),
+    };
+  }
+  if (load === "putOne" || load === "add") {
+    return {
+      call: async (index) => (load === "add" ? synod.add(name, 1) : synod.put(name, String(index))),
+      applied: async () => (await synod.get(name))?.version ?? 0,
     };
   }
   const waitingIn = async (at: number): Promise<number> => (await synod.queue(`${name}-${at}`).get()).jobs.waiting;

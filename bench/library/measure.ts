@@ -16,6 +16,9 @@ import type { Burst } from "./traffic.ts";
 const mostUnsharedCallers = 64;
 const warmUpCallers = 64;
 
+/** The loads on one name, which have no rival. They are compared with the first of them. */
+const ownLoads: readonly LibraryLoad[] = ["putOne", "add"];
+
 const progress = (what: string): void => void process.stderr.write(`library: ${what} ...\n`);
 
 export async function measureLibrary(
@@ -31,6 +34,7 @@ export async function measureLibrary(
     series.push(...(await rates(resources, options, load, contenders)));
     series.push(...(await latencies(resources, options, load, distant)));
   }
+  for (const load of ownLoads) series.push(...(await rates(resources, options, load, [near[0]])));
   progress(`${options.burst} puts at once`);
   const caller = await Caller.start(resources, patient, "puts");
   const burst = await caller.run("burst", options.burst);

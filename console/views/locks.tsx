@@ -133,6 +133,17 @@ export function Election({ name }: { readonly name: Name }): VNode {
   );
 }
 
+/** For a lock of `synod.once`, a link to the key that gets the result of its holder's work. */
+function OnceResult({ lock }: { readonly lock: Name }): VNode | null {
+  if (!lock.isText || !/.:once$/s.test(lock.text)) return null;
+  const key = nameOf(lock.text.slice(0, -":once".length));
+  return (
+    <span>
+      The holder computes the result of <code>once</code> for <Code of={key} href={linkTo("keys", key)} />
+    </span>
+  );
+}
+
 interface WaitListProps {
   readonly kind: typeof locks;
   readonly name: Name;
@@ -156,7 +167,7 @@ function WaitList({ kind, name, entries }: WaitListProps): VNode {
   );
   return (
     <View title={name} above={[[kind.title, linkTo(kind.view)]]} about="The first in line comes next" source={entries}>
-      <Panel title="Wait list">
+      <Panel title="Wait list" tools={kind === locks && <OnceResult lock={name} />}>
         <Loaded from={entries}>
           {(rows) =>
             rows.length === 0 ? (

@@ -103,7 +103,7 @@ export function readInteger(flag: string, text: string, least?: number): number;
 export function readInteger(flag: string, text: string | undefined, least?: number): number | undefined;
 export function readInteger(flag: string, text: string | undefined, least = 0): number | undefined {
   if (text === undefined) return undefined;
-  const value = /^\d+(\.0+)?$/.test(text.trim()) ? Number(text) : Number.NaN;
+  const value = /^-?\d+(\.0+)?$/.test(text.trim()) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(value) && value >= least) return value;
   throw new UsageError(`${flag} must be an integer from ${least}, not "${text}"`);
 }

@@ -6,10 +6,12 @@ export type { AddResult, EnqueueOptions, JobQueue, QueueClient, QueueSettings, Q
 export type { HistoryOptions } from "./keys/history.ts";
 export type { GetOptions, Listing, PageOptions } from "./keys/listing.ts";
 export { op } from "./keys/operation.ts";
+export type { AddOptions, Unbounded } from "./keys/operation.ts";
 export type { Condition, Deleted, DeleteOptions, Operation, PutOptions, Written } from "./keys/operation.ts";
 export type { Lock, Seat } from "./locks/held-lock.ts";
 export type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
 export type { Lease } from "./locks/lease.ts";
+export type { OnceOptions, OnceWork } from "./once.ts";
 export type { ReadOptions } from "./reads.ts";
 export type { LockOptions, StandOptions } from "./locks/wait-list.ts";
 export type { RegisterOptions, Registration, RegistrationState } from "./services/registration.ts";

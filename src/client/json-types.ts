@@ -126,6 +126,16 @@ export type BatchResultJson =
   | {
       readonly status: number;
       readonly problem: ProblemJson;
+    }
+  | {
+      readonly status: 200;
+      readonly key: string;
+      /** Present if `key` is base64 instead of text. */
+      readonly keyEncoding?: "base64";
+      /** The counter's new value. */
+      readonly value: number;
+      /** The revision that was read or written. */
+      readonly revision: number;
     };
 
 export interface BatchResultsJson {
@@ -1129,6 +1139,12 @@ export interface ProblemJson {
   readonly succeeded?: boolean;
   /** `prefix-moved`: the namespace that has the keys now. */
   readonly to?: string;
+  /** `out-of-bounds`, `not-an-integer`, `counter-overflow`: the key of the refused add. */
+  readonly key?: string;
+  /** Present if `key` is base64 instead of text. */
+  readonly keyEncoding?: "base64";
+  /** `out-of-bounds`, `counter-overflow`: the counter's unchanged value. */
+  readonly current?: number;
   /** `clock-unsynchronised`: 3, as in NTP. */
   readonly leap?: number;
 }
@@ -1171,6 +1187,9 @@ export type ProblemCodeJson =
   | "lock-held"
   | "not-elected"
   | "result-forgotten"
+  | "out-of-bounds"
+  | "not-an-integer"
+  | "counter-overflow"
   | "revision-compacted"
   | "prefix-moved"
   | "move-conflict"
@@ -2020,6 +2039,12 @@ export type TxnResultJson =
         /** True: all comparisons held, and `then` was applied. False: `else`. */
         readonly succeeded: boolean;
         readonly results: readonly TxnResultJson[];
+      };
+    }
+  | {
+      readonly add: {
+        /** The counter's new value. */
+        readonly value: number;
       };
     };
 

@@ -22,6 +22,7 @@ import { electionInfo, leadersOf, lockInfo, removeEntry } from "./locks/inspecti
 import type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
 import { holdLease, type Lease } from "./locks/lease.ts";
 import { defaultTtl, waitListPath, stand, takeLock, type LockOptions, type StandOptions } from "./locks/wait-list.ts";
+import { Once, type OnceOptions, type OnceWork } from "./once.ts";
 import { callRules, checkArgument, is, knownOptions, orDigits, ttlRule, type CallOptions } from "./options.ts";
 import { read, readPages, readRules, type ReadOptions } from "./reads.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
@@ -46,7 +47,7 @@ export interface SynodOptions {
   readonly fetch?: Fetch | undefined;
   /** Sent with every request, for example for a proxy. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Whether concurrent calls of `get`, `put`, `delete` and `enqueue` share requests. Default: true without `fetch`. */
+  /** Whether concurrent calls of `get`, `put`, `add`, `delete` and `enqueue` share requests. Default: true without `fetch`. */
   readonly share?: boolean | undefined;
 }
 
@@ -75,17 +76,31 @@ const bindingUrl = "http://synod";
 /** `new Synod<typeof handlers>(...)` makes the compiler check the queue and the data in `enqueue`. */
 export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   readonly #transport: Transport;
+  readonly #once: Once;
 
   /** @param target the address of a deployment, or a binding. @throws {SynodError} that names the wrong option. */
   constructor(target: string | URL | Binding, options: SynodOptions = {}) {
     const transport = transportTo(target, options);
     super(transport);
     this.#transport = transport;
+    this.#once = new Once(transport, this);
   }
 
   /** Takes a lock. Without `wait` it fails with `lock-held` if another client holds it. */
   async lock(name: string, options: LockOptions = {}): Promise<Lock<Jobs>> {
     return takeLock(this.#transport, name, options) as Promise<Lock<Jobs>>;
+  }
+
+  /**
+   * Returns the result that is stored under `key` while it is fresh. Otherwise one caller in all regions runs `work`, and
+   * the others wait for its result. If that caller fails or dies, another one takes over. To discard a result, delete
+   * the key.
+   * @returns the result after a round trip through JSON. It may be `undefined`.
+   * @throws what `work` has thrown in this call, or a {@link SynodError}: `lock-lost` if another caller has taken over,
+   * `invalid-value` if the result is not JSON or is too large.
+   */
+  async once<Result>(key: string, options: OnceOptions, work: OnceWork<Result>): Promise<Result> {
+    return this.#once.call(key, options, work);
   }
 
   /** Stands for an election, and resolves when elected. Without `wait` it waits for ever. */

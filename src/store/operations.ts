@@ -27,7 +27,7 @@ import { refusalByMoves } from "./settings/moves.ts";
 import { keyChangeOf } from "./commands/setting-operations.ts";
 import { prefixRange, type Transaction, type TxnOperation } from "./shared/transaction.ts";
 import { looksAtTooMuch } from "./engine/transactions/transaction-cost.ts";
-import { execute, check, choose, flat } from "./engine/transactions/execute.ts";
+import { execute, check, choose, flat, refusedAdd } from "./engine/transactions/execute.ts";
 import type { ChosenBranch, StoreView, BranchExtent } from "./engine/transactions/execute.ts";
 
 type Of<Type extends Operation["type"]> = Extract<Operation, { readonly type: Type }>;
@@ -283,6 +283,8 @@ export class Operations {
     const chosen = choose(view, before, transaction);
     const extent = check(view, before, chosen, resultBytesAt(this.#tables.semantics.newest));
     if (typeof extent === "string") return this.#refused(extent, context);
+    const refusal = refusedAdd(view, chosen);
+    if (refusal !== null) return { ...this.#refused(refusal.why, context), ...refusal };
     if (!hasRoom(context, extent)) return this.#refused("busy", context);
     context.resultBytes += extent.answered;
     return chosen;

@@ -51,6 +51,8 @@ export const isTime = (value: unknown): value is number => isWhole(value, 0, lat
 
 export const isCount = (value: unknown): value is number => isWhole(value, 0, Number.MAX_SAFE_INTEGER);
 
+export const isInteger = (value: unknown): value is number => Number.isSafeInteger(value);
+
 export const isBoolean = (value: unknown): value is boolean => typeof value === "boolean";
 
 /** Tells whether parsed JSON is a valid `Value`. The functions below build such predicates for codecs. */

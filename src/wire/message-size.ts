@@ -33,9 +33,15 @@ function shortened(reply: ClientReply): ClientReply {
   return { type: "failed", failure: "too-large", outcome: "not-applied", detail };
 }
 
-/** Removes the results of a transaction, or the contents of claimed jobs. The store remembers outcomes in that form. */
+/** Removes the results of a transaction, the key of a refused `add`, or the contents of claimed jobs. */
 export function withoutResponses(outcome: Outcome): Outcome {
+  // The sum of a lone `add` is as short as the outcome of a put, so it stays.
+  if (outcome.type === "txn" && outcome.responses?.length === 1 && outcome.responses[0]?.type === "add") return outcome;
   if (outcome.type === "txn") return { ...outcome, responses: null };
+  if (outcome.type === "refused") {
+    const { counter: _, ...refused } = outcome;
+    return refused;
+  }
   if (outcome.type !== "jobs" || outcome.answer.type !== "exchanged") return outcome;
   const { contents: _, ...answer } = outcome.answer;
   return { ...outcome, answer };

@@ -1,6 +1,8 @@
 /** The client library in Node against a real Synod, with faults between them. One Synod serves all of these files. */
 import "./client/keys.ts";
 import "./client/calls.ts";
+import "./client/counters.ts";
+import "./client/once.ts";
 import "./client/job-examples.ts";
 import "./client/jobs.ts";
 import "./client/late-copies.ts";

@@ -290,6 +290,8 @@ function kindsOfResponse(response: TxnResponse): readonly string[] {
       return [response.previous === null ? "txn: put" : "txn: put over"];
     case "delete":
       return [response.deleted > 1 ? "txn: delete many" : "txn: delete"];
+    case "add":
+      return ["txn: add"];
     case "range":
       return [response.more ? "txn: range cut" : "txn: range"];
     case "txn":

@@ -160,7 +160,7 @@ export function refusalOf(before: Before, { steps }: Decided): Refusal | null {
 
 function refusalOfOne(before: Before, step: Exclude<DecidedStep, { type: "txn" }>): Refusal | null {
   if (step.type === "range") return step.query.revision === null ? null : before.unreadable(step.query.revision);
-  if (step.type === "delete") return null;
+  if (step.type !== "put") return null;
   const keeps = step.value === null || step.lease === "keep";
   if (keeps && !before.keys.has(step.key)) return "key-not-found";
   const named = step.lease !== null && step.lease !== "keep";
@@ -185,6 +185,8 @@ export const run = (draft: Draft, { steps }: Decided): readonly TxnResponse[] =>
         draft.put(step.key, value, step.lease === "keep" ? (current?.lease ?? null) : step.lease);
         return { type: "put", previous: step.previous && current !== undefined ? entryOf(step.key, current) : null };
       }
+      case "add":
+        throw new Error("no drawn transaction has an add");
       case "delete": {
         const found = inOrder(draft.keys, step.range);
         for (const [key] of found) draft.remove(key);

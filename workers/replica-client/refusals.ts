@@ -2,7 +2,9 @@
 import { assertNever } from "../../src/support/assert.ts";
 import { limits } from "../../src/support/limits.ts";
 import type { ClientReply, Failure } from "../../src/replica/messages.ts";
-import type { Outcome } from "../../src/store/shared/command.ts";
+import type { AddRefusal, Outcome } from "../../src/store/shared/command.ts";
+import { bytesOf } from "../../src/support/bytes.ts";
+import { bytesField } from "../../src/wire/bytes-field.ts";
 import { tagOf } from "../http/conditions.ts";
 import { outcomeOf, type WriteOutcome } from "../http/responses/outcome.ts";
 import { Problem, withRecovery } from "../http/responses/problems.ts";
@@ -80,8 +82,29 @@ export function refusal(outcome: Outcome, inDoubt: boolean, headers: Readonly<Re
   }
 }
 
+const addFailures = {
+  "below-min": ["out-of-bounds", "the sum would be below min"],
+  "above-max": ["out-of-bounds", "the sum would be above max"],
+  "not-an-integer": ["not-an-integer", "its value is not a decimal integer, such as 42"],
+  "counter-overflow": ["counter-overflow", `its value or the sum is beyond ±${Number.MAX_SAFE_INTEGER}`],
+} as const;
+
+/** The text omits the counter's value, because a worker copies it into the job's errors, which other API tokens read. */
+function addProblem(
+  why: AddRefusal["why"],
+  counter: AddRefusal["counter"] | undefined,
+  headers: Readonly<Record<string, string>>,
+): Problem {
+  const [code, reason] = addFailures[why];
+  if (counter === undefined) return new Problem(code, `cannot add to a key: ${reason}`, { headers });
+  // The first byte of a stored key names its key space.
+  const name = bytesField("key", "keyEncoding", bytesOf(counter.key.slice(1)));
+  const extra = { ...name, ...(counter.current === null ? {} : { current: counter.current }) };
+  return new Problem(code, `cannot add to the key ${name.key}: ${reason}. Nothing was changed`, { headers, extra });
+}
+
 export function refusedProblem(
-  { why, compactedRevision, to = "" }: Omit<Extract<Outcome, { readonly type: "refused" }>, "revision">,
+  { why, compactedRevision, to = "", counter }: Omit<Extract<Outcome, { readonly type: "refused" }>, "revision">,
   headers: Readonly<Record<string, string>> = {},
 ): Problem {
   switch (why) {
@@ -153,6 +176,11 @@ export function refusedProblem(
       return new Problem("move-conflict", `a namespace may have ${limits.store.moves} moves: delete an old one`, {
         headers,
       });
+    case "below-min":
+    case "above-max":
+    case "not-an-integer":
+    case "counter-overflow":
+      return addProblem(why, counter, headers);
     case "busy":
       return new Problem("overloaded", "too many large transactions, or bulk changes of one queue, at the same time", {
         headers,

@@ -11,6 +11,7 @@ import { go, linkTo } from "../../state/address.ts";
 import { bytesText } from "../../state/format.ts";
 import { nameInAddress, nameOf, type Name } from "../../state/names.ts";
 import { useResource } from "../../state/resource.ts";
+import { AddToCounter, isCounter } from "./counter.tsx";
 import { Editor } from "./editor.tsx";
 import { deleteRequest, readKey, type Stored } from "./entry.ts";
 import { History } from "./history.tsx";
@@ -49,7 +50,10 @@ export function Key({ name }: { readonly name: Name }): VNode {
   );
   return (
     <View title={name} above={foldersAbove(name)} source={key} tools={tools}>
-      <Panel title="Value">
+      <Panel
+        title="Value"
+        tools={stored && editing === null && isCounter(stored.bytes) && <AddToCounter name={name} />}
+      >
         <Loaded from={key}>
           {(entry) =>
             entry === null ? (

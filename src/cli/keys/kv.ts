@@ -27,6 +27,7 @@ import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts"
 const forms = [
   `get KEY [--revision N] ${consistencyForm}`,
   "put KEY [VALUE] [--if CONDITION] [--ttl SECONDS] [--lease ID]",
+  "add KEY [--by N] [--min N] [--max N] [--lease ID]",
   "delete [KEY] [--if CONDITION] [--prefix PREFIX]",
   `list [PREFIX] [--separator TEXT] [--keys-only] [--limit N] [--revision N] ${consistencyForm}`,
   "history [KEY] [--prefix PREFIX] [--after REVISION] [--previous] [--times]",
@@ -40,6 +41,9 @@ const flags = {
   },
   ttl: { value: "SECONDS", about: "delete the key after this time" },
   lease: { value: "ID", about: "delete the key when this lease ends" },
+  by: { value: "N", about: "the integer to add, which may be negative (1)" },
+  min: { value: "N", about: "change nothing if the sum would be lower" },
+  max: { value: "N", about: "change nothing if the sum would be higher" },
   prefix: { value: "PREFIX", about: "instead of KEY: all keys that begin with it" },
   separator: { value: "TEXT", about: "print each folder once instead of its keys, as with /" },
   "keys-only": { about: "read no values; --json then has their sizes" },
@@ -66,15 +70,17 @@ export const kv = command({
   notes: `get prints the value as it is, list one key in each line, and history one change as JSON.
 put without VALUE reads standard input. Write -- before a value such as -1.
 The exit code of get and delete is 1 if there was no such key.
+add prints the new value of a counter. Its exit code is 1 if the sum would pass --min or --max.
 ${connectionNotes}`,
   run: async (invocation) =>
     explained(async () => {
       checkForm("kv", forms, invocation);
       const { values, switches, words } = invocation;
       const [verb, key] = words;
-      const synod = clientOf(values, verb === "put" || verb === "delete" ? "always" : "never");
+      const synod = clientOf(values, verb === "put" || verb === "add" || verb === "delete" ? "always" : "never");
       if (verb === "get") return get(synod, invocation);
       if (verb === "put") return put(synod, invocation);
+      if (verb === "add") return add(synod, invocation);
       if (verb === "delete") return remove(synod, invocation);
       const isOutline = values.separator !== undefined || switches.has("keys-only");
       if (verb === "list") return isOutline ? outline(invocation) : list(synod, invocation);
@@ -105,6 +111,16 @@ async function put(synod: Synod, { values, switches, words: [, key = "", value] 
   const options = { if: conditionIn(values.if), ttl: readInteger("--ttl", values.ttl, 1), lease: values.lease };
   const written = await synod.put(key, value ?? (await readInput("-", limits.requests.valueBytes)), options);
   return switches.has("json") ? printResponse(written) : 0;
+}
+
+async function add(synod: Synod, { values, switches, words: [, key = ""] }: Given): Promise<number> {
+  const [by = 1, min, max] = (["by", "min", "max"] as const).map((name) =>
+    readInteger(`--${name}`, values[name], Number.MIN_SAFE_INTEGER),
+  );
+  const value = await synod.add(key, by, { min, max, lease: values.lease });
+  if (value === null) throw new CommandError(`the key ${key} is unchanged, because the sum would pass --min or --max`);
+  print(line(switches.has("json") ? { key, value } : value));
+  return 0;
 }
 
 async function remove(synod: Synod, { values, switches, words: [, key] }: Given): Promise<number> {

@@ -5,7 +5,7 @@ import type { Operation } from "../keys/operation.ts";
 import { is, knownOptions } from "../options.ts";
 
 export interface Effects {
-  /** Writes to keys: results of `op.put` and `op.delete` without `if`, or operations in the JSON of `POST /txn`. */
+  /** Writes to keys: results of `op.add`, of `op.put` and `op.delete` without `if`, or operations in the JSON of `POST /txn`. */
   readonly writes?: readonly object[] | undefined;
   readonly jobs?: readonly (NewJobJson & { readonly queue: string })[] | undefined;
 }

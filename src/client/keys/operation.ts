@@ -1,7 +1,7 @@
 /** Operations on single keys, alone or in a batch, and their results. Sends nothing. */
-import { problem, type SynodError } from "../error.ts";
+import { invalid, problem, type SynodError } from "../error.ts";
 import type { BatchResultJson } from "../json-types.ts";
-import { callRules, is, knownOptions, type CallbackIndex, type Rule } from "../options.ts";
+import { callRules, checkArgument, is, knownOptions, type CallbackIndex, type Rule } from "../options.ts";
 import { Entry, keyFields, valueFields, type Bytes } from "./value.ts";
 
 /** The condition of a write: the key is `absent`, is `present`, or was last changed at this revision. */
@@ -25,6 +25,21 @@ export interface PutOptions {
 }
 export interface DeleteOptions {
   readonly if?: Condition | undefined;
+}
+
+export interface AddOptions {
+  /** The lowest sum that is allowed. A lower sum changes nothing. Default: no bound. */
+  readonly min?: number | undefined;
+  /** The highest sum that is allowed. A higher sum changes nothing. Default: no bound. */
+  readonly max?: number | undefined;
+  /** The id of a lease. The key is deleted when the lease ends. Default: the key keeps the lease that it has. */
+  readonly lease?: string | undefined;
+}
+
+/** The options of an add without a bound, whose result is never null. */
+export interface Unbounded {
+  readonly min?: undefined;
+  readonly max?: undefined;
 }
 
 /** An operation for `batch`, made by `op`. */
@@ -65,6 +80,22 @@ export const putOperation = (key: Bytes, value: Bytes, options: PutOptions): Ope
   resultOf: writtenIn,
 });
 
+const counterRule = is.integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+export const addRules = { ...callRules, min: counterRule, max: counterRule, lease: is.string } as const;
+
+const sumIn: Operation<number | null>["resultOf"] = (json) => {
+  if (!("problem" in json)) return (json as { readonly value: number }).value;
+  return json.problem.code === "out-of-bounds" ? null : problem({ ...json.problem });
+};
+
+/** @param options validated already. @throws {SynodError} `invalid-argument` */
+export function addOperation(key: Bytes, by: number, { min, max, lease }: AddOptions): Operation<number | null> {
+  checkArgument("add: the amount", by, counterRule);
+  if (min !== undefined && max !== undefined && min > max)
+    throw invalid(`add: min (${min}) must not be above max (${max})`);
+  return { isWrite: true, body: { add: { ...keyFields(key), by, min, max, lease } }, resultOf: sumIn };
+}
+
 export const op = {
   /** Reads one key. To choose a consistency, pass that option to `batch`. */
   get: (key: Bytes, _index?: CallbackIndex): Operation<Entry | null> => {
@@ -77,6 +108,9 @@ export const op = {
   },
   put: (key: Bytes, value: Bytes, given?: PutOptions): Operation<Written> =>
     putOperation(key, value, knownOptions("op.put", given, putRules)),
+  /** Adds to a counter. In a batch, its result is the new value, or null if the sum would pass `min` or `max`. */
+  add: (key: Bytes, by: number, given?: AddOptions): Operation<number | null> =>
+    addOperation(key, by, knownOptions("op.add", given, addRules)),
   delete: (key: Bytes, given?: DeleteOptions): Operation<Deleted> => {
     const options = knownOptions("op.delete", given, deleteRules);
     return {

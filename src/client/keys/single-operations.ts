@@ -1,4 +1,4 @@
-/** Sends the operation of a `get`, `put` or `delete`. Concurrent operations share a `POST /batch`. */
+/** Sends the operation of a `get`, `put`, `add` or `delete`. Concurrent operations share a `POST /batch`. */
 import { utf8Length } from "../../support/bytes.ts";
 import { requestLimits } from "../../support/limits/requests.ts";
 import { sharingLimits } from "../../support/limits/sharing.ts";

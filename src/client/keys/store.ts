@@ -14,8 +14,8 @@ import { withLease } from "./expiring.ts";
 import { history, type HistoryOptions } from "./history.ts";
 import { getRules, listPages, pageLimit, readRange } from "./listing.ts";
 import type { GetOptions, Listing, PageOptions } from "./listing.ts";
-import { deleteRules, op, putOperation, putRules } from "./operation.ts";
-import type { DeleteOptions, Deleted, Operation, PutOptions, Written } from "./operation.ts";
+import { addOperation, addRules, deleteRules, op, putOperation, putRules } from "./operation.ts";
+import type { AddOptions, DeleteOptions, Deleted, Operation, PutOptions, Unbounded, Written } from "./operation.ts";
 import { SingleOperations } from "./single-operations.ts";
 import { transact, type Transaction } from "./transaction.ts";
 import { sendTxn, type TxnResult } from "./txn.ts";
@@ -49,6 +49,7 @@ const writeRules = { ...callRules, once: is.boolean };
 const singleRules = { ...writeRules, orElse: is.oneOf("null") };
 const singlePutRules = { ...putRules, ttl: ttlRule, ...singleRules };
 const singleDeleteRules = { ...deleteRules, ...singleRules };
+const singleAddRules = { ...addRules, ...writeRules };
 const operationRule: Rule = ["made by op", (value) => "resultOf" in Object(value)];
 
 export class Store {
@@ -86,6 +87,21 @@ export class Store {
     const write = async (lease: string, timeoutMs: number) =>
       this.#single.send(under(lease), { ...options, timeoutMs });
     return orNull(withLease(this.#transport, ttl, { fence: this.#fence, signal }, write), options);
+  }
+
+  /**
+   * Adds `by` to the integer of a key, in one request that never conflicts. A missing key counts as 0.
+   * @returns the new value.
+   * @throws {SynodError} `not-an-integer`, or `counter-overflow` beyond `Number.MAX_SAFE_INTEGER` in either direction.
+   */
+  add(key: Bytes, by: number, options?: AddOptions & Unbounded & WriteOptions): Promise<number>;
+  /** @returns the new value, or null if the sum would pass `min` or `max`. Test with `=== null`, because 0 is a value. */
+  add(key: Bytes, by: number, options: AddOptions & WriteOptions): Promise<number | null>;
+  /** Takes a job as the options, to use the job's `signal`. */
+  add(key: Bytes, by: number, job: CallOptions & Unbounded & { readonly attempt: number }): Promise<number>;
+  async add(key: Bytes, by: number, given?: AddOptions & WriteOptions) {
+    const options = knownOptions("add", given, singleAddRules);
+    return this.#single.send(addOperation(key, by, options), options);
   }
 
   /** Succeeds also if the key does not exist. @throws {SynodError} `precondition-failed` as `put` does. */

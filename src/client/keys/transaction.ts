@@ -7,6 +7,7 @@ import { limited, pause } from "../limited.ts";
 import { callRules, is, knownOptions, type CallbackIndex } from "../options.ts";
 import { backOff, type Fence, type Transport } from "../transport/transport.ts";
 import { entriesIn } from "./listing.ts";
+import { addOperation, addRules, type AddOptions } from "./operation.ts";
 import { Entry, bytesFrom, keyFields, prefixFields, valueFields, type Bytes, type StoredEntryJson } from "./value.ts";
 import { byteString } from "../../support/bytes.ts";
 import { sendTxn } from "./txn.ts";
@@ -72,6 +73,16 @@ export class Transaction {
     const { lease } = knownOptions("transaction.put", given, { ...callRules, lease: is.string });
     const leased = lease === undefined ? {} : { lease };
     this.#writes.set(nameOf(key), { put: { ...keyFields(key), ...valueFields(value), ...leased } });
+  }
+
+  /**
+   * Adds to a counter at the commit. The key is not read, so the add causes no conflict. If the sum would pass `min` or
+   * `max`, nothing is committed, and `transact` fails with `out-of-bounds`.
+   */
+  add(key: Bytes, by: number, given?: AddOptions): void {
+    const { body } = addOperation(key, by, knownOptions("transaction.add", given, addRules));
+    if (this.#writes.has(nameOf(key))) throw invalid("a transaction cannot add to a key that it has already written");
+    this.#writes.set(nameOf(key), body);
   }
 
   delete(key: Bytes, _index?: CallbackIndex): void {

@@ -45,10 +45,20 @@ const holdRules = { ...callRules, ttl: ttlRule, wait: orDigits(is.number(0)) };
 
 export const waitListPath = (kind: Kind, name: string): string => `/${kind}s/${segment(name, `the ${kind}'s name`)}`;
 
-export async function takeLock(transport: Transport, name: string, given: LockOptions): Promise<Lock> {
+/**
+ * @param awaitsWithdrawal a call that fails ends only after its first try to leave the wait list. A Worker would cancel
+ * that request with its response.
+ */
+export async function takeLock(
+  transport: Transport,
+  name: string,
+  given: LockOptions,
+  awaitsWithdrawal = false,
+): Promise<Lock> {
   const options = knownOptions("lock", given, { ...holdRules, owner: is.either(is.string, is.number(0)) });
   const owner = `${options.owner ?? processName()} ${newIdentity().slice(-8)}`;
-  return new Lock(transport, await transport.track(acquire(transport, "lock", name, { owner }, options)));
+  const acquiring = acquire(transport, "lock", name, { owner }, options, {}, awaitsWithdrawal);
+  return new Lock(transport, await transport.track(acquiring));
 }
 
 export async function stand(transport: Transport, name: string, given: StandOptions): Promise<Seat> {
@@ -66,6 +76,7 @@ async function acquire(
   fields: Readonly<Record<string, string>>,
   { ttl = defaultTtl, wait = kind === "lock" ? 0 : Infinity, signal }: HoldOptions,
   headers: Request["headers"] = {},
+  awaitsWithdrawal = false,
 ): Promise<Held> {
   const path = waitListPath(kind, name);
   const first = performance.now();
@@ -99,8 +110,10 @@ async function acquire(
       const hasEnded = SynodError.is(error, "lock-lost") || SynodError.is(error, "lock-not-found");
       const wasRefused = token === undefined && SynodError.is(error) && error.outcome === "not-applied";
       const hasNoEntry = hasEnded || wasRefused || SynodError.is(error, "not-synod");
-      if (signal?.aborted === true || !hasNoEntry)
-        withdraw(transport, path, token ?? `requests/${request.idempotencyKey}`, fields["owner"]);
+      if (signal?.aborted === true || !hasNoEntry) {
+        const withdrawal = withdraw(transport, path, token ?? `requests/${request.idempotencyKey}`, fields["owner"]);
+        if (awaitsWithdrawal) await withdrawal;
+      }
       signal?.throwIfAborted();
       if (hasEnded && wasRemoved(error, ttl, began)) throw error;
       const mayGoOn = hasEnded ? performance.now() < until : transport.mayRetry(error) && performance.now() < waitUntil;
@@ -124,8 +137,14 @@ function wasRemoved({ details: { removed } }: SynodError, ttl: number, began: Mo
  * Removes the entry of a request in the background, because the entry outlives the connection and would get the lock.
  * Continues for a moment after the client is closed.
  * @param own the fencing token, or the path of the request.
+ * @returns the end of the first try. Never rejects.
  */
-function withdraw(transport: Transport, path: string, own: number | string, owner: string | undefined): void {
+async function withdraw(
+  transport: Transport,
+  path: string,
+  own: number | string,
+  owner: string | undefined,
+): Promise<void> {
   const leave = async (limits: Pick<Request, "lifetime" | "timeoutMs">): Promise<unknown> => {
     const remove = async (rest: number | string): Promise<unknown> =>
       transport.send({ method: "DELETE", path: `${path}/${rest}`, repeatable: "same-effect", ...limits });
@@ -142,4 +161,5 @@ function withdraw(transport: Transport, path: string, own: number | string, owne
   };
   const first = leave({ lifetime: new Lifetime(), timeoutMs: releaseMs });
   void transport.track(first.catch(async (error: unknown) => transport.mayRetry(error) && leave({})));
+  await first.catch(() => undefined);
 }

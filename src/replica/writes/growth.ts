@@ -93,7 +93,7 @@ const ofTransaction = (store: View, { success, failure }: Transaction): Growth =
 /** A step that reads counts as growth, because what a transaction reads is stored with its outcome. */
 function ofStep(store: View, step: TxnOperation): Growth {
   if (step.type === "txn") return ofTransaction(store, step.transaction);
-  if (step.type === "put") return ofPut(store, step.key);
+  if (step.type === "put" || step.type === "add") return ofPut(store, step.key);
   return step.type === "range" || step.previous ? "progress" : "nothing";
 }
 

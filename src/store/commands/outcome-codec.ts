@@ -1,6 +1,16 @@
 /** Every outcome, with its encoding for stored rows and for messages, and whether its size is bounded. */
 import { revision, type Revision } from "../../support/brand.ts";
-import { isCount, isTime, isTuple, isWhole, oneOf, orNull, parseJson, wholeIn } from "../../support/json-shape.ts";
+import {
+  isCount,
+  isInteger,
+  isTime,
+  isTuple,
+  isWhole,
+  oneOf,
+  orNull,
+  parseJson,
+  wholeIn,
+} from "../../support/json-shape.ts";
 import { jobResultCodec } from "../jobs/commands.ts";
 import { isDestination } from "../settings/records.ts";
 import { restoreResults } from "../restore/command.ts";
@@ -29,6 +39,10 @@ export const refusals = [
   "moves-overlap",
   "too-many-moves",
   "busy",
+  "below-min",
+  "above-max",
+  "not-an-integer",
+  "counter-overflow",
 ] as const satisfies readonly Refusal[];
 
 const isRevision = wholeIn<Revision>(0);
@@ -91,11 +105,12 @@ const outcomeTable: { readonly [Type in Outcome["type"]]: OutcomeKind<Type> } = 
   refused: {
     tag: "no",
     isSmall: true,
-    pack: ({ why, revision: at, compactedRevision, to }) => [
+    pack: ({ why, revision: at, compactedRevision, to, counter }) => [
       why,
       at,
       compactedRevision,
       ...(to === undefined ? [] : [to]),
+      ...(counter === undefined ? [] : [[counter.key, counter.current]]),
     ],
     read: readRefused,
   },
@@ -108,7 +123,9 @@ const outcomeTable: { readonly [Type in Outcome["type"]]: OutcomeKind<Type> } = 
 
 export const { pack: packOutcome, read: readOutcome } = codecOf<Outcome, null>(outcomeTable, null);
 
-export const isSmallOutcome = ({ type }: Outcome): boolean => outcomeTable[type].isSmall;
+/** The refusal of an `add` is not small, because it has a key. */
+export const isSmallOutcome = (outcome: Outcome): boolean =>
+  outcomeTable[outcome.type].isSmall && !("counter" in outcome);
 
 export const encodeOutcome = (outcome: Outcome): string => JSON.stringify(packOutcome(outcome));
 
@@ -146,9 +163,13 @@ function readJoined(parts: readonly unknown[]): OutcomeOf<"joined"> | null {
 }
 
 function readRefused(parts: readonly unknown[]): OutcomeOf<"refused"> | null {
-  const [, why, at, compacted, to] = parts;
-  if (!isTuple(parts, isDestination(to) ? 5 : 4)) return null;
+  const [, why, at, compacted, more] = parts;
   if (!isOneOf(why, refusals) || !isCount(at) || !isCount(compacted)) return null;
   const refused = { type: "refused", why, revision: revision(at), compactedRevision: revision(compacted) } as const;
-  return isDestination(to) ? { ...refused, to } : refused;
+  if (parts.length !== 5) return parts.length === 4 ? refused : null;
+  if (isDestination(more)) return { ...refused, to: more };
+  const [key, current] = isTuple(more, 2) ? more : [];
+  return isStoredKey(key) && (current === null || isInteger(current))
+    ? { ...refused, counter: { key, current } }
+    : null;
 }

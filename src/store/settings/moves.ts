@@ -56,7 +56,7 @@ const writtenBy = ({ success, failure }: Transaction): readonly KeyRange[] =>
   [...success, ...failure].flatMap((step) => {
     if (step.type === "txn") return writtenBy(step.transaction);
     if (step.type === "range") return [];
-    return [step.type === "put" ? { key: step.key, end: null } : step.range];
+    return [step.type === "delete" ? step.range : { key: step.key, end: null }];
   });
 
 function refusalOf(moves: readonly PrefixMove[], written: readonly KeyRange[]): MoveRefusal | null {

@@ -248,6 +248,8 @@ export type Outcome =
       readonly compactedRevision: Revision;
       /** With `moved`: the namespace that has the keys now. */
       readonly to?: string;
+      /** With the refusal of an `add`. */
+      readonly counter?: AddRefusal["counter"];
     }
   /** The condition did not hold. `modRevision` is that of the key, or null if the key does not exist. */
   | { readonly type: "condition-failed"; readonly modRevision: Revision | null }
@@ -263,8 +265,15 @@ export type Outcome =
   /** Refused: another request has used this id. That request's outcome is now kept until this deadline, too. */
   | { readonly type: "id-reused" };
 
+/** Why an `add` was refused, with its key. `current` is the key's value, or null if that is no safe integer. */
+export interface AddRefusal {
+  readonly why: "below-min" | "above-max" | "not-an-integer" | "counter-overflow";
+  readonly counter: { readonly key: ByteString; readonly current: number | null };
+}
+
 /** Why an operation was refused, besides conditions, order and deadlines. */
 export type Refusal =
+  | AddRefusal["why"]
   /** A put asks to keep the key's value or lease, but the key does not exist. */
   | "key-not-found"
   | "lease-not-found"

@@ -13,10 +13,12 @@ const semanticsOfSize = (bytes: number): number =>
 
 export const semanticsOfValue = (value: Uint8Array): number => semanticsOfSize(value.length);
 
+/** Also covers `add`, which earlier releases do not know. */
 export function semanticsOfTransaction({ success, failure }: Transaction): number {
   let needed: number = oldestSemantics;
   for (const one of [...success, ...failure]) {
     if (one.type === "txn") needed = Math.max(needed, semanticsOfTransaction(one.transaction));
+    else if (one.type === "add") needed = Math.max(needed, logSemantics.jobRulesOf040);
     else if (one.type === "put" && one.value !== null) needed = Math.max(needed, semanticsOfValue(one.value));
   }
   return needed;

@@ -46,7 +46,20 @@ export interface RangeQuery {
   readonly maxCreate: number;
 }
 
+/** Adds to the decimal integer of a key. If it cannot, the whole transaction is refused (SPEC V6, V7). */
+export interface Add {
+  readonly type: "add";
+  readonly key: ByteString;
+  readonly by: number;
+  /** The bounds of the sum, both included. Null: no bound. */
+  readonly min: number | null;
+  readonly max: number | null;
+  /** "keep": the key keeps its lease, if it has one. */
+  readonly lease: LeaseId | "keep";
+}
+
 export type TxnOperation =
+  | Add
   | {
       readonly type: "put";
       readonly key: ByteString;
@@ -68,6 +81,7 @@ export interface Transaction {
 }
 
 export type TxnResponse =
+  | { readonly type: "add"; readonly value: number }
   | { readonly type: "put"; readonly previous: Entry | null }
   | { readonly type: "delete"; readonly deleted: number; readonly previous: readonly Entry[] }
   | ({ readonly type: "range" } & RangeResult)
@@ -93,7 +107,9 @@ export const isPlain = ({ compares, success, failure }: Transaction): boolean =>
   compares.length + success.length + failure.length <= plainOperations &&
   compares.every(({ range }) => range.end === null) &&
   [...success, ...failure].every(
-    (one) => (one.type === "put" || (one.type === "delete" && one.range.end === null)) && !one.previous,
+    (one) =>
+      one.type === "add" ||
+      ((one.type === "put" || (one.type === "delete" && one.range.end === null)) && !one.previous),
   );
 
 /** All keys with this prefix. The prefix must not be empty or end in the highest byte. */
@@ -134,6 +150,7 @@ function touchedBy(operations: readonly TxnOperation[]): Touched | null {
 function touchedByOne(operation: TxnOperation): Touched | null {
   switch (operation.type) {
     case "put":
+    case "add":
       return { puts: [operation.key], deletes: [] };
     case "delete":
       return { puts: [], deletes: [operation.range] };

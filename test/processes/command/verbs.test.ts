@@ -24,6 +24,13 @@ function follow(line: string, options = {}) {
 }
 
 describe("synod kv", () => {
+  it("adds to a counter, and exits with 1 at its bound", async () => {
+    expect(await json("kv add stock")).toEqual([0, 1]);
+    expect(await json("kv add stock --by -1 --min 0 --json")).toEqual([0, { key: "stock", value: 0 }]);
+    expect(await json("kv add stock --by -1 --min 0")).toEqual([1]);
+    expect(await json("kv add stock --by 0.5")).toEqual([2]);
+  });
+
   it("gives a key a ttl", async () => {
     await run(["kv", "put", "brief", "1", "--ttl", "777"]);
     const [, listed] = await json("leases list");

@@ -4,6 +4,7 @@
  */
 import "./overview.ts";
 import "./keys.ts";
+import "./counters.ts";
 import "./late-responses.ts";
 import "./sizes.ts";
 import "./liveness.ts";

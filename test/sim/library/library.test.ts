@@ -53,6 +53,14 @@ it("[G6] [G7] [G12] [G13] hold for concurrent calls that share requests", async 
   expect(missing).toEqual([]);
 });
 
+it.each([
+  ["[V6] [V7] hold for counters", 28, ["add-applied", "add-refused", "transfer-applied", "transfer-refused"]],
+  ["[G20] [G21] hold for once", 48, ["result-computed", "result-shared", "work-failed", "once-failed"]],
+])("%s", async (_, first, kinds) => {
+  const fits = (seed: number): boolean => seed % 100 === first;
+  expect((await exercise([first], kinds, () => ({ library: true }), 2_000, fits)).missing).toEqual([]);
+});
+
 it("the same seed gives the same run, to the last response", async () => {
   for (const seed of [3, 7])
     expect(await runSeed(seed, { library: true })).toEqual(await runSeed(seed, { library: true }));

@@ -18,11 +18,13 @@ import { World } from "../world.ts";
 import { useVirtualGlobals } from "./globals.ts";
 import { linkFaults, longestDelayMs, type LinkConditions } from "./link.ts";
 import { Stage, type Workload } from "./stage.ts";
+import { counters } from "./workloads/counters.ts";
 import { handlers } from "./workloads/handlers.ts";
 import { jobs } from "./workloads/jobs.ts";
 import { keys } from "./workloads/keys.ts";
 import { leases } from "./workloads/leases.ts";
 import { elections, locks } from "./workloads/locks.ts";
+import { once } from "./workloads/once.ts";
 import { registrations } from "./workloads/registrations.ts";
 import { sharing } from "./workloads/sharing.ts";
 import { watches } from "./workloads/watches.ts";
@@ -38,9 +40,12 @@ const workloads: readonly ((stage: Stage) => Workload)[] = [
   leases,
 ];
 
+/** The workloads of the seeds that leave these remainders when divided by 100. */
+const rareWorkloads: Readonly<Record<number, (stage: Stage) => Workload>> = { 28: counters, 48: once };
+
 /** Every tenth seed runs the concurrent calls instead. */
 const workloadOf = (seed: number): ((stage: Stage) => Workload) =>
-  seed % 10 === 9 ? sharing : (workloads[seed % workloads.length] ?? keys);
+  seed % 10 === 9 ? sharing : (rareWorkloads[seed % 100] ?? workloads[seed % workloads.length] ?? keys);
 
 const quietMs = 1_000;
 const faultPhaseMs = 45_000;

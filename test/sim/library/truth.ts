@@ -20,6 +20,8 @@ export interface TrueChange {
   readonly revision: number;
   /** The mark in the new value, or "" if it has none. Null for a deletion. */
   readonly mark: string | null;
+  /** The new value. Empty for a deletion. */
+  readonly text: string;
   /** The mark before the change. Null if the key did not exist. */
   readonly before: string | null;
   /** The end of a lease's time caused it. */
@@ -113,9 +115,10 @@ export class Truth {
     const found = this.#store.events({ ...everyKey, from }, unbounded);
     if (found.type !== "events") violated("N1", `the changes of slot ${this.#applied} cannot be read`);
     return found.events.map(({ type, entry: { key, value, modRevision: revision } }) => {
-      const mark = type === "put" ? markIn(textOf(value) ?? "") : null;
+      const text = textOf(value) ?? "";
+      const mark = type === "put" ? markIn(text) : null;
       const before = this.#current.get(key)?.mark ?? null;
-      const change = { key, revision, mark, before, isExpiry: expiries.includes(revision) };
+      const change = { key, revision, mark, text, before, isExpiry: expiries.includes(revision) };
       this.#current.set(key, change);
       return change;
     });

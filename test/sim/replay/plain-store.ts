@@ -313,6 +313,8 @@ export class PlainStore {
           this.#write(step.key, step.value ?? previous?.value ?? new Uint8Array(0), lease);
           return { type: "put", previous: step.previous ? previous : null };
         }
+        case "add":
+          throw new Error("counters have a model of their own, in the simulation of the library");
         case "delete": {
           const found = entriesIn(this.#keys, step.range);
           for (const { key } of found) this.#remove(key);

@@ -6,6 +6,7 @@ import { acceptor } from "./paxos/acceptor.ts";
 import { clocks } from "./replica/clocks.ts";
 import { compaction } from "./store/compaction.ts";
 import { comparison } from "./replica/comparison.ts";
+import { counters } from "./counters.ts";
 import { decisions } from "./paxos/decisions.ts";
 import { etcdWatch } from "./etcd-watch.ts";
 import { etcdBridge } from "./etcd-bridge.ts";
@@ -70,6 +71,7 @@ export const catalogue: readonly Twin[] = [
   ...grace,
   ...renewals,
   ...transactions,
+  ...counters,
   ...locks,
   ...settings,
   ...leaks,

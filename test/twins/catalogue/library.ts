@@ -71,7 +71,7 @@ const twins: readonly Omit<Twin, "area" | "check">[] = [
     wrong: "A candidate that has given up stays in the wait list, and leads without knowing it.",
     file: "src/client/locks/wait-list.ts",
     find: 'withdraw(transport, path, token ?? `requests/${request.idempotencyKey}`, fields["owner"]);',
-    replace: ";",
+    replace: "undefined;",
     expected: /\[G4\] .* is in the wait list/,
   },
   {

@@ -38,6 +38,7 @@ const signatures: readonly (readonly [readonly unknown[], string])[] = [
   [[[op.get("a")]], "batch"],
   [[() => 1], "transact"],
   [[2], "compact"],
+  [["a", 1], "add"],
   [[{}], "txn queue.put queue.update schedule.put workflow.put workflow.start"],
   [[[{}]], "queue.add"],
   [[[]], "queue.add"],
@@ -60,7 +61,7 @@ describe("every method", () => {
       ...namesOf(client),
       ...kinds.flatMap((kind) => namesOf(client[kind]("a")).map((name) => `${kind}.${name}`)),
     ];
-    const others = /^(close|work|queue|schedule|workflow|run|run\.id|service\.name)$|constructor/;
+    const others = /^(close|work|once|queue|schedule|workflow|run|run\.id|service\.name)$|constructor/;
     expect(methods.map(({ path }) => path)).toEqual(expect.arrayContaining(paths.filter((path) => !others.test(path))));
   });
 

@@ -187,7 +187,8 @@ function bytesIn({ compares, success, failure }: Transaction): number {
   for (const operation of [...success, ...failure]) {
     if (operation.type === "txn") bytes += bytesIn(operation.transaction);
     else if (operation.type === "put") bytes += operation.key.length + (operation.value?.length ?? 0);
-    else bytes += bytesOfRange(operation.type === "range" ? operation.query.range : operation.range);
+    else if (operation.type !== "add")
+      bytes += bytesOfRange(operation.type === "range" ? operation.query.range : operation.range);
   }
   return bytes;
 }
@@ -306,6 +307,9 @@ function answerOf(operation: RequestOp | undefined, response: TxnResponse, revis
   switch (response.type) {
     case "put":
       return { response_put: putAnswer(response, revisions.header(response)) };
+    // etcd has no such operation.
+    case "add":
+      return {};
     case "delete":
       return { response_delete_range: deleteAnswer(response, revisions.header(response)) };
     case "range": {

@@ -1,11 +1,16 @@
 /** Operations on single keys as JSON, for batches and pipelines: parsing, fingerprints and answers. Pure. */
 import * as v from "valibot";
+import { assert } from "../../../src/support/assert.ts";
 import { revision } from "../../../src/support/brand.ts";
+import { bytesOf, utf8 } from "../../../src/support/bytes.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { Condition, Fence, Operation } from "../../../src/store/shared/command.ts";
+import { packTransaction } from "../../../src/store/engine/transactions/transaction-codec.ts";
 import type { Part } from "../../replica-client/batches.ts";
 import { describeCondition } from "../../http/conditions.ts";
+import { addFrom, addSchema, sumField } from "./adds.ts";
 import { deletionFields, entryFields, entryJson, putFields, deletionToJson, putToJson } from "./entries.ts";
+import { keyFields as keyResultFields, nameToJson } from "./entries.ts";
 import { encodingSchema, keyFrom, leaseFrom, valueFrom, wholeSchema } from "../../http/bodies/fields.ts";
 import { fields, named, revisionField, type Json } from "../../http/bodies/schemas.ts";
 import type { NamedKey } from "../../http/routing/names.ts";
@@ -25,7 +30,7 @@ const conditionSchema = v.optional(
     `must be "absent", "present" or {"modRevision": <revision>}`,
   ),
 );
-const kinds = ["put", "get", "delete"] as const;
+const kinds = ["put", "get", "delete", "add"] as const;
 export const operationSchema = named(
   "BatchOperation",
   v.pipe(
@@ -41,14 +46,16 @@ export const operationSchema = named(
       ),
       get: v.optional(v.strictObject(keyFields)),
       delete: v.optional(v.strictObject({ ...keyFields, if: conditionSchema })),
+      add: v.optional(addSchema),
     }),
     v.check((one) => Object.keys(one).length === 1, `takes exactly one of ${kinds.join(", ")}`),
   ),
 );
 export type ParsedOperation =
   | { readonly type: "get"; readonly key: NamedKey }
-  | { readonly type: "put" | "delete"; readonly key: NamedKey; readonly operation: PutOrDelete };
-type PutOrDelete = Extract<Operation, { readonly type: "put" | "delete" }>;
+  | { readonly type: "put" | "delete" | "add"; readonly key: NamedKey; readonly operation: Write };
+/** An add is sent as a transaction with that one step. */
+type Write = Extract<Operation, { readonly type: "put" | "delete" | "txn" }>;
 
 /** @param at the operation's path in the body, for errors. @throws {Problem} if a field is invalid. */
 export function parseOperation(body: v.InferOutput<typeof operationSchema>, at: string): ParsedOperation {
@@ -69,6 +76,11 @@ export function parseOperation(body: v.InferOutput<typeof operationSchema>, at: 
     const operation = { type: "delete", key: key.stored, condition: conditionFrom(body.delete.if) } as const;
     return { type: "delete", key, operation };
   }
+  if (body.add !== undefined) {
+    const add = addFrom(body.add, `${at}.add`);
+    const operation = { type: "txn", transaction: { compares: [], success: [add], failure: [] } } as const;
+    return { type: "add", key: { bytes: bytesOf(add.key.slice(1)), stored: add.key }, operation };
+  }
   const { key = "", keyEncoding } = body.get ?? {};
   return { type: "get", key: keyFrom(key, keyEncoding, `${at}.get.key`) };
 }
@@ -84,7 +96,11 @@ function conditionFrom(given: v.InferOutput<typeof conditionSchema>): Condition 
 }
 
 /** The fields of an operation that are hashed to detect an idempotency key that is reused for another request. */
-export function fingerprinted(operation: PutOrDelete, guard: Fence | null) {
+export function fingerprinted(operation: Write, guard: Fence | null) {
+  if (operation.type === "txn") {
+    const body = utf8(JSON.stringify(packTransaction(operation.transaction)));
+    return { method: "POST", path: "/batch", condition: "always", body, ...(guard === null ? {} : { guard }) };
+  }
   const tied = operation.type === "put" && operation.tie !== undefined ? ` lease=${operation.tie}` : "";
   return {
     method: operation.type.toUpperCase(),
@@ -102,6 +118,7 @@ export const batchResultSchema = named(
     fields({ status: v.picklist([200, 201]), ...putFields }),
     fields({ status: v.literal(200), ...deletionFields }),
     fields(failureFields),
+    fields({ status: v.literal(200), ...keyResultFields, value: sumField, revision: revisionField }),
   ]),
 );
 type Result = Json<typeof batchResultSchema>;
@@ -133,6 +150,12 @@ function partToJson(
   if (request.type === "put") {
     const { outcome } = expectOutcome(reply.outcome, "put", inDoubt, {});
     return { status: outcome.version === 1 ? 201 : 200, ...putToJson(request.key, outcome) };
+  }
+  if (request.type === "add") {
+    const { outcome } = expectOutcome(reply.outcome, "txn", inDoubt, {});
+    const [sum] = outcome.responses ?? [];
+    assert(sum?.type === "add", "the outcome of a lone add keeps its sum");
+    return { status: 200, ...nameToJson(request.key), value: sum.value, revision: outcome.revision };
   }
   const { outcome } = expectOutcome(reply.outcome, "deleted", inDoubt, {});
   return { status: 200, ...deletionToJson(request.key, outcome) };

@@ -15,6 +15,7 @@ import type {
   TxnOperation,
   TxnResponse,
 } from "../../../src/store/shared/transaction.ts";
+import { addFrom, addSchema, sumField } from "./adds.ts";
 import { entryJson, entrySchema } from "./entries.ts";
 import {
   bytesFrom,
@@ -102,12 +103,13 @@ const getSchema = v.strictObject({
   countOnly: v.optional(v.boolean(), false),
 });
 
-const kinds = ["put", "delete", "get", "txn"] as const;
+const kinds = ["put", "delete", "get", "txn", "add"] as const;
 type OperationBody = {
   put?: v.InferOutput<typeof putSchema> | undefined;
   delete?: v.InferOutput<typeof deleteSchema> | undefined;
   get?: v.InferOutput<typeof getSchema> | undefined;
   txn?: TransactionBody | undefined;
+  add?: v.InferOutput<typeof addSchema> | undefined;
 };
 interface TransactionBody {
   if: v.InferOutput<typeof compareSchema>[];
@@ -123,6 +125,7 @@ export const operationSchema: v.GenericSchema<unknown, OperationBody> = named(
       delete: v.optional(deleteSchema),
       get: v.optional(getSchema),
       txn: v.optional(v.lazy(() => transactionBody)),
+      add: v.optional(addSchema),
     }),
     one(kinds),
   ),
@@ -155,7 +158,10 @@ export function transactionIn(body: TransactionBody): Transaction {
   if (operations > most)
     throw invalid("then", `a transaction may have at most ${most} operations, nested ones included`);
   if (!changesKeyTwice(transaction)) return transaction;
-  throw new Problem("duplicate-key", "the transaction puts a key twice, or puts and deletes it");
+  throw new Problem(
+    "duplicate-key",
+    "the transaction puts a key twice, or puts and deletes it. An add counts as a put",
+  );
 }
 
 function partsOf({ compares, success, failure }: Transaction): {
@@ -213,6 +219,7 @@ function operationFrom(body: OperationBody, at: string): TxnOperation {
   if (body.delete !== undefined) {
     return { type: "delete", range: rangeFrom(body.delete, `${at}.delete`), previous: body.delete.previous };
   }
+  if (body.add !== undefined) return addFrom(body.add, `${at}.add`);
   if (body.get !== undefined) return getFrom(body.get, `${at}.get`);
   if (body.txn !== undefined) return { type: "txn", transaction: transactionFrom(body.txn, `${at}.txn.`) };
   throw invalid(at, only(kinds));
@@ -266,6 +273,7 @@ function rangeFrom({ key, prefix, from, to, keyEncoding }: RangeBody, at: string
 
 const putResult = fields({ put: fields({ previous: v.optional(v.nullable(entrySchema)) }) });
 const deleteResult = fields({ delete: fields({ deleted: integer, previous: v.optional(v.array(entrySchema)) }) });
+const addResult = fields({ add: fields({ value: sumField }) });
 const getResult = fields({
   get: fields({
     keys: about("Missing with `countOnly`", v.optional(v.array(entrySchema))),
@@ -275,7 +283,7 @@ const getResult = fields({
 });
 
 type TxnResult =
-  | Json<typeof putResult | typeof deleteResult | typeof getResult>
+  | Json<typeof putResult | typeof deleteResult | typeof getResult | typeof addResult>
   | { readonly txn: { readonly succeeded: boolean; readonly results: readonly TxnResult[] } };
 
 export const branchFields = {
@@ -284,7 +292,7 @@ export const branchFields = {
 };
 const resultSchema: v.GenericSchema<unknown, TxnResult> = named(
   "TxnResult",
-  v.union([putResult, deleteResult, getResult, fields({ txn: fields(branchFields) })]),
+  v.union([putResult, deleteResult, getResult, fields({ txn: fields(branchFields) }), addResult]),
 );
 
 /** The answers of the operations in the chosen branch, in order, each under its operation's name. */
@@ -304,6 +312,8 @@ function responseToJson(operation: TxnOperation | undefined, response: TxnRespon
       const before = response.previous === null ? null : entryJson(response.previous);
       return { put: previous ? { previous: before } : {} };
     }
+    case "add":
+      return { add: { value: response.value } };
     case "delete": {
       const before = response.previous.map((entry) => entryJson(entry));
       return { delete: { deleted: response.deleted, ...(previous ? { previous: before } : {}) } };

@@ -49,6 +49,12 @@ export const problemSchema = named(
     revision: about("The revision that was read or written", v.optional(integer)),
     succeeded: about("`result-forgotten`: whether the comparisons held", v.optional(v.boolean())),
     to: about("`prefix-moved`: the namespace that has the keys now", v.optional(v.string())),
+    key: about(
+      "`out-of-bounds`, `not-an-integer`, `counter-overflow`: the key of the refused add",
+      v.optional(v.string()),
+    ),
+    keyEncoding: base64Mark("key"),
+    current: about("`out-of-bounds`, `counter-overflow`: the counter's unchanged value", v.optional(integer)),
     leap: about("`clock-unsynchronised`: 3, as in NTP", v.optional(integer)),
   }),
 );

@@ -135,6 +135,18 @@ const kinds = {
   "lock-held": { status: 409, title: "Another client holds the lock", retryable: true },
   "not-elected": { status: 409, title: "Another candidate leads", retryable: true },
   "result-forgotten": { status: 409, title: "The request was applied, but its response was too large to store" },
+  "out-of-bounds": {
+    status: 409,
+    title: "The sum would pass a bound of the add",
+    cause:
+      "The sum of an `add` is below its `min` or above its `max`. `key` and `current` name the counter and its value",
+  },
+  "not-an-integer": { status: 409, title: "The key of an add has a value that is not an integer" },
+  "counter-overflow": {
+    status: 409,
+    title: "The counter would leave the range of integers",
+    cause: "The value or the sum of an `add` is beyond ±9,007,199,254,740,991",
+  },
   "revision-compacted": { status: 410, title: "The revision was compacted" },
   "prefix-moved": {
     status: 410,

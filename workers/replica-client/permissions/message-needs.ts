@@ -187,6 +187,9 @@ function needsOfStep(step: TxnOperation): readonly Need[] {
       const { key, lease, previous } = step;
       return [writesKey(key), ...(previous ? [readsKey(key)] : []), ...needsOfTie(key, lease)];
     }
+    // An add reveals the value: by its sum, and by whether a bound refuses it.
+    case "add":
+      return [writesKey(step.key), readsKey(step.key), ...needsOfTie(step.key, step.lease)];
     case "delete":
       return [onRows("write", step.range), ...(step.previous ? [reads(step.range)] : [])];
     case "range":

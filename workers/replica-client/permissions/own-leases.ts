@@ -46,11 +46,11 @@ export function withOwnLeasesOf(owner: Owner, operation: Operation): Operation {
   return isOnLease ? { ...operation, lease: leaseFor(owner, operation.lease) } : operation;
 }
 
-/** Maps the lease ids of a transaction's puts. Ids in comparisons stay, because the client read them from a key. */
+/** Maps the lease ids of a transaction's puts and adds. Ids in comparisons stay, because the client read them from a key. */
 export function withOwnLeasesIn(owner: Owner, { compares, success, failure }: Transaction): Transaction {
   const inStep = (step: TxnOperation): TxnOperation => {
     if (step.type === "txn") return { ...step, transaction: withOwnLeasesIn(owner, step.transaction) };
-    const isTied = step.type === "put" && isClientsTie(step.key, step.lease);
+    const isTied = (step.type === "put" || step.type === "add") && isClientsTie(step.key, step.lease);
     return isTied ? { ...step, lease: leaseFor(owner, step.lease as LeaseId) } : step;
   };
   return { compares, success: success.map(inStep), failure: failure.map(inStep) };

@@ -159,6 +159,22 @@ export class Keys {
     return this.#valueIn(row) ?? noBytes;
   }
 
+  /** The current value of a key, or null if the key does not exist. A value above `maxBytes` is not read. */
+  shortValue(key: ByteString, maxBytes: number): Uint8Array | "long" | null {
+    const row = this.newest(key);
+    if (row === null || row.version === 0) return null;
+    if (this.#newest.get(key)?.value === undefined) {
+      this.#writeQueued();
+      const [long] = this.#sql.all(
+        "SELECT 1 AS one FROM entries WHERE key = ? AND mod = ? AND coalesce(size, length(value), 0) > ?",
+        ...[bytesOf(key), row.modRevision, maxBytes],
+      );
+      if (long !== undefined) return "long";
+    }
+    const value = this.current(key)?.value ?? noBytes;
+    return value.length > maxBytes ? "long" : value;
+  }
+
   current(key: ByteString): Entry | null {
     const newest = this.#newest.get(key);
     if (newest?.value !== undefined) return entryOf(key, newest.row, newest.value);

@@ -78,6 +78,11 @@ export class Ranges {
     return { entries: rows, more, count };
   }
 
+  /** The current value of a key, or null if the key does not exist. A value above `maxBytes` is not read. */
+  shortValue(key: ByteString, maxBytes: number): Uint8Array | "long" | null {
+    return this.#keys.shortValue(key, maxBytes);
+  }
+
   count(range: KeyRange, at: Revision, atMost: number = Number.MAX_SAFE_INTEGER): number {
     return this.scan(range, at, atMost).keys;
   }

@@ -3,10 +3,11 @@
  * state before it. Only then does it change anything, so either all changes are made, under one revision, or none. The
  * size of the answer is bounded before it is read.
  */
-import { assertNever } from "../../../support/assert.ts";
+import { assert, assertNever } from "../../../support/assert.ts";
 import { revision, type ByteString, type LeaseId, type Revision } from "../../../support/brand.ts";
+import { utf8 } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
-import type { Refusal } from "../../shared/command.ts";
+import type { AddRefusal, Refusal } from "../../shared/command.ts";
 import type { Entry } from "../../shared/entry.ts";
 import { allOf, type Ranges } from "../keys/ranges.ts";
 import { covers } from "../../shared/transaction.ts";
@@ -18,6 +19,7 @@ import type {
   TxnOperation,
   TxnResponse,
 } from "../../shared/transaction.ts";
+import { sumOf } from "./counters.ts";
 
 export interface StoreView {
   readonly ranges: Ranges;
@@ -31,6 +33,9 @@ const absent: Compared = { version: 0, createRevision: revision(0), modRevision:
 
 /** The size of an entry in an answer besides its key and value: numbers, the lease's id and punctuation. */
 const entryBytes = 128;
+
+/** The longest value that an `add` writes. */
+const sumBytes = String(Number.MIN_SAFE_INTEGER).length;
 
 function comparesHold({ ranges }: StoreView, at: Revision, compares: readonly Compare[]): boolean {
   return compares.every(({ range, operand, result }) => {
@@ -149,6 +154,7 @@ export function check(
     answered += bytesAnswered(view, at, step, earlier, mostEntries);
     if (answered > resultBytes) return "result-too-large";
     if (step.type === "put") earlier.puts.push({ key: step.key, bytes: bytesPut(view, at, step) });
+    if (step.type === "add") earlier.puts.push({ key: step.key, bytes: step.key.length + sumBytes });
     if (step.type !== "delete") continue;
     const keys = view.ranges.count(step.range, at, limits.store.deletedKeys + 1);
     earlier.deletes.push({ range: step.range, keys });
@@ -156,6 +162,15 @@ export function check(
     if (deleted > limits.store.deletedKeys) return "too-many-keys";
   }
   return { answered, deleted };
+}
+
+/** V7: the refusal of the first chosen `add` that cannot be applied, or null. No step changes another add's key. */
+export function refusedAdd({ ranges }: StoreView, chosen: ChosenBranch): AddRefusal | null {
+  for (const step of flat(chosen)) {
+    const sum = step.type === "add" ? sumOf(ranges, step) : 0;
+    if (typeof sum !== "number") return sum;
+  }
+  return null;
 }
 
 function bytesAnswered(
@@ -186,7 +201,7 @@ function bytesPut(
 /** The range whose entries the step returns, or null. */
 function readBy(step: Step): RangeQuery | null {
   if (step.type === "range") return step.query.countOnly ? null : step.query;
-  if (!step.previous) return null;
+  if (step.type === "add" || !step.previous) return null;
   return allOf(step.type === "put" ? { key: step.key, end: null } : step.range);
 }
 
@@ -201,6 +216,8 @@ function stepRefused(view: StoreView, at: Revision, step: Step): Refusal | null 
       }
       return step.lease === null || step.lease === "keep" || view.leaseExists(step.lease) ? null : "lease-not-found";
     }
+    case "add":
+      return step.lease === "keep" || view.leaseExists(step.lease) ? null : "lease-not-found";
     case "delete":
       return null;
     case "range":
@@ -219,7 +236,7 @@ export interface KeyWriter {
 const unbounded = { limit: Number.MAX_SAFE_INTEGER - 1, maxBytes: Number.MAX_SAFE_INTEGER };
 
 /**
- * Executes the steps after `check` has accepted them.
+ * Executes the steps after `check` and `refusedAdd` have accepted them.
  * @param at the revision of reads. If there are changes, it is their revision, so later steps see earlier ones.
  * @param writer null for a transaction that only reads.
  */
@@ -235,6 +252,12 @@ export function execute(
         const [previous = null] = step.previous ? view.ranges.each({ key: step.key, end: null }, at, false) : [];
         writer?.put(step);
         return { type: "put", previous };
+      }
+      case "add": {
+        const value = sumOf(view.ranges, step);
+        assert(typeof value === "number", "V7 every add was checked before the first change");
+        writer?.put({ type: "put", key: step.key, value: utf8(String(value)), lease: step.lease, previous: false });
+        return { type: "add", value };
       }
       case "delete": {
         const entries = [...view.ranges.each(step.range, at, !step.previous)];

@@ -7,7 +7,7 @@ import { leaseId, revision, type ByteString } from "../../../support/brand.ts";
 import { unpackBytes } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
 import type { Entry } from "../../shared/entry.ts";
-import { isCount, isList, isText, isTuple, isWhole, packValue } from "../../../support/json-shape.ts";
+import { isCount, isInteger, isList, isText, isTuple, isWhole, packValue } from "../../../support/json-shape.ts";
 import { isLeaseName, isRangeEnd, isStoredKey } from "../../shared/stored-names.ts";
 import { changesKeyTwice, sizeOf } from "../../shared/transaction.ts";
 import type {
@@ -160,6 +160,10 @@ function packOperation(operation: TxnOperation): readonly unknown[] {
       // No lease has an empty id, so "" means that the lease is kept.
       return ["p", key, value === null ? null : packValue(value), lease === "keep" ? "" : lease, one(previous)];
     }
+    case "add": {
+      const { key, by, min, max, lease } = operation;
+      return ["a", key, by, min, max, lease === "keep" ? "" : lease];
+    }
     case "delete":
       return ["d", ...packRange(operation.range), one(operation.previous)];
     case "range":
@@ -176,6 +180,8 @@ function readOperation(value: unknown, depth: number): TxnOperation | null {
   switch (value[0]) {
     case "p":
       return readPut(value);
+    case "a":
+      return readAdd(value);
     case "d":
       return readDelete(value);
     case "r": {
@@ -201,6 +207,14 @@ function readPut(parts: readonly unknown[]): TxnOperation | null {
   if (tie !== null && tie !== "" && !isLeaseName(tie)) return null;
   const lease = tie === null ? null : tie === "" ? "keep" : leaseId(tie);
   return { type: "put", key, value, lease, previous: previous === 1 };
+}
+
+function readAdd(parts: readonly unknown[]): TxnOperation | null {
+  if (!isTuple(parts, 6)) return null;
+  const [, key, by, min, max, tie] = parts;
+  if (!isStoredKey(key) || !isInteger(by) || (tie !== "" && !isLeaseName(tie))) return null;
+  if ((min !== null && !isInteger(min)) || (max !== null && !isInteger(max))) return null;
+  return { type: "add", key, by, min, max, lease: tie === "" ? "keep" : leaseId(tie) };
 }
 
 function readDelete(parts: readonly unknown[]): TxnOperation | null {
@@ -254,6 +268,8 @@ export function packResponse(response: TxnResponse): readonly unknown[] {
   switch (response.type) {
     case "put":
       return ["p", response.previous === null ? null : packEntry(response.previous)];
+    case "add":
+      return ["a", response.value];
     case "delete":
       return ["d", response.deleted, response.previous.map(packEntry)];
     case "range":
@@ -274,6 +290,8 @@ function readResponse(value: unknown): TxnResponse | null {
       const previous = value[1] === null ? null : readEntry(value[1]);
       return value.length !== 2 || (previous === null) !== (value[1] === null) ? null : { type: "put", previous };
     }
+    case "a":
+      return value.length === 2 && isInteger(value[1]) ? { type: "add", value: value[1] } : null;
     case "d": {
       const previous = readAll(value[2], readEntry);
       return value.length !== 3 || previous === null || !isCount(value[1])

@@ -11,6 +11,7 @@ import { oncePerBody, route, served, type Call, type Responds, type Served } fro
 import { reportAndClaim } from "../claims.ts";
 import * as jobs from "../jobs.ts";
 import { moveCodes, writeResponseHeaders, writeCodes, writeHeaders } from "../../../replica-client/route-parts.ts";
+import { addCodes } from "../../keys/adds.ts";
 import { operationSchema, transactionIn } from "../../keys/transactions.ts";
 import { readsThePast } from "../../../../src/store/shared/transaction.ts";
 import { jobIn, jsonTextOf, withoutRounding } from "./job-json.ts";
@@ -109,6 +110,7 @@ const reportRoute = route(
       },
     },
     problems: [
+      ...addCodes,
       ...moveCodes,
       ...writeCodes,
       "duplicate-key",

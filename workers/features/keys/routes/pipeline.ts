@@ -161,7 +161,7 @@ export class Pipeline implements Conversation {
     }
     const level = consistencyOf(consistency);
     const kind = parsed.type !== "get" ? "write" : level.type === "local" && level.maxAgeMs === null ? "local" : "read";
-    const size = parsed.type === "get" || parsed.operation.type === "delete" ? 0 : parsed.operation.value.length;
+    const size = parsed.type === "get" || parsed.operation.type !== "put" ? 0 : parsed.operation.value.length;
     const refusal = charge(this.#context, size);
     if (refusal !== null) throw refusal;
     return { id, kind, parsed, consistency: level, idempotencyKey, size };

@@ -12,6 +12,7 @@ import { refusedOfReads, refuseHeaders } from "../../../http/routing/request-hea
 import { oncePerBody, route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { read } from "../../../replica-client/reads.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
+import { addCodes } from "../adds.ts";
 import { branchFields, responsesToJson, transactionBody, transactionIn } from "../transactions.ts";
 import {
   moveCodes,
@@ -43,6 +44,7 @@ const transactionRoute = route(
       },
     },
     problems: [
+      ...addCodes,
       ...moveCodes,
       ...readCodes,
       ...writeCodes,

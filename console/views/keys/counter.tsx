@@ -1,0 +1,34 @@
+/** Adds to a key whose value is an integer. Unlike an edit, an add does not conflict with the key's other writers. */
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { keyFields } from "../../../src/client/keys/value.ts";
+import { Action } from "../../parts/action.tsx";
+import { jsonBody } from "../../state/api.ts";
+import type { Name } from "../../state/names.ts";
+
+const isInteger = (text: string): boolean => /^\s*[+-]?\d+\s*$/.test(text) && Number.isSafeInteger(Number(text));
+
+export const isCounter = (value: Uint8Array): boolean =>
+  value.length <= 64 && isInteger(new TextDecoder().decode(value));
+
+export function AddToCounter({ name }: { readonly name: Name }): VNode {
+  const [text, setText] = useState("1");
+  // oxlint-disable-next-line unicorn/no-thenable -- the name of a transaction's branch
+  const body = jsonBody({ then: [{ add: { ...keyFields(name.bytes), by: Number(text) } }] });
+  return (
+    <div class="lookup">
+      <input
+        type="number"
+        aria-label="Amount to add to the counter"
+        placeholder="Amount, such as -1"
+        value={text}
+        onInput={({ currentTarget }) => setText(currentTarget.value)}
+      />
+      {isInteger(text) ? (
+        <Action label="Add" request={{ method: "POST", path: "/txn", ...body }} done={`${text} is added`} />
+      ) : (
+        <button disabled>Add</button>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,95 @@
+/** `synod.once`. The simulator checks it under faults. */
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Synod } from "../../../src/client/index.ts";
+import { createFixture } from "./fixture.ts";
+
+const options = { ttl: 600 };
+const never = (): never => expect.fail("the work has run again");
+const until = async (isSo: () => Promise<boolean>): Promise<unknown> => vi.waitUntil(isSo, { timeout: 60_000 });
+const waiting = async (synod: Synod): Promise<number> => (await synod.lockInfo("k:once")).waiting.length;
+
+/** Starts a call, and resolves when its work runs. The test ends that work through `end`. */
+async function begin(synod: Synod, signal?: AbortSignal) {
+  const [started, end] = [Promise.withResolvers<AbortSignal>(), Promise.withResolvers<string>()];
+  const work = async (own: AbortSignal): Promise<string> => (started.resolve(own), end.promise);
+  const result = synod.once("k", { ...options, lockTtl: 600, signal }, work).catch((error: unknown) => error);
+  return { signal: await started.promise, end, result };
+}
+
+describe("once", () => {
+  it("[G20] gives the waiters the result without a turn at the lock, and leaves no entry behind", async () => {
+    const { other, proxy, namespace } = await createFixture();
+    const first = await begin(other);
+    // This client is next in the wait list, and never releases the lock.
+    const blocker = other.lock("k:once", { wait: Infinity, ttl: 600 });
+    await until(async () => (await waiting(other)) === 1);
+    const clients = [1, 2, 3].map(() => new Synod(proxy.url, { namespace }));
+    onTestFinished(() => clients.forEach((one) => one.close()));
+    const calls = clients.flatMap((one) => Array.from({ length: 50 }, async () => one.once("k", options, never)));
+    await until(async () => (await waiting(other)) === 4);
+    first.end.resolve("token");
+    expect(new Set(await Promise.all([first.result, ...calls]))).toEqual(new Set(["token"]));
+    await blocker;
+    await until(async () => (await waiting(other)) === 0);
+  });
+
+  it("[G20] reads a fresh result with one request, and runs again after a deletion or the ttl", async () => {
+    const { other, proxy, namespace } = await createFixture();
+    await other.once("k", options, () => 1);
+    const send = vi.fn(fetch);
+    expect(await new Synod(proxy.url, { namespace, fetch: send }).once("k", options, never)).toBe(1);
+    expect(send).toHaveBeenCalledOnce();
+    await other.delete("k");
+    expect(await other.once("k", { ttl: 1 }, () => 2)).toBe(2);
+    await until(async () => (await other.once("k", options, () => 3)) === 3);
+  });
+
+  it.each(["the same", "another"])("[G21] gives an error only to its caller, and %s client takes over", async (who) => {
+    const { client, other } = await createFixture();
+    const first = await begin(client);
+    const second = (who === "another" ? other : client).once("k", options, () => "second");
+    const error = new Error("no token");
+    first.end.reject(error);
+    expect([await first.result, await second]).toEqual([error, "second"]);
+  });
+
+  it("[G21] stores nothing for a caller that has lost the lock", async () => {
+    const { client, other } = await createFixture();
+    const first = await begin(client);
+    await other.breakLock("k:once");
+    await other.once("k", options, () => "second");
+    first.end.resolve("first");
+    expect(await first.result).toMatchObject({ code: "lock-lost" });
+    expect(await client.once("k", options, never)).toBe("second");
+  });
+
+  it("ends waiting and working calls with their signals", async () => {
+    const { client, other } = await createFixture();
+    const [working, waiters] = [new AbortController(), new AbortController()];
+    const first = await begin(client, working.signal);
+    const calls = [client, other].map(async (one) =>
+      one.once("k", { ...options, signal: waiters.signal }, never).catch((error: unknown) => error),
+    );
+    await until(async () => (await waiting(other)) === 1);
+    waiters.abort("waited");
+    expect(await Promise.all(calls)).toEqual(["waited", "waited"]);
+    working.abort("worked");
+    expect([await first.result, first.signal.aborted]).toEqual(["worked", true]);
+    expect(await other.once("k", options, () => "next")).toBe("next");
+  });
+
+  it("gives every caller the same JSON, and refuses other results", async () => {
+    const { client } = await createFixture();
+    for (const [at, [result, expected]] of [
+      [undefined],
+      [null, null],
+      ["", ""],
+      [new Date(0), "1970-01-01T00:00:00.000Z"],
+    ].entries())
+      for (const work of [() => result, never]) expect(await client.once(`k${at}`, options, work)).toBe(expected);
+    for (const result of [1n, never, "x".repeat(2 ** 21)])
+      await expect(client.once("k", options, () => result)).rejects.toMatchObject({ code: "invalid-value" });
+    await expect(client.once("k".repeat(508), options, never)).rejects.toMatchObject({ code: "invalid-argument" });
+    expect(await client.once("k".repeat(507), options, () => 1)).toBe(1);
+  });
+});

@@ -1,0 +1,62 @@
+/** Programs that call `once` for one key, with work that may fail, and one that breaks its lock. They check G20 and G21. */
+import { violated } from "../../violated.ts";
+import { gaveUp } from "../client-process.ts";
+import type { Program, Stage, Workload } from "../stage.ts";
+import { startWriters } from "./keys.ts";
+
+const ttl = 3;
+
+export function once(stage: Stage): Workload {
+  const { truth, world } = stage;
+  const holder = (revision?: number): string | undefined => truth.keys("lresult:once\0", revision)[0]?.key;
+  /** For the mark of each run of the work: the lock's holder at its start, and the time of its end. */
+  const runs = new Map<string, { readonly holder: string | undefined; endedAt: number }>();
+  /** For each stored result: the revision that has deleted it. */
+  const storedUntil = new Map<string, number>();
+
+  truth.listeners.push(({ key, mark, before, revision }) => {
+    if (key !== "kresult") return;
+    if (mark === null) {
+      storedUntil.set(before ?? "", revision);
+      if (world.now < (runs.get(before ?? "")?.endedAt ?? 0) + ttl * 1000 - 500)
+        violated("G20", `${before} was deleted before its time`);
+      return;
+    }
+    if (holder(revision) === undefined || holder(revision) !== runs.get(mark)?.holder)
+      violated("G21", `${mark} was stored after its caller had lost the lock`);
+    if (before !== null) violated("G20", `${mark} has replaced the fresh result ${before}`);
+    storedUntil.set(mark, Infinity);
+  });
+
+  async function call(_: Stage, program: Program): Promise<void> {
+    const { rng, synod } = program;
+    const from = truth.revision;
+    let own: string | undefined;
+    const work = async (): Promise<string> => {
+      if (own !== undefined) violated("G20", `one call has run its work again after ${own}`);
+      const [mark, run] = [program.mark(), { holder: holder(), endedAt: Infinity }];
+      own = mark;
+      runs.set(mark, run);
+      // A careless program does not look at the signal.
+      await program.sleep(0, 3_000);
+      run.endedAt = world.now;
+      if (rng.chance(0.2)) throw gaveUp;
+      return mark;
+    };
+    const result = await program.attempt("once", async () => synod.once("result", { ttl, lockTtl: 5 }, work));
+    if (result === gaveUp && own === undefined) violated("G21", "a caller got the error of another caller's work");
+    if (result instanceof Error) return world.count(result === gaveUp ? "work-failed" : "once-failed");
+    if ((storedUntil.get(result) ?? 0) <= from) violated("G20", `${result} was not stored at any time during its call`);
+    world.count(result === own ? "result-computed" : "result-shared");
+  }
+
+  const callTwice = async (_: Stage, program: Program): Promise<unknown> =>
+    Promise.all([call(stage, program), call(stage, program)]);
+
+  stage.start("breaker", async (program) => {
+    for (; stage.hasFaults; await program.sleep(2_000, 8_000))
+      await program.call("break", async () => program.synod.breakLock("result:once"));
+  });
+  const calling = startWriters(stage, [call, callTwice]);
+  return { awaited: () => (calling() ? ["G21", "a call of once has not ended"] : null) };
+}
