@@ -14,6 +14,7 @@ import { Watch } from "./views/keys/watch.tsx";
 import { Lease, Leases } from "./views/leases.tsx";
 import { Election, Elections, Lock, Locks } from "./views/locks.tsx";
 import { Overview } from "./views/overview/overview.tsx";
+import { RateLimits } from "./views/rate-limits.tsx";
 import { Reference, Route } from "./views/reference.tsx";
 import { Service, Services } from "./views/services.tsx";
 import { NewToken } from "./views/tokens/new-token.tsx";
@@ -50,6 +51,7 @@ export const groups: Readonly<Record<string, readonly Section[]>> = {
   Coordination: [
     section("locks", "Locks", "lock", "l", Locks, { locks: Lock }),
     section("elections", "Elections", "leader", "e", Elections, { elections: Election }),
+    section("limits", "Rate limits", "limit", "m", RateLimits),
     section("decisions", "Decisions", "decision", "d", Decisions, { decisions: Decision }),
     section("services", "Services", "service", "s", Services, { services: Service }),
   ],

@@ -3,6 +3,7 @@
  * must never change. The types for users are in `scripts/package/worker.d.ts`.
  */
 import type { JobHandlers } from "../src/client/jobs/handlers.ts";
+import { withDeployment } from "../src/client/transport/binding.ts";
 import { noteHandlers } from "./adapters/handler-sources.ts";
 import type { Bindings } from "./bindings.ts";
 import { complete, type Given } from "./defaults.ts";
@@ -87,7 +88,7 @@ export function local(
   env: Given,
   ctx: Context,
 ): { readonly fetch: (url: string, init?: RequestInit) => Promise<Response> } {
-  return { fetch: async (url, init) => respond(new Request(url, init), env, ctx, withoutToken) };
+  return withDeployment(env, { fetch: async (url, init) => respond(new Request(url, init), env, ctx, withoutToken) });
 }
 
 /** Makes the entrypoint that runs these handlers. The main module must export it as `Jobs`. */

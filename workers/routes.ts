@@ -23,6 +23,8 @@ import { leaseRoutes } from "./features/locks/routes/leases.ts";
 import { lockRoutes } from "./features/locks/routes/locks.ts";
 import { metricsServed } from "./features/metrics/routes/metrics.ts";
 import { openApiRoutes } from "./features/openapi/routes/route.ts";
+import { inspectRoutes } from "./features/rate-limits/routes/inspect.ts";
+import { takeRoutes } from "./features/rate-limits/routes/take.ts";
 import { regionRoutes } from "./features/regions/routes/regions.ts";
 import { serviceRoutes } from "./features/services/routes/services.ts";
 import { moveRoutes } from "./features/settings/routes/moves.ts";
@@ -51,6 +53,7 @@ export const subjects: Readonly<Record<string, readonly Served[]>> = {
   leases: leaseRoutes,
   locks: lockRoutes,
   elections: electionRoutes,
+  limits: [...takeRoutes, ...inspectRoutes],
   jobs: [...queueRoutes, ...queueJobRoutes, ...bulkRoutes, ...claimRoutes, ...attemptRoutes, ...jobRoutes],
   workflows: [...workflowRoutes, ...runRoutes],
   schedules: scheduleRoutes,

@@ -10,6 +10,7 @@ const outlines = {
   lease: "M4 2h8M4 14h8M5 2v3l6 6v3M11 2v3l-6 6v3",
   lock: "M3 7h10v7H3zM5 7V5a3 3 0 0 1 6 0v2",
   leader: "M2 4l3.2 3.5L8 3l2.8 4.5L14 4l-1.2 9H3.2z",
+  limit: "M3.2 13a6.25 6.25 0 1 1 9.6 0zM8 9.5l2.5-3.5",
   decision: "M3.5 14V2.5h9l-2 3 2 3h-9",
   service: "M2 2.5h12V7H2zM2 9h12v4.5H2zM4.5 4.75h.5M4.5 11.25h.5",
   queue: "M8 2l6 3-6 3-6-3zM2 8l6 3 6-3M2 11l6 3 6-3",

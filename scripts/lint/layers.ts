@@ -63,6 +63,7 @@ const storeFolders = [
   "src/store/engine/",
   // The features.
   "src/store/locks/",
+  "src/store/rate-limits/",
   "src/store/settings/",
   "src/store/restore/",
   "src/store/jobs/storage/",

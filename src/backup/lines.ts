@@ -57,6 +57,14 @@ const lineSchema = v.variant("type", [
     // The result of a write in the store's own encoding, which must never change either.
     result: v.unknown(),
   }),
+  // Since format 2. Each entry has the time of its permits, their number, and the time at which they are forgotten.
+  v.strictObject({
+    type: v.literal("rate-limit"),
+    id: name,
+    limit: whole,
+    perMs: whole,
+    entries: v.array(v.strictTuple([whole, whole, whole])),
+  }),
   v.strictObject({
     type: v.literal("decision"),
     id: name,
@@ -116,8 +124,12 @@ export function lineOf({ type, row }: SnapshotRow): Line | null {
     }
     case "session":
       return { type, id: row.id, next: row.next, expires: row.expires };
+    case "rate-limit":
+      return { type, ...row, entries: row.entries.map((entry) => [...entry]) };
     case "outcome": {
       const { id, deadline, fingerprint, outcome } = row;
+      // Such an outcome lasts for seconds, and would keep version 0.3.0 from reading the backup.
+      if (outcome.type === "permits") return null;
       return { type, id, deadline, ...(fingerprint !== null && { fingerprint }), result: packOutcome(outcome) };
     }
     case "batch":
@@ -195,6 +207,8 @@ function rowOf(line: Exclude<Line, { type: "decision" }>): SnapshotRow | null {
       const term = { renewal: 1, renewedAt: 0, heldUntil: ended === true ? 0 : null };
       return { type: "lease", row: { id: leaseId(line.id), ttlMs, granted, group, ...term } };
     }
+    case "rate-limit":
+      return { type: "rate-limit", row: line };
     case "session":
       return { type: "session", row: { id: line.id, next: line.next, expires: line.expires } };
     case "outcome": {

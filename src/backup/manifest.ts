@@ -14,10 +14,11 @@ export const backupFormat = 2;
 
 /**
  * The format in which a backup is written. Format 2 adds ballots to decisions (values that Paxos chooses once), and
- * only a backup of a single region has those ballots. Other backups keep format 1, so that version 0.3.0 can read them.
+ * only a backup of a single region has those ballots. It also adds rate limits. Backups with neither keep format 1, so
+ * that version 0.3.0 can read them.
  */
 export const formatOf = (replica: string | null, counts: Manifest["counts"]): number =>
-  replica !== null && counts["decision"] !== undefined ? 2 : 1;
+  (replica !== null && counts["decision"] !== undefined) || counts["rate-limit"] !== undefined ? 2 : 1;
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const time = v.pipe(whole, v.maxValue(latestTime));

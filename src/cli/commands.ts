@@ -12,6 +12,7 @@ import { enqueue, job } from "./jobs/jobs.ts";
 import { kv } from "./keys/kv.ts";
 import { lease, leases } from "./locks/leases.ts";
 import { elect, lock } from "./locks/locks.ts";
+import { limit } from "./rate-limits/limit.ts";
 import { queue } from "./jobs/queues.ts";
 import { quota } from "./settings/quota.ts";
 import { schedule } from "./jobs/schedules.ts";
@@ -49,6 +50,7 @@ export const commands: readonly Command[] = [
   elections,
   lease,
   leases,
+  limit,
   enqueue,
   work,
   job,

@@ -871,6 +871,77 @@ export interface LeaseRevokedJson {
   readonly revision: number;
 }
 
+export interface LimitPageJson {
+  readonly limits: readonly {
+    readonly name: string;
+    /** That of the last allowed call, like `per`. */
+    readonly limit: number;
+    /** In seconds. */
+    readonly per: number;
+    readonly allowed: boolean;
+    /** The permits that are left. */
+    readonly remaining: number;
+    /** Seconds until `cost` permits are available, rounded up. 0 if the call is allowed. */
+    readonly retryAfter: number;
+    /** The same time in ms. */
+    readonly retryAfterMs: number;
+    /** The ms until all permits are available. */
+    readonly resetAfterMs: number;
+  }[];
+  /** Continues the list. Null on the last page. */
+  readonly cursor: string | null;
+}
+
+export type LimitResultJson =
+  | {
+      readonly status: 200;
+      readonly allowed: boolean;
+      /** The permits that are left. */
+      readonly remaining: number;
+      /** Seconds until `cost` permits are available, rounded up. 0 if the call is allowed. */
+      readonly retryAfter: number;
+      /** The same time in ms. */
+      readonly retryAfterMs: number;
+      /** The ms until all permits are available. */
+      readonly resetAfterMs: number;
+      /** With `reserve`: the permits that were taken besides `cost`. */
+      readonly reserved?: number;
+      /** They may be handed out for this many ms after the request was first sent. */
+      readonly reservedMs?: number;
+    }
+  | {
+      readonly status: number;
+      readonly problem: ProblemJson;
+    };
+
+export interface LimitStandingJson {
+  readonly allowed: boolean;
+  /** The permits that are left. */
+  readonly remaining: number;
+  /** Seconds until `cost` permits are available, rounded up. 0 if the call is allowed. */
+  readonly retryAfter: number;
+  /** The same time in ms. */
+  readonly retryAfterMs: number;
+  /** The ms until all permits are available. */
+  readonly resetAfterMs: number;
+}
+
+export interface LimitTakenJson {
+  readonly allowed: boolean;
+  /** The permits that are left. */
+  readonly remaining: number;
+  /** Seconds until `cost` permits are available, rounded up. 0 if the call is allowed. */
+  readonly retryAfter: number;
+  /** The same time in ms. */
+  readonly retryAfterMs: number;
+  /** The ms until all permits are available. */
+  readonly resetAfterMs: number;
+  /** With `reserve`: the permits that were taken besides `cost`. */
+  readonly reserved?: number;
+  /** They may be handed out for this many ms after the request was first sent. */
+  readonly reservedMs?: number;
+}
+
 export interface ListedQueueJson {
   readonly queue: string;
   /** In seconds. */
@@ -1984,7 +2055,17 @@ export interface TokenRuleJson {
   /** A namespace, or the beginning of one followed by `*`. */
   readonly ns: string;
   /** The kind of resource. */
-  readonly on: "keys" | "locks" | "decisions" | "services" | "events" | "jobs" | "store" | "tokens" | "operator";
+  readonly on:
+    | "keys"
+    | "locks"
+    | "decisions"
+    | "services"
+    | "events"
+    | "jobs"
+    | "limits"
+    | "store"
+    | "tokens"
+    | "operator";
   /** One resource. Without `name` and `prefix`: all. */
   readonly name?: string;
   /** All resources whose names begin with this text. */
@@ -1998,6 +2079,7 @@ export interface TokenRuleJson {
     | "work"
     | "manage"
     | "push"
+    | "reset"
     | "backup"
     | "restore"
     | "regions"

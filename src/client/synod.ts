@@ -14,6 +14,7 @@ import type {
   LeaseJson,
   LeasePageJson,
   LeaseRevokedJson,
+  LimitPageJson,
   ServicePageJson,
 } from "./json-types.ts";
 import { decodeValue, bytesFrom, Value, type Bytes } from "./keys/value.ts";
@@ -24,10 +25,13 @@ import { holdLease, type Lease } from "./locks/lease.ts";
 import { defaultTtl, waitListPath, stand, takeLock, type LockOptions, type StandOptions } from "./locks/wait-list.ts";
 import { Once, type OnceOptions, type OnceWork } from "./once.ts";
 import { callRules, checkArgument, is, knownOptions, orDigits, ttlRule, type CallOptions } from "./options.ts";
+import { Limiter } from "./rate-limits/limiter.ts";
+import type { LimitOptions, LimitResult, PeekLimitOptions } from "./rate-limits/options.ts";
 import { read, readPages, readRules, type ReadOptions } from "./reads.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
 import { Service, type ServiceOptions } from "./services/service.ts";
+import { deploymentOf } from "./transport/binding.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
 
@@ -47,7 +51,10 @@ export interface SynodOptions {
   readonly fetch?: Fetch | undefined;
   /** Sent with every request, for example for a proxy. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Whether concurrent calls of `get`, `put`, `add`, `delete` and `enqueue` share requests. Default: true without `fetch`. */
+  /**
+   * Whether concurrent calls of `get`, `put`, `add`, `delete`, `enqueue` and `limit` share requests. Default: true without
+   * `fetch`.
+   */
   readonly share?: boolean | undefined;
 }
 
@@ -77,6 +84,7 @@ const bindingUrl = "http://synod";
 export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   readonly #transport: Transport;
   readonly #once: Once;
+  #limiter: Limiter | undefined;
 
   /** @param target the address of a deployment, or a binding. @throws {SynodError} that names the wrong option. */
   constructor(target: string | URL | Binding, options: SynodOptions = {}) {
@@ -182,6 +190,40 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     for await (const page of readPages<LeasePageJson>(this.#transport, "/leases", options)) yield* page.leases;
   }
 
+  /**
+   * Takes permits of a rate limit, if enough are left. No interval of `per` seconds has more than `limit` permits, over
+   * all clients and regions. A name needs no setup, and says who is limited, as in `login/ada`.
+   */
+  async limit(name: string, options: LimitOptions): Promise<LimitResult> {
+    return this.#limits.take(name, options);
+  }
+
+  /** Tells whether `limit` would allow a call now, without taking permits. Always asks Synod. */
+  async peekLimit(name: string, options: PeekLimitOptions & ReadOptions): Promise<LimitResult> {
+    return this.#limits.peek(name, options);
+  }
+
+  /**
+   * Makes all permits of a rate limit available again. Other clients may repeat an earlier refusal for up to 2 minutes.
+   * @returns false if the name was idle.
+   */
+  async resetLimit(name: string, options: CallOptions = {}): Promise<boolean> {
+    return this.#limits.reset(name, options);
+  }
+
+  /** The rate limits that are in use, by name. `prefix`: only names that begin with it. */
+  async *limits(
+    given: ReadOptions & { readonly prefix?: string | undefined } = {},
+  ): AsyncGenerator<LimitPageJson["limits"][number], void> {
+    const options = knownOptions("limits", given, { ...readRules, prefix: is.string });
+    const query = { prefix: options.prefix ? encodeURIComponent(options.prefix.toWellFormed()) : undefined };
+    for await (const page of readPages<LimitPageJson>(this.#transport, "/limits", options, query)) yield* page.limits;
+  }
+
+  get #limits(): Limiter {
+    return (this.#limiter ??= new Limiter(this.#transport));
+  }
+
   /** Deletes the history before a revision. @returns where the history now begins. */
   async compact(revision: number, given: CallOptions = {}): Promise<number> {
     checkArgument("compact: the revision", revision, is.integer(1));
@@ -272,7 +314,8 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
     throw invalid("the binding has no fetch: check its name in the configuration");
   // Called through a wrapper, because the binding's `fetch` needs the binding as `this`.
   const { share = true } = options;
-  return new Transport(bindingUrl, { ...options, share, fetch: async (url, init) => target.fetch(url, init) });
+  const binding = deploymentOf(target);
+  return new Transport(bindingUrl, { ...options, share, binding, fetch: async (url, init) => target.fetch(url, init) });
 }
 
 function decisionOf({ value, encoding, yours = false }: DecisionJson): Decision {

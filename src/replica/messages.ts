@@ -17,6 +17,7 @@ import type { Entry } from "../store/shared/entry.ts";
 import type { EntryTimes } from "../store/locks/times.ts";
 import type { RowRange } from "../store/tables/page-digest.ts";
 import type { FinishedRestore } from "../store/restore/state.ts";
+import type { RateLimit } from "../store/rate-limits/permits.ts";
 import type { BackupPage } from "../store/snapshot/open-backups.ts";
 import type { Usage } from "../store/settings/usage.ts";
 import type { EndedReload, ReloadReason } from "../store/engine/meta/reload.ts";
@@ -185,6 +186,9 @@ export type Query =
   | { readonly type: "backup"; readonly id: string; readonly cursor: string | null }
   /** The applied slot, and whether the namespace waits for a restore. */
   | { readonly type: "position" }
+  /** The row of one rate limit. The result is `rate-limits`, with no row if the name is idle. */
+  | { readonly type: "rate-limit"; readonly name: string }
+  | { readonly type: "rate-limits"; readonly prefix: string; readonly after: string | null; readonly limit: number }
   | ServiceQuery;
 
 /** Queries of the service registry: instances, nodes and health checks. */
@@ -286,6 +290,13 @@ export type QueryResult =
   /** `page` is null if the replica no longer has the snapshot of this backup. */
   | { readonly type: "backup"; readonly page: BackupPage | null }
   | { readonly type: "position"; readonly slot: Slot; readonly isClosed: boolean }
+  /** `now` is the log's time. */
+  | {
+      readonly type: "rate-limits";
+      readonly rows: readonly RateLimit[];
+      readonly next: string | null;
+      readonly now: number;
+    }
   | ServiceQueryResult;
 
 export type ServiceQueryResult =

@@ -106,6 +106,10 @@ export class Operations {
       case "purge":
       case "quota":
         return this.#execute(keyChangeOf(operation), context);
+      case "take-permits":
+        return this.#tables.rateLimits.take(operation, context);
+      case "reset-limit":
+        return this.#tables.rateLimits.reset(operation.name, context);
       case "jobs":
         return this.jobs.execute(operation.command, context);
       default:

@@ -112,6 +112,11 @@ export abstract class StoreReader {
     return { type: "page", entries: rows, more, revision: at };
   }
 
+  /** The rate limits, which are not keys and have no history. */
+  get rateLimits(): Pick<StoreTables["rateLimits"], "get" | "page"> {
+    return this.tables.rateLimits;
+  }
+
   outline(wanted: OutlineWanted): Outline | Unreadable {
     const at = wanted.revision ?? this.revision;
     return this.#unreadable(at) ?? findOutline(this.tables, wanted, at);

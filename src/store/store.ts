@@ -142,6 +142,7 @@ export class Store extends StoreReader {
     this.tables.jobOrder.flush();
     leases.flush();
     sessions.flush(now);
+    this.tables.rateLimits.flush(now);
     const position = { slot: at, stamp: now, before, revision: context.revision };
     const mostDelayed = this.#memory.isExceeded("delayedRows") ? 0 : this.#limits.unwrittenRows;
     keys.endBatch({ slot: slot(at - 1), revision: before }, position, encoded.length, mostDelayed);

@@ -10,6 +10,7 @@ import { gatewayLimits } from "./limits/gateway.ts";
 import { jobLimits } from "./limits/jobs.ts";
 import { logLimits } from "./limits/log.ts";
 import { memoryLimits } from "./limits/memory.ts";
+import { rateLimitLimits } from "./limits/rate-limits.ts";
 import { regionLimits } from "./limits/regions.ts";
 import { serviceLimits } from "./limits/services.ts";
 import { renewalLimits } from "./limits/renewals.ts";
@@ -37,4 +38,5 @@ export const limits = {
   compat: compatLimits,
   backup: backupLimits,
   sharing: sharingLimits,
+  rateLimits: rateLimitLimits,
 } as const;

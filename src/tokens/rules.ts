@@ -12,6 +12,8 @@ export const verbs = {
   events: ["read", "write"],
   /** Queues, workflows and schedules, each by its name. `push` lets Synod send jobs to a URL. */
   jobs: ["read", "add", "work", "manage", "push"],
+  /** Rate limits. `write` takes permits. Only `reset` can lift a limit. */
+  limits: ["read", "write", "reset"],
   /** The namespace as a whole: its status, and the compaction of its history. */
   store: ["read", "write"],
   tokens: ["read", "write"],

@@ -45,6 +45,8 @@ function plainQuery<const Type extends string, const Entries extends v.ObjectEnt
 
 const { original, jobsAndAtomic, administration } = logSemantics;
 
+const limitName = text(limits.rateLimits.nameBytes);
+
 const page = {
   prefix: byteStringSchema,
   from: v.nullable(byteStringSchema),
@@ -143,6 +145,15 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
     coalesces: false,
   },
   position: { ...plainQuery("position", administration, {}), coalesces: false },
+  "rate-limit": { ...plainQuery("rate-limit", logSemantics.jobRulesOf040, { name: limitName }), coalesces: true },
+  "rate-limits": {
+    ...plainQuery("rate-limits", logSemantics.jobRulesOf040, {
+      prefix: limitName,
+      after: v.nullable(limitName),
+      limit: pageLimit,
+    }),
+    coalesces: false,
+  },
   instances: { since: original, fields: { lookup: fromStart }, ...services.instances, coalesces: false },
   services: {
     since: original,

@@ -6,6 +6,7 @@ import * as v from "valibot";
 import { logTime } from "../support/brand.ts";
 import type { QueryResult } from "../replica/messages.ts";
 import { refusals } from "../store/commands/outcome-codec.ts";
+import { packRateLimit, readRateLimit } from "../store/rate-limits/permits.ts";
 import { isAuthor } from "../store/shared/stored-names.ts";
 import type { StoreEvent } from "../store/engine/history/events.ts";
 import {
@@ -170,6 +171,15 @@ export const resultCodec = objectCodecOf<QueryResult>({
       ),
     }),
     pack: unchanged,
+  },
+  "rate-limits": {
+    schema: v.strictObject({
+      type: v.literal("rate-limits"),
+      rows: v.array(readBy(readRateLimit, "a rate limit")),
+      next: v.nullable(v.string()),
+      now: whole,
+    }),
+    pack: (result) => ({ ...result, rows: result.rows.map(packRateLimit) }),
   },
   position: {
     schema: v.strictObject({

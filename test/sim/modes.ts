@@ -19,6 +19,8 @@ export const modes = {
   library: [],
   /** Checks when the handlers of jobs really run (`library/workloads/handlers.ts`). */
   handlers: [],
+  /** Programs that take permits of rate limits (`library/workloads/rate-limits.ts`). */
+  limits: [],
   /** The faults of Cloudflare (`platform/run.ts`). */
   platform: ["registry", "crowds"],
 } as const satisfies Readonly<Record<string, readonly ClientFlag[]>>;

@@ -25,6 +25,8 @@ export interface RunOptions {
   readonly library?: boolean;
   /** Like `library`, with workers that record when their handlers run (`test/handlers`). */
   readonly handlers?: boolean;
+  /** Like `library`, with programs that take permits of rate limits. */
+  readonly limits?: boolean;
   /** Adds the behaviour of Cloudflare, with few clients (`platform/run.ts`). */
   readonly platform?: boolean;
   /** By default the seed selects the clock mode. */

@@ -93,7 +93,8 @@ export async function run(options: RunOptions): Promise<RunResult> {
     if (options.platform === true) return await simulatePlatform(options, async () => simulate(options));
     if (options.restart === true)
       return await (options.seed % 2 === 0 ? simulateRestart : simulateRecovery)(options, soon);
-    if (options.library === true || options.handlers === true) return await simulateLibrary(options, soon);
+    if (options.library === true || options.handlers === true || options.limits === true)
+      return await simulateLibrary(options, soon);
     return await (options.jobs === true ? simulateJobs(options, soon) : simulate(options));
   } finally {
     for (const one of putBack) one();

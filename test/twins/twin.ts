@@ -25,6 +25,7 @@ export const simulations = {
   "job simulation": ["--mode", "jobs"],
   "library simulation": ["--mode", "library"],
   "handler simulation": ["--mode", "handlers"],
+  "limit simulation": ["--mode", "limits"],
   "platform simulation": ["--mode", "platform"],
   "clock simulation": ["--clocks", "wrong"],
 } as const;

@@ -5,6 +5,7 @@
 import { requestId, type RequestId } from "../../src/support/brand.ts";
 import type { Fence } from "../../src/store/shared/command.ts";
 import { utf8 } from "../../src/support/bytes.ts";
+import { Hash } from "../../src/support/hash.ts";
 import { limits } from "../../src/support/limits.ts";
 import { randomIdentity, type Random } from "../../src/support/random.ts";
 import { Problem } from "./responses/problems.ts";
@@ -33,6 +34,8 @@ const idOf = {
   whole: (key: string): RequestId => requestId(`key/${key}`),
   /** One of several writes under one idempotency key. */
   part: (key: string, index: number): RequestId => requestId(`batch/${key}/${index}`),
+  /** A write whose id includes a hash of its request. */
+  hashed: (key: string, hash: string): RequestId => requestId(`hashed/${hash}/${key}`),
   /** The id of a follow-up write, derived from the id of the request's first write. */
   step: (id: RequestId, kind: Step, number: number): RequestId => requestId(`${kind}/${number}/${id}`),
 } as const;
@@ -75,6 +78,16 @@ export const unmatchedIdentity = (key: string): WriteIdentity => ({ id: idOf.who
 export function claimIdentity(sender: Pick<Sender, "principal">, headers: Headers): WriteIdentity | null {
   const key = nameIn(headers, "Synod-Claim-Key");
   return key === null ? null : { id: idOf.whole(ownName(sender, key)) };
+}
+
+/**
+ * The identity of a write whose outcome is stored only for `commandLifeMs`, which costs no row (SPEC K15). The id includes
+ * the request's `parts`, so another request under the same key is another write, and never gets this one's outcome.
+ */
+export function briefIdentity(sender: Sender, key: string, parts: readonly (string | number)[]): WriteIdentity {
+  const hash = new Hash();
+  hash.add(...parts);
+  return { id: idOf.hashed(ownName(sender, key), hash.hex()) };
 }
 
 /** The identity of one of a request's several operations. With an idempotency key, a retry finds each outcome. */

@@ -12,6 +12,7 @@ import { LargeResponses } from "./memory/large-responses.ts";
 import { Leaders } from "./memory/leaders.ts";
 import { MixedCalls } from "./memory/mixed-calls.ts";
 import { Lru } from "../../src/support/lru.ts";
+import { RefusalMemory } from "../../src/support/refusal-memory.ts";
 import type { SharedRequest } from "./watching/open-request.ts";
 import type { EventPage } from "./watching/event-page.ts";
 import type { Feed } from "./watching/feed.ts";
@@ -79,6 +80,8 @@ export class Memory {
   readonly confirming = new Lru<number>(limits.gateway.rememberedObjects);
   /** The time until which a queue is expected to have ready jobs, by namespace and queue (`claims.ts`). */
   readonly busyQueues = new Lru<number>(limits.gateway.rememberedObjects);
+  /** The recent refusals of rate limits, by cluster, namespace and name. */
+  readonly limitRefusals = new RefusalMemory();
   /** The token bucket of each address that asks for the time. */
   readonly timeBudgets = new Lru<Bucket>(limits.gateway.rememberedObjects);
   /** The period in which this gateway's own clock is considered wrong, and the open WebSockets of `/time`. */

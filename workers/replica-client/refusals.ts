@@ -71,6 +71,7 @@ export function refusal(outcome: Outcome, inDoubt: boolean, headers: Readonly<Re
     case "txn":
     case "granted":
     case "renewed":
+    case "permits":
     case "revoked":
     case "compacted":
     case "joined":

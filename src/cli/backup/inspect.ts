@@ -15,6 +15,7 @@ const nouns = {
   run: "run",
   schedule: "schedule",
   decision: "decision",
+  "rate-limit": "rate limit",
   "system-token": "API token",
 };
 

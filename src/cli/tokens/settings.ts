@@ -4,7 +4,7 @@ import type { Flag } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { readChoice, readInteger, readList, type Joins } from "../flags.ts";
 
-const namedKinds = ["keys", "locks", "services", "jobs", "decisions", "events"] as const;
+const namedKinds = ["keys", "locks", "services", "jobs", "decisions", "events", "limits"] as const;
 
 /**
  * True if the flags name at most one kind (such as `--keys`) and one namespace. Only then are repeated `--may` flags

@@ -25,7 +25,10 @@ const hasList =
 
 /** The first pattern that matches method and path decides. */
 const tests: readonly (readonly [RegExp, Test])[] = [
-  [/^POST \/(batch|attempts|nodes)/, hasResults],
+  [/^POST \/(batch|attempts|nodes|limits)/, hasResults],
+  [/^GET \/limits\//, ({ allowed, retryAfterMs }) => typeof allowed === "boolean" && isInteger(retryAfterMs)],
+  [/^GET \/limits/, hasArray("limits")],
+  [/^DELETE \/limits/, ({ reset }) => typeof reset === "boolean"],
   [/^POST \/txn/, hasList("results")],
   [/^GET \/kv\?/, hasList("keys")],
   [/^DELETE \/(locks|elections)\/[^/]+\/requests/, ({ withdrawn }) => typeof withdrawn === "boolean"],

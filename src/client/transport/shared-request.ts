@@ -13,8 +13,10 @@ export interface Route {
   /** With its query. */
   readonly path: string;
   /** The field of the body that lists the calls. Each operation has its own id in the log, but all jobs have one. */
-  readonly list: "operations" | "jobs";
+  readonly list: "operations" | "jobs" | "calls";
   readonly repeatable: Repeatable;
+  /** See `Request.final`. */
+  readonly final?: Request["final"];
 }
 
 /** Returned by `resultOf` if the call has had no effect, and must be repeated in a request of its own. */
@@ -103,7 +105,7 @@ export class SharedRequest {
 
   /** The calls that are still open afterwards have had no effect. */
   async #sendTogether(calls: readonly OpenCall[]): Promise<void> {
-    const { path, list, repeatable } = this.#route;
+    const { path, list, repeatable, final = [] } = this.#route;
     const idempotencyKey = repeatable === "once" ? newIdentity() : "";
     const fence = this.#fence && { headers: this.#fence.headers };
     const probe = list === "jobs" ? { path, body: this.#bodyOf(calls), fence } : undefined;
@@ -119,6 +121,7 @@ export class SharedRequest {
         return { body: probe.body, headers: this.#wasLeft || this.#wasFull ? probeHeaders(idempotencyKey) : {} };
       },
       repeatable,
+      final,
       idempotencyKey,
       ...(probe === undefined ? { operations: calls.length } : { probe }),
       // Without `onError`, which `#end` calls.

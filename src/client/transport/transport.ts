@@ -23,6 +23,8 @@ export interface TransportOptions {
   readonly fetch?: Fetch | undefined;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly share?: boolean | undefined;
+  /** Stands for the binding behind `fetch`. Clients of the same deployment have the same object. */
+  readonly binding?: object | undefined;
 }
 
 /** The timeout of one attempt, in ms. Synod responds within 5 s. */
@@ -41,13 +43,18 @@ export class Transport {
   readonly #prefix: string;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #fetch: Fetch;
+  readonly #through: object | null;
   /** Whether a request may have reached a server at this address. Afterwards a failure to connect is an outage. */
   #wasReached = false;
   /** Whether Synod has responded at this address. Afterwards a response that is not Synod's counts as an outage. */
   #wasRecognised = false;
 
   /** @throws {SynodError} that names the wrong option. */
-  constructor(url: string, { token, namespace, timeout = 15, fetch: given, headers = {}, share }: TransportOptions) {
+  constructor(
+    url: string,
+    { token, namespace, timeout = 15, fetch: given, headers = {}, share, binding }: TransportOptions,
+  ) {
+    this.#through = binding ?? (given === undefined ? Transport : null);
     this.#base = baseOf(url);
     this.#prefix = namespace === undefined ? "" : `/ns/${segment(namespace, "a namespace")}`;
     this.#headers = token === undefined ? headers : { ...headers, authorization: `Bearer ${apiTokenIn(token)}` };
@@ -56,6 +63,12 @@ export class Transport {
     // A program's own `fetch` may depend on its caller, for example for credentials. A shared request has many callers.
     this.shares = share ?? given === undefined;
     this.#fetch = async (to, init) => (given ?? fetch)(to, init);
+  }
+
+  /** What decides where requests go, and as whom. Null with a program's own `fetch`, which may change both. */
+  get origin(): { readonly through: object; readonly address: string } | null {
+    const address = JSON.stringify([this.#base, this.#prefix, this.#headers]);
+    return this.#through === null ? null : { through: this.#through, address };
   }
 
   /** Sends one request without retries. @throws {SynodError} `network`, or the reason of `signal`. */
@@ -129,7 +142,7 @@ export class Transport {
     });
     let hasSucceeded = false;
     try {
-      const late = (): SynodError => this.#late(timeoutMs, waitedMs);
+      const late = (): SynodError => this.late(timeoutMs, waitedMs);
       if (waitedMs > 0 && waitedMs >= timeoutMs) throw late();
       const response = await limited({ lifetime, signal, ms: timeoutMs - waitedMs, late }, async (own) => {
         if ((key !== null || repeatable === "never") && !this.abandoned.isEmpty) await this.abandoned.settle(own);
@@ -157,7 +170,7 @@ export class Transport {
   async #attempt(request: Request, lifetime: Lifetime): Promise<Omit<ReceivedResponse, "sent">> {
     const { method, path, prepare, waitMs = 0 } = request;
     const ms = attemptMs + waitMs;
-    return limited({ lifetime, ms, late: () => this.#late(ms) }, async (signal) => {
+    return limited({ lifetime, ms, late: () => this.late(ms) }, async (signal) => {
       const { body, headers } = prepare?.() ?? request;
       const init = {
         method,
@@ -173,7 +186,8 @@ export class Transport {
     });
   }
 
-  #late(ms: number, waitedMs = 0): SynodError {
+  /** The error for a call that has used up its time. */
+  late(ms: number, waitedMs = 0): SynodError {
     const advice = ": the call spent most of that time behind other calls, so start fewer at once or raise `timeout`";
     const text = `${this.#base} did not answer within ${Math.round(ms / 100) / 10} s${waitedMs > ms / 2 ? advice : ""}`;
     return new SynodError("deadline", text, { retryable: true, outcome: "unknown" });

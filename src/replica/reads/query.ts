@@ -23,6 +23,9 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       return { type: "position", slot: store.appliedSlot, isClosed };
     case "backup":
       return { type: "backup", page: store.backupPage(query.id, query.cursor) };
+    case "rate-limit":
+    case "rate-limits":
+      return rateLimits(store, query, Math.floor(Math.max(clock, store.logTime)));
     case "range":
       return rangePage(store, query);
     case "transaction": {
@@ -122,6 +125,17 @@ function rangePage(store: Store, query: Extract<Query, { readonly type: "range" 
   return { type: "range", range, revision: wanted.revision ?? store.revision, ...(next === null ? {} : { next }) };
 }
 
+function rateLimits(
+  store: Store,
+  query: Extract<Query, { readonly type: `rate-${string}` }>,
+  now: number,
+): QueryResult {
+  if (query.type === "rate-limits")
+    return { type: "rate-limits", ...store.rateLimits.page(query.prefix, query.after, query.limit, now), now };
+  const row = store.rateLimits.get(query.name, now);
+  return { type: "rate-limits", rows: row === null ? [] : [row], next: null, now };
+}
+
 function lookUp(
   reads: services.RegistryReads,
   query: Extract<Query, { readonly type: ServiceQueryResult["type"] }>,
@@ -172,6 +186,8 @@ const examinesMany: Readonly<Record<Query["type"], boolean>> = {
   claimable: false,
   backup: false,
   position: false,
+  "rate-limit": false,
+  "rate-limits": false,
   instances: true,
   services: true,
   nodes: true,

@@ -24,7 +24,7 @@ export type Growth = (typeof growths)[number];
 /** An operator can always use these operations to get a full namespace going again. */
 const remedies: readonly Operation["type"][] = ["compact", "quota", "restore"];
 
-type View = Pick<Store, "get" | "lease">;
+type View = Pick<Store, "get" | "lease" | "rateLimits" | "logTime">;
 
 const most = (all: readonly Growth[]): Growth => growths.findLast((one) => all.includes(one)) ?? "nothing";
 
@@ -64,6 +64,9 @@ function ofOperation(store: View, operation: Operation): Growth {
       return store.lease(operation.lease.id) === null ? "data" : "progress";
     case "jobs":
       return ofJobCommand(store, operation.command);
+    case "take-permits":
+      return store.rateLimits.get(operation.name, store.logTime) === null ? "data" : "progress";
+    case "reset-limit":
     case "delete":
     case "renew":
     case "grace":

@@ -101,6 +101,16 @@ const outcomeTable: { readonly [Type in Outcome["type"]]: OutcomeKind<Type> } = 
       return answer === null || !isCount(parts[2]) ? null : { type: "jobs", answer, revision: revision(parts[2]) };
     },
   },
+  permits: {
+    isSmall: true,
+    ...variantCodec("permits", "P", {
+      remaining: isCount,
+      retryAfterMs: isCount,
+      resetAfterMs: isCount,
+      reserved: isCount,
+      revision: isRevision,
+    }),
+  },
   restore: { isSmall: true, ...variantCodec("restore", "R", { result: oneOf(restoreResults), revision: isRevision }) },
   refused: {
     tag: "no",

@@ -21,6 +21,9 @@ export const storeKind: StoredKind = {
 const entryColumns =
   "key BLOB, mod INTEGER, create_revision INTEGER, version INTEGER, lease TEXT, value BLOB, size INTEGER, apart INTEGER";
 
+/** One row for each name of a rate limit: see `tables/rate-limits.ts`. */
+const rateLimitsTable = ["rate_limits", "id TEXT PRIMARY KEY, expires INTEGER, state TEXT", true] as const;
+
 const tables = [
   // One row per change, never updated. `version` 0 marks a deletion, whose value is NULL. Older rows are history. For a
   // large value the row has its `size`, and in `apart` its id in `large_values`.
@@ -56,6 +59,7 @@ const tables = [
   // Outcomes that are in no batch's row: with an idempotency key or a distant deadline, large, or from a snapshot.
   ["stored_outcomes", "id TEXT PRIMARY KEY, deadline INTEGER, fingerprint TEXT, outcome TEXT", true],
   ["sessions", "id TEXT PRIMARY KEY, next INTEGER, expires INTEGER", true],
+  rateLimitsTable,
   // Single values, such as the compacted revision. The row `incomplete` exists from the first page of a snapshot to the
   // last, so that an incomplete snapshot is not used as a store.
   ["store_meta", "name TEXT PRIMARY KEY, value TEXT", true],
@@ -82,9 +86,22 @@ const asideOf = (name: string): string => `before_${name}`;
 export function prepareTables(sql: Sql): boolean {
   if (!hasTable(sql, "store_meta")) return false;
   migrate(sql, storeKind);
+  addRateLimits(sql);
   const isWhole =
     hasTable(sql, "store_meta") && sql.all("SELECT name FROM store_meta WHERE name = 'incomplete'").length === 0;
   return isWhole || putTablesBack(sql);
+}
+
+/**
+ * Adds the table of rate limits to a store of 0.3.0, and to the tables of its unfinished snapshot or restore. The format
+ * keeps its number, so a region can return to 0.3.0: the table stays empty until the log has newer semantics (L10).
+ */
+function addRateLimits(sql: Sql): void {
+  const [name, columns] = rateLimitsTable;
+  for (const nameOf of [(same: string) => same, asideOf, stagedOf]) {
+    if (hasTable(sql, nameOf("store_meta")) && !hasTable(sql, nameOf(name)))
+      sql.all(`CREATE TABLE ${nameOf(name)} (${columns}) WITHOUT ROWID`);
+  }
 }
 
 export function createTables(sql: Sql): void {

@@ -45,6 +45,8 @@ export function refusalByMoves(moves: readonly PrefixMove[], operation: Operatio
     case "compact":
     case "restore":
     case "quota":
+    case "take-permits":
+    case "reset-limit":
       return null;
     default:
       return assertNever(operation, "operation");

@@ -4,6 +4,7 @@
  * no clock and no random numbers (SPEC L3). Its only time is "log time": the highest timestamp of the applied batches.
  */
 import type { ByteString, LeaseId, LogTime, RequestId, Revision } from "../../support/brand.ts";
+import type { Standing } from "../../support/refusal-memory.ts";
 import type { JobResult, JobCommand } from "../jobs/commands.ts";
 import type { MoveRecord } from "../settings/records.ts";
 import type { KeyRange, Transaction, TxnResponse } from "./transaction.ts";
@@ -133,6 +134,18 @@ type OperationVariant =
   | { readonly type: "purge"; readonly prefix: ByteString; readonly ranges: readonly KeyRange[] }
   /** Sets the quota of stored bytes. Null: the default. */
   | { readonly type: "quota"; readonly bytes: number | null }
+  /** Takes `cost` permits of a rate limit, or none (SPEC K11). The client may hand out `extra` more for `holdMs` (K12). */
+  | {
+      readonly type: "take-permits";
+      readonly name: string;
+      readonly limit: number;
+      readonly perMs: number;
+      readonly cost: number;
+      readonly extra: number;
+      readonly holdMs: number;
+    }
+  /** Forgets the permits that were taken of a rate limit. The outcome is `deleted`. */
+  | { readonly type: "reset-limit"; readonly name: string }
   /** One step of replacing the store with a backup. */
   | { readonly type: "restore"; readonly command: RestoreCommand }
   | { readonly type: "jobs"; readonly command: JobCommand };
@@ -239,6 +252,8 @@ export type Outcome =
       readonly revision: Revision;
     }
   | { readonly type: "jobs"; readonly answer: JobResult; readonly revision: Revision }
+  /** The permits were taken if `retryAfterMs` is 0. `reserved`: how many of `extra` were taken with them. */
+  | ({ readonly type: "permits"; readonly reserved: number; readonly revision: Revision } & Standing)
   | { readonly type: "restore"; readonly result: RestoreResult; readonly revision: Revision }
   /** Nothing was changed. `revision` is the store's revision, and `compactedRevision` the first that can be read. */
   | {

@@ -24,9 +24,10 @@ export function semanticsOfTransaction({ success, failure }: Transaction): numbe
   return needed;
 }
 
-/** The log version that a page of a restore needs. `rows` is unvalidated JSON. A key's row ends with its value. */
+/** The log version that a page of a restore needs. `rows` is unvalidated JSON. A key's row ends with its value. "m" marks a rate limit. */
 export const semanticsOfRows = (rows: readonly unknown[]): number =>
   rows.reduce<number>((needed, row) => {
+    if (isList(row) && row[0] === "m") return Math.max(needed, logSemantics.jobRulesOf040);
     const packed = isList(row) && row[0] === "k" ? row.at(-1) : null;
     return typeof packed === "string" ? Math.max(needed, semanticsOfSize(unpackedBytes(packed))) : needed;
   }, oldestSemantics);

@@ -19,7 +19,7 @@ export const logSemantics = {
    * 0.4.0: a stopped attempt counts as running until its worker has stopped (J36 to J40). Groups may be ordered (J11),
    * only waiting jobs fill a queue (J15), a refusing push URL is tried with different jobs (J29), retries change (J42),
    * and long integers are compared exactly.
-   * Transactions can add to counters (V6).
+   * Transactions can add to counters (V6). Rate limits are new (K11).
    */
   jobRulesOf040: 7,
 } as const;

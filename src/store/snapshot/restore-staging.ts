@@ -38,6 +38,8 @@ function restoredRow(item: SnapshotRow, { begin, elapsedMs }: RunningRestore): S
       return isWaitListKey(item.row.key) ? "ended" : item;
     case "job":
       return item.row.mod > begin.revision ? "invalid" : item;
+    // K13: permits keep their times, so those that have returned since the backup do not count again.
+    case "rate-limit":
     case "lease":
       return item;
     case "session":

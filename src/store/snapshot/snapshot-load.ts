@@ -98,6 +98,8 @@ export class SnapshotLoad {
         return sessions.write(item.row);
       case "outcome":
         return outcomes.write(item.row);
+      case "rate-limit":
+        return this.#tables.rateLimits.write(item.row);
       case "batch":
         return history.insert(item.row);
       case "changes":

@@ -19,6 +19,7 @@ import type { Lease } from "../engine/leases/lease.ts";
 import { packOutcome, readOutcome } from "../commands/outcome-codec.ts";
 import type { DurableOutcome } from "../tables/outcomes.ts";
 import { packRestoreState, readRestoreState, type RestoreState } from "../restore/state.ts";
+import { packRateLimit, readRateLimit, type RateLimit } from "../rate-limits/permits.ts";
 import type { ClientSession } from "../tables/sessions.ts";
 
 /** The state of restores from backups, and one page of the restore that is under way. */
@@ -34,6 +35,7 @@ export type SnapshotRow =
   | { readonly type: "lease"; readonly row: Lease }
   | { readonly type: "session"; readonly row: ClientSession }
   | { readonly type: "outcome"; readonly row: DurableOutcome }
+  | { readonly type: "rate-limit"; readonly row: RateLimit }
   | { readonly type: "batch"; readonly row: BatchRow }
   | { readonly type: "changes"; readonly row: ChangesPart }
   /** The revision to which a command has compacted the store. */
@@ -66,6 +68,8 @@ export function encodeRow({ type, row }: SnapshotRow): string {
       return JSON.stringify(["s", row.id, row.next, row.expires]);
     case "outcome":
       return JSON.stringify(["o", row.id, row.deadline, row.fingerprint, packOutcome(row.outcome)]);
+    case "rate-limit":
+      return JSON.stringify(["m", ...packRateLimit(row)]);
     case "batch":
       return JSON.stringify(["b", row.slot, row.stamp, row.before, row.revision, row.changes]);
     case "changes":
@@ -111,6 +115,10 @@ function readRow(parts: readonly unknown[]): SnapshotRow | null {
       return readSession(parts);
     case "o":
       return readDurable(parts);
+    case "m": {
+      const row = readRateLimit(parts.slice(1));
+      return row === null ? null : { type: "rate-limit", row };
+    }
     case "b":
       return readBatch(parts);
     case "h":

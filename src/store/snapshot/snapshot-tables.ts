@@ -1,15 +1,16 @@
-/** Reads leases, sessions and outcomes as they were when a snapshot was opened (SPEC L7). */
+/** Reads leases, sessions, outcomes and rate limits as they were when a snapshot was opened (SPEC L7). */
 import { leaseId, requestId, type LogTime, type Slot } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { EarlierRows, type BeforeChange, type RowKind } from "../tables/earlier-rows.ts";
 import type { Lease } from "../engine/leases/lease.ts";
 import type { DurableOutcome } from "../tables/outcomes.ts";
 import type { ClientSession } from "../tables/sessions.ts";
+import { idleAt, type RateLimit } from "../rate-limits/permits.ts";
 import { encodeRow } from "./snapshot-rows.ts";
 import type { StoreTables } from "../tables/tables.ts";
 import { oldestSemantics } from "../shared/semantics.ts";
 
-type Row = Lease | ClientSession | DurableOutcome;
+type Row = Lease | ClientSession | DurableOutcome | RateLimit;
 
 /** The number of rows read at once. It is small, because an outcome may have 16 KiB. */
 const rowsAtOnce = 128;
@@ -76,6 +77,7 @@ export class SnapshotTables {
 
   #stored(kind: RowKind, id: string): Row | null {
     const { leases, sessions, outcomes } = this.#tables;
+    if (kind === "rateLimit") return this.#tables.rateLimits.stored(id);
     if (kind === "lease") return leases.stored(leaseId(id));
     return kind === "session" ? sessions.stored(id) : outcomes.stored(requestId(id));
   }
@@ -83,6 +85,7 @@ export class SnapshotTables {
   #encode(row: Row): string | null {
     if ("ttlMs" in row && row.renewal > this.#slot) return null;
     if ("ttlMs" in row) return encodeRow({ type: "lease", row });
+    if ("entries" in row) return idleAt(row) > this.#now ? encodeRow({ type: "rate-limit", row }) : null;
     if ("expires" in row) return row.expires < this.#now ? null : encodeRow({ type: "session", row });
     // The loader prefers this row to an in-memory outcome with the same id, so it is sent only if it expires later.
     const counts = row.deadline >= this.#now && row.deadline > (this.#briefDeadlines.get(row.id) ?? -1);

@@ -60,7 +60,7 @@ type Position =
 /** `encoded` is null for a row that is left out. */
 type Positioned = readonly [position: Position, encoded: string | null];
 
-const rowKinds: readonly RowKind[] = ["lease", "session", "outcome"];
+const rowKinds: readonly RowKind[] = ["lease", "session", "outcome", "rateLimit"];
 
 /** Two key ranges: the states of queues, then all other job rows. The loader needs a queue's state to sort its jobs. */
 const jobSpans = [
@@ -294,7 +294,7 @@ export class Snapshot {
     }
   }
 
-  /** The rows of leases, sessions and outcomes. The keys of a lease are not sent, as each key row names its lease. */
+  /** The rows of the tables of `rowKinds`. The keys of a lease are not sent, as each key row names its lease. */
   *#tableRows(from: Extract<Position, { type: "table" }>): Generator<Positioned, void> {
     for (const kind of rowKinds.slice(rowKinds.indexOf(from.kind))) {
       const rows = this.#others.after(kind, kind === from.kind ? from.after : "");

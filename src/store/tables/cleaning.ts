@@ -55,7 +55,7 @@ function keepOutcomes({ history, outcomes }: StoreTables, batch: Slot, { stamp: 
  * @returns true if another step may delete more.
  */
 export function reclaim(tables: StoreTables, keptMs: number): boolean {
-  const { history, compaction, outcomes, sessions } = tables;
+  const { history, compaction, outcomes, sessions, rateLimits } = tables;
   const { newest } = history;
   if (newest === null) return false;
   // Y12: during a restore, batches that change no key go early, too, because they carry the backup's pages.
@@ -70,7 +70,7 @@ export function reclaim(tables: StoreTables, keptMs: number): boolean {
     round += 1
   ) {
     const cleaned = clean(tables, newest, (clearing) => history.clearEarly(isUnused, clearing));
-    const isSweeping = [outcomes.sweep(newest.stamp), sessions.sweep(newest.stamp)].includes(true);
+    const isSweeping = [outcomes, sessions, rateLimits].map((one) => one.sweep(newest.stamp)).includes(true);
     if (cleaned === 0 && !isSweeping) return false;
     deleted += cleaned;
   }

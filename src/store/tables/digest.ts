@@ -13,6 +13,7 @@ import { storedHold, type LeaseTie } from "../engine/leases/leases.ts";
 import { encodeOutcome } from "../commands/outcome-codec.ts";
 import type { DurableOutcome, Outcomes } from "./outcomes.ts";
 import type { StoreTables } from "./tables.ts";
+import { idleAt, packRateLimit } from "../rate-limits/permits.ts";
 import { oldestSemantics } from "../shared/semantics.ts";
 
 const pageBounds = { limit: 1000, maxBytes: 1024 * 1024 };
@@ -25,6 +26,7 @@ const rowSizes = {
   job_order: "length(entries)",
   sessions: "0",
   stored_outcomes: "length(outcome)",
+  rate_limits: "length(state)",
 };
 
 /** True if the store is small enough to be hashed at once, without blocking the replica for too long. */
@@ -59,6 +61,8 @@ export function digestOf(tables: StoreTables): string {
   for (const { id, deadline, fingerprint, outcome } of validOutcomes(outcomes, newest.stamp)) {
     hash.add("outcome", id, deadline, fingerprint ?? 0, encodeOutcome(outcome));
   }
+  for (const row of rowsOf(tables.rateLimits))
+    if (idleAt(row) > newest.stamp) hash.add("rate limit", JSON.stringify(packRateLimit(row)));
   return hash.hex();
 }
 

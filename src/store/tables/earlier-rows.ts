@@ -1,8 +1,8 @@
 /**
- * Copy-on-write for the tables without history: leases, sessions and command outcomes. Before such a row changes, each
- * open snapshot keeps its earlier content (SPEC L7). So a snapshot needs memory only for the changes.
+ * Copy-on-write for the tables without history: leases, sessions, command outcomes and rate limits. Before such a row
+ * changes, each open snapshot keeps its earlier content (SPEC L7). So a snapshot needs memory only for the changes.
  */
-export type RowKind = "lease" | "session" | "outcome";
+export type RowKind = "lease" | "session" | "outcome" | "rateLimit";
 
 /** Must be called before a row is inserted, replaced or deleted. */
 export type BeforeChange = (kind: RowKind, id: string) => void;

@@ -13,6 +13,7 @@ import { decodeOutcome, encodeOutcome } from "../commands/outcome-codec.ts";
 import { compareEntries, type ListEntry } from "../jobs/storage/order-table.ts";
 import { currentPage } from "../engine/keys/current-page.ts";
 import type { KeySpan } from "../engine/keys/key-spans.ts";
+import { logSemantics } from "../shared/semantics.ts";
 import type { StoreTables } from "./tables.ts";
 
 /** The primary key of a row. Null is before the first row at the start of a range, and after the last one at its end. */
@@ -57,23 +58,29 @@ const otherTables: readonly Table[] = [
     weight: 4,
     valid: "fingerprint IS NOT NULL AND deadline >= ?",
   },
+  { name: "rate_limits", primaryKey: ["id"], others: ["expires", "state"], weight: 2, valid: "expires >= ?" },
 ];
 
 const cursorLengths = [1, ...otherTables.map(({ primaryKey }) => primaryKey.length)];
 
+/** The tables to compare. Version 0.3.0 refuses a range for the last one, which is empty while such a replica takes part. */
+const comparedTables = ({ semantics }: StoreTables): readonly Table[] =>
+  semantics.newest >= logSemantics.jobRulesOf040 ? otherTables : otherTables.slice(0, -1);
+
 /** True if there is one range for each table, with cursors of its primary key. */
 export const fitTables = (ranges: readonly RowRange[]): boolean =>
-  ranges.length === cursorLengths.length &&
+  [cursorLengths.length, cursorLengths.length - 1].includes(ranges.length) &&
   ranges.every(({ after, upTo }, at) => [after, upTo].every((one) => one === null || one.length === cursorLengths[at]));
 
 /** The ranges with the next `rows` rows of each table. @param cursors `next` of the previous page, or an empty list. */
 export function rangesAfter(tables: StoreTables, cursors: readonly RowCursor[], rows: number): readonly RowRange[] {
   const { sql, keys, leases } = tables;
   leases.settle();
+  const compared = comparedTables(tables);
   // Cursors that do not match the tables are ignored. A version with other tables may have stored them.
-  const [afterKey = null, ...others] = cursors.length === cursorLengths.length ? cursors : [];
+  const [afterKey = null, ...others] = cursors.length === compared.length + 1 ? cursors : [];
   const lastKey = keys.nthKey(spanOf({ after: afterKey, upTo: null }), rows);
-  const ranges = otherTables.map((table, at): RowRange => {
+  const ranges = compared.map((table, at): RowRange => {
     const after = others[at] ?? null;
     if (table === orderTable)
       return { after, upTo: orderEntries(tables, { after, upTo: null }, rows)?.[rows - 1] ?? null };

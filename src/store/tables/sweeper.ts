@@ -4,8 +4,7 @@
  */
 import { numberIn, textIn, type Sql } from "../../support/sql.ts";
 
-/** The least log time between two passes ("rounds") over the table. Rows live for hours, and reads are billed, too. */
-const roundMs = 3_600_000;
+const hourMs = 3_600_000;
 
 export class Sweeper {
   readonly #sql: Sql;
@@ -13,14 +12,26 @@ export class Sweeper {
   readonly #delete: string;
   readonly #limit: number;
   readonly #beforeDelete: (id: string) => void;
+  readonly #roundMs: number;
   /** The last id that was checked. Null between two rounds. */
-  #at: string | null = "";
+  position: string | null = "";
   #nextRound = 0;
   /** The earliest expiry that the current round has found. */
   #earliest = Infinity;
 
-  /** @param expiry the column with the last log time at which a row of `table` is valid. */
-  constructor(sql: Sql, table: string, expiry: string, limit: number, beforeDelete: (id: string) => void) {
+  /**
+   * @param expiry the column with the last log time at which a row of `table` is valid.
+   * @param roundMs the least log time between two passes ("rounds") over the table, because reads are billed, too.
+   */
+  constructor(
+    sql: Sql,
+    table: string,
+    expiry: string,
+    limit: number,
+    beforeDelete: (id: string) => void,
+    roundMs = hourMs,
+  ) {
+    this.#roundMs = roundMs;
     this.#beforeDelete = beforeDelete;
     this.#sql = sql;
     this.#select = `SELECT id, ${expiry} AS expiry FROM ${table} WHERE id > ? ORDER BY id LIMIT ? + 0`;
@@ -33,13 +44,13 @@ export class Sweeper {
    * @param inserted how many rows this batch has added. Twice as many are checked, to outpace the table's growth.
    */
   sweep(now: number, inserted: number): boolean {
-    if (this.#at === null) {
+    if (this.position === null) {
       if (now < this.#nextRound) return false;
-      this.#at = "";
+      this.position = "";
       this.#earliest = Infinity;
     }
     const looked = Math.max(this.#limit, 2 * inserted);
-    const rows = this.#sql.all(this.#select, this.#at, looked);
+    const rows = this.#sql.all(this.#select, this.position, looked);
     for (const row of rows) {
       const id = textIn(row, "id");
       const expiry = numberIn(row, "expiry");
@@ -47,11 +58,11 @@ export class Sweeper {
         this.#beforeDelete(id);
         this.#sql.all(this.#delete, id);
       } else this.#earliest = Math.min(this.#earliest, expiry);
-      this.#at = id;
+      this.position = id;
     }
     if (rows.length === looked) return true;
-    this.#at = null;
-    this.#nextRound = Math.max(now + roundMs, Math.min(this.#earliest, now + 24 * roundMs));
+    this.position = null;
+    this.#nextRound = Math.max(now + this.#roundMs, Math.min(this.#earliest, now + 24 * this.#roundMs));
     return false;
   }
 }

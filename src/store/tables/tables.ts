@@ -11,6 +11,7 @@ import { Keys } from "../engine/keys/keys.ts";
 import { Leases } from "../engine/leases/leases.ts";
 import { LocalNotes } from "../engine/meta/local-notes.ts";
 import { Outcomes, decodeBrief } from "./outcomes.ts";
+import { RateLimits } from "./rate-limits.ts";
 import { Ranges } from "../engine/keys/ranges.ts";
 import { restoreRows } from "./recovery.ts";
 import { Restores } from "../restore/state.ts";
@@ -28,6 +29,7 @@ export interface StoreTables {
   readonly jobRows: JobRows;
   readonly sessions: Sessions;
   readonly outcomes: Outcomes;
+  readonly rateLimits: RateLimits;
   readonly history: History;
   readonly compaction: Compaction;
   readonly clearedDeletions: ClearedDeletions;
@@ -51,6 +53,7 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
   const keys = new Keys(sql, exists);
   restoreRows(keys, history);
   const semantics = new AppliedSemantics(sql, exists);
+  const notes = new LocalNotes(sql, exists);
   return {
     sql,
     limits,
@@ -61,13 +64,14 @@ export function openTables(sql: Sql, limits: StoreLimits, exists: boolean): Stor
     jobRows: new JobRows(sql, keys, semantics),
     sessions: new Sessions(sql, limits, exists, beforeChange),
     outcomes,
+    rateLimits: new RateLimits(sql, limits, exists, notes, beforeChange),
     history,
     compaction: new Compaction(sql, exists, limits.clearedBatchesPerApply),
     clearedDeletions: new ClearedDeletions(sql, exists),
     semantics,
     settings: new NamespaceSettings(keys, semantics),
     restores: new Restores(sql, exists),
-    notes: new LocalNotes(sql, exists),
+    notes,
     snapshots,
   };
 }

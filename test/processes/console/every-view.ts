@@ -21,7 +21,7 @@ async function demoViews({ synod, ask, namespace }: Fixture): Promise<readonly s
     ...["locks", "locks/deploy-production", "elections", "elections/scheduler", "decisions/order-1000%2Foutcome"],
     ...["services", "services/payments", "queues", "queues/emails", `jobs/${job?.id}`, "jobs/emails:1-0"],
     ...["workflows", "workflows/fulfil-order", `runs/${run?.id}`, "schedules", "schedules/nightly-report"],
-    ...["tokens", `tokens/${namespace}`, "api", "api/listKeys", ...forms],
+    ...["tokens", `tokens/${namespace}`, "limits", "api", "api/listKeys", ...forms],
   ];
 }
 

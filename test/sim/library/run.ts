@@ -25,6 +25,7 @@ import { keys } from "./workloads/keys.ts";
 import { leases } from "./workloads/leases.ts";
 import { elections, locks } from "./workloads/locks.ts";
 import { once } from "./workloads/once.ts";
+import { rateLimits } from "./workloads/rate-limits.ts";
 import { registrations } from "./workloads/registrations.ts";
 import { sharing } from "./workloads/sharing.ts";
 import { watches } from "./workloads/watches.ts";
@@ -116,7 +117,7 @@ async function play(stage: Stage, options: RunOptions): Promise<number> {
     events += await world.run(ms);
   };
   setClocks(cluster);
-  const start = options.handlers === true ? handlers : workloadOf(options.seed);
+  const start = options.handlers === true ? handlers : options.limits === true ? rateLimits : workloadOf(options.seed);
   world.count(`workload-${start.name}`);
   const workload = start(stage);
   const isClusterFaulty = cluster.swarm.faults.size > 0;

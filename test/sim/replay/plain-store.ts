@@ -153,6 +153,9 @@ export class PlainStore {
       case "purge":
       case "quota":
         throw new Error("the simulator changes no settings");
+      case "take-permits":
+      case "reset-limit":
+        throw new Error("rate limits have a checker of their own");
       case "jobs":
         throw new Error("jobs have a model of their own");
     }

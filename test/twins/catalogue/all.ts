@@ -24,6 +24,7 @@ import { handlers } from "./jobs/handlers.ts";
 import { jobClusters } from "./jobs/job-clusters.ts";
 import { jobs } from "./jobs/jobs.ts";
 import { learner } from "./paxos/learner.ts";
+import { rateLimits } from "./rate-limits.ts";
 import { library } from "./library.ts";
 import { locks } from "./store/locks.ts";
 import { log } from "./paxos/log.ts";
@@ -99,6 +100,7 @@ export const catalogue: readonly Twin[] = [
   ...tokens,
   ...etcdBridge,
   ...library,
+  ...rateLimits,
   ...etcdWatch,
 ];
 

@@ -39,6 +39,8 @@ const signatures: readonly (readonly [readonly unknown[], string])[] = [
   [[() => 1], "transact"],
   [[2], "compact"],
   [["a", 1], "add"],
+  [["a"], "limit peekLimit resetLimit"],
+  [[], "limits"],
   [[{}], "txn queue.put queue.update schedule.put workflow.put workflow.start"],
   [[[{}]], "queue.add"],
   [[[]], "queue.add"],
@@ -69,6 +71,8 @@ describe("every method", () => {
     const warn = vi.spyOn(console, "warn");
     const needed: Readonly<Record<string, object>> = {
       stand: { value: "1" },
+      limit: { limit: 5, per: 60 },
+      peekLimit: { limit: 5, per: 60 },
       register: { instance: "a", address: "a", port: 1 },
       "service.report": { status: "passing" },
     };
@@ -76,7 +80,10 @@ describe("every method", () => {
       const server = scripted(refuse(401, "unauthorized"));
       const error = await call(server.client, path, [...args, { ...further, ...needed[path] }]).catch(String);
       // Without the random parts.
-      return JSON.stringify([error, server.lines, server.requests[0]?.body]).replace(/(synod |t1=)\w+/, "");
+      return JSON.stringify([error, server.lines, server.requests[0]?.body]).replace(
+        /(synod |t1=|idempotencyKey\W+)\w+/,
+        "",
+      );
     };
     for (const { path, args } of methods) {
       // Names that the library uses inside, and options of other methods.

@@ -66,6 +66,15 @@ export const table: Readonly<Record<string, readonly [library: Method | Reason, 
   renewLease: [(synod) => synod.lease(), "leases renew 7"],
   revokeLease: [(synod) => synod.revokeLease("7"), "leases revoke 7"],
 
+  takeLimit: [
+    { reason: "`limit` sends `POST /limits`, which concurrent calls share" },
+    { reason: "`synod limit take` uses the library" },
+  ],
+  takeLimits: [(synod) => synod.limit("a", { limit: 5, per: 60 }), "limit take a --limit 5 --per 60"],
+  peekLimit: [(synod) => synod.peekLimit("a", { limit: 5, per: 60 }), "limit peek a --limit 5 --per 60"],
+  resetLimit: [(synod) => synod.resetLimit("a"), "limit reset a"],
+  listLimits: [(synod) => synod.limits().next(), "limit list"],
+
   listLocks: [forOperators, "locks list"],
   getLock: [(synod) => synod.lockInfo("a"), "locks get a"],
   takeLock: [(synod) => synod.lock("a"), { during: "lock" }],

@@ -24,5 +24,6 @@ it("gateways coalesce only the queries whose results are short", () => {
   expect(Object.entries(queryTable).flatMap(([type, { coalesces }]) => (coalesces ? [type] : []))).toEqual([
     "get",
     "claimable",
+    "rate-limit",
   ]);
 });

@@ -2,7 +2,17 @@
  * The permissions that each message to a replica needs (SPEC Z1). Every switch is exhaustive, so a new command or query
  * without an entry does not compile. These permissions are checked in addition to those that the route declares. Pure.
  */
-import { anyRule, either, onAll, onlyRoot, onName, ownLease, somewhere, type Need } from "../../../src/tokens/needs.ts";
+import {
+  anyRule,
+  either,
+  onAll,
+  onlyRoot,
+  onName,
+  onPrefix,
+  ownLease,
+  somewhere,
+  type Need,
+} from "../../../src/tokens/needs.ts";
 import type { ClientRequest, Query } from "../../../src/replica/messages.ts";
 import type { Fence, Operation } from "../../../src/store/shared/command.ts";
 import type { EventQuery } from "../../../src/store/engine/history/events.ts";
@@ -77,6 +87,10 @@ function needsOfQuery(query: Query): readonly Need[] {
     case "named-jobs":
     case "claimable":
       return [onName("jobs:read", query.queue)];
+    case "rate-limit":
+      return [onName("limits:read", query.name)];
+    case "rate-limits":
+      return [query.after?.startsWith(query.prefix) === false ? onlyRoot : onPrefix("limits:read", query.prefix)];
     case "instances":
       return [onName("services:read", query.lookup.service)];
     case "services":
@@ -116,6 +130,10 @@ export function needsOfOperation(operation: Operation): readonly Need[] {
       return [onAll("operator:restore")];
     case "quota":
       return [onAll("operator:quota")];
+    case "take-permits":
+      return [onName("limits:write", operation.name)];
+    case "reset-limit":
+      return [onName("limits:reset", operation.name)];
     case "join":
       return [writesKey(operation.waitList)];
     case "atomic": {

@@ -125,6 +125,7 @@ function resultOf(reply: ClientReply | Problem | null): { readonly outcome: stri
   if (reply?.type !== "outcome") return { outcome: "unknown" };
   const { outcome } = reply;
   if (outcome.type === "refused" || !("revision" in outcome)) return { outcome: "not-applied" };
+  if (outcome.type === "permits" && outcome.retryAfterMs > 0) return { outcome: "not-applied" };
   return {
     outcome: outcome.type === "txn" && !outcome.succeeded ? "else-applied" : "applied",
     revision: outcome.revision,

@@ -4,7 +4,14 @@
  */
 import { textIn, type Sql } from "../../../support/sql.ts";
 
-type Name = "availability" | "reload" | "last-reload" | "digest-cursors" | "digest-dispute" | "values-moved";
+type Name =
+  | "availability"
+  | "reload"
+  | "last-reload"
+  | "digest-cursors"
+  | "digest-dispute"
+  | "values-moved"
+  | "swept-limits";
 
 export class LocalNotes {
   readonly #sql: Sql;

@@ -37,6 +37,7 @@ function filled(): Jobs {
   source.one(put("large", "x".repeat(5000)));
   source.one(put("leased", "x", { lease: "own", group: "weur" }));
   source.one(grant("7"));
+  source.one({ type: "take-permits", name: "login/ada", limit: 5, perMs: day, cost: 1, extra: 0, holdMs: 0 });
   source.set({ perGroup: 1 });
   source.add({ data: 1, group: "a" }, { data: 2, group: "a" }, { data: 3, key: "k" }, { data: 4, delayMs: 500 });
   source.claim();
@@ -66,6 +67,7 @@ describe("what a backup contains", () => {
     job_order: "SELECT queue, list, grp, entries FROM job_order",
     stored_outcomes: "SELECT * FROM stored_outcomes WHERE fingerprint IS NOT NULL",
     sessions: "SELECT * FROM sessions",
+    rate_limits: "SELECT * FROM rate_limits",
     store_meta: "SELECT * FROM store_meta WHERE name = 'semantics'",
   };
 

@@ -1,0 +1,29 @@
+/** The entries of `operation-table.ts` that take the permits of a rate limit, or reset it. */
+import { wholeIn } from "../../support/json-shape.ts";
+import { limits } from "../../support/limits.ts";
+import { isLimitName, isPeriod, isPermits } from "../rate-limits/permits.ts";
+import { logSemantics } from "../shared/semantics.ts";
+import { orMalformed, variant } from "../shared/variants.ts";
+import { noCost, type OperationKind } from "./operation-kind.ts";
+
+export const takePermits: OperationKind<"take-permits"> = {
+  ...orMalformed(
+    "take-permits",
+    variant("take-permits", "tp", logSemantics.jobRulesOf040, {
+      name: isLimitName,
+      limit: isPermits,
+      perMs: isPeriod,
+      cost: isPermits,
+      extra: wholeIn(0, limits.rateLimits.permits),
+      holdMs: wholeIn(0, limits.rateLimits.reserveMaxMs),
+    }),
+  ),
+  cost: noCost,
+  coalesces: true,
+};
+
+export const resetLimit: OperationKind<"reset-limit"> = {
+  ...orMalformed("reset-limit", variant("reset-limit", "rl", logSemantics.jobRulesOf040, { name: isLimitName })),
+  cost: noCost,
+  coalesces: true,
+};

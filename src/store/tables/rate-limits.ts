@@ -1,0 +1,142 @@
+/**
+ * The table `rate_limits`: one row for each name in use, without history or revisions (SPEC K13). A batch writes one row
+ * for each name of which it took permits, and none for a refusal. The row of an idle name counts as absent, so replicas
+ * may delete it at different times (L2).
+ */
+import { assert } from "../../support/assert.ts";
+import type { LogTime, Revision } from "../../support/brand.ts";
+import { parseJson } from "../../support/json-shape.ts";
+import { limits } from "../../support/limits.ts";
+import { Lru } from "../../support/lru.ts";
+import { textIn, type Sql, type SqlRow } from "../../support/sql.ts";
+import type { LocalNotes } from "../engine/meta/local-notes.ts";
+import { idleAt, packRateLimit, readRateLimit, standingOf, withEntry, type RateLimit } from "../rate-limits/permits.ts";
+import type { Operation, Outcome } from "../shared/command.ts";
+import type { StoreLimits } from "../shared/store-limits.ts";
+import type { OfType } from "../shared/variants.ts";
+import type { BeforeChange } from "./earlier-rows.ts";
+import { Sweeper } from "./sweeper.ts";
+
+interface Position {
+  readonly now: LogTime;
+  readonly revision: Revision;
+}
+
+export class RateLimits {
+  readonly #sql: Sql;
+  readonly #notes: LocalNotes;
+  readonly #beforeChange: BeforeChange;
+  readonly #sweeper: Sweeper;
+  /** Changes of the current batch that are not in the table yet. Null: the name was reset. */
+  readonly #touched = new Map<string, RateLimit | null>();
+  /** Recently used rows. Reading the table would also write the leader's buffered rows early (`buffered-sql.ts`). */
+  readonly #cache = new Lru<RateLimit>(limits.rateLimits.rememberedNames / 10);
+  /** True if the table may have rows. */
+  #any: boolean;
+  #hasSwept = false;
+
+  constructor(sql: Sql, own: StoreLimits, exists: boolean, notes: LocalNotes, beforeChange: BeforeChange) {
+    this.#sql = sql;
+    this.#notes = notes;
+    this.#beforeChange = beforeChange;
+    const beforeDelete = (id: string): void => beforeChange("rateLimit", id);
+    const { sweepRoundMs } = limits.rateLimits;
+    this.#sweeper = new Sweeper(sql, "rate_limits", "expires", own.clearedOutcomesPerApply, beforeDelete, sweepRoundMs);
+    this.#any = exists && sql.all("SELECT 1 AS one FROM rate_limits LIMIT 1").length > 0;
+  }
+
+  /** K11, K12: takes `cost` permits and up to `extra` more, or none. */
+  take(operation: OfType<Operation, "take-permits">, { now, revision }: Position): Outcome {
+    const { name, limit, perMs, cost, extra, holdMs } = operation;
+    const entries = this.get(name, now)?.entries ?? [];
+    const before = standingOf(entries, operation, now);
+    if (before.retryAfterMs > 0) return { type: "permits", ...before, reserved: 0, revision };
+    const reserved = Math.min(extra, before.remaining - cost);
+    // Reserved permits count as if they were used at the last moment at which the client may hand them out.
+    const at = reserved > 0 ? now + holdMs : now;
+    const after = withEntry(entries, [at, cost + reserved, at + perMs], now);
+    this.#touched.set(name, { id: name, limit, perMs, entries: after });
+    const remaining = before.remaining - cost - reserved;
+    const resetAfterMs = Math.max(before.resetAfterMs, at + perMs - now);
+    return { type: "permits", remaining, retryAfterMs: 0, resetAfterMs, reserved, revision };
+  }
+
+  reset(name: string, { now, revision }: Position): Outcome {
+    const existed = this.get(name, now) !== null;
+    if (existed) this.#touched.set(name, null);
+    return { type: "deleted", existed, revision };
+  }
+
+  /** @returns null if the name is idle. */
+  get(name: string, now: number): RateLimit | null {
+    const touched = this.#touched.get(name);
+    const row = touched === undefined ? (this.#cache.get(name) ?? this.stored(name)) : touched;
+    return row !== null && idleAt(row) > now ? row : null;
+  }
+
+  /** Called at the end of every batch. Writes the changed rows, and deletes some idle ones. */
+  flush(now: LogTime): void {
+    for (const [name, row] of this.#touched) {
+      if (row !== null) this.write(row);
+      else this.#delete(name);
+    }
+    this.sweep(now, this.#touched.size);
+    this.#touched.clear();
+  }
+
+  /** Deletes some idle rows. @returns true if there may be more. */
+  sweep(now: LogTime, written = 0): boolean {
+    if (!this.#any) return false;
+    if (this.#hasSwept) return this.#sweeper.sweep(now, written);
+    // A replica that wakes for single calls would check the same first rows each time. So it notes its first step.
+    this.#hasSwept = true;
+    this.#sweeper.position = this.#notes.get("swept-limits") ?? "";
+    const hasMore = this.#sweeper.sweep(now, written);
+    this.#notes.set("swept-limits", this.#sweeper.position);
+    return hasMore;
+  }
+
+  write(row: RateLimit): void {
+    this.#beforeChange("rateLimit", row.id);
+    const state = JSON.stringify(packRateLimit(row).slice(1));
+    const statement = "INSERT OR REPLACE INTO rate_limits (id, expires, state) VALUES (?, ?, ?)";
+    // As in the other tables, `expires` is the last log time at which the row counts.
+    this.#sql.all(statement, row.id, idleAt(row) - 1, state);
+    this.#cache.set(row.id, row);
+    this.#any = true;
+  }
+
+  #delete(name: string): void {
+    this.#beforeChange("rateLimit", name);
+    this.#sql.all("DELETE FROM rate_limits WHERE id = ?", name);
+    this.#cache.delete(name);
+  }
+
+  /** The row of a name, even if it is idle. */
+  stored(id: string): RateLimit | null {
+    const [row] = this.#any ? this.#sql.all("SELECT id, state FROM rate_limits WHERE id = ?", id) : [];
+    return row === undefined ? null : rateLimitIn(row);
+  }
+
+  /** The rows after a name in their order, idle ones included. */
+  after(id: string, limit: number): readonly RateLimit[] {
+    const statement = "SELECT id, state FROM rate_limits WHERE id > ? ORDER BY id LIMIT ? + 0";
+    return this.#any ? this.#sql.all(statement, id, limit).map(rateLimitIn) : [];
+  }
+
+  /** The names in use among the next `limit` rows with a prefix. `next` continues the list. */
+  page(prefix: string, after: string | null, limit: number, now: number) {
+    const exact = after === null ? this.stored(prefix) : null;
+    const found = [...(exact === null ? [] : [exact]), ...this.after(after ?? prefix, limit + 1)];
+    const rows = found.filter(({ id }) => id.startsWith(prefix));
+    const next = rows.length > limit ? (rows[limit - 1]?.id ?? null) : null;
+    return { rows: rows.slice(0, limit).filter((row) => idleAt(row) > now), next };
+  }
+}
+
+function rateLimitIn(row: SqlRow): RateLimit {
+  const state = parseJson(textIn(row, "state"));
+  const found = Array.isArray(state) ? readRateLimit([textIn(row, "id"), ...(state as readonly unknown[])]) : null;
+  assert(found !== null, "K13 the row of a rate limit must be readable");
+  return found;
+}

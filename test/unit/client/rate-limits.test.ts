@@ -1,0 +1,190 @@
+/** `limit` of the library, against the gateway's routes and one store. */
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { Synod, type LimitOptions } from "../../../src/client/index.ts";
+import { withDeployment } from "../../../src/client/transport/binding.ts";
+import { Gateway } from "../../support/gateway/permissions.ts";
+import { problemOf } from "./scripted-server.ts";
+
+class Server {
+  readonly gateway = new Gateway();
+  requests = 0;
+  /** Runs after the gateway has responded. */
+  afterwards: () => void = () => undefined;
+
+  readonly fetch = async (url: string, init: RequestInit): Promise<Response> => {
+    this.requests += 1;
+    const line = `${init.method} ${url.replace(/^http:\/\/[^/]+(\/ns\/\w+)?/, "")}`;
+    const response = await this.gateway.root.open(line, typeof init.body === "string" ? { body: init.body } : {});
+    this.afterwards();
+    return response;
+  };
+
+  pass(ms: number): void {
+    this.gateway.store.skip(ms);
+    vi.advanceTimersByTime(ms);
+  }
+}
+
+const five = { limit: 5, per: 60 };
+const many = async (count: number, synod: Synod, options: LimitOptions) =>
+  (await Promise.all(Array.from({ length: count }, async () => synod.limit("a", options)))).filter((one) => one.allowed)
+    .length;
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ["Date", "performance"] }));
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+it("takes, peeks, lists and resets a name with any characters", async () => {
+  const synod = new Synod(new Server());
+  const name = "login/../é 😀?#%";
+  expect(await synod.limit(name, { ...five, cost: 5 })).toEqual({
+    allowed: true,
+    remaining: 0,
+    retryAfter: 0,
+    retryAfterMs: 0,
+  });
+  expect(await synod.limit(name, five)).toMatchObject({ allowed: false, retryAfter: 60 });
+  expect(await synod.peekLimit(name, { ...five, limit: 6 })).toMatchObject({ allowed: true, remaining: 1 });
+  expect((await synod.limits({ prefix: "login/../é" }).next()).value).toMatchObject({ name, ...five });
+  expect([await synod.resetLimit(name), await synod.resetLimit(name)]).toEqual([true, false]);
+  expect(await synod.limit(name, five)).toMatchObject({ allowed: true, remaining: 4 });
+});
+
+it.each([
+  ["a", { ...five, cost: 6 }, "limit: cost 6 is above limit 5, so this call can never be allowed"],
+  ["a", { limit: 5 }, "limit: per must be a number"],
+  ["", five, "limit: the name must be"],
+  ["é".repeat(257), five, "1 to 512 bytes"],
+])("refuses the arguments %j %j without a request", async (name, options, message) => {
+  const server = new Server();
+  const call = new Synod(server).limit(name, { ...options, ifUnreachable: "allow" } as LimitOptions);
+  await expect(call).rejects.toMatchObject({
+    code: "invalid-argument",
+    message: expect.stringContaining(message) as unknown,
+  });
+  expect(server.requests).toBe(0);
+});
+
+it("[K14] concurrent calls share a request, and refused calls send none until retryAfter", async () => {
+  const server = new Server();
+  const synod = new Synod(server);
+  expect([await many(64, synod, five), server.requests]).toEqual([5, 1]);
+  server.pass(59_000);
+  expect([await synod.limit("a", five), server.requests]).toMatchObject([{ allowed: false, retryAfter: 1 }, 1]);
+  server.pass(1_000);
+  expect(await synod.limit("a", five)).toMatchObject({ allowed: true });
+  synod.close();
+  await expect(synod.limit("a", five)).rejects.toMatchObject({ code: "closed" });
+});
+
+it.each([1, 3])("[K15] %i calls whose response is lost take their permits once", async (count) => {
+  const server = new Server();
+  server.afterwards = () => {
+    if (server.requests === 1) throw new Error("the connection was reset");
+  };
+  const synod = new Synod(server);
+  expect([await many(count, synod, five), server.requests]).toEqual([count, 2]);
+  expect(await synod.peekLimit("a", five)).toMatchObject({ remaining: 5 - count });
+});
+
+describe("a reserve", () => {
+  const options = { limit: 100, per: 60, reserve: 10 };
+
+  it("[K12] serves later calls without a request, until a tenth of the period has passed since it was asked for", async () => {
+    const server = new Server();
+    const synod = new Synod(server);
+    server.afterwards = () => server.pass(2_000);
+    expect(await synod.limit("a", options)).toMatchObject({ allowed: true, remaining: 99 });
+    server.pass(3_999);
+    expect([await synod.limit("a", { ...options, cost: 3 }), server.requests]).toMatchObject([{ remaining: 96 }, 1]);
+    server.pass(1);
+    expect([await synod.limit("a", options), server.requests]).toMatchObject([{ remaining: 89 }, 2]);
+  });
+
+  it.each([true, false])("takes no more than concurrent callers need (share: %s)", async (share) => {
+    const server = new Server();
+    const synod = new Synod(server, { share });
+    expect([await many(64, synod, options), server.requests]).toEqual([64, share ? 1 : 7]);
+    expect(await synod.peekLimit("a", options)).toMatchObject({ remaining: 30 });
+    expect(await many(64, synod, options)).toBe(36);
+  });
+
+  it("serves its other callers if the first one aborts", async () => {
+    const synod = new Synod(new Server());
+    const controller = new AbortController();
+    const first = synod.limit("a", { ...options, signal: controller.signal });
+    const others = many(3, synod, options);
+    controller.abort(new Error("gone"));
+    await expect(first).rejects.toThrow("gone");
+    expect(await others).toBe(3);
+  });
+});
+
+describe("while Synod cannot be reached", () => {
+  const silent = { fetch: async () => new Promise<Response>(() => undefined) };
+
+  it.each([{}, { reserve: 3 }])("[K16] a call fails, unless its caller has chosen a result %j", async (more) => {
+    const synod = new Synod(silent);
+    const options = { ...five, ...more, timeout: 0.01 };
+    await expect(synod.limit("a", options)).rejects.toMatchObject({ code: "deadline" });
+    const error = { code: "deadline" };
+    expect(await synod.limit("a", { ...options, ifUnreachable: "allow" })).toMatchObject({ allowed: true, error });
+    expect(await synod.limit("a", { ...options, ifUnreachable: "refuse" })).toMatchObject({
+      allowed: false,
+      retryAfter: 1,
+      error,
+    });
+    synod.close();
+  });
+
+  it.each([
+    [401, "unauthorized", false],
+    [429, "rate-limited", true],
+    [507, "quota-exceeded", true],
+  ])("[K16] an answer with %i is an error in any case", async (status, code, retryable) => {
+    const problem = { ...problemOf(status, code), retryable, outcome: "not-applied" };
+    const synod = new Synod({ fetch: async () => Response.json(problem, { status }) });
+    for (const count of [1, 2])
+      await expect(many(count, synod, { ...five, ifUnreachable: "allow" })).rejects.toMatchObject({ code });
+  });
+});
+
+describe("in a Worker", () => {
+  beforeEach(() => void vi.stubGlobal("WebSocketPair", class {}));
+
+  it("[K14] the clients of one binding, token and namespace share refusals and reserves", async () => {
+    const [server, env] = [new Server(), {}];
+    const client = (options = {}, deployment = env) =>
+      new Synod(withDeployment(deployment, { fetch: server.fetch }), options);
+    const options = { limit: 3, per: 60, reserve: 3 };
+    const results = [];
+    for (let call = 0; call < 6; call += 1) results.push((await client().limit("a", options)).allowed);
+    expect([results, server.requests]).toEqual([[true, true, true, false, false, false], 2]);
+    const own = () => new Synod("http://synod", { fetch: server.fetch });
+    const others = [
+      client({ token: "t" }),
+      client({ namespace: "b" }),
+      client({ headers: { a: "b" } }),
+      client({}, {}),
+    ];
+    for (const other of [...others, own(), own()]) await other.limit("a", options);
+    expect(server.requests).toBe(8);
+  });
+
+  it("[G14] a call does not wait for the reserve that an earlier call has asked for", async () => {
+    const server = new Server();
+    let calls = 0;
+    const binding = {
+      fetch: async (url: string, init: RequestInit) =>
+        (calls += 1) === 1 ? new Promise<Response>(() => undefined) : server.fetch(url, init),
+    };
+    const [first, options] = [new Synod(binding), { limit: 100, per: 60, reserve: 10 }];
+    const stuck = first.limit("a", options).catch(() => undefined);
+    await expect.poll(() => calls).toBe(1);
+    expect(await new Synod(binding).limit("a", options)).toMatchObject({ allowed: true });
+    first.close();
+    await stuck;
+  });
+});

@@ -1,0 +1,146 @@
+/** Reads a rate limit without taking permits, lists the names in use, and resets a name. */
+import * as v from "valibot";
+import { standingOf } from "../../../../src/store/rate-limits/permits.ts";
+import { byteString, bytesOf, textOf, utf8 } from "../../../../src/support/bytes.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { onPrefix } from "../../../../src/tokens/needs.ts";
+import { about, cursorField, fields, integer, named, seconds } from "../../../http/bodies/schemas.ts";
+import { jsonResponse } from "../../../http/responses/responses.ts";
+import { encodeCursor, foreignCursor, nameCursorParameter } from "../../../http/routing/cursors.ts";
+import { invalidQuery, textParameter, wholeParameter, type Parameter } from "../../../http/routing/parameters.ts";
+import { needs } from "../../../http/routing/permissions.ts";
+import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
+import { read } from "../../../replica-client/reads.ts";
+import { readCodes, readResponseHeaders, writeCodes } from "../../../replica-client/route-parts.ts";
+import { writeHeaders, writeResponseHeaders } from "../../../replica-client/route-parts.ts";
+import { write } from "../../../replica-client/writes.ts";
+import { memoryKey } from "../taking.ts";
+import { demandOf, meanings, nameSegment, perRule, perSchema, standingFields, standingToJson } from "./limit-json.ts";
+
+const { nameBytes, permits, perSeconds } = limits.rateLimits;
+const path = "/limits/{+name}";
+const segments = { name: nameSegment };
+
+const limitParameter = wholeParameter("limit", `${meanings.limit}; required`, 1, permits);
+const costParameter = wholeParameter("cost", meanings.cost, 1, permits);
+const perParameter: Parameter<number> = {
+  name: "per",
+  about: `${meanings.per}; required`,
+  schema: { type: "number", minimum: 0.001, maximum: perSeconds },
+  read(bytes) {
+    const per = Number(textOf(bytes));
+    if (v.is(perSchema, per)) return per;
+    throw invalidQuery(`per ${perRule}`);
+  },
+};
+
+const peekRoute = route({
+  id: "peekLimit",
+  method: "GET",
+  path,
+  segments,
+  about: "whether a call would be allowed, without taking permits",
+  permission: needs("path", "limits:read"),
+  parameters: [limitParameter, perParameter, costParameter, ...consistencyParameters],
+  responses: {
+    200: { about: "The permits", json: named("LimitStanding", fields(standingFields)), headers: readResponseHeaders },
+  },
+  problems: readCodes,
+  example: {
+    url: "/limits/login/ada?limit=5&per=60",
+    status: 200,
+    response: { allowed: true, remaining: 5, retryAfter: 0, retryAfterMs: 0, resetAfterMs: 0 },
+  },
+});
+
+const resetRoute = route({
+  id: "resetLimit",
+  method: "DELETE",
+  path,
+  segments,
+  about: "make all permits of a rate limit available again",
+  permission: needs("path", "limits:reset"),
+  headers: writeHeaders,
+  responses: {
+    200: {
+      about: "The name is idle",
+      json: fields({ reset: about("False if the name was idle already", v.boolean()) }),
+      headers: writeResponseHeaders,
+    },
+  },
+  problems: writeCodes,
+  example: { after: ["takeLimit"], url: "/limits/login/ada", status: 200, response: { reset: true } },
+});
+
+const prefixParameter = textParameter("prefix", "Names that begin with this text; by default all", nameBytes);
+const pageParameter = wholeParameter(
+  "limit",
+  "The most names in one page; by default 100",
+  1,
+  limits.requests.pageKeys,
+);
+const cursorParameter = nameCursorParameter((after) => (after.length > nameBytes ? null : textOf(bytesOf(after))));
+const listedSchema = fields({
+  name: v.string(),
+  limit: about("That of the last allowed call, like `per`", integer),
+  per: seconds,
+  ...standingFields,
+});
+
+const listRoute = route(
+  {
+    id: "listLimits",
+    method: "GET",
+    path: "/limits",
+    about: "the names of rate limits that are in use",
+    permission: needs("query", "limits:read"),
+    parameters: [prefixParameter, pageParameter, cursorParameter, ...consistencyParameters],
+    responses: {
+      200: {
+        about: "One page, by name. It may be empty and still have a cursor",
+        json: named("LimitPage", fields({ limits: v.array(listedSchema), cursor: cursorField })),
+        headers: readResponseHeaders,
+      },
+    },
+    problems: [...readCodes, "invalid-cursor"],
+    example: { url: "/limits?prefix=login/", status: 200, response: { limits: [], cursor: null } },
+  },
+  ({ query }) => [onPrefix("limits:read", query.get(prefixParameter) ?? "")],
+);
+
+export const inspectRoutes: readonly Served[] = [
+  served(peekRoute, peek),
+  served(resetRoute, reset),
+  served(listRoute, list),
+];
+
+async function peek({ params: { name }, query, context }: Call<typeof peekRoute>): Responds<typeof peekRoute> {
+  const [limit, per] = [query.get(limitParameter), query.get(perParameter)];
+  if (limit === null || per === null) throw invalidQuery("limit and per are required, as in ?limit=5&per=60");
+  const demand = demandOf({ limit, per, cost: query.get(costParameter) ?? 1 }, "invalid-query");
+  const { result, headers } = await read(context, consistencyIn(query), { type: "rate-limit", name }, "rate-limits");
+  return jsonResponse(standingToJson(standingOf(result.rows[0]?.entries ?? [], demand, result.now)), 200, headers);
+}
+
+async function reset({ request, params: { name }, context }: Call<typeof resetRoute>): Responds<typeof resetRoute> {
+  const requested = { method: "DELETE", path: `/limits/${name}`, condition: "always", body: new Uint8Array(0) };
+  const operation = { type: "reset-limit", name } as const;
+  const { outcome, headers } = await write(context, request.headers, requested, operation, "deleted");
+  context.memory.limitRefusals.forget(memoryKey(context, name));
+  return jsonResponse({ reset: outcome.existed }, 200, headers);
+}
+
+async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
+  const [prefix, after] = [query.get(prefixParameter) ?? "", query.get(cursorParameter)];
+  if (after !== null && !after.startsWith(prefix)) throw foreignCursor();
+  const limit = query.get(pageParameter) ?? limits.requests.defaultPageKeys;
+  const wanted = { type: "rate-limits", prefix, after, limit } as const;
+  const { result, revision, headers } = await read(context, consistencyIn(query), wanted, "rate-limits");
+  const listed = result.rows.map((row) => {
+    const standing = standingOf(row.entries, { ...row, cost: 1 }, result.now);
+    return { name: row.id, limit: row.limit, per: row.perMs / 1000, ...standingToJson(standing) };
+  });
+  const cursor = result.next === null ? null : encodeCursor({ revision, after: byteString(utf8(result.next)) });
+  return jsonResponse({ limits: listed, cursor }, 200, headers);
+}

@@ -1,0 +1,85 @@
+/**
+ * Takes the permits of rate limits, or repeats a recent refusal from the gateway's memory (SPEC K14). The route must have
+ * checked the permission for each name, because a refusal from memory passes no other check.
+ */
+import { assert } from "../../../src/support/assert.ts";
+import type { WriteRequest } from "../../../src/replica/messages.ts";
+import type { Outcome } from "../../../src/store/shared/command.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { Demand, Standing } from "../../../src/support/refusal-memory.ts";
+import type { RequestContext } from "../../context.ts";
+import { briefIdentity, freshIdentity } from "../../http/identity.ts";
+import { Problem, problemOf } from "../../http/responses/problems.ts";
+import { askBatch } from "../../replica-client/batches.ts";
+import { askReplicas } from "../../replica-client/stages.ts";
+import { expectOutcome, writeRequest } from "../../replica-client/writes.ts";
+
+export interface Take {
+  readonly name: string;
+  readonly demand: Demand;
+  /** The most permits to reserve besides the cost. */
+  readonly extra: number;
+  /** The client's idempotency key. */
+  readonly key: string | null;
+}
+
+export interface Taken extends Standing {
+  readonly reserve?: { readonly reserved: number; readonly reservedMs: number };
+}
+
+/** The key of a name in the gateway's memory. One isolate may serve several clusters. */
+export const memoryKey = ({ config, namespace }: RequestContext, name: string): string =>
+  `${config.cluster}\0${namespace}\0${name}`;
+
+const remembered = (context: RequestContext, { name, demand }: Take): Standing | null =>
+  context.memory.limitRefusals.find(memoryKey(context, name), demand, context.now());
+
+function holdMsOf({ demand, extra }: Take): number {
+  const { reserveMinMs, reserveMaxMs } = limits.rateLimits;
+  return extra === 0 ? 0 : Math.min(Math.max(Math.floor(demand.perMs / 10), reserveMinMs), reserveMaxMs);
+}
+
+function requestOf(context: RequestContext, take: Take): WriteRequest {
+  const { name, demand, extra, key } = take;
+  const parts = [name, demand.limit, demand.perMs, demand.cost, extra];
+  const identity = key === null ? freshIdentity(context.random) : briefIdentity(context, key, parts);
+  const operation = { type: "take-permits", name, ...demand, extra, holdMs: holdMsOf(take) } as const;
+  return writeRequest(context, { identity, guard: null, operation });
+}
+
+/** @throws {Problem} if the command was not applied. */
+function takenBy(context: RequestContext, take: Take, outcome: Outcome, inDoubt: boolean): Taken {
+  const { outcome: permits } = expectOutcome(outcome, "permits", inDoubt, {});
+  context.memory.limitRefusals.note(memoryKey(context, take.name), take.demand, permits, context.now());
+  const { reserved } = permits;
+  return reserved === 0 ? permits : { ...permits, reserve: { reserved, reservedMs: holdMsOf(take) } };
+}
+
+/** A single write, which may share a call with those of other requests. @throws {Problem} */
+export async function takeOne(context: RequestContext, take: Take): Promise<Taken> {
+  const refusal = remembered(context, take);
+  if (refusal !== null) return refusal;
+  const { reply, inDoubt } = await askReplicas(context, requestOf(context, take));
+  assert(reply.type === "outcome", "a write is answered with an outcome");
+  return takenBy(context, take, reply.outcome, inDoubt);
+}
+
+/** @param takes a problem stands for a call that is not permitted. @returns the result of each call. */
+export async function takeAll(
+  context: RequestContext,
+  takes: readonly (Take | Problem)[],
+): Promise<readonly (Taken | Problem)[]> {
+  const known = takes.map((one) => (one instanceof Problem ? one : (remembered(context, one) ?? one)));
+  const open = known.filter((one) => "demand" in one);
+  const requests = open.length > 1 ? open.map((one) => requestOf(context, one)) : [];
+  const parts = requests.length === 0 ? null : askBatch(context, requests);
+  const resultOf = async (take: Take, at: number): Promise<Taken> => {
+    if (parts === null) return takeOne(context, take);
+    const part = (await parts)[at];
+    if (part?.type === "problem") throw part.problem;
+    assert(part?.reply.type === "outcome", "a write is answered with an outcome");
+    return takenBy(context, take, part.reply.outcome, part.inDoubt);
+  };
+  let sent = 0;
+  return Promise.all(known.map(async (one) => ("demand" in one ? resultOf(one, sent++).catch(problemOf) : one)));
+}
