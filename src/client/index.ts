@@ -2,7 +2,15 @@
 export { SynodError } from "./error.ts";
 export type { ErrorCode, Outcome } from "./error.ts";
 export type { Interval } from "./interval.ts";
-export type { AddResult, EnqueueOptions, JobQueue, QueueClient, QueueSettings, QueueShown } from "./jobs/job-queue.ts";
+export type {
+  AddResult,
+  EnqueueOptions,
+  JobQueue,
+  QueueClient,
+  QueueSettings,
+  QueueShown,
+  Waiting,
+} from "./jobs/job-queue.ts";
 export type { HistoryOptions } from "./keys/history.ts";
 export type { GetOptions, Listing, PageOptions } from "./keys/listing.ts";
 export { op } from "./keys/operation.ts";

@@ -663,6 +663,8 @@ export interface JobJson {
   readonly id: string;
   readonly queue: string;
   readonly state: JobStateJson;
+  /** Why it waits. */
+  readonly waiting?: WaitingJson;
   readonly key?: string;
   readonly group?: string;
   /** The run that added the job. */
@@ -720,6 +722,8 @@ export interface JobPageJson {
     readonly id: string;
     readonly queue: string;
     readonly state: JobStateJson;
+    /** Why it waits. */
+    readonly waiting?: WaitingJson;
     readonly key?: string;
     readonly group?: string;
     /** The run that added the job. */
@@ -988,6 +992,8 @@ export interface ListedQueueJson {
     readonly dead: number;
     readonly cancelled: number;
   };
+  /** Why it waits. */
+  readonly waiting?: WaitingJson;
   /** The data, large checkpoints and long errors of waiting, running and dead jobs. */
   readonly bytes: number;
   /** Where a Worker has a handler for the queue: the export `Jobs`, or a service binding. */
@@ -1144,6 +1150,8 @@ export interface PartJson {
 
 export interface PartPageJson {
   readonly state: "pending" | "running" | "done" | "failed" | "cancelled";
+  /** Why it waits. */
+  readonly waiting?: WaitingJson;
   /** The step is done without having run. */
   readonly skipped?: true;
   readonly jobs?: {
@@ -1370,6 +1378,8 @@ export interface QueueJson {
     readonly dead: number;
     readonly cancelled: number;
   };
+  /** Why it waits. */
+  readonly waiting?: WaitingJson;
   /** The data, large checkpoints and long errors of waiting, running and dead jobs. */
   readonly bytes: number;
   /** Where a Worker has a handler for the queue: the export `Jobs`, or a service binding. */
@@ -1431,6 +1441,8 @@ export interface QueueSettingsJson {
   readonly bytes?: unknown;
   /** Ignored, so that the response of `GET` can be sent back. */
   readonly pending?: unknown;
+  /** Ignored, so that the response of `GET` can be sent back. */
+  readonly waiting?: unknown;
   /** Ignored, so that the response of `GET` can be sent back. */
   readonly oldestReadyAt?: unknown;
   /** Ignored, so that the response of `GET` can be sent back. */
@@ -1647,6 +1659,8 @@ export interface RunJson {
   readonly workflow: string;
   readonly version: number;
   readonly state: RunStateJson;
+  /** Why it waits. */
+  readonly waiting?: WaitingJson;
   readonly error?: string;
   readonly key?: string;
   readonly group?: string;
@@ -1677,6 +1691,8 @@ export interface RunPageJson {
     readonly workflow: string;
     readonly version: number;
     readonly state: RunStateJson;
+    /** Why it waits. */
+    readonly waiting?: WaitingJson;
     readonly error?: string;
     readonly key?: string;
     readonly group?: string;
@@ -1698,6 +1714,8 @@ export type RunStateJson = "running" | "done" | "failed" | "cancelled";
 
 export interface RunStepJson {
   readonly state: "pending" | "running" | "done" | "failed" | "cancelled";
+  /** Why it waits. */
+  readonly waiting?: WaitingJson;
   /** The step is done without having run. */
   readonly skipped?: true;
   readonly jobs?: {
@@ -2129,6 +2147,47 @@ export type TxnResultJson =
         readonly value: number;
       };
     };
+
+export interface WaitingJson {
+  /** The kind of cause. Later versions may add kinds. */
+  readonly reason:
+    | "paused"
+    | "no-worker"
+    | "push-refused"
+    | "backoff"
+    | "stopping"
+    | "concurrency"
+    | "rate"
+    | "group"
+    | "workers-busy"
+    | "delivery"
+    | "ready"
+    | "delay"
+    | "event"
+    | "timer"
+    | "running"
+    | "job";
+  /** The cause in words, for people. */
+  readonly message: string;
+  /** The wait will not end until a person acts. */
+  readonly stalled?: true;
+  /** No worker has asked for a job since then, in ms since 1970. */
+  readonly since?: number;
+  /** When this wait ends, in ms since 1970. */
+  readonly until?: number;
+  /** The queue in which the job waits. */
+  readonly queue?: string;
+  /** The id of the job that is waited for. */
+  readonly job?: string;
+  /** The step of the run that waits. */
+  readonly step?: string;
+  /** The event that the step waits for. */
+  readonly event?: string;
+  /** The group that is at a limit. */
+  readonly group?: string;
+  /** The first line of the last error, up to 200 characters. */
+  readonly error?: string;
+}
 
 export interface WatchChangesJson {
   readonly revision: number;

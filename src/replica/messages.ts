@@ -24,6 +24,7 @@ import type { EndedReload, ReloadReason } from "../store/engine/meta/reload.ts";
 import type { EventPosition, EventQuery, StoreEvent } from "../store/engine/history/events.ts";
 import type { Claimable } from "../store/jobs/queues/claim-reads.ts";
 import type { JobsFound, JobsWanted } from "../store/jobs/listing.ts";
+import type { Wait, WaitsWanted } from "../store/jobs/waits/wait.ts";
 import type { Outline, OutlineWanted, PageWanted, WaitLists } from "../store/engine/keys/outline.ts";
 import type { RangePosition } from "../store/engine/keys/ranges.ts";
 import type { KeyRange, RangeQuery, RangeResult, Transaction, TxnResponse } from "../store/shared/transaction.ts";
@@ -182,6 +183,7 @@ export type Query =
   | ({ readonly type: "jobs" } & JobsWanted)
   | { readonly type: "named-jobs"; readonly queue: string; readonly names: readonly string[] }
   | { readonly type: "claimable"; readonly queue: string }
+  | ({ readonly type: "waits" } & WaitsWanted)
   /** One page of a backup. The reader chooses `id`. On the first page, the replica opens a snapshot under that id. */
   | { readonly type: "backup"; readonly id: string; readonly cursor: string | null }
   /** The applied slot, and whether the namespace waits for a restore. */
@@ -287,6 +289,7 @@ export type QueryResult =
   /** `next` is where to continue. Its index is 0 exactly if all events of the earlier revisions were returned. */
   | { readonly type: "events"; readonly events: readonly StoreEvent[]; readonly next: EventPosition }
   | ({ readonly type: "claimable" } & Claimable)
+  | { readonly type: "waits"; readonly waits: readonly (readonly Wait[])[] }
   /** `page` is null if the replica no longer has the snapshot of this backup. */
   | { readonly type: "backup"; readonly page: BackupPage | null }
   | { readonly type: "position"; readonly slot: Slot; readonly isClosed: boolean }

@@ -13,6 +13,8 @@ import { claimable, claimedJobs, namedJobs, nothingClaimable, type Claimable } f
 import type { ClaimedJob } from "./jobs/queues/exchange.ts";
 import { isJobLease } from "./jobs/storage/keys.ts";
 import { findJobs, type JobsFound, type JobsWanted } from "./jobs/listing.ts";
+import type { Wait, WaitsWanted } from "./jobs/waits/wait.ts";
+import { findWaits } from "./jobs/waits/waits.ts";
 import { wholeNamespace, type TimerList } from "./jobs/storage/order.ts";
 import { rowEvents, withRows } from "./jobs/storage/row-reads.ts";
 import { jobsOfLease } from "./jobs/storage/running.ts";
@@ -241,6 +243,10 @@ export abstract class StoreReader {
 
   jobs(wanted: JobsWanted, now = 0): JobsFound {
     return this.hasTables ? findJobs(this.tables, wanted, Math.max(now, this.logTime)) : { jobs: [], next: null };
+  }
+
+  waits(wanted: WaitsWanted, now: number): readonly (readonly Wait[])[] {
+    return this.hasTables ? findWaits(this.tables, wanted, Math.floor(Math.max(now, this.logTime))) : [];
   }
 
   /** The time of the first timer in a list. Infinity if there is none. Reads no row unless the timers have changed. */

@@ -43,7 +43,7 @@ function plainQuery<const Type extends string, const Entries extends v.ObjectEnt
   return { since, fields: fields as RequiredFields<v.InferOutput<typeof schema>>, schema, pack: unchanged };
 }
 
-const { original, jobsAndAtomic, administration } = logSemantics;
+const { original, jobsAndAtomic, administration, jobRulesOf040 } = logSemantics;
 
 const limitName = text(limits.rateLimits.nameBytes);
 
@@ -122,11 +122,13 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
   },
   jobs: {
     ...plainQuery("jobs", jobsAndAtomic, {
+      newest: v.exactOptional(v.literal(true)),
       queue: readBy((value) => (isQueueName(value) ? value : null), "a queue's name"),
       which: v.picklist(jobLists),
       after: v.nullable(text(4096)),
       limit: pageLimit,
     }),
+    fields: { queue: fromStart, which: fromStart, after: fromStart, limit: fromStart, newest: jobRulesOf040 },
     coalesces: false,
   },
   "named-jobs": {
@@ -139,6 +141,14 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
   claimable: {
     ...plainQuery("claimable", jobsAndAtomic, { queue: text(limits.jobs.queueNameCharacters) }),
     coalesces: true,
+  },
+  waits: {
+    ...plainQuery("waits", jobRulesOf040, {
+      of: v.picklist(["queue", "jobs", "runs"]),
+      owner: text(limits.jobs.queueNameCharacters),
+      names: v.pipe(v.array(text(20)), v.maxLength(limits.requests.pageKeys)),
+    }),
+    coalesces: false,
   },
   backup: {
     ...plainQuery("backup", administration, { id: text(64), cursor: v.nullable(text(8192)) }),

@@ -7,6 +7,7 @@ import { logTime } from "../support/brand.ts";
 import type { QueryResult } from "../replica/messages.ts";
 import { refusals } from "../store/commands/outcome-codec.ts";
 import { packRateLimit, readRateLimit } from "../store/rate-limits/permits.ts";
+import { waitReasons } from "../store/jobs/waits/wait.ts";
 import { isAuthor } from "../store/shared/stored-names.ts";
 import type { StoreEvent } from "../store/engine/history/events.ts";
 import {
@@ -44,6 +45,12 @@ const event = v.pipe(
   })),
 );
 const leaseState = v.strictObject({ id: leaseSchema, ttlMs: whole, remainingMs: whole, granted: v.boolean() });
+const waitText = v.exactOptional(v.string());
+const wait = v.strictObject({
+  ...{ reason: v.picklist(waitReasons), message: v.string(), stalled: v.exactOptional(v.literal(true)) },
+  ...{ since: v.exactOptional(whole), until: v.exactOptional(whole) },
+  ...{ queue: waitText, job: waitText, step: waitText, event: waitText, group: waitText, error: waitText },
+});
 
 const packEvent = ({ type, entry: after, previous, author }: StoreEvent) => [
   type,
@@ -157,6 +164,7 @@ export const resultCodec = objectCodecOf<QueryResult>({
     schema: v.strictObject({ type: v.literal("claimable"), inMs: v.nullable(whole), leaseMs: whole }),
     pack: unchanged,
   },
+  waits: { schema: v.strictObject({ type: v.literal("waits"), waits: v.array(v.array(wait)) }), pack: unchanged },
   backup: {
     schema: v.strictObject({
       type: v.literal("backup"),

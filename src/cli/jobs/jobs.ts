@@ -57,7 +57,8 @@ export const job = command({
     ...alwaysJson,
     ...connectionFlags,
   },
-  notes: `wait prints the job when it has ended. Its exit code is 1 unless the job is done.
+  notes: `get says in "waiting" why a job waits. synod queue find looks a job up by its key.
+wait prints the job when it has ended. Its exit code is 1 unless the job is done.
 ${connectionNotes}`,
   run: async ({ values, switches, words: [verb, id = ""] }) =>
     explained(async () => {

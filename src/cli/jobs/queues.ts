@@ -24,7 +24,7 @@ const forms = [
   "set NAME [SETTINGS] [--lease SECONDS] [--attempt-timeout SECONDS] [--attempts N] [--backoff SECONDS] [--concurrency N] [--per-group N] [--ordered true|false] [--rate N/SECONDS] [--rate-per-group N/SECONDS]",
   "pause NAME",
   "resume NAME",
-  "jobs NAME [--state STATE]",
+  "jobs NAME [--state STATE] [--newest]",
   "find NAME KEY",
   "retry NAME [--state dead|cancelled]",
   "clear NAME --state STATE",
@@ -36,6 +36,7 @@ const booleans = ["true", "false"] as const;
 
 const flags = {
   state: { value: "STATE", about: states.join(", "), offers: states },
+  newest: { about: "list the newest job first" },
   ages: { about: "add since when the oldest ready job of each queue has waited" },
   lease: { value: "SECONDS", about: "for which a worker may be silent" },
   "attempt-timeout": { value: "SECONDS", about: "after which an attempt fails, or none" },
@@ -65,6 +66,7 @@ export const queue = command({
   flags,
   notes: `set keeps the settings that it does not name. SETTINGS is JSON, as for PATCH /queues/NAME.
 retry, clear and delete wait until all jobs are changed. Synod continues if the command is ended.
+get, list and jobs say in "waiting" why jobs wait.
 find has the exit code 1 if no job has the key.
 ${connectionNotes}`,
   run: async (invocation) =>
@@ -83,7 +85,10 @@ ${connectionNotes}`,
       const state = readChoice("--state", values.state, states);
       if (verb === "get" || verb === "pause" || verb === "resume") return printResponse(await named[verb]());
       if (verb === "set") return printResponse(await named.update(settingsOf(argument, values)));
-      if (verb === "jobs") return printEach(named.jobs(state ?? "waiting"));
+      if (verb === "jobs") {
+        const order = invocation.switches.has("newest") ? "newest" : "oldest";
+        return printEach(named.jobs(state ?? "waiting", { order }));
+      }
       if (verb === "find") return named.find(argument ?? "").then((found) => printResponse(found, found !== null));
       if (verb === "delete") return finish(named, await named.delete());
       if (verb === "retry")

@@ -50,7 +50,8 @@ const runStates = ["running", "done", "failed", "cancelled"] as const;
 
 const runForms = [
   "start WORKFLOW [INPUT] [--key TEXT] [--group TEXT] [--priority NUMBER] [--deadline SECONDS]",
-  "list WORKFLOW [--state STATE]",
+  "list WORKFLOW [--state STATE] [--newest]",
+  "find WORKFLOW KEY",
   "get ID",
   "wait ID",
   "parts ID STEP",
@@ -75,11 +76,13 @@ export const run = command({
       about: "running (default), done, failed or cancelled",
       offers: runStates,
     },
+    newest: { about: "list the newest run first" },
     from: { value: "STEP", about: "repeat this step and all that depend on it" },
     json: { about: "start prints JSON, as the others always do" },
     ...connectionFlags,
   },
   notes: `INPUT and DATA are JSON, or text. start prints the run's id.
+get and list say in "waiting" what a run waits for. find has the exit code 1 if no run has the key.
 wait prints the run when it has ended. Its exit code is 1 unless the run is done.
 ${connectionNotes}`,
   run: async (invocation) =>
@@ -99,8 +102,14 @@ ${connectionNotes}`,
           print(switches.has("json") ? line({ id }) : `${id}\n`);
           return 0;
         }
-        case "list":
-          return printEach(synod.workflow(name).runs({ state: readChoice("--state", values.state, runStates) }));
+        case "list": {
+          const state = readChoice("--state", values.state, runStates);
+          return printEach(synod.workflow(name).runs({ state, order: switches.has("newest") ? "newest" : "oldest" }));
+        }
+        case "find": {
+          const found = await synod.workflow(name).find(second);
+          return printResponse(found, found !== null);
+        }
         case "wait": {
           const ended = await synod.run(name).ended();
           return printResponse(ended, ended.state === "done");

@@ -9,23 +9,27 @@ import type {
   PushJson,
   QueueJson,
   QueueSettingsJson,
+  WaitingJson,
 } from "../json-types.ts";
 import { callRules, checkArgument, is, knownOptions, type CallOptions, type Rule } from "../options.ts";
 import type { Resource, WaitOptions } from "../transport/resource.ts";
 import type { Buildable, Options, Released } from "../released.ts";
-import { elementsOf, plainMethods } from "./methods.ts";
+import { elementsOf, keyQuery, orderQuery, orderRules, plainMethods, type OrderOptions } from "./methods.ts";
 
 export interface EnqueueOptions extends Options<Omit<NewJobJson, "data">> {}
 
 export interface QueueSettings extends Omit<
   QueueSettingsJson,
-  "queue" | "jobs" | "bytes" | "pending" | "oldestReadyAt" | "pushBackoff" | "handler" | "revision"
+  "queue" | "jobs" | "bytes" | "pending" | "oldestReadyAt" | "pushBackoff" | "handler" | "waiting" | "revision"
 > {}
 
 export interface QueueShown extends QueueSettings, Released<Omit<QueueJson, keyof QueueSettings>, "jobs"> {
   /** The settings for pushing jobs to a URL. A response has the names of their headers, but not the values. */
   readonly push?: (PushJson & Partial<QueueJson["push"]>) | null;
 }
+
+/** Why a job, a queue, a run or a step waits: the member `waiting` of each. */
+export interface Waiting extends WaitingJson {}
 
 export interface AddResult extends AddResultJson {}
 
@@ -48,9 +52,10 @@ export interface QueueClient<Data = unknown> {
   resume(options?: CallOptions): Promise<QueueSettings>;
   /** Adds up to 1,000 jobs with one request. */
   add(jobs: readonly (EnqueueOptions & WithData<Data>)[], options?: CallOptions): Promise<readonly AddResult[]>;
-  /** The job that has this key. */
+  /** The job that has this key, in any state. Null if there is none. */
   find(key: string, options?: CallOptions): Promise<ListedJob | null>;
-  jobs(state: State, options?: CallOptions): AsyncGenerator<ListedJob, void>;
+  /** The jobs in one state. A waiting job says in `waiting` why it waits. */
+  jobs(state: State, options?: OrderOptions): AsyncGenerator<ListedJob, void>;
   /**
    * Runs all jobs of a state again. Like `clear` and `delete`, it waits up to `wait` seconds (default: 30) for the end
    * of the change. If the result is not `finished`, Synod continues the change in the background.
@@ -89,18 +94,12 @@ export function jobQueue(call: Resource): QueueClient {
     },
     async find(key, options) {
       checkArgument("the key", key, is.string);
-      return (
-        (
-          await plain(
-            "find",
-            "GET",
-            `/jobs?${new URLSearchParams({ key }).toString().replaceAll("+", "%20")}`,
-          )<JobPageJson>(options)
-        ).jobs[0] ?? null
-      );
+      return (await plain("find", "GET", `/jobs${keyQuery(key)}`)<JobPageJson>(options)).jobs[0] ?? null;
     },
-    async *jobs(state, options) {
-      yield* elementsOf<ListedJob>(call, `/jobs${stateQuery(state, isState)}&`, "jobs", options);
+    async *jobs(state, given) {
+      const path = `/jobs${stateQuery(state, isState)}&`;
+      const options = knownOptions("jobs", given, orderRules);
+      yield* elementsOf<ListedJob>(call, path + orderQuery(options), "jobs", { signal: options?.signal });
     },
     retry: async (state = "dead", options?: WaitOptions) =>
       bulk("retry", "POST", `/retry${stateQuery(state, is.oneOf("dead", "cancelled"))}`, options),

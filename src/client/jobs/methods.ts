@@ -1,5 +1,5 @@
 /** Builds the methods that queues, schedules, workflows and runs have in common. */
-import { callRules, knownOptions, type CallOptions } from "../options.ts";
+import { callRules, is, knownOptions, type CallOptions } from "../options.ts";
 import type { Resource } from "../transport/resource.ts";
 import { pagesOf, type Paged } from "../reads.ts";
 
@@ -11,6 +11,19 @@ export const plainMethods =
     const options = knownOptions(`${kind}.${name}`, given, callRules);
     return call(method, rest, options, body);
   };
+
+export interface OrderOptions extends CallOptions {
+  /** `newest` lists the newest first. Default: `oldest`, which lists waiting jobs in the order of their queue. */
+  readonly order?: "oldest" | "newest" | undefined;
+}
+
+export const orderRules = { ...callRules, order: is.oneOf("oldest", "newest") };
+
+/** The default is not sent, because servers before 0.4.0 do not know the parameter. */
+export const orderQuery = (options: OrderOptions | undefined): string =>
+  options?.order === "newest" ? "order=newest&" : "";
+
+export const keyQuery = (key: string): string => `?${new URLSearchParams({ key }).toString().replaceAll("+", "%20")}`;
 
 /**
  * Iterates a list that the API returns page by page.

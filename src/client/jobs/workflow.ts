@@ -1,6 +1,6 @@
 /** Workflows and their runs. A workflow is data: its steps name queues, and ordinary workers do their jobs. */
-import { elementsOf, plainMethods } from "./methods.ts";
-import { callRules, is, knownOptions, orDigits } from "../options.ts";
+import { elementsOf, keyQuery, orderQuery, orderRules, plainMethods, type OrderOptions } from "./methods.ts";
+import { callRules, checkArgument, is, knownOptions, orDigits } from "../options.ts";
 import type { EnqueueOptions } from "./job-queue.ts";
 import type { PartJson, RunChangedJson, RunJson, RunPageJson, StepJson } from "../json-types.ts";
 import type { Resource, WaitOptions } from "../transport/resource.ts";
@@ -52,7 +52,7 @@ interface DeadlineOptions extends CallOptions {
 type RunListed = RunPageJson["runs"][number];
 type Steps = Readonly<Record<string, Step>>;
 
-/** The type for a test double of a workflow: `runs` is optional. See also `WorkflowClient`. */
+/** The type for a test double of a workflow: `find` and `runs` are optional. See also `WorkflowClient`. */
 export type Workflow = Buildable<WorkflowClient, "get" | "put" | "delete" | "start">;
 
 /** What `synod.workflow(name)` returns. */
@@ -63,8 +63,10 @@ export interface WorkflowClient {
   delete(options?: CallOptions): Promise<unknown>;
   /** Starts a run, or returns the one that has this `key`. */
   start(input?: unknown, options?: DeadlineOptions & Pick<EnqueueOptions, "key" | "group" | "priority">): Promise<Run>;
-  /** The runs in one state, by default `running`. */
-  runs(options?: CallOptions & { readonly state?: RunJson["state"] | undefined }): AsyncGenerator<RunListed, void>;
+  /** The run that has this key, in any state. Null if there is none. */
+  find(key: string, options?: CallOptions): Promise<RunListed | null>;
+  /** The runs in one state, by default `running`. A running one says in `waiting` what it waits for. */
+  runs(options?: OrderOptions & { readonly state?: RunJson["state"] | undefined }): AsyncGenerator<RunListed, void>;
 }
 
 export interface Run {
@@ -102,12 +104,16 @@ export function workflow(call: Resource, runOf: (id: string) => Run): WorkflowCl
       });
       return runOf((await call<RunChangedJson>("POST", "/runs", options, { ...options, signal: undefined, input })).id);
     },
+    async find(key, options) {
+      checkArgument("the key", key, is.string);
+      return (await plain("find", "GET", `/runs${keyQuery(key)}`)<RunPageJson>(options)).runs[0] ?? null;
+    },
     async *runs(given) {
       const options = knownOptions("workflow.runs", given, {
-        ...callRules,
+        ...orderRules,
         state: is.oneOf("running", "done", "failed", "cancelled"),
       });
-      yield* elementsOf<RunListed>(call, `/runs?state=${options?.state ?? "running"}&`, "runs", {
+      yield* elementsOf<RunListed>(call, `/runs?state=${options?.state ?? "running"}&${orderQuery(options)}`, "runs", {
         signal: options?.signal,
       });
     },

@@ -87,6 +87,8 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
       return { type: "jobs", jobs: store.namedJobs(query.queue, query.names), next: null };
     case "claimable":
       return { type: "claimable", ...store.claimable(query.queue, clock) };
+    case "waits":
+      return { type: "waits", waits: store.waits(query, clock) };
     default: {
       const found = withinLimits(store, (reads) => lookUp(reads, query));
       if (found?.type !== "services" || !("counts" in query)) return found ?? tooManyKeys(store);
@@ -184,6 +186,7 @@ const examinesMany: Readonly<Record<Query["type"], boolean>> = {
   jobs: false,
   "named-jobs": false,
   claimable: false,
+  waits: false,
   backup: false,
   position: false,
   "rate-limit": false,

@@ -4,8 +4,8 @@
  */
 import { isJobName, leasesOf, partsOf, recordKey, type JobName } from "./storage/keys.ts";
 import { longestWaiting } from "./queues/longest-wait.ts";
+import { newestFirst, placeIn, type Listed } from "./newest-first.ts";
 import { lists } from "./storage/order.ts";
-import type { JobState } from "./storage/record.ts";
 import { runningAfter } from "./storage/running.ts";
 import { limits } from "../../support/limits.ts";
 import type { JobTables } from "./storage/tables.ts";
@@ -27,16 +27,12 @@ export interface JobsWanted {
   /** `next` of the previous page. */
   readonly after: string | null;
   readonly limit: number;
+  readonly newest?: true;
 }
 
 export interface JobsFound {
   readonly jobs: readonly Entry[];
   readonly next: string | null;
-}
-
-interface Listed {
-  readonly job: JobName;
-  readonly position: readonly (string | number)[];
 }
 
 export function findJobs(
@@ -57,7 +53,7 @@ export function findJobs(
     taken += 1;
     if (entry !== null) jobs.push(entry);
   }
-  const last = listed.length > taken ? listed[taken - 1] : undefined;
+  const last = listed.length > taken || listed.at(-1)?.job === "" ? listed[taken - 1] : undefined;
   return { jobs, next: last === undefined ? null : JSON.stringify(last.position) };
 }
 
@@ -73,8 +69,10 @@ function oldest(tables: Pick<JobTables, "jobRows" | "jobOrder">, queue: string, 
 
 function pageOf(
   tables: Pick<JobTables, "jobRows" | "leases" | "jobOrder">,
-  { queue, which, after, limit }: JobsWanted,
+  { queue, which, after, limit, newest }: JobsWanted,
 ): readonly Listed[] {
+  if (which === "oldest") return [];
+  if (newest) return newestFirst(tables, queue, which, after, limit);
   const { jobOrder } = tables;
   const position = after === null ? null : positionIn(after);
   if (isOfRuns(which)) {
@@ -83,7 +81,6 @@ function pageOf(
     const runs = jobOrder.page(queue, "runs", { group: which.replace(" runs", ""), after: last, limit });
     return runs.map((one) => ({ job: one.name, position: [one.rank, one.name] }));
   }
-  if (which === "oldest") return [];
   // A cursor without four elements belongs to another list, and is ignored.
   if (which !== "running") return jobOrder.listed(queue, which, position?.length === 4 ? position : null, limit);
   const [lease, key] = (position ?? []).map(String);
@@ -91,9 +88,13 @@ function pageOf(
   return own.map((one) => ({ job: partsOf(one.key)?.rest ?? "", position: [one.lease, one.key] }));
 }
 
-/** True if the text is a position in a list of jobs with this state. */
-export function isPositionIn(queue: string, state: JobState, text: string): boolean {
-  const [list] = positionIn(text) ?? [];
+/** False if `after` is a position in another list, or in the other order. */
+export function continuesList({ queue, which: state, after, newest }: JobsWanted): boolean {
+  if (after === null || state === "oldest") return true;
+  if (newest) return placeIn(state, after) !== null;
+  // A list of runs begins again after any other position that it does not know.
+  if (isOfRuns(state)) return placeIn(state, after) === null;
+  const [list] = positionIn(after) ?? [];
   if (state === "running") return typeof list === "string" && list.startsWith(leasesOf(queue));
   return state === "waiting" ? list === lists.ready || list === lists.delayed : list === lists[state];
 }

@@ -20,6 +20,7 @@ export const logSemantics = {
    * only waiting jobs fill a queue (J15), a refusing push URL is tried with different jobs (J29), retries change (J42),
    * and long integers are compared exactly.
    * Transactions can add to counters (V6). Rate limits are new (K11).
+   * A queue stores since when no worker has asked for a job (J51).
    */
   jobRulesOf040: 7,
 } as const;

@@ -69,6 +69,20 @@ export const jobLimits = {
   jobsMovedPerClaim: 1000,
   /** The retried or delayed jobs that are read to find a queue's longest-waiting job. Further jobs are sampled. */
   jobsReadForAge: 1000,
+  /** After a job could have started, a worker that already asks has taken it within this time, in ms. */
+  noWorkerMs: 1000,
+  /** A queue without a worker counts as stalled after this time, in ms. A restart of a worker takes less. */
+  stalledMs: 10_000,
+  /** The part of an error that the reason of a wait quotes, in characters. */
+  waitErrorCharacters: 200,
+  /** The open jobs of a step that are read to find one that waits. */
+  waitJobsOfStep: 10,
+  /** The records that are read to explain one page of runs. Limits the time, and the size of the result. */
+  waitReads: 15_000,
+  /** The further jobs that are read to fill one page of waiting jobs, newest first. The page may end early. */
+  jobsReadForNewest: 2000,
+  /** The running jobs of a queue that are sorted to list the newest first. */
+  runningSorted: 50_000,
   /** The highest and the default priority of a job. 0 is the lowest. */
   jobPriorityMax: 9,
   jobPriority: 5,

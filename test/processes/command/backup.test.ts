@@ -70,7 +70,7 @@ it("restores everything into a deployment that knows nothing of the old one", as
   for (const path of ["/kv?prefix=", "/services/web", `/jobs/${job}`, `/runs/${started}`, "/schedules/yearly"]) {
     const [was, is] = [await call(old + path), await call(restored + path)].map(({ status, json }) =>
       JSON.stringify({ status, json }, (field, value: unknown) =>
-        /^(revision|index|remaining)$/.test(field) ? 0 : value,
+        /^(revision|index|remaining|waiting)$/.test(field) ? 0 : value,
       ),
     );
     expect(is).toEqual(was);

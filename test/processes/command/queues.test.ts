@@ -34,6 +34,27 @@ it("replaces, finds, cancels, retries and deletes jobs", async () => {
   expect((await synod("queue find mail a+b")).code).toBe(1);
 });
 
+it("finds jobs and runs by key, lists the newest first, and prints why they wait", async () => {
+  await synod("queue pause held");
+  const { id: job } = await client().enqueue("held", 1);
+  await client()
+    .workflow("order")
+    .put({ pack: { queue: "held" } });
+  const first = await client().workflow("order").start(null, { key: "a+b" });
+  const second = await client().workflow("order").start();
+  const waiting = { reason: "paused", message: expect.stringContaining("The queue held is paused.") as string };
+  for (const line of ["queue get held", `job get ${job}`, `run get ${first.id}`, "run find order a+b"])
+    expect(await jsonOf(line)).toMatchObject({ waiting });
+  const linesOf = async (line: string) =>
+    (await synod(line)).stdout
+      .trim()
+      .split("\n")
+      .map((text): unknown => JSON.parse(text));
+  expect(await linesOf("run list order --newest")).toMatchObject([{ id: second.id, waiting }, { id: first.id }]);
+  expect(await linesOf("queue jobs held --newest")).toMatchObject([{ run: second.id, waiting }, {}, { id: job }]);
+  expect((await synod("run find order other")).code).toBe(1);
+});
+
 it.each([
   ["queue clear mail", "--state is needed"],
   ["queue delete mail --state dead", "--state does not belong"],

@@ -87,12 +87,12 @@ async function sendRequests(
   return exchanges;
 }
 
-/** Leaves out what changes by itself: the revision of the whole store, and the time that a lease has left. */
+/** Leaves out what changes by itself: the revision of the whole store, the time that a lease has left, and why jobs wait. */
 async function readAll(site: Site, paths: readonly string[]): Promise<readonly string[]> {
   const texts: string[] = [];
   for (const path of paths) {
     const { text } = await site.exchange(site.root, [`GET ${path}`]);
-    texts.push(text.replaceAll(/"(revision|index|remaining)":[\d.]+/g, ""));
+    texts.push(text.replaceAll(/"(revision|index|remaining)":[\d.]+|"waiting":\{"reason"[^}]*\}/g, ""));
   }
   return texts;
 }

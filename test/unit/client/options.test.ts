@@ -47,7 +47,10 @@ const signatures: readonly (readonly [readonly unknown[], string])[] = [
   [[], "service.instances service.pick service.changes queue.get queue.pause queue.resume queue.delete"],
   [[], "schedule.get schedule.delete schedule.pause schedule.resume schedule.start"],
   [[], "workflow.get workflow.delete workflow.runs run.get run.ended run.cancel run.retry"],
-  [["dead"], "service.instance service.deregister queue.find queue.jobs queue.retry queue.clear run.parts"],
+  [
+    ["dead"],
+    "service.instance service.deregister queue.find queue.jobs queue.retry queue.clear run.parts workflow.find",
+  ],
 ];
 const methods = signatures.flatMap(([args, names]) => names.split(" ").map((path) => ({ path, args })));
 

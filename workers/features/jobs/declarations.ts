@@ -37,6 +37,10 @@ export async function declarationsOf(
   return { byQueue: new Map(answers.flatMap((one) => one ?? []).toReversed()), isComplete: !answers.includes(null) };
 }
 
+/** The declarations for a request of the gateway. */
+export const declarationsIn = async (context: RequestContext): Promise<Declarations> =>
+  declarationsOf(context.handlerSources?.() ?? [], context.namespace, (ms, then) => context.after(ms, then));
+
 async function declaredBy(
   source: HandlerSource,
   namespace: string,

@@ -4,6 +4,7 @@ import { textOf } from "../../../src/support/bytes.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { Entry } from "../../../src/store/shared/entry.ts";
 import type { JobResult, JobCommand } from "../../../src/store/jobs/commands.ts";
+import type { JobsWanted } from "../../../src/store/jobs/listing.ts";
 import * as keys from "../../../src/store/jobs/storage/keys.ts";
 import type { JobName } from "../../../src/store/jobs/storage/keys.ts";
 import { readJob, type JobRecord } from "../../../src/store/jobs/storage/record.ts";
@@ -114,17 +115,11 @@ export async function jobEnded(context: RequestContext, queue: string, name: Job
 export async function listJobs(
   context: RequestContext,
   consistency: Consistency,
-  wanted: Parameters<typeof readPage>[2],
+  wanted: JobsWanted,
 ): Promise<
   { readonly jobs: readonly FoundJob[]; readonly next: string | null } & Pick<Read<"jobs">, "revision" | "headers">
 > {
-  const { result, revision, headers } = await readPage(context, consistency, wanted);
+  const { result, revision, headers } = await read(context, consistency, { type: "jobs", ...wanted }, "jobs");
   const jobs = result.jobs.map((entry) => jobIn(wanted.queue, keys.partsOf(entry.key)?.rest ?? "", entry, null));
   return { jobs: jobs.filter(isShown), next: result.next, revision, headers };
 }
-
-const readPage = async (
-  context: RequestContext,
-  consistency: Consistency,
-  wanted: { queue: string; which: JobRecord["state"] | "oldest"; after: string | null; limit: number },
-): Promise<Read<"jobs">> => read(context, consistency, { type: "jobs", ...wanted }, "jobs");

@@ -1,14 +1,24 @@
-/** Reads a run of a workflow with its steps and their results, all at one revision, and waits for its end. */
+/** Reads a run of a workflow with its steps and their results, all at one revision, waits for its end, and lists runs. */
 import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
+import type { JobsWanted } from "../../../src/store/jobs/listing.ts";
+import { partsOf } from "../../../src/store/jobs/storage/keys.ts";
 import { storedText } from "../../../src/store/jobs/storage/record.ts";
 import { prefixRange } from "../../../src/store/shared/transaction.ts";
 import { readSteps, type StepDefinition } from "../../../src/store/jobs/workflows/definition.ts";
-import { inputKey, pinnedKey, resultKey, runKey, stepKey } from "../../../src/store/jobs/workflows/keys.ts";
+import {
+  inputKey,
+  pinnedKey,
+  resultKey,
+  runKey,
+  stepKey,
+  uniqueRunKey,
+} from "../../../src/store/jobs/workflows/keys.ts";
 import type { RunName } from "../../../src/store/jobs/workflows/keys.ts";
 import { runForm, stepForm, type RunRecord, type StepRecord } from "../../../src/store/jobs/workflows/record.ts";
 import { isWaitOver, type RequestContext, type Wait } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
+import { read } from "../../replica-client/reads.ts";
 import { changesIn, readUntil } from "../../replica-client/watching/read-until.ts";
 import { readJobRecords, type ReadAt } from "./job-records.ts";
 
@@ -81,4 +91,35 @@ export async function resultsOf(
     if (entry !== undefined) results.set(step, storedText(entry.value));
   }
   return results;
+}
+
+export interface ListedRuns extends ReadAt {
+  readonly runs: readonly { readonly run: string; readonly record: RunRecord }[];
+  readonly next: string | null;
+}
+
+/** One page of a workflow's runs in one state. */
+export async function listRuns(
+  context: RequestContext,
+  consistency: Consistency,
+  wanted: JobsWanted,
+): Promise<ListedRuns> {
+  const { result, revision, headers } = await read(context, consistency, { type: "jobs", ...wanted }, "jobs");
+  const runs = result.jobs.map(({ key, value }) => ({ run: partsOf(key)?.rest ?? "", record: runForm.read(value) }));
+  return { runs, next: result.next, revision, headers };
+}
+
+/** The run that has this client-chosen `key`, as a list of at most one run. */
+export async function runWithKey(
+  context: RequestContext,
+  consistency: Consistency,
+  workflow: string,
+  key: string,
+): Promise<ListedRuns> {
+  const { entries, ...at } = await readJobRecords(context, consistency, [uniqueRunKey(workflow, key)]);
+  const [run] = [...entries.values()].map(({ value }) => storedText(value));
+  if (run === undefined) return { runs: [], next: null, ...at };
+  const found = await readJobRecords(context, at.revision, [runKey({ workflow, run })]);
+  const runs = [...found.entries.values()].map(({ value }) => ({ run, record: runForm.read(value) }));
+  return { runs: runs.filter(({ record }) => record.deletedTo === null), next: null, ...at };
 }

@@ -91,6 +91,8 @@ function needsOfQuery(query: Query): readonly Need[] {
       return [onName("limits:read", query.name)];
     case "rate-limits":
       return [query.after?.startsWith(query.prefix) === false ? onlyRoot : onPrefix("limits:read", query.prefix)];
+    case "waits":
+      return [onName("jobs:read", query.owner)];
     case "instances":
       return [onName("services:read", query.lookup.service)];
     case "services":

@@ -5,7 +5,7 @@
  */
 import { limits } from "../../../support/limits.ts";
 import { ageOf } from "../storage/keys.ts";
-import { restsUntil } from "./next-start.ts";
+import { restsUntil, type QueueView } from "./next-start.ts";
 import { priorityRankOf, rankOfGroup, type JobOrder, type Placed } from "../storage/order.ts";
 import { tendBy } from "./queue-timer.ts";
 import { blockingStart, withStart } from "./rate.ts";
@@ -17,7 +17,7 @@ type Aside = Pick<GroupState, "aside" | "asideRank">;
 const notAside: Aside = { aside: null, asideRank: 0 };
 
 /** J11: true if the jobs of a group run one after the other, also when one of them fails. */
-export const isOrdered = ({ settings }: OpenQueue): boolean => settings.perGroup === 1 && settings.ordered;
+export const isOrdered = ({ settings }: QueueView): boolean => settings.perGroup === 1 && settings.ordered;
 
 /** Applies the queue's limits to a group. @param group has a `rank` if it has a ready job. */
 export function placeGroup(work: QueueWork, queue: OpenQueue, name: string, group: GroupState): GroupState {

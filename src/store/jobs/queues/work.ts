@@ -297,6 +297,10 @@ export class JobWork {
     for (const queue of this.#queues.values()) {
       if (this.hasJobRows) settleQueue(this, queue);
       queue.state = withPushTimer(this.order, queue, this.now, this.hasJobRows);
+      const next = this.nextClaimAt(queue);
+      // J51: while a job can start before and after the command, the time from which it could start stays.
+      if (this.hasRulesOf040 && (next !== queue.nextBefore || (queue.state.claimableAt === 0 && this.hasChanges)))
+        queue.state = { ...queue.state, claimableAt: next === Infinity ? 0 : next };
       const { name, state, groups } = queue;
       this.#putIfChanged(stateKey(name), queueText(state));
       for (const [group, one] of groups) {
@@ -304,7 +308,7 @@ export class JobWork {
         else this.#putIfChanged(groupKey(name, group), groupText(one));
       }
       const isNews = queue.wasUnavailable && isAvailableIn020(this.order, queue);
-      if (isNews || this.nextClaimAt(queue) < queue.nextBefore) this.put(wakeKey(name), "");
+      if (isNews || next < queue.nextBefore) this.put(wakeKey(name), "");
     }
     this.#records.write();
     this.#jobs.endClaims();

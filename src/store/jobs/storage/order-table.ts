@@ -40,6 +40,8 @@ const selectAround = `SELECT * FROM (SELECT rank, name, entries, 1 AS holds FROM
     WHERE ${inList} AND (rank, name) <= (?, ?) ORDER BY rank DESC, name DESC LIMIT 1)
   UNION ALL SELECT * FROM (SELECT rank, name, NULL, 0 FROM job_order
     WHERE ${inList} AND (rank, name) > (?, ?) ORDER BY rank, name LIMIT 1)`;
+const selectLastBefore = `SELECT rank, name, entries FROM job_order
+  WHERE ${inList} AND (rank, name) < (?, ?) ORDER BY rank DESC, name DESC LIMIT 1`;
 const primaryKey = "queue, list, grp, rank, name";
 const selectBefore = `SELECT ${primaryKey}, entries FROM job_order WHERE (${primaryKey}) <= (?, ?, ?, ?, ?)
   ORDER BY queue DESC, list DESC, grp DESC, rank DESC, name DESC LIMIT 1`;
@@ -80,6 +82,24 @@ export class OrderTable {
 
   after(list: OrderList, entry: Placed, limit: number): readonly Placed[] {
     return this.#read(list, entry, false, limit);
+  }
+
+  /** The last entries of a list before `entry`, the last one first. Null: from the end of the list. */
+  before(list: OrderList, entry: Placed | null, limit: number): readonly Placed[] {
+    this.flush();
+    const found: Placed[] = [];
+    const end = entry ?? { rank: Number.MAX_SAFE_INTEGER, name: "" };
+    for (let from = end; found.length < limit;) {
+      const [row] = this.#sql.all(selectLastBefore, ...list, from.rank, from.name);
+      if (row === undefined) break;
+      found.push(
+        ...entriesIn(row)
+          .filter((one) => compare(one, end) < 0)
+          .toReversed(),
+      );
+      from = placedIn(row);
+    }
+    return found.slice(0, limit);
   }
 
   #read(list: OrderList, from: Placed, isIncluded: boolean, limit: number): readonly Placed[] {

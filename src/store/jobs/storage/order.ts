@@ -186,6 +186,11 @@ export class JobOrder {
     return after === null ? this.#table.first(which, from, limit) : this.#table.after(which, after, limit);
   }
 
+  /** A page of a list in reverse order. @param before the end of the previous page. */
+  pageFromEnd(queue: string, list: ListName, group: string, before: Placed | null, limit: number): readonly Placed[] {
+    return this.#table.before([queue, lists[list], group], before, limit);
+  }
+
   /** Jobs of one state, in order. Waiting jobs are ready or delayed. @param after the end of the previous page. */
   listed(
     queue: string,

@@ -259,6 +259,8 @@ export interface QueueState {
   /** The counter of the round robin among groups. A group that starts a job gets its value, and so goes to the back. */
   readonly turn: number;
   readonly claims: number;
+  /** J51: the log time from which a claim has found, or will find, a job that none has taken. 0: none, or unknown. */
+  readonly claimableAt: number;
   /** The last delayed job that was made ready, with its time. All earlier delayed jobs are ready, too. */
   readonly movedTo: readonly [readyAt: number, job: string];
   /** Jobs by state. Delayed ones count as waiting. */
@@ -294,6 +296,7 @@ export interface QueueState {
 export const newQueue: QueueState = {
   turn: 0,
   claims: 0,
+  claimableAt: 0,
   movedTo: [0, ""],
   waiting: 0,
   running: 0,

@@ -4,7 +4,7 @@
  * and is then replaced by a row (SPEC J26). Reads do not depend on the cache (SPEC L3).
  */
 import { revision, type ByteString, type Revision } from "../../../support/brand.ts";
-import { byteString, bytesOf, isAscii, prefixEnd, utf8 } from "../../../support/bytes.ts";
+import { byteString, bytesOf, isAscii, prefixEnd, utf8, type BytesOrText } from "../../../support/bytes.ts";
 import { bytesIn, numberIn, textIn, type Sql, type SqlValue } from "../../../support/sql.ts";
 import type { AppliedSemantics } from "../../engine/meta/applied-semantics.ts";
 import { isRowKey, jobSpaceOf } from "../../shared/key-space.ts";
@@ -116,6 +116,29 @@ export class JobRows {
     // The search ends at the last row found, so that it does not pass over all deleted keys of the span.
     const earlier = this.#keysIn({ ...span, until: own[limit - 1] ?? span.until }, limit);
     return [...own, ...earlier].toSorted().slice(0, limit);
+  }
+
+  /** The last entries with a prefix before a key, the last one first, from both rows and ordinary keys. */
+  valuesBefore(
+    prefix: ByteString,
+    until: ByteString,
+    limit: number,
+  ): readonly { readonly key: ByteString; readonly value: BytesOrText }[] {
+    const span = { ...spanOf(prefix), until };
+    this.flush();
+    const own = this.#sql
+      .all(
+        `SELECT key, value FROM job_rows WHERE ${inSpan(span)} ORDER BY key DESC LIMIT ? + 0`,
+        ...boundsOf(span),
+        limit,
+      )
+      .map((row) => ({ key: byteString(bytesIn(row, "key")), value: textIn(row, "value") }));
+    if (this.holds(prefix) && !this.mayHaveKeys(prefix)) return own;
+    const backwards = { ...keysOnly, sort: { ...keysOnly.sort, descending: true } };
+    const earlier = this.#keys
+      .page({ ...span, from: own[limit - 1]?.key ?? span.from }, newest, { limit, maxBytes: Infinity }, backwards)
+      .rows.map(({ key }) => ({ key, value: this.value(key) ?? "{}" }));
+    return [...own, ...earlier].toSorted((a, b) => (a.key < b.key ? 1 : -1)).slice(0, limit);
   }
 
   #keysIn(span: KeySpan, limit: number): readonly ByteString[] {

@@ -9,6 +9,7 @@ import type { FoundJob } from "../jobs.ts";
 import type { ParsedJson, RequestBody } from "../../../http/bodies/bodies.ts";
 import { about, anyJson, fields, integer, named, timestamp, type FieldsJson } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
+import { waitingField } from "./waiting-json.ts";
 
 /** @param at the field's path in the body. @throws {Problem} if the value is too large. */
 export function jsonTextOf(value: unknown, at: string): string {
@@ -49,6 +50,7 @@ export const jobFields = {
   id: v.string(),
   queue: v.string(),
   state: jobStateSchema,
+  waiting: waitingField,
   key: v.optional(v.string()),
   group: v.optional(v.string()),
   run: about("The run that added the job", v.optional(v.string())),

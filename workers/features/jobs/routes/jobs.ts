@@ -20,6 +20,8 @@ import {
 } from "../../../replica-client/route-parts.ts";
 import { jobFields, jobIn, jobStateSchema, jobToJson } from "./job-json.ts";
 import { idIn, requestPartsOf } from "./requests.ts";
+import { whyJobsWait } from "../waiting.ts";
+import { waitingJson } from "./waiting-json.ts";
 
 const jobSchema = named("Job", fields({ ...jobFields, revision: revisionField }));
 const changedSchema = named(
@@ -123,7 +125,8 @@ async function get({ request, params, query, context }: Call<typeof getRoute>): 
     waitMs === 0
       ? await jobs.jobNamed(context, consistencyIn(query), queue, job)
       : await jobs.jobEnded(context, queue, job, { until: context.now() + waitMs, signal: request.signal });
-  return jsonResponse({ ...jobToJson(found.job), revision: found.revision }, 200, found.headers);
+  const waiting = waitingJson((await whyJobsWait(context, found.revision, [found.job])).get(job));
+  return jsonResponse({ ...jobToJson(found.job), ...waiting, revision: found.revision }, 200, found.headers);
 }
 
 async function change(

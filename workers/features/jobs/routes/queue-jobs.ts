@@ -1,7 +1,7 @@
 /** The jobs of a queue at `/queues/{queue}/jobs`: adding them, and listing them by state or by key. */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
-import { isPositionIn } from "../../../../src/store/jobs/listing.ts";
+import { continuesList } from "../../../../src/store/jobs/listing.ts";
 import { jobStates } from "../../../../src/store/jobs/storage/record.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { invalid } from "../../../http/bodies/fields.ts";
@@ -25,9 +25,19 @@ import {
 import { jobToJson, withoutRounding } from "./job-json.ts";
 import { addedToJson, jobFields, jobSchema, newJob } from "./new-job.ts";
 import { addedSchema, addResultsSchema, jobPageSchema, type listedJobSchema } from "./queue-schemas.ts";
-import { cursorOf, resourceSegment, pageIn, pageParameters, requestPartsOf } from "./requests.ts";
+import {
+  cursorOf,
+  orderIn,
+  orderParameter,
+  resourceSegment,
+  pageIn,
+  pageParameters,
+  requestPartsOf,
+} from "./requests.ts";
 import { onName } from "../../../../src/tokens/needs.ts";
 import { foreignCursor } from "../../../http/routing/cursors.ts";
+import { whyJobsWait } from "../waiting.ts";
+import { waitingJson } from "./waiting-json.ts";
 
 const path = "/queues/{queue}/jobs";
 const segments = { queue: resourceSegment("a queue") };
@@ -90,7 +100,7 @@ const listRoute = route({
   segments,
   about: "the jobs of a queue by state, page by page, or the job with a key",
   permission: needs("path", "jobs:read"),
-  parameters: [stateParameter, keyParameter, ...pageParameters, ...consistencyParameters],
+  parameters: [stateParameter, keyParameter, orderParameter, ...pageParameters, ...consistencyParameters],
   responses: {
     200: { about: "A page of jobs, and the cursor of the next one", json: jobPageSchema, headers: readResponseHeaders },
   },
@@ -145,17 +155,21 @@ async function list({ params, query, context }: Call<typeof listRoute>): Respond
     if (after !== null) throw invalidQuery("key and cursor exclude each other");
     const { jobs: found, revision, headers } = await jobWithKey(context, consistencyIn(query), queue, key);
     const matching = found.filter(({ record }) => record.state === (state ?? record.state));
-    return jsonResponse({ jobs: matching.map(jobToJson), cursor: null, revision }, 200, headers);
+    const waits = await whyJobsWait(context, revision, matching);
+    const shown = matching.map((one) => ({ ...jobToJson(one), ...waitingJson(waits.get(one.job)) }));
+    return jsonResponse({ jobs: shown, cursor: null, revision }, 200, headers);
   }
   const which = state ?? "waiting";
   // A position is valid only in its own queue, so a cursor begins with the queue's name. Those of version 0.2.0 don't.
   const name = `${queue} `;
   const position = after?.startsWith(name) === true ? after.slice(name.length) : after;
-  if (position !== null && !isPositionIn(queue, which, position)) throw foreignCursor();
-  const wanted = { queue, which, after: position, limit };
+  const wanted = { queue, which, after: position, limit, ...orderIn(query) };
+  if (!continuesList(wanted)) throw foreignCursor();
   const { jobs: found, next, revision, headers } = await jobs.listJobs(context, consistencyIn(query), wanted);
   const cursor = cursorOf(revision, next === null ? null : name + next);
-  return jsonResponse({ jobs: found.map(listedJobToJson), cursor, revision }, 200, headers);
+  const waits = await whyJobsWait(context, revision, found);
+  const listed = found.map((one) => ({ ...listedJobToJson(one), ...waitingJson(waits.get(one.job)) }));
+  return jsonResponse({ jobs: listed, cursor, revision }, 200, headers);
 }
 
 /** A job as a list shows it: large data is replaced by its size. `GET /jobs/{id}` returns the data. */

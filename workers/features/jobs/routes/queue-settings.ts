@@ -50,7 +50,7 @@ export const settingsSchema = named(
     startWithin: about("Seconds after which a job that never started is dead", v.optional(durationSchema(1))),
     push: about("Synod sends the jobs to a URL", v.optional(v.nullable(pushSchema))),
     paused: about("No job starts. Unchanged if it is left out", v.optional(v.boolean())),
-    ...{ queue: ignored, jobs: ignored, bytes: ignored, pending: ignored },
+    ...{ queue: ignored, jobs: ignored, bytes: ignored, pending: ignored, waiting: ignored },
     ...{ oldestReadyAt: ignored, pushBackoff: ignored, handler: ignored, revision: ignored },
   }),
 );

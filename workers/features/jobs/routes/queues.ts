@@ -10,8 +10,7 @@ import { jsonResponse } from "../../../http/responses/responses.ts";
 import { flagParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import type { RequestContext } from "../../../context.ts";
-import { changesFor, declarationsOf, type Declarations } from "../declarations.ts";
+import { changesFor, declarationsIn, type Declarations } from "../declarations.ts";
 import * as jobs from "../jobs.ts";
 import { listQueues, oldestReadyTimes, queueNamed } from "../queues.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
@@ -29,6 +28,8 @@ import { cursorOf, resourceSegment, pageIn, pageParameters, requestPartsOf } fro
 import { onName } from "../../../../src/tokens/needs.ts";
 import { visiblePage, type PageWanted } from "../visible-pages.ts";
 import { lookingUpQueues } from "../permissions.ts";
+import { whyQueuesWait } from "../waiting.ts";
+import { waitingJson } from "./waiting-json.ts";
 
 const path = "/queues/{queue}";
 const segments = { queue: resourceSegment("a queue") };
@@ -171,9 +172,6 @@ export const queueRoutes: readonly Served[] = [
   served(resumeRoute, async (call) => setPaused(call, false)),
 ];
 
-const declarationsIn = async (context: RequestContext): Promise<Declarations> =>
-  declarationsOf(context.handlerSources?.() ?? [], context.namespace, (ms, then) => context.after(ms, then));
-
 /** A queue with a handler is shown with the settings that its next job will get (J45). */
 function queueToJson({ name, settings, state }: QueueView, { byQueue }: Declarations) {
   const declared = settings.push === null ? byQueue.get(name) : undefined;
@@ -203,8 +201,10 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
   } = await visiblePage(context, pageIn(query), ({ name }: QueueView) => name, readPage);
   const times = query.get(agesParameter) === true ? await oldestReadyTimes(context, revision, queues) : null;
   const declarations = await declarationsIn(context);
+  const waits = await whyQueuesWait(context, revision, queues, declarations);
   const listed = queues.map((one) => ({
     ...queueToJson(one, declarations),
+    ...waitingJson(waits.get(one.name)),
     ...(times && { oldestReadyAt: times.get(one.name) ?? null }),
   }));
   return jsonResponse({ queues: listed, cursor: cursorOf(revision, next), revision }, 200, headers);
@@ -214,7 +214,9 @@ async function show({ params: { queue }, query, context }: Call<typeof showRoute
   const { revision, headers, ...found } = await queueNamed(context, consistencyIn(query), queue);
   // Report `oldestReadyAt`, because a job that has waited long is the first sign that the queue has no worker.
   const oldestReadyAt = (await oldestReadyTimes(context, revision, [found])).get(queue) ?? null;
-  const shown = queueToJson(found, await declarationsIn(context));
+  const declarations = await declarationsIn(context);
+  const waits = await whyQueuesWait(context, revision, [found], declarations);
+  const shown = { ...queueToJson(found, declarations), ...waitingJson(waits.get(queue)) };
   return jsonResponse({ ...shown, oldestReadyAt, revision }, 200, headers);
 }
 

@@ -8,7 +8,7 @@ import { cursorParameter, encodeCursor } from "../../../http/routing/cursors.ts"
 import type { RequestParts } from "../../../http/identity.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";
 import { about } from "../../../http/bodies/schemas.ts";
-import { wholeParameter } from "../../../http/routing/parameters.ts";
+import { choiceParameter, wholeParameter } from "../../../http/routing/parameters.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import type { Query } from "../../../http/routing/query.ts";
 import type { Segment } from "../../../http/routing/segments.ts";
@@ -88,6 +88,15 @@ export const requestPartsOf = (method: string, path: string, body: Uint8Array = 
 const limitParameter = wholeParameter("limit", "Entries in one page; by default 100", 1, limits.requests.pageKeys);
 
 export const pageParameters = [limitParameter, cursorParameter];
+
+export const orderParameter = choiceParameter("order", "`newest`: the newest first; `oldest` by default", [
+  "oldest",
+  "newest",
+]);
+
+/** The order of a list of jobs or runs. The default is left out, because replicas before 0.4.0 do not know the field. */
+export const orderIn = (query: Query): { readonly newest?: true } =>
+  query.get(orderParameter) === "newest" ? { newest: true } : {};
 
 export function pageIn(query: Query): PageWanted {
   const cursor = query.get(cursorParameter);

@@ -7,6 +7,7 @@ import { runStates, type PartRecord, type RunRecord } from "../../../../src/stor
 import { about, anyJson, fields, integer, named, timestamp } from "../../../http/bodies/schemas.ts";
 import type { FieldsJson, Json } from "../../../http/bodies/schemas.ts";
 import type { FoundStep } from "../runs.ts";
+import { waitingField } from "./waiting-json.ts";
 
 const runStateSchema = named("RunState", v.picklist(runStates));
 
@@ -15,6 +16,7 @@ export const runFields = {
   workflow: v.string(),
   version: integer,
   state: runStateSchema,
+  waiting: waitingField,
   error: v.optional(v.string()),
   key: v.optional(v.string()),
   group: v.optional(v.string()),
@@ -28,6 +30,7 @@ export const runChangedSchema = named("RunChanged", fields({ id: v.string(), sta
 
 export const stepFields = {
   state: v.picklist(["pending", ...runStates]),
+  waiting: waitingField,
   skipped: about("The step is done without having run", v.optional(v.literal(true))),
   jobs: v.optional(fields({ open: integer, done: integer, failed: integer })),
   until: about("The end of its wait, in ms since 1970", v.optional(integer)),

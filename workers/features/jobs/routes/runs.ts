@@ -6,6 +6,8 @@ import type { RunCommand } from "../../../../src/store/jobs/workflows/commands.t
 import { indexOfPart, partsPrefix, pinnedKey, runId, runOfId } from "../../../../src/store/jobs/workflows/keys.ts";
 import type { RunName } from "../../../../src/store/jobs/workflows/keys.ts";
 import { partForm } from "../../../../src/store/jobs/workflows/record.ts";
+import type { Wait } from "../../../../src/store/jobs/waits/wait.ts";
+import type { RequestContext } from "../../../context.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { jsonOrDefaults } from "../../../http/bodies/bodies.ts";
 import { suggestion } from "../../../http/bodies/did-you-mean.ts";
@@ -16,7 +18,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { readPage } from "../job-records.ts";
 import { change } from "../jobs.ts";
-import { noRun, resultsOf, runEnded, runNamed } from "../runs.ts";
+import { noRun, resultsOf, runEnded, runNamed, type FoundRun, type FoundStep } from "../runs.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import {
   readResponseHeaders,
@@ -30,6 +32,8 @@ import { requestPartsOf, cursorOf, idIn, nameSchema, nameSegment, pageIn, pagePa
 import { partSchema, runChangedSchema, runFields, partToJson, runToJson, stepToJson, stepFields } from "./run-json.ts";
 import { stepSchema, stepsToJson } from "./workflow-json.ts";
 import { demandSteps, onQueuesOfSteps } from "../permissions.ts";
+import { waitOfRun, whyStepsWait } from "../waiting.ts";
+import { waitingJson } from "./waiting-json.ts";
 
 const path = "/runs/{id}";
 const segments = {
@@ -200,20 +204,39 @@ function runIn(sent: string): RunName {
   return name;
 }
 
+async function waitsOf(context: RequestContext, { name, record, revision }: FoundRun): Promise<readonly Wait[]> {
+  const running = record.state === "running" ? [name.run] : [];
+  return (await whyStepsWait(context, revision, name.workflow, running)).get(name.run) ?? [];
+}
+
+/** A wait without a step holds up all steps of its run. */
+const waitOfStep = (waits: readonly Wait[], { definition, record }: FoundStep): Wait | undefined =>
+  record.state === "running" ? waits.find(({ step = definition.name }) => step === definition.name) : undefined;
+
 async function show({ request, params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const found = await runNamed(context, consistencyIn(query), runIn(params.id));
   const until = context.now() + (query.get(waitParameter) ?? 0) * 1000;
   const run = await runEnded(context, found, { until, signal: request.signal });
-  const results = await resultsOf(context, run, run.steps);
+  const [results, waits] = await Promise.all([resultsOf(context, run, run.steps), waitsOf(context, run)]);
   const steps = Object.fromEntries(
-    run.steps.map((step) => [step.definition.name, stepToJson(step, results.get(step))]),
+    run.steps.map((step) => [
+      step.definition.name,
+      { ...stepToJson(step, results.get(step)), ...waitingJson(waitOfStep(waits, step)) },
+    ]),
   );
   const input = parseWithDigits(run.input);
   const definition = query.get(definitionParameter) === true && {
     definition: stepsToJson(run.steps.map((step) => step.definition)),
   };
   return jsonResponse(
-    { ...runToJson(run.name, run.record), input, steps, ...definition, revision: run.revision },
+    {
+      ...runToJson(run.name, run.record),
+      ...waitingJson(waitOfRun(waits)),
+      input,
+      steps,
+      ...definition,
+      revision: run.revision,
+    },
     200,
     run.headers,
   );
@@ -229,14 +252,21 @@ async function showStep({ params, query, context }: Call<typeof stepRoute>): Res
     throw new Problem("step-not-found", `the run has no step ${name}${suggestion(name, known)}`, { headers });
   }
   const prefix = partsPrefix(run.name, { step: name, round: step.record.round });
-  const [{ entries, next }, results] = await Promise.all([
+  const [{ entries, next }, results, waits] = await Promise.all([
     readPage(context, revision, prefix, wanted),
     resultsOf(context, run, [step]),
+    waitsOf(context, run),
   ]);
   const queue = step.definition.type === "jobs" ? step.definition.queue : "";
   const parts = entries.map(({ key, value }) => partToJson(queue, indexOfPart(key), partForm.read(value)));
   return jsonResponse(
-    { ...stepToJson(step, results.get(step)), parts, cursor: cursorOf(revision, next), revision },
+    {
+      ...stepToJson(step, results.get(step)),
+      ...waitingJson(waitOfStep(waits, step)),
+      parts,
+      cursor: cursorOf(revision, next),
+      revision,
+    },
     200,
     headers,
   );

@@ -1,21 +1,24 @@
 /** Workflows at `/workflows`: their steps, and starting and listing their runs. Single runs are in `runs.ts`. */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
-import { partsOf } from "../../../../src/store/jobs/storage/keys.ts";
+import { continuesList } from "../../../../src/store/jobs/listing.ts";
 import { readWorkflow } from "../../../../src/store/jobs/workflows/definition.ts";
 import { runCountsKey, runId, workflowKey, workflowsPrefix } from "../../../../src/store/jobs/workflows/keys.ts";
-import { countsForm, runForm, runStates } from "../../../../src/store/jobs/workflows/record.ts";
+import { countsForm, runStates } from "../../../../src/store/jobs/workflows/record.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { anyJson, cursorField, fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
-import { choiceParameter } from "../../../http/routing/parameters.ts";
+import { foreignCursor } from "../../../http/routing/cursors.ts";
+import { choiceParameter, invalidQuery, textParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { readVisible, readJobRecords } from "../job-records.ts";
 import { change } from "../jobs.ts";
 import { defineWorkflow } from "../workflows.ts";
-import { read } from "../../../replica-client/reads.ts";
+import { listRuns, runWithKey } from "../runs.ts";
+import { waitOfRun, whyStepsWait } from "../waiting.ts";
+import { waitingJson } from "./waiting-json.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import {
   readResponseHeaders,
@@ -31,6 +34,8 @@ import {
   cursorOf,
   keySchema,
   resourceSegment,
+  orderIn,
+  orderParameter,
   orderSchemas,
   pageIn,
   pageParameters,
@@ -44,7 +49,12 @@ import { queuesOf } from "../../../../src/store/jobs/workflows/queue-scope.ts";
 
 const path = "/workflows/{workflow}";
 const segments = { workflow: resourceSegment("a workflow") };
-const stateParameter = choiceParameter("state", "Only runs in this state; `running` by default", runStates);
+const stateParameter = choiceParameter(
+  "state",
+  "Only runs in this state; without `key`, `running` by default",
+  runStates,
+);
+const keyParameter = textParameter("key", "Only the run that has this key", limits.jobs.jobKeyBytes);
 
 const versionFields = { workflow: v.string(), version: integer };
 const versionSchema = named("WorkflowVersion", fields(versionFields));
@@ -207,9 +217,9 @@ const runsRoute = route({
   method: "GET",
   path: `${path}/runs`,
   segments,
-  about: "the runs of a workflow by state, page by page",
+  about: "the runs of a workflow by state, page by page, or the run with a key",
   permission: needs("path", "jobs:read"),
-  parameters: [stateParameter, ...pageParameters, ...consistencyParameters],
+  parameters: [stateParameter, keyParameter, orderParameter, ...pageParameters, ...consistencyParameters],
   responses: {
     200: { about: "A page of runs, and the cursor of the next one", json: runsSchema, headers: readResponseHeaders },
   },
@@ -234,7 +244,7 @@ export const workflowRoutes: readonly Served[] = [
   served(setRoute, set),
   served(deleteRoute, remove),
   served(startRoute, start),
-  served(runsRoute, listRuns),
+  served(runsRoute, showRuns),
 ];
 
 export const noWorkflow = (workflow: string, headers: Readonly<Record<string, string>>): Problem =>
@@ -314,13 +324,21 @@ async function start({ request, params, body, context }: Call<typeof startRoute>
   throw new Problem("run-key-reused", `the workflow has another run with this key: ${id}`, { headers, extra: { id } });
 }
 
-async function listRuns({ params, query, context }: Call<typeof runsRoute>): Responds<typeof runsRoute> {
+async function showRuns({ params, query, context }: Call<typeof runsRoute>): Responds<typeof runsRoute> {
   const { workflow } = params;
-  const which = `${query.get(stateParameter) ?? "running"} runs` as const;
-  const wanted = { type: "jobs", queue: workflow, which, ...pageIn(query) } as const;
-  const { result, revision, headers } = await read(context, consistencyIn(query), wanted, "jobs");
-  const runs = result.jobs.map(({ key, value }) =>
-    runToJson({ workflow, run: partsOf(key)?.rest ?? "" }, runForm.read(value)),
-  );
-  return jsonResponse({ runs, cursor: cursorOf(revision, result.next), revision }, 200, headers);
+  const [state, key, page] = [query.get(stateParameter), query.get(keyParameter), pageIn(query)];
+  if (key !== null && page.after !== null) throw invalidQuery("key and cursor exclude each other");
+  const wanted = { queue: workflow, which: `${state ?? "running"} runs`, ...page, ...orderIn(query) } as const;
+  if (!continuesList(wanted)) throw foreignCursor();
+  const { revision, headers, ...found } = await (key === null
+    ? listRuns(context, consistencyIn(query), wanted)
+    : runWithKey(context, consistencyIn(query), workflow, key));
+  const matching = found.runs.filter(({ record }) => record.state === (state ?? record.state));
+  const running = matching.filter(({ record }) => record.state === "running").map(({ run }) => run);
+  const waits = await whyStepsWait(context, revision, workflow, running);
+  const runs = matching.map(({ run, record }) => ({
+    ...runToJson({ workflow, run }, record),
+    ...waitingJson(waitOfRun(waits.get(run))),
+  }));
+  return jsonResponse({ runs, cursor: cursorOf(revision, found.next), revision }, 200, headers);
 }
