@@ -295,6 +295,52 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'synod_queue_attempts_failed_total{namespace="shop",queue="mail"}', values: 0+5x40 }
+      - { series: 'synod_queue_jobs_done_total{namespace="shop",queue="mail"}', values: 0+1x40 }
+      - { series: 'synod_queue_attempts_failed_total{namespace="shop",queue="busy"}', values: 0+5x40 }
+      - { series: 'synod_queue_jobs_done_total{namespace="shop",queue="busy"}', values: 0+100x40 }
+      - { series: 'synod_queue_attempts_failed_total{namespace="shop",queue="quiet"}', values: 0x10 3x30 }
+      - { series: 'synod_queue_jobs_done_total{namespace="shop",queue="quiet"}', values: 0x40 }
+    alert_rule_test:
+      - { alertname: SynodAttemptsFailing, eval_time: 10m, exp_alerts: [] }
+      - alertname: SynodAttemptsFailing
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop, queue: mail }
+            exp_annotations: { summary: "Most attempts in the queue mail of shop fail. The console shows their errors and stacks." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_queue_jobs_added_total{namespace="shop",queue="mail"}', values: 0+20x40 }
+      - { series: 'synod_queue_jobs_done_total{namespace="shop",queue="mail"}', values: 0+10x40 }
+      - { series: 'synod_queue_jobs_dead_total{namespace="shop",queue="mail"}', values: 0x40 }
+      - { series: 'synod_queue_oldest_ready_age_seconds{namespace="shop",queue="mail"}', values: 0+30x40 }
+      - { series: 'synod_queue_paused{namespace="shop",queue="mail"}', values: 0x40 }
+      - { series: 'synod_queue_jobs_added_total{namespace="shop",queue="steady"}', values: 0+20x40 }
+      - { series: 'synod_queue_jobs_done_total{namespace="shop",queue="steady"}', values: 0+20x40 }
+      - { series: 'synod_queue_jobs_dead_total{namespace="shop",queue="steady"}', values: 0x40 }
+      - { series: 'synod_queue_oldest_ready_age_seconds{namespace="shop",queue="steady"}', values: 600x40 }
+      - { series: 'synod_queue_paused{namespace="shop",queue="steady"}', values: 0x40 }
+      - { series: 'synod_queue_jobs_added_total{namespace="shop",queue="delayed"}', values: 0+20x40 }
+      - { series: 'synod_queue_jobs_done_total{namespace="shop",queue="delayed"}', values: 0+10x40 }
+      - { series: 'synod_queue_jobs_dead_total{namespace="shop",queue="delayed"}', values: 0x40 }
+      - { series: 'synod_queue_oldest_ready_age_seconds{namespace="shop",queue="delayed"}', values: 0x40 }
+      - { series: 'synod_queue_paused{namespace="shop",queue="delayed"}', values: 0x40 }
+      - { series: 'synod_queue_jobs_added_total{namespace="shop",queue="held"}', values: 0+20x40 }
+      - { series: 'synod_queue_jobs_done_total{namespace="shop",queue="held"}', values: 0+10x40 }
+      - { series: 'synod_queue_jobs_dead_total{namespace="shop",queue="held"}', values: 0x40 }
+      - { series: 'synod_queue_oldest_ready_age_seconds{namespace="shop",queue="held"}', values: 0+30x40 }
+      - { series: 'synod_queue_paused{namespace="shop",queue="held"}', values: 1x40 }
+    alert_rule_test:
+      - { alertname: SynodQueueFallingBehind, eval_time: 25m, exp_alerts: [] }
+      - alertname: SynodQueueFallingBehind
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: shop, queue: mail }
+            exp_annotations: { summary: "The queue mail of shop gets jobs faster than it finishes them. Add workers, or raise its limits." }
+
+  - interval: 1m
+    input_series:
       - { series: 'synod_queues_up{namespace="shop",instance="a"}', values: 0x30 }
       - { series: 'synod_queues_up{namespace="shop",instance="b"}', values: 1x30 }
       - { series: 'synod_queues_truncated{namespace="shop",instance="b"}', values: 1x30 }

@@ -158,6 +158,28 @@ groups:
         annotations:
           summary: "Jobs of the queue {{ $labels.queue }} of {{ $labels.namespace }} have died in the last hour."
 
+      # Fires while the jobs still have attempts left. A few failures in a quiet queue are normal.
+      - alert: SynodAttemptsFailing
+        expr: |
+          increase(synod_queue_attempts_failed_total[15m]) > increase(synod_queue_jobs_done_total[15m])
+          and increase(synod_queue_attempts_failed_total[15m]) > 10
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Most attempts in the queue {{ $labels.queue }} of {{ $labels.namespace }} fail. The console shows their errors and stacks."
+
+      # Delayed jobs are no backlog, so a ready job must also have waited.
+      - alert: SynodQueueFallingBehind
+        expr: |
+          increase(synod_queue_jobs_added_total[30m]) > 1.5 * (increase(synod_queue_jobs_done_total[30m]) + increase(synod_queue_jobs_dead_total[30m]))
+          and increase(synod_queue_jobs_done_total[30m]) > 0
+          and synod_queue_oldest_ready_age_seconds > 300
+          unless synod_queue_paused == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The queue {{ $labels.queue }} of {{ $labels.namespace }} gets jobs faster than it finishes them. Add workers, or raise its limits."
+
       - alert: SynodQueuesNotMonitored
         expr: synod_queues_up == 0 or synod_queues_truncated == 1
         for: 15m

@@ -11,6 +11,7 @@ import { isQueueName } from "../src/store/jobs/storage/keys.ts";
 import type { QueueSettings } from "../src/store/jobs/storage/record.ts";
 import { limits } from "../src/support/limits.ts";
 import { coversNamespace } from "../src/tokens/rules.ts";
+import { failureIn, hasFailureBody } from "../src/wire/failed-push.ts";
 import type { HandlerCall, HandlerReply } from "./adapters/port.ts";
 import { changesIn, settingsSchema } from "./features/jobs/routes/queue-settings.ts";
 import { isNamespace } from "./http/routing/paths.ts";
@@ -81,7 +82,10 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
 
 /** Cuts the text beyond the limit of a result, so that the replica refuses it before RPC's own limit is reached. */
 async function replyOf(response: Response): Promise<HandlerReply> {
-  return { status: response.status, text: (await response.text()).slice(0, limits.jobs.jobDataBytes + 1) };
+  const [{ status }, text] = [response, await response.text()];
+  if (!hasFailureBody(response)) return { status, text: text.slice(0, limits.jobs.jobDataBytes + 1) };
+  const { message, stack } = failureIn(text);
+  return { status, text: message, stack };
 }
 
 const isNamespaceList = (value: unknown): boolean =>

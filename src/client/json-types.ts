@@ -696,6 +696,8 @@ export interface JobJson {
   readonly readyAt?: number;
   /** In ms since 1970. */
   readonly endedAt?: number;
+  /** The last 10 failed attempts, oldest first, and then the one that runs or has ended the job. */
+  readonly history?: readonly JobAttemptJson[];
   /** The revision that was read or written. */
   readonly revision: number;
 }
@@ -708,6 +710,21 @@ export interface JobAddedJson {
   readonly state?: JobStateJson;
   /** The fields of the request that the existing job does not follow. */
   readonly ignored?: readonly ("delay" | "attempts")[];
+}
+
+export interface JobAttemptJson {
+  /** Counts from 1, and from 1 again after a retry of the ended job. */
+  readonly attempt: number;
+  readonly state: "running" | "done" | "failed" | "cancelled";
+  /** The name that the worker gave in its claim. */
+  readonly worker?: string;
+  /** Absent if the attempt began before version 0.4.0. */
+  readonly startedAt?: number;
+  /** In ms since 1970. */
+  readonly endedAt?: number;
+  /** Why the attempt has failed. */
+  readonly message?: string;
+  readonly stack?: string;
 }
 
 export interface JobChangedJson {
@@ -996,6 +1013,8 @@ export interface ListedQueueJson {
   readonly waiting?: WaitingJson;
   /** The data, large checkpoints and long errors of waiting, running and dead jobs. */
   readonly bytes: number;
+  /** With `throughput=true`. */
+  readonly throughput?: ThroughputJson;
   /** Where a Worker has a handler for the queue: the export `Jobs`, or a service binding. */
   readonly handler?: string;
   /** While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal. */
@@ -1382,6 +1401,8 @@ export interface QueueJson {
   readonly waiting?: WaitingJson;
   /** The data, large checkpoints and long errors of waiting, running and dead jobs. */
   readonly bytes: number;
+  /** With `throughput=true`. */
+  readonly throughput?: ThroughputJson;
   /** Where a Worker has a handler for the queue: the export `Jobs`, or a service binding. */
   readonly handler?: string;
   /** While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal. */
@@ -1975,6 +1996,29 @@ export interface StoredBackupsJson {
   readonly backups: readonly string[];
   /** Only in `_system`: all that have backups. */
   readonly namespaces?: readonly string[];
+}
+
+export interface ThroughputJson {
+  /** These only grow, until the queue is deleted. */
+  readonly total: {
+    readonly added: number;
+    readonly done: number;
+    readonly dead: number;
+    /** Failed attempts. */
+    readonly failed: number;
+  };
+  /** The length of each period of `recent`, in seconds. */
+  readonly period: number;
+  /** The last hour, oldest first. `at` is the start. */
+  readonly recent: readonly {
+    /** In ms since 1970. */
+    readonly at: number;
+    readonly added: number;
+    readonly done: number;
+    readonly dead: number;
+    /** Failed attempts. */
+    readonly failed: number;
+  }[];
 }
 
 export interface TimeJson {

@@ -88,6 +88,10 @@ describe.each(Object.entries(arrangements))("handlers behind %s", (handler, work
       state: "done",
       result: 2,
       errors: [{ message: "the first attempt fails" }],
+      history: [
+        { state: "failed", stack: expect.stringMatching(/^Error: the first attempt fails\n +at /) as unknown },
+        { state: "done", worker: expect.stringMatching(/^push\//) as unknown },
+      ],
     });
     expect((await synod.get("fenced"))?.text()).toBe("written");
     await eventually(async () =>

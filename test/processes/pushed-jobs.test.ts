@@ -73,7 +73,8 @@ describe("a pushed job", { timeout: 120_000 }, () => {
     };
     const { ended } = await app({ mail: { attempts: 2, handler } });
     const errors = [{ message: "push: HTTP 422 no mailbox" }];
-    expect(await ended("mail", { retry: false })).toMatchObject({ state: "dead", attempts: 1, errors });
+    const history = [{ stack: expect.stringMatching(/^Error: no mailbox\n +at .*pushed-jobs\.test\.ts/) as unknown }];
+    expect(await ended("mail", { retry: false })).toMatchObject({ state: "dead", attempts: 1, errors, history });
     expect(await ended("mail", {})).toMatchObject({ state: "dead", attempts: 2 });
   });
 

@@ -5,6 +5,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { defaultSettings, type JobRecord, type QueueSettings } from "../../src/store/jobs/storage/record.ts";
+import { noCounts } from "../../src/store/jobs/queues/throughput.ts";
 import { slot } from "../../src/support/brand.ts";
 import { limits } from "../../src/support/limits.ts";
 import { loadFrom, smallLimits } from "../support/store/driver.ts";
@@ -26,6 +27,10 @@ interface PlainJob {
   /** When its attempt is told to stop, or must end if it was told so. */
   deadline: number;
   stoppedBy: "timeout" | "cancel" | null;
+  /** When its last attempt began, whether a client has cancelled that attempt, and whether its worker gave it back. */
+  startedAt: number;
+  isCancelled: boolean;
+  isReleased: boolean;
   isDeleted: boolean;
 }
 
@@ -38,7 +43,7 @@ const saids: readonly AttemptUpdate[] = [
   { type: "beat", progress: 0.5, checkpoint: '"x"' },
   { type: "done", result: "1" },
   { type: "failed", message: "no", retry: true, afterMs: null },
-  { type: "failed", message: "no", retry: true, afterMs: 0 },
+  { type: "failed", message: "no", retry: true, afterMs: 0, stack: "at send" },
   { type: "failed", message: "no", retry: false, afterMs: null },
   { type: "released" },
 ];
@@ -95,6 +100,7 @@ class Judge {
   readonly plain = new Map<string, PlainJob>();
   settings: QueueSettings = defaultSettings;
   #claims = 0;
+  readonly #total = { added: 0, done: 0, dead: 0, failed: 0 };
   #starts: number[] = [];
   #groupStarts: { readonly group: string; readonly at: number }[] = [];
   /** By group: the job whose retry holds it up. */
@@ -132,13 +138,15 @@ class Judge {
   /** Each job with a key replaces the one that had it. */
   #add(jobs: Extract<Step, { type: "add" }>["jobs"]): void {
     const names = this.jobs.add(...jobs.map((one) => ({ ...one, replaces: true as const })));
+    this.#total.added += jobs.length;
     for (const [index, { group, priority, delayMs, key }] of jobs.entries()) {
       const old = [...this.plain.values()].find((one) => key !== null && one.key === key);
       if (old !== undefined)
         Object.assign(old, { key: null, state: old.state === "waiting" ? "cancelled" : old.state });
       const [name = "", readyAt] = [names[index], delayMs === 0 ? 0 : this.jobs.now + delayMs];
       const attempt = { token: 0, leaseMs: 0, deadline: Infinity, stoppedBy: null, isDeleted: false };
-      this.plain.set(name, { name, group, priority, key, firstKey: key, state: "waiting", readyAt, ...attempt });
+      const unstarted = { ...attempt, startedAt: 0, isCancelled: false, isReleased: false };
+      this.plain.set(name, { name, group, priority, key, firstKey: key, state: "waiting", readyAt, ...unstarted });
     }
     for (const { name, state } of this.plain.values()) expect(this.jobs.find(name)?.state ?? state).toBe(state);
   }
@@ -146,6 +154,7 @@ class Judge {
   #change(type: "cancel" | "retry" | "abort", found: PlainJob | undefined): void {
     if (found === undefined) return;
     const isOpen = found.state === "waiting" || found.state === "running";
+    found.isCancelled ||= type !== "retry";
     if (type === "abort") return expect(this.jobs.abort(found.name)).toBe(isOpen ? "cancelled" : found.state);
     this.jobs.change(type, found.name);
     if (type === "cancel") this.#tellToStop(found, "cancel");
@@ -226,6 +235,7 @@ class Judge {
       taken.token = token;
       taken.leaseMs = this.settings.leaseMs;
       taken.stoppedBy = null;
+      Object.assign(taken, { startedAt: this.jobs.now, isCancelled: false, isReleased: false });
       taken.deadline = this.jobs.now + (this.settings.timeoutMs ?? Infinity);
       if (this.#holds.get(taken.group) === taken) this.#holds.delete(taken.group);
       if (this.settings.rate !== null) this.#starts.push(this.jobs.now);
@@ -263,6 +273,7 @@ class Judge {
       return;
     }
     const state = this.jobs.find(found.name)?.state;
+    found.isReleased = update.type === "released" && found.stoppedBy !== "timeout";
     const counts = update.type === "done" && found.stoppedBy !== "timeout" && !found.isDeleted;
     const stop = found.stoppedBy === "timeout" || found.isDeleted ? "voided" : "cancel";
     if (update.type === "beat") expect(answer).toBe(found.stoppedBy === null ? "ok" : stop);
@@ -291,6 +302,7 @@ class Judge {
         continue;
       }
       if (one.state === "done") expect(entry.state).toBe("done");
+      if (one.state === "running" && entry.state !== "running") this.#countEnd(one, entry);
       if (entry.state === "running") expect([one.state, entry.token]).toEqual(["running", one.token]);
       if (entry.state === "running") expect(this.jobs.now).toBeLessThan(one.deadline);
       expect(entry.key).toBe(one.key);
@@ -306,6 +318,14 @@ class Judge {
       if (this.plain.get(name)?.state !== "waiting") this.#holds.delete(group);
     const withData = counts.waiting + counts.running + counts.dead;
     expect(this.jobs.state).toMatchObject({ ...counts, bytes: withData * "null".length });
+    expect(this.jobs.state.throughput?.total ?? noCounts).toEqual(this.#total);
+  }
+
+  #countEnd({ startedAt, isCancelled, isReleased }: PlainJob, entry: JobRecord): void {
+    if (entry.state === "done" || entry.state === "dead") this.#total[entry.state] += 1;
+    if (entry.state === "done" || isCancelled || isReleased) return;
+    this.#total.failed += 1;
+    expect(entry.errors.findLast(({ worker }) => worker !== undefined)).toMatchObject({ worker: "w", startedAt });
   }
 }
 

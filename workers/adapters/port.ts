@@ -52,6 +52,8 @@ export interface HandlerCall {
 export interface HandlerReply {
   readonly status: number;
   readonly text: string;
+  /** The stack of the handler's error, whose message is `text`. */
+  readonly stack?: string | undefined;
 }
 
 /** What `jobs()` makes. A separate Synod and the Worker are deployed separately, so this interface may only grow. */

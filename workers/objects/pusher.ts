@@ -15,7 +15,7 @@ import type { PushedJob } from "../features/jobs/push.ts";
 import type { HandlerSource } from "../adapters/port.ts";
 import { HandledQueues, type HandlersPlatform } from "./handled-queues.ts";
 import { PushStop } from "./push-stop.ts";
-import type { AttemptReport, AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
+import { withoutStacks, type AttemptReport, type AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
 import { pauseAfter } from "../../src/support/back-off.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 
@@ -162,7 +162,9 @@ export class Pusher {
     this.#attempts.set(attempt, stop);
     try {
       const update = stop.reportOf(await this.#deliver(attempt, stop));
-      await this.#write({ type: "report", reports: [{ ...attempt, update }] });
+      const report = { type: "report", reports: [{ ...attempt, update }] } as const;
+      const takesStacks = this.#platform.store.provenSemantics >= logSemantics.jobRulesOf040;
+      await this.#write(takesStacks ? report : (withoutStacks(report) ?? report));
     } finally {
       stop.clearTimer();
       this.#attempts.delete(attempt);

@@ -1,16 +1,16 @@
-/** One job: its state, the error of each attempt, its data and its result. */
+/** One job: its state, its attempts, its data and its result. */
 import type { VNode } from "preact";
 import type { JobJson } from "../../../src/client/json-types.ts";
 import { Action } from "../../parts/action.tsx";
 import { Copy } from "../../parts/controls.tsx";
 import { Code, Meter, State, Time } from "../../parts/inline.tsx";
 import { Facts, Loaded, Panel } from "../../parts/panel.tsx";
-import { Table } from "../../parts/table.tsx";
-import { Block, JsonBlock } from "../../parts/value.tsx";
+import { JsonBlock } from "../../parts/value.tsx";
 import { View } from "../../parts/view.tsx";
 import { linkTo } from "../../state/address.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useJson } from "../../state/resource.ts";
+import { Attempts } from "./attempts.tsx";
 
 /** @param progress from 0 to 1. */
 export const progressOf = (progress: number): VNode => (
@@ -62,7 +62,6 @@ export function Job({ name }: { readonly name: Name }): VNode {
   const job = useJson<JobJson>(path`/jobs/${name}`, 2_000);
   const { data } = job;
   const [queue = ""] = name.text.split(":");
-  const errors = data?.errors?.map((error, at) => ({ ...error, id: at })).toReversed() ?? [];
   return (
     <View
       title={name}
@@ -94,20 +93,7 @@ export function Job({ name }: { readonly name: Name }): VNode {
           )}
         </Loaded>
       </Panel>
-      {errors.length > 0 && (
-        <Panel title="Errors">
-          <Table
-            caption="Errors"
-            rows={errors}
-            idOf={({ id }) => id}
-            columns={[
-              ["Attempt", ({ attempt }) => `Attempt ${attempt}`],
-              ["Error", ({ message }) => <Block text={message} />, "wide"],
-              ["Time", ({ at }) => <Time at={at} />],
-            ]}
-          />
-        </Panel>
-      )}
+      <Attempts job={data} />
       <JsonPanel title="Data" of={data?.data} />
       <JsonPanel title="Checkpoint" of={data?.checkpoint} />
       <JsonPanel title="Result" of={data?.result} />

@@ -15,6 +15,7 @@ import { bytesText, capitalized, countText, durationText, plural } from "../../s
 import { path, type Name } from "../../state/names.ts";
 import { useJson, useList } from "../../state/resource.ts";
 import { JobAction, progressOf } from "./job.tsx";
+import { Chart, Throughput } from "./throughput.tsx";
 
 const states = ["waiting", "running", "done", "dead", "cancelled"] as const;
 type JobState = (typeof states)[number];
@@ -29,7 +30,7 @@ const ageOf = (readyAt: number | null | undefined): VNode | string =>
   );
 
 export function Queues(): VNode {
-  const list = useList("/queues", { ages: true, limit: 100 }, ({ queues }: QueuePageJson) => queues);
+  const list = useList("/queues", { ages: true, throughput: true, limit: 100 }, ({ queues }: QueuePageJson) => queues);
   const counts = states.map((state): Column<ListedQueueJson> => {
     const tone = state === "dead" ? { tone: "bad" as const } : {};
     return [
@@ -54,6 +55,7 @@ export function Queues(): VNode {
         textOf={({ queue }) => queue}
         columns={[
           ["Queue", nameCell, "wide"],
+          ["Last hour", ({ throughput }) => <Chart of={throughput} />],
           ...counts,
           ["Longest wait", ({ oldestReadyAt }) => ageOf(oldestReadyAt), "number"],
         ]}
@@ -64,7 +66,7 @@ export function Queues(): VNode {
 
 export function Queue({ name }: { readonly name: Name }): VNode {
   const at = path`/queues/${name}`;
-  const queue = useJson<QueueJson>(at);
+  const queue = useJson<QueueJson>(`${at}?throughput=true`);
   const { data } = queue;
   const pause = data !== undefined && (
     <Action
@@ -102,6 +104,7 @@ export function Queue({ name }: { readonly name: Name }): VNode {
           )}
         </Loaded>
       </Panel>
+      <Throughput of={data?.throughput} />
       {data !== undefined && <Jobs name={name} counts={data.jobs} />}
     </View>
   );

@@ -14,7 +14,7 @@ import { resultIn } from "../verbs/json-input.ts";
 
 /** The most output that is kept. It is above the limit of a result, because the printed JSON may be indented. */
 const mostPrintedBytes = 16 * limits.jobs.jobDataBytes;
-/** How many characters from the end of the command's standard error are stored with a failure. */
+/** How many characters from the end of the command's standard error are part of a failure's message. */
 const keptErrorCharacters = 800;
 /** The exit code after which a job is not retried. It is EX_DATAERR of sysexits.h: the input is wrong. */
 const finalExitCode = 65;
@@ -40,7 +40,7 @@ export async function runCommand(
   let errors = "";
   const onOutput = (stream: "stdout" | "stderr", bytes: Buffer): void => {
     if (stream === "stderr") {
-      errors = `${errors}${decoder.write(bytes)}`.slice(-keptErrorCharacters);
+      errors = `${errors}${decoder.write(bytes)}`.slice(-limits.jobs.jobStackCharacters);
       return printErrors(bytes);
     }
     printedBytes += bytes.length;
@@ -51,8 +51,12 @@ export async function runCommand(
   const deadline = (): number => job.deadline + Math.min((job.lease * 1000) / 10, defaultGraceMs);
   const input = line(data);
   const { code, endedBy } = await runChild(program, { env, input, onOutput, signal, deadline });
+  // The command's standard error takes the place of the stack, which would only show the code of `synod`.
+  const failure = (message: string, retry: boolean): Error =>
+    Object.assign(new Error(message), { retry, stack: errors.trimEnd() });
   if (code !== 0) {
-    const detail = errors.trim() === "" ? "" : `: ${errors.trim().toWellFormed()}`;
+    const last = errors.slice(-keptErrorCharacters).trim();
+    const detail = last === "" ? "" : `: ${last.toWellFormed()}`;
     throw failure(`${program[0]} ended with ${endedBy ?? code}${detail}`, code !== finalExitCode);
   }
   try {
@@ -63,8 +67,6 @@ export async function runCommand(
     throw failure(`${program[0]} succeeded, but its output cannot be the result: ${(error as Error).message}`, false);
   }
 }
-
-const failure = (message: string, retry: boolean): Error => Object.assign(new Error(message), { retry });
 
 const tooLarge = (bytes: number): Error =>
   new Error(`it has ${bytes} bytes, and may have ${limits.jobs.jobDataBytes}: print logs to standard error`);

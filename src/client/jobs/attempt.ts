@@ -14,6 +14,7 @@ import { after, checkOnRead, moment, msSince, type Moment } from "../limited.ts"
 import { checkArgument, is } from "../options.ts";
 import { withEffects, type Effects, type EffectsJson } from "./effects.ts";
 import { isRefusal, type Reported, type WorkerReport } from "./reports.ts";
+import { stackOf } from "./stack.ts";
 
 /** Fractions of the lease. A renewal is due after `renewedShare`. The signal aborts after `trustedShare`. */
 const renewedShare = 1 / 3;
@@ -24,17 +25,28 @@ const trustedShare = 0.8;
  */
 const startShare = 1 / 5;
 
-export type HandlerOutcome =
-  | { readonly done: unknown }
-  | { readonly failed: { readonly message: string; readonly retry: boolean; readonly after: number | undefined } }
-  | { readonly released: true };
+interface Failed {
+  readonly message: string;
+  readonly retry: boolean;
+  readonly after: number | undefined;
+  readonly stack: string | undefined;
+}
+
+export type HandlerOutcome = { readonly done: unknown } | { readonly failed: Failed } | { readonly released: true };
 
 /** The report of an attempt that ended with this error. */
 export function failure(error: unknown, mayRetry = true): HandlerOutcome {
   const { message = error, retry, after: pause } = Object(error) as Readonly<Record<string, unknown>>;
   const seconds = Number.isFinite(pause) ? Math.ceil(Number(pause)) : undefined;
-  return { failed: { message: String(message).slice(0, 1000), retry: mayRetry && retry !== false, after: seconds } };
+  const text = String(message).slice(0, 1000);
+  return { failed: { message: text, retry: mayRetry && retry !== false, after: seconds, stack: stackOf(error) } };
 }
+
+const stackIn = (outcome: HandlerOutcome): string | undefined =>
+  "failed" in outcome ? outcome.failed.stack : undefined;
+
+const withStack = (outcome: HandlerOutcome, stack: string | undefined): HandlerOutcome =>
+  "failed" in outcome ? { failed: { ...outcome.failed, stack } } : outcome;
 
 const released: HandlerOutcome = { released: true };
 const timeoutMessage = "timeout: the attempt ran longer than the queue allows";
@@ -46,6 +58,8 @@ const isStepData = (data: unknown): boolean =>
 /** What an attempt needs from the worker that runs it. */
 export interface Owner {
   readonly requests: {
+    /** False if the server may be older than 0.4.0, and would then refuse a report with a stack. */
+    readonly takesStacks: boolean;
     readonly renew: (report: WorkerReport) => Promise<Reported>;
     /** @param outcome what the report says. A pushed job may put that into its response instead. */
     readonly end: (report: WorkerReport, hasEffects: boolean, outcome: HandlerOutcome) => Promise<Reported>;
@@ -231,7 +245,8 @@ export class Attempt {
     if (this.#state === "over" && !isKept) return;
     this.#state = "ending";
     this.#stopWatching();
-    const update = isKept ? outcome : (this.#aborted?.update ?? outcome);
+    // After a timeout, the handler's stack shows where it was interrupted.
+    const update = isKept ? outcome : withStack(this.#aborted?.update ?? outcome, stackIn(outcome));
     // Send the last checkpoint for the next attempt. Try twice, as a renewal in progress may carry an older one.
     for (let renewals = 0; renewals < 2 && !("done" in update) && this.#news.checkpoint !== undefined; renewals += 1) {
       await this.renew();
@@ -250,7 +265,8 @@ export class Attempt {
   }
 
   /** Sends the report, and retries until Synod responds. A worker that is stopping gives up after one lease. */
-  async #report(update: HandlerOutcome): Promise<void> {
+  async #report(outcome: HandlerOutcome): Promise<void> {
+    const update = this.#owner.requests.takesStacks ? outcome : withStack(outcome, undefined);
     const effects = "done" in update ? this.#effects : {};
     if ("done" in update && ["function", "symbol"].includes(typeof update.done)) {
       // JSON would omit `done`, and Synod would take the report for a renewal.
@@ -268,6 +284,8 @@ export class Attempt {
         }
         return;
       } catch (error) {
+        // During an upgrade, the report may reach an older gateway than the claim did.
+        if (isRefusal(error) && stackIn(update) !== undefined) return this.#report(withStack(update, undefined));
         if (isRefusal(error)) throw error;
         onError(error);
         if ((stopping.aborted && msSince(began) > this.#leaseMs) || !(await this.#pause(failures))) return;

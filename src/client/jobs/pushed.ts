@@ -17,6 +17,7 @@ import { jsonOf } from "../json.ts";
 import type { ClaimedJobJson } from "../json-types.ts";
 import { after, moment } from "../limited.ts";
 import type { Synod } from "../synod.ts";
+import { failureMediaType } from "../../wire/failed-push.ts";
 
 export interface PushedOptions<Env> {
   readonly handlers: JobHandlers<Env>;
@@ -88,7 +89,10 @@ function pushIn(body: string): Push | null {
 function responseTo(outcome: HandlerOutcome): Response {
   if ("done" in outcome) return new Response(jsonOf(outcome.done), { headers: { "content-type": "application/json" } });
   if ("released" in outcome) return new Response("the attempt was told to stop", { status: 500 });
-  return new Response(outcome.failed.message, { status: outcome.failed.retry ? 500 : 422 });
+  const { message, stack, retry } = outcome.failed;
+  const status = retry ? 500 : 422;
+  if (stack === undefined) return new Response(message, { status });
+  return new Response(JSON.stringify({ message, stack }), { status, headers: { "content-type": failureMediaType } });
 }
 
 class PushedAttempt {
@@ -118,7 +122,7 @@ class PushedAttempt {
     this.#requests = new WorkerRequests(synod[transportKey], queue, undefined, noClaims);
     // The attempt gets an endless lease, because the replica closes the request before the real lease can expire.
     this.#attempt = new Attempt({ ...job, timeout }, Infinity, moment(), {
-      requests: { renew: async (report) => this.#requests.renew(report), end: this.#end },
+      requests: { takesStacks: true, renew: async (report) => this.#requests.renew(report), end: this.#end },
       onError: (error) => this.#log("has a problem with a report", error),
       stopping: request.signal,
       // The transport has already retried. After that the response fails the attempt.

@@ -40,6 +40,8 @@ export class WorkerRequests {
   readonly #ends = new Reports(async (reports) => this.#sendEnds(reports));
   /** Whether a report may also claim jobs. False once the server has refused that, as versions before 0.3.0 do. */
   #mayClaimWithEnds = true;
+  /** Whether the last claim's response has said that reports may have a stack. */
+  takesStacks = false;
 
   constructor(transport: Transport, queue: string, worker: string | undefined, claimant: Claimant) {
     this.#transport = transport;
@@ -64,7 +66,11 @@ export class WorkerRequests {
     };
     stopping?.addEventListener("abort", withdraw);
     try {
-      const { json, sent } = await this.#transport.send({
+      const {
+        json,
+        sent,
+        headers: received,
+      } = await this.#transport.send({
         ...{ method: "POST", path: this.#claimPath, repeatable: "never", signal: connection.signal },
         headers: stopping === undefined ? headers : { ...headers, "synod-claim-key": key },
         body: JSON.stringify({ max, wait, worker: this.#worker }),
@@ -72,6 +78,7 @@ export class WorkerRequests {
         timeoutMs: wait * 1000 + this.#transport.timeoutMs,
       });
       claim = { ...(json as ClaimJson), sent };
+      this.takesStacks = received?.has("synod-stack-limit") === true;
     } finally {
       stopping?.removeEventListener("abort", withdraw);
       cancelLimit();

@@ -57,6 +57,8 @@ export type Probe = Pick<Request, "path" | "body" | "fence">;
 export interface ReceivedResponse {
   readonly status: number;
   readonly json: unknown;
+  /** Absent if the request has shared its response with others. */
+  readonly headers?: Headers;
   /** The request took effect after this moment, so a time to live counts from it. */
   readonly sent: Moment;
 }

@@ -182,7 +182,7 @@ export class Transport {
       const json = await this.jsonIn(response);
       if (!isResponseTo(method, path, json)) throw this.foreign(response);
       this.recognise(response.headers.get("synod-revision"));
-      return { status: response.status, json };
+      return { status: response.status, json, headers: response.headers };
     });
   }
 

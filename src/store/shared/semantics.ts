@@ -21,6 +21,7 @@ export const logSemantics = {
    * and long integers are compared exactly.
    * Transactions can add to counters (V6). Rate limits are new (K11).
    * A queue stores since when no worker has asked for a job (J51).
+   * Attempts keep their worker, times and stack (J60), and queues count their jobs (J61).
    */
   jobRulesOf040: 7,
 } as const;

@@ -106,9 +106,16 @@ export const jobLimits = {
   jobDelaySecondsMax: 31_536_000,
   /** A job that waits longer than this for its first attempt is not started any more, in seconds. */
   startWithinSeconds: 1_209_600,
-  /** The errors that a job keeps, and the size of each, in characters. */
+  /** The errors that a job shows as `errors`, and the size of each, in characters. */
   jobErrors: 5,
   jobErrorCharacters: 1000,
+  /** The failed attempts that a job keeps from version 0.4.0 on: all of them with the default `jobAttempts`. */
+  jobFailures: 10,
+  /** The stack of a failed attempt, in characters. Enough for an error with two causes, each with Node's ten frames. */
+  jobStackCharacters: 4096,
+  /** The periods in which a queue counts its recent jobs. Few, because each command rewrites them with the queue's state. */
+  throughputPeriods: 12,
+  throughputPeriodMs: 300_000,
   /** How many ended jobs a queue keeps, and how long. Dead jobs stay longer, because an operator must inspect them. */
   endedJobs: 10_000,
   endedJobsMs: 7 * day,

@@ -9,6 +9,7 @@ import "./late-responses.ts";
 import "./sizes.ts";
 import "./liveness.ts";
 import "./jobs.ts";
+import "./attempts.ts";
 import "./coordination.ts";
 import "./tokens.ts";
 import "./every-view.ts";

@@ -18,7 +18,11 @@ function report(draw: Draws): object {
     .seen("attempt", 'a:2-0","attempt":1,"token":3', "jobs")
     .split(/","attempt":\d+,"token":/);
   const effects = draw.fields({ writes: [operation(draw)], jobs: [{ queue: name(draw), ...job(draw) }] });
-  const result = draw.pick([{ done: "green", ...effects }, { failed: { message: "no", retry: false } }, {}]);
+  const result = draw.pick([
+    { done: "green", ...effects },
+    { failed: { message: "no", stack: "green", retry: false } },
+    {},
+  ]);
   return {
     attempts: [{ id: attempt, token: Number(token), ...result }],
     ...draw.fields({ claim: { queue: name(draw) } }),

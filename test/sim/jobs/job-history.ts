@@ -4,8 +4,15 @@
  */
 import { decodeBatch } from "../../../src/store/commands/batch-codec.ts";
 import { startOf } from "../../../src/store/engine/history/events.ts";
-import { jobId, partsOf, recordKey, settingsKey } from "../../../src/store/jobs/storage/keys.ts";
-import { readJob, readSettings, type JobRecord } from "../../../src/store/jobs/storage/record.ts";
+import { jobId, partsOf, recordKey, settingsKey, stateKey } from "../../../src/store/jobs/storage/keys.ts";
+import { noCounts } from "../../../src/store/jobs/queues/throughput.ts";
+import {
+  readJob,
+  readQueue,
+  readSettings,
+  type Counts,
+  type JobRecord,
+} from "../../../src/store/jobs/storage/record.ts";
 import { JobRows, type JobRow } from "../../../src/store/jobs/storage/rows.ts";
 import { scheduleCodec, scheduleKey } from "../../../src/store/jobs/schedules/record.ts";
 import { logSemantics } from "../../../src/store/shared/semantics.ts";
@@ -28,6 +35,7 @@ export interface Version extends JobRecord {
   readonly chosenAt: number;
   /** The queue `limited` had its `laterLimits` before the batch of this change. */
   readonly hasLaterLimits: boolean;
+  readonly hasRulesOf040: boolean;
 }
 
 const everyKey = {
@@ -74,6 +82,8 @@ export class JobHistory {
   readonly pauses: { readonly from: number; to: number }[] = [];
   /** The states that jobs had when the log recorded semantics 4, of those jobs that changed afterwards. */
   readonly converted: readonly JobRecord["state"][];
+  /** The counters of each queue at the end. */
+  readonly totals = new Map<string, Counts>();
   readonly digest: string;
 
   constructor(chosen: ChosenLog, limits: Partial<StoreLimits>) {
@@ -107,7 +117,8 @@ export class JobHistory {
         if (key !== recordKey(queue, rest)) continue;
         if (queue === "limited") limited.add(rest);
         const when = { revision, logTime: store.logTime, chosenAt: chosen.chosenAt(at), hasLaterLimits };
-        this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when });
+        const hasRulesOf040 = store.provenSemantics >= logSemantics.jobRulesOf040;
+        this.versions.push({ ...readJob(value), id: jobId(queue, rest), queue, ...when, hasRulesOf040 });
       }
       for (const job of limited) {
         if (store.get(recordKey("limited", job)) !== null) continue;
@@ -119,6 +130,8 @@ export class JobHistory {
     this.jobs = Map.groupBy(this.versions, ({ id }) => id);
     const changed = [...this.jobs.keys()].filter((id) => (this.at(id)?.revision ?? 0) > lastOfKeys);
     this.converted = changed.flatMap((id) => this.at(id, lastOfKeys)?.state ?? []);
+    for (const { queue } of this.versions)
+      this.totals.set(queue, readQueue(store.get(stateKey(queue))?.value ?? "{}").throughput?.total ?? noCounts);
     this.digest = store.digest();
     sql.close();
   }

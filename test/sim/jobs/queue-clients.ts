@@ -140,7 +140,8 @@ function endOf({ rng, running }: ApiDriver, job: Claimed): object {
   if (running && rng.chance(0.1)) return { released: true };
   if (running && rng.chance(0.2)) {
     const retry = rng.chance(0.7);
-    return { failed: { message: retry ? "again" : "final", retry, after: rng.pick([null, 0, 1]) ?? undefined } };
+    const message = retry ? "again" : "final";
+    return { failed: { message, stack: `Error: ${message}`, retry, after: rng.pick([null, 0, 1]) ?? undefined } };
   }
   const by = attemptName(job);
   const parts = Array.from({ length: rng.whole(0, 5) }, (_, at) => `${job.token}.${at}`);

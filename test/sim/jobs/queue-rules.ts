@@ -5,6 +5,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { json } from "../actors/api/answers.ts";
 import { violated } from "../violated.ts";
 import type { World } from "../world.ts";
+import { checkCounters } from "./counters.ts";
 import type { JobHistory, Version } from "./job-history.ts";
 import { attemptName, laterLimits, queues } from "./queue-clients.ts";
 
@@ -25,6 +26,7 @@ export function checkQueueRules(history: JobHistory, world: World): void {
   if (history.settings.some(({ paused }) => paused)) world.count("queue-paused");
   checkWrites(history, world);
   checkTimes(history, world);
+  checkCounters(history, world);
   const keys = new Set<string>();
   for (const { id, state, queue, key } of latest.values()) {
     if (history.deletedAt.has(id)) continue;
@@ -37,7 +39,8 @@ export function checkQueueRules(history: JobHistory, world: World): void {
 function checkChange(before: Version, after: Version): void {
   const { id, revision, state, token, lostKey } = after;
   if (before.key !== after.key && after.key !== null) violated("J14", `${id} got the key ${after.key}`);
-  const times = { revision, logTime: after.logTime, chosenAt: after.chosenAt, hasLaterLimits: after.hasLaterLimits };
+  const { logTime, chosenAt, hasLaterLimits, hasRulesOf040 } = after;
+  const times = { revision, logTime, chosenAt, hasLaterLimits, hasRulesOf040 };
   // Another job has taken the key, and nothing else has changed.
   if (before.key !== null && isDeepStrictEqual({ ...before, ...times, key: null, lostKey }, after)) return;
   if (before.state === "done") violated("J2", `${id} was done, and changed at revision ${revision}`);

@@ -36,6 +36,7 @@ import { regions } from "./replica/regions.ts";
 import { registry } from "./services/registry.ts";
 import { renewals } from "./replica/renewals.ts";
 import { pushes } from "./jobs/pushes.ts";
+import { evidence } from "./jobs/evidence.ts";
 import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
 import { serviceDiscovery } from "./services/service-discovery.ts";
@@ -79,6 +80,7 @@ export const catalogue: readonly Twin[] = [
   ...backups,
   ...jobs,
   ...queues,
+  ...evidence,
   ...pushes,
   ...claims,
   ...workflows,

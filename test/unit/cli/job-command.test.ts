@@ -45,6 +45,13 @@ it.each([
   expect(await ended).toMatchObject({ message: expect.stringMatching(/SIG(TERM|KILL)/) as string, retry: true });
 });
 
+it("[J60] gives a failure the end of the standard error as its stack", async () => {
+  const error = (await shell("printf '%05000d\\nlast\\n' 0 >&2; exit 3").catch((one: unknown) => one)) as Error;
+  expect(error.stack).toMatch(/^0{4090}\nlast$/);
+  expect(error.message).toMatch(/^sh ended with 3: 0{794}\nlast$/);
+  await expect(shell("exit 3")).rejects.toMatchObject({ stack: "" });
+});
+
 it("names the store of the job's fencing token", async () => {
   const env = { ...process.env, SYNOD_URL: "http://a", SYNOD_NAMESPACE: "b" };
   const program = ["sh", "-c", 'echo "$SYNOD_JOB $SYNOD_JOB_STORE"'];

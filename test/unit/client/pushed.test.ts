@@ -2,6 +2,7 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { op, type JobHandler, type RunningJob } from "../../../src/client/index.ts";
 import { runPushed } from "../../../src/client/jobs/pushed.ts";
+import { failureIn, hasFailureBody } from "../../../src/wire/failed-push.ts";
 import { batchOf, refuse, scripted, silent, slow, useVirtualTime, within, type Script } from "./scripted-server.ts";
 
 useVirtualTime();
@@ -23,7 +24,10 @@ function push(handler: JobHandler<unknown, string>, script: Script = accepted, s
   Object.defineProperty(request, "signal", { value: connection.signal });
   const synod = vi.fn<(namespace: string | undefined) => typeof server.client>(() => server.client);
   const response = runPushed(request, { handlers: { mail: { handler } }, env: "env", synod });
-  const answer = response.then(async (one) => `${one.status} ${await one.text()}`);
+  const answer = response.then(async (one) => {
+    const text = await one.clone().text();
+    return `${one.status} ${hasFailureBody(one) ? failureIn(text).message : text}`;
+  });
   const reports = () => server.requests.flatMap((one) => (one.body as { attempts?: unknown[] }).attempts ?? []);
   return { server, synod, response, answer, reports, close: () => connection.abort() };
 }
@@ -90,7 +94,8 @@ describe("the error of a pushed job", () => {
   it.each([accepted, refuse(403, "forbidden")])("with `after` is reported by the client too", async (script) => {
     const { answer, reports } = push(throwing({ after: 90 }), script);
     expect(await within(0, answer)).toBe("500 no mailbox");
-    expect(reports()).toEqual([{ ...name, failed: { message: "no mailbox", retry: true, after: 90 } }]);
+    const stack = expect.stringContaining("pushed.test.ts") as string;
+    expect(reports()).toEqual([{ ...name, failed: { message: "no mailbox", stack, retry: true, after: 90 } }]);
   });
 
   it("follows the last checkpoint", async () => {

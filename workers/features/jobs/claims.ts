@@ -19,7 +19,7 @@ import { read } from "../../replica-client/reads.ts";
 import { write, writeAs, type Written } from "../../replica-client/writes.ts";
 import { claimedJobOf } from "./claimed-job.ts";
 import { changed, jobsNamed, type JobResultOf } from "./jobs.ts";
-import type { JobExchange, AttemptReport } from "../../../src/store/jobs/queues/job-commands.ts";
+import { withoutStacks, type JobExchange, type AttemptReport } from "../../../src/store/jobs/queues/job-commands.ts";
 
 export interface Claim {
   readonly queue: string;
@@ -173,20 +173,22 @@ async function claimNow(context: RequestContext, wanted: Claim, waited: Waited):
 }
 
 function operationOf(
-  { regions }: RequestContext,
-  { queue, max, worker, client }: Claim,
+  context: RequestContext,
+  wanted: Claim,
   report: JobExchange["report"],
 ): ClaimRequest["write"]["operation"] {
-  const [region = ""] = regions;
+  const { queue, max, worker, client } = wanted;
+  const [region = ""] = context.regions;
   const plain = { type: "claim", queue, max, worker, leaseGroup: `${region}/workers` } as const;
   const owner = new Hash();
   owner.add(worker ?? client);
   // J18: Synod counts the missing leases of a group to detect outages. Name the worker, so its claims count as one.
   const owned = { ...plain, leaseGroup: `${plain.leaseGroup}${ownerMark}${owner.hex()}` };
+  const stackless = report === null ? null : withoutStacks(report);
   return {
     type: "jobs",
     command: { type: "exchange", report, claim: owned },
-    downgrade: { type: "jobs", command: report ?? plain },
+    downgrade: stackless ? operationOf(context, wanted, stackless) : { type: "jobs", command: report ?? plain },
   };
 }
 

@@ -3,6 +3,7 @@
  * a report. Calls only hosts that health checks may call, and follows no redirect.
  */
 import { utf8Length } from "../../../src/support/bytes.ts";
+import { clippedStack } from "../../../src/support/clipped-stack.ts";
 import { keepDigits } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { checkTarget, type Allowed } from "../../../src/services/checks/check-target.ts";
@@ -10,6 +11,7 @@ import { sameZoneFault } from "../../../src/services/checks/same-zone.ts";
 import type { CheckName } from "../../../src/services/model.ts";
 import { jobId } from "../../../src/store/jobs/storage/keys.ts";
 import type { Push } from "../../../src/store/jobs/storage/record.ts";
+import { failureIn, hasFailureBody, type PushFailure } from "../../../src/wire/failed-push.ts";
 import type { HandlerReply, HandlerSource } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
 import { chunksOf } from "../../http/bodies/bodies.ts";
@@ -59,6 +61,10 @@ const whySilent = (error: unknown, timeout: AbortSignal, timeoutMs: number): str
     : `the connection failed (${error instanceof Error ? error.message : String(error)})`;
 
 const messageOf = (why: string): string => `push: ${why}`.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
+
+/** Adds the stack that a handler has sent to the report of a failure. */
+const withStack = (update: AttemptUpdate, stack: string | undefined): AttemptUpdate =>
+  update.type === "failed" && stack ? { ...update, stack: clippedStack(stack) } : update;
 
 const failure = (why: string, retry: boolean): AttemptUpdate => ({
   type: "failed",
@@ -177,23 +183,26 @@ export async function deliverToHandler(
 }
 
 /** What the reply of `jobs()` means. A handler's error is stored as a worker would report it. */
-function reportOfHandler({ status, text }: HandlerReply): AttemptUpdate {
+function reportOfHandler({ status, text, stack }: HandlerReply): AttemptUpdate {
   if (status === 200) return resultOf(text);
   const message = text.slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
-  return status === 401 ? misconfigured(message) : { type: "failed", message, retry: status >= 500, afterMs: null };
+  if (status === 401) return misconfigured(message);
+  return withStack({ type: "failed", message, retry: status >= 500, afterMs: null }, stack);
 }
 
 /** What the response to a push means for its attempt. */
 export async function reportOf(response: Response): Promise<AttemptUpdate> {
   const { ok, status, headers } = response;
-  const text = await beginningOf(response, ok ? limits.jobs.jobDataBytes : limits.jobs.jobErrorCharacters);
+  const isFailure = hasFailureBody(response);
+  const text = await beginningOf(response, ok || isFailure ? limits.jobs.jobDataBytes : limits.jobs.jobErrorCharacters);
   if (ok) return resultOf(text);
   const refusal = sameZoneFault(status, text);
   // Cloudflare refused the request before it reached the target, so the job is not at fault.
   if (refusal !== null) return misconfigured(refusal);
-  const why = `HTTP ${status} ${text}`.trim();
+  const { message, stack }: PushFailure = isFailure ? failureIn(text) : { message: text };
+  const why = `HTTP ${status} ${message}`.trim();
   if (status === 401 || status === 407) return misconfigured(why);
-  if (!refusingStatuses.has(status)) return failure(why, status < 400 || status >= 500);
+  if (!refusingStatuses.has(status)) return withStack(failure(why, status < 400 || status >= 500), stack);
   return { type: "refused", message: messageOf(why), counts: true, afterMs: pauseIn(headers) };
 }
 

@@ -7,6 +7,7 @@ export const responseHeaders = {
   "Synod-Consistency": "The consistency level of the read",
   "Synod-Age": "The age of the state that was read, in ms, or `unknown`",
   "Synod-Lease": "The key's lease, if it has one",
+  "Synod-Stack-Limit": "The characters of `failed.stack` that are kept. Servers without this header refuse that field",
   "Synod-Index": "The revision that last changed what the lookup depends on",
   "Synod-Stale": "`true` if the age of a local lookup is unknown or above 30 s",
   "Synod-Cache": "`hit` if the gateway knew the decision, else `miss`",

@@ -8,6 +8,7 @@ import { Hash } from "../../../support/hash.ts";
 import { limits } from "../../../support/limits.ts";
 import type { BatchContext } from "../../engine/key-changes.ts";
 import type { Leases } from "../../engine/leases/leases.ts";
+import { withError, withFailure } from "./errors.ts";
 import { forgetQueueIfEmpty } from "./forget-queue.ts";
 import { endHold, holdGroup, isOrdered } from "./groups.ts";
 import { jobId, jobOfId, leaseOfClaim, settingsKey, type JobName } from "../storage/keys.ts";
@@ -83,7 +84,8 @@ function reportOne(
   const missedTimeout = work.hasRulesOf040 && isOverdue && !isStopping(record) && update.type !== "done";
   if (update.type !== "beat" && (record.voidedBy !== null || missedTimeout)) {
     // J36: the attempt has timed out or its job was deleted, so the report only confirms that the worker has stopped.
-    failed(work, queue, job, record, overdueFailure(record));
+    const stack = update.type === "failed" ? update.stack : undefined;
+    failed(work, queue, job, record, { ...overdueFailure(record), stack });
     return update.type === "done" ? "lost" : "ok";
   }
   if (update.type === "done" || update.type === "failed") endBackoff(queue, work.now);
@@ -130,13 +132,13 @@ function refused(
   if (!isAlone) backOff(queue, work.now, afterMs, message);
   const record = isAlone || !work.hasRulesOf040 ? before : { ...before, refusedAt: work.at, refusalCounted: counts };
   if (counts || isAlone) failed(work, queue, job, record, { message, retry: true, afterMs });
-  else release(work, queue, job, { ...record, errors: withError(record, work.now, message) });
+  else release(work, queue, job, { ...record, errors: withFailure(work, queue, job, record, { message }) });
 }
 
 /** The job waits again, and the attempt does not count. */
 function release(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
   const readyAt = work.hasJobRows ? record.readyAt : 0;
-  end(work, queue, job, afterwards({ ...record, attempts: record.attempts - 1, readyAt }, work.now));
+  end(work, queue, job, afterwards(work, { ...record, attempts: record.attempts - 1, readyAt }));
 }
 
 /** True if the report repeats the one that ended the attempt, as a worker does after a lost response. */
@@ -180,34 +182,26 @@ function readyReplacement(work: JobWork, id: string): void {
 }
 
 /** The record after an unfinished attempt: the job waits again, unless it was cancelled or has lost its key (J38). */
-function afterwards(record: JobRecord, now: number): JobRecord {
-  if (!record.cancelling && record.lostKey === null) return { ...record, state: "waiting" };
-  const errors = record.cancelling ? record.errors : withError(record, now, "replaced: a later job has its key");
-  return { ...record, errors, state: "cancelled", endedAt: now, cancelling: false };
+function afterwards(work: JobWork, record: JobRecord): JobRecord {
+  if (!record.cancelling && record.lostKey === null) return { ...record, state: "waiting", startedAt: 0 };
+  const errors = record.cancelling ? record.errors : withError(work, record, "replaced: a later job has its key");
+  return { ...record, errors, state: "cancelled", startedAt: 0, endedAt: work.now, cancelling: false };
 }
-
-const withError = ({ errors, attempts }: JobRecord, at: number, message: string): JobRecord["errors"] =>
-  [...errors, { attempt: attempts, at, message }].slice(-limits.jobs.jobErrors);
 
 export const mostAttempts = ({ settings }: OpenQueue, { attemptsMax }: JobRecord): number =>
   attemptsMax === 0 ? settings.attempts : attemptsMax;
 
 type Failure = Omit<Extract<AttemptUpdate, { readonly type: "failed" }>, "type">;
 
-function failed(
-  work: JobWork,
-  queue: OpenQueue,
-  job: JobName,
-  record: JobRecord,
-  { message, retry, afterMs }: Failure,
-): void {
-  const { now } = work;
-  const errors = withError(record, now, message);
+function failed(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord, failure: Failure): void {
+  const [{ now }, { retry, afterMs }] = [work, failure];
+  const errors = withFailure(work, queue, job, record, failure);
+  if (!record.cancelling) work.countEvent(queue, "failed");
   if (!record.cancelling && (!retry || record.attempts >= mostAttempts(queue, record))) {
-    return end(work, queue, job, { ...record, errors, state: "dead", endedAt: now });
+    return end(work, queue, job, { ...record, errors, state: "dead", startedAt: 0, endedAt: now });
   }
   const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);
-  const after = afterwards({ ...record, errors, readyAt: pauseMs === 0 ? 0 : now + pauseMs }, now);
+  const after = afterwards(work, { ...record, errors, readyAt: pauseMs === 0 ? 0 : now + pauseMs });
   if (work.hasJobRows && isOrdered(queue) && pauseMs > 0 && after.state === "waiting")
     holdGroup(work, queue, record.group, job);
   return end(work, queue, job, after);
@@ -330,7 +324,7 @@ export function giveUpKey(work: JobWork, queue: OpenQueue, job: JobName, heir: J
   const lease = record.state === "running" ? leaseOfClaim(queue.name, revision(record.token)) : null;
   work.write(queue, job, record, keyless, lease);
   if (heir === null || record.state !== "waiting") return false;
-  const errors = withError(record, work.now, `replaced: by ${jobId(queue.name, heir)}`);
+  const errors = withError(work, record, `replaced: by ${jobId(queue.name, heir)}`);
   abort(work, queue, job, { ...keyless, errors });
   return true;
 }
@@ -353,7 +347,8 @@ export function retryJob(work: JobWork, queue: OpenQueue, job: JobName, record: 
   // `createdAt` is reset, so that `startWithinMs` counts from the retry.
   const again = { state: "waiting", attempts: 0, createdAt: work.now, readyAt: 0, endedAt: 0, refusedAt: 0 } as const;
   const movedAt = work.hasRulesOf040 ? work.at : 0;
-  work.write(queue, job, record, { ...record, ...again, movedAt, token: work.hasJobRows ? 0 : record.token });
+  const token = work.hasJobRows ? 0 : record.token;
+  work.write(queue, job, record, { ...record, ...again, movedAt, token, startedAt: 0 });
   work.list(queue, record.group);
 }
 

@@ -8,6 +8,7 @@ import { forgetQueueIfEmpty } from "./forget-queue.ts";
 import { jobName, type JobName } from "../storage/keys.ts";
 import type { Placed } from "../storage/order.ts";
 import { isEnded, type BulkChange, type JobRecord, type QueueState } from "../storage/record.ts";
+import { noCounts } from "./throughput.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 
 export const countIn = (queue: QueueState, state: BulkChange["state"]): number =>
@@ -64,7 +65,11 @@ export function continueBulk(work: JobWork, queue: OpenQueue): void {
     );
     queue.state = { ...queue.state, bulkRetries };
   }
-  if (isFinished && change.state === "all") forgetQueueIfEmpty(work, queue);
+  if (!isFinished || change.state !== "all") return;
+  // J61: only the deletion of the whole queue resets its counters.
+  queue.counted = noCounts;
+  queue.state = { ...queue.state, throughput: null };
+  forgetQueueIfEmpty(work, queue);
 }
 
 /** The next jobs to examine. Ended jobs are listed by their end. Other jobs move between lists, so they go by name. */

@@ -44,8 +44,14 @@ export type AttemptUpdate =
   /** A heartbeat. A null `progress` or `checkpoint` keeps the stored one. */
   | { readonly type: "beat"; readonly progress: number | null; readonly checkpoint: string | null }
   | { readonly type: "done"; readonly result: string | null }
-  /** `afterMs` is the pause before the retry. Null: the queue's `backoff` decides. */
-  | { readonly type: "failed"; readonly message: string; readonly retry: boolean; readonly afterMs: number | null }
+  /** `afterMs` is the pause before the retry. Null: the queue's `backoff` decides. `stack` needs version 0.4.0. */
+  | {
+      readonly type: "failed";
+      readonly message: string;
+      readonly retry: boolean;
+      readonly afterMs: number | null;
+      readonly stack?: string | undefined;
+    }
   /** The queue's push URL refuses requests, so the queue pauses. `counts`: the refusal uses up one of the attempts. */
   | { readonly type: "refused"; readonly message: string; readonly counts: boolean; readonly afterMs: number | null }
   /** The worker gives the job back without having run it. The attempt does not count. */
@@ -144,6 +150,17 @@ export type ChangedState = (typeof changedStates)[number];
 
 const reported = ["ok", "cancel", "lost", "voided"] as const satisfies readonly ReportStatus[];
 
+const hasStack = ({ update }: AttemptReport): boolean => update.type === "failed" && update.stack !== undefined;
+
+/** The command for replicas that store no stacks (SPEC L10). Null if it has none. */
+export function withoutStacks(command: ReportCommand): ReportCommand | null {
+  if (!command.reports.some(hasStack)) return null;
+  const reports = command.reports.map((one) =>
+    one.update.type === "failed" ? { ...one, update: { ...one.update, stack: undefined } } : one,
+  );
+  return { ...command, reports };
+}
+
 export const queueJobCommands: CodecTable<QueueJobCommand, Malformed> & VersionTable<QueueJobCommand> = {
   add: {
     tag: "a",
@@ -177,7 +194,10 @@ export const queueJobCommands: CodecTable<QueueJobCommand, Malformed> & VersionT
     tag: "r",
     since: logSemantics.jobsAndAtomic,
     fields: {
-      reports: (all) => (all.some(({ update }) => update.type === "refused") ? logSemantics.jobRows : fromStart),
+      reports: (all) => {
+        if (all.some(hasStack)) return logSemantics.jobRulesOf040;
+        return all.some(({ update }) => update.type === "refused") ? logSemantics.jobRows : fromStart;
+      },
       writes: semanticsOfTransaction,
       adds: logSemantics.jobRows,
     },
@@ -193,7 +213,11 @@ export const queueJobCommands: CodecTable<QueueJobCommand, Malformed> & VersionT
   },
   exchange: {
     since: logSemantics.jobRows,
-    fields: { report: fromStart, claim: fromStart, isHeld: fromStart },
+    fields: {
+      report: (report) => (report?.reports.some(hasStack) === true ? logSemantics.jobRulesOf040 : fromStart),
+      claim: fromStart,
+      isHeld: fromStart,
+    },
     ...exchangeCodec(() => [queueJobCommands.report, queueJobCommands.claim]),
   },
   cancel: orMalformed(
@@ -280,8 +304,10 @@ function packUpdate(update: AttemptUpdate): readonly unknown[] {
       return ["b", update.progress, update.checkpoint];
     case "done":
       return ["d", update.result];
-    case "failed":
-      return ["f", update.message, update.retry ? 1 : 0, update.afterMs];
+    case "failed": {
+      const { message, retry, afterMs, stack } = update;
+      return ["f", message, retry ? 1 : 0, afterMs, ...(stack === undefined ? [] : [stack])];
+    }
     case "refused":
       return ["p", update.message, update.counts ? 1 : 0, update.afterMs];
     case "released":
@@ -337,7 +363,7 @@ function readReport([queue, job, token, ...rest]: readonly unknown[]): AttemptRe
 }
 
 function readUpdate(parts: readonly unknown[]): AttemptUpdate | null {
-  const [kind, first, second, third] = parts;
+  const [kind, first, second, third, stack] = parts;
   switch (kind) {
     case "b": {
       const isShare = first === null || (typeof first === "number" && first >= 0 && first <= 1);
@@ -348,12 +374,13 @@ function readUpdate(parts: readonly unknown[]): AttemptUpdate | null {
       return isTuple(parts, 2) && (first === null || isJson(first)) ? { type: "done", result: first } : null;
     case "f":
     case "p": {
-      if (!isTuple(parts, 4) || !isShort(first, limits.jobs.jobErrorCharacters) || (second !== 0 && second !== 1))
-        return null;
+      const evidence = kind === "f" && isShort(stack, limits.jobs.jobStackCharacters) ? { stack } : null;
+      if (parts.length !== (evidence === null ? 4 : 5)) return null;
+      if (!isShort(first, limits.jobs.jobErrorCharacters) || (second !== 0 && second !== 1)) return null;
       if (third !== null && !isWhole(third, 0, limits.jobs.jobDelaySecondsMax * 1000)) return null;
       const common = { message: first, afterMs: third };
       return kind === "f"
-        ? { type: "failed", retry: second === 1, ...common }
+        ? { type: "failed", retry: second === 1, ...common, ...evidence }
         : { type: "refused", counts: second === 1, ...common };
     }
     case "r":

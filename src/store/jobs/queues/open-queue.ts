@@ -1,7 +1,7 @@
 /** The part of `JobWork` that the modules called by `work.ts` need. Importing `work.ts` there would be a cycle. */
 import type { JobName } from "../storage/keys.ts";
 import type { JobOrder } from "../storage/order.ts";
-import type { GroupState, JobRecord, QueueSettings, QueueState } from "../storage/record.ts";
+import type { Counts, GroupState, JobRecord, QueueSettings, QueueState } from "../storage/record.ts";
 
 /** A queue while a command changes it. */
 export interface OpenQueue {
@@ -9,6 +9,8 @@ export interface OpenQueue {
   settings: QueueSettings;
   state: QueueState;
   readonly groups: Map<string, GroupState>;
+  /** J61: the events of the current command. They are added to `state` at its end. */
+  counted: Counts;
   /** The time from which a worker would have found a job before the current command (`nextClaimAt`). */
   readonly nextBefore: number;
   /** True if a worker would have found no job before the current command. Set only under the rules of 0.2.0. */

@@ -114,7 +114,8 @@ export function claimJobs(
     // The lease is granted before the first job is written, because the job is tied to it.
     if (jobs.length === 0) leases.grantToClaim(lease, { ttlMs: leaseMs, group: leaseGroup }, context);
     const attempts = record.attempts + 1;
-    work.write(queue, job, record, { ...record, state: "running", attempts, token: work.at, worker, deadline }, lease);
+    const attempt = { attempts, token: work.at, worker, deadline, startedAt: work.hasRulesOf040 ? work.now : 0 };
+    work.write(queue, job, record, { ...record, state: "running", ...attempt }, lease);
     if (deadline > 0) tendBy(work, queue, deadline);
     serve(work, queue, record.group);
     jobs.push(job);

@@ -35,10 +35,11 @@ import { withPushTimer } from "./push-timer.ts";
 import { RecordChanges } from "../storage/record-changes.ts";
 import { defaultSettings, groupText, isUnused, newGroup, newQueue, queueText, storedText } from "../storage/record.ts";
 import { readGroup, readQueue, readSettings } from "../storage/record.ts";
-import type { GroupState, JobRecord, JobState, PartOfRun } from "../storage/record.ts";
+import type { Counts, GroupState, JobRecord, JobState, PartOfRun } from "../storage/record.ts";
 import { jobsOfLease, type RunningJob } from "../storage/running.ts";
 import { StoredJobs } from "../storage/stored-jobs.ts";
 import { tendBy } from "./queue-timer.ts";
+import { noCounts, withCounts } from "./throughput.ts";
 import { isAvailableIn020, moveGroupIn020, nextClaimIn020 } from "./version-0.2.ts";
 
 export type { OpenQueue };
@@ -119,7 +120,7 @@ export class JobWork {
     const state = this.#parsed(stateKey(name), readQueue) ?? newQueue;
     const open = { name, settings, state, groups: new Map<string, GroupState>() };
     const wasUnavailable = !this.hasJobRows && !isAvailableIn020(this.order, open);
-    const opened: OpenQueue = { ...open, wasUnavailable, nextBefore: this.nextClaimAt(open) };
+    const opened: OpenQueue = { ...open, counted: noCounts, wasUnavailable, nextBefore: this.nextClaimAt(open) };
     this.#queues.set(name, opened);
     return opened;
   }
@@ -225,6 +226,13 @@ export class JobWork {
     if (before !== null) state[before] -= 1;
     if (after !== null) state[after] += 1;
     queue.state = state;
+    if (before === null) this.countEvent(queue, "added");
+    else if (before !== after && (after === "done" || after === "dead")) this.countEvent(queue, after);
+  }
+
+  /** J61: raises one of the queue's counters. */
+  countEvent(queue: OpenQueue, event: keyof Counts): void {
+    if (this.hasRulesOf040) queue.counted = { ...queue.counted, [event]: queue.counted[event] + 1 };
   }
 
   // --- groups ---
@@ -362,6 +370,8 @@ export class JobWork {
 /** The last step of a command for each queue that it has used, from the rules of 0.3.0 on. It ends no job. */
 function settleQueue(work: JobWork, queue: OpenQueue): void {
   skipBlockedGroups(work, queue);
+  if (queue.counted !== noCounts)
+    queue.state = { ...queue.state, throughput: withCounts(queue.state.throughput, queue.counted, work.now) };
   const { done, dead, cancelled } = queue.state;
   // `endedJobs` limits the cancelled jobs that a queue keeps. Many kinds of command cancel jobs, so the excess is
   // deleted here, in the step that they all share. Excess done jobs are deleted when workers report their results.

@@ -1,6 +1,6 @@
 /**
- * The large fields of a job: its data, checkpoint, result and error messages. Each is a key of its own, so the record stays
- * small and a change of the job touches none of them (SPEC J27).
+ * The large fields of a job: its data, checkpoint, result, error messages and stacks. Each is a key of its own, so the
+ * record stays small and a change of the job touches none of them (SPEC J27).
  */
 import type { ByteString } from "../../../support/brand.ts";
 import { utf8Length, type BytesOrText } from "../../../support/bytes.ts";
@@ -19,6 +19,10 @@ export interface DividedRecord {
 
 const fieldKey = (queue: string, job: JobName, field: "checkpoint" | "result" | number): ByteString =>
   within("job-data", queue, `${job}/${field}`);
+
+/** J60: the id is a hash of the stack, so attempts that fail in the same way share one key. Its value is JSON. */
+export const stackKey = (queue: string, job: JobName, id: string): ByteString =>
+  within("job-data", queue, `${job}/stack-${id}`);
 
 const texts = [
   { field: "checkpoint", size: "checkpointBytes" },
@@ -58,6 +62,7 @@ export function fieldKeysOf(queue: string, job: JobName, record: JobRecord): rea
   const keys: ByteString[] = [];
   for (const { field, size } of texts) if (record[size] > 0) keys.push(fieldKey(queue, job, field));
   for (const { apart } of record.errors) if (apart !== undefined) keys.push(fieldKey(queue, job, apart.id));
+  for (const { stack } of record.errors) if (stack !== undefined) keys.push(stackKey(queue, job, stack));
   return keys;
 }
 

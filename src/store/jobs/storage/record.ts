@@ -29,6 +29,10 @@ export interface JobError {
   readonly message: string;
   /** Set if the message is stored apart (`large-fields.ts`). `message` is empty then. */
   readonly apart?: { readonly id: number; readonly bytes: number };
+  /** J60: the attempt's worker, its start in log time, and the id of its stack (`stackKey`). From version 0.4.0 on. */
+  readonly worker?: string;
+  readonly startedAt?: number;
+  readonly stack?: string;
 }
 
 /** The position of a job in a run of a workflow. */
@@ -65,6 +69,8 @@ export interface JobRecord {
   /** The fencing token: the revision at which a worker last claimed the job. Reports must name it. 0: none counts. */
   readonly token: number;
   readonly worker: string | null;
+  /** J60: the log time at which the last attempt began. 0 once it has failed or was released, and before version 0.4.0. */
+  readonly startedAt: number;
   /** JSON texts from the worker, or null. The next attempt gets the checkpoint. */
   readonly checkpoint: string | null;
   readonly result: string | null;
@@ -107,6 +113,7 @@ const newJob: JobRecord = {
   attemptsMax: 0,
   token: 0,
   worker: null,
+  startedAt: 0,
   checkpoint: null,
   result: null,
   checkpointBytes: 0,
@@ -255,6 +262,15 @@ interface PushBackoff {
   readonly probedTo?: readonly (string | number)[];
 }
 
+/** Numbers of added, done and dead jobs, and of failed attempts. */
+export type Counts = Readonly<Record<"added" | "done" | "dead" | "failed", number>>;
+
+export interface Throughput {
+  readonly total: Counts;
+  /** The recent periods that had an event, oldest first. A period's number is its log time divided by its length. */
+  readonly periods: readonly (readonly [number: number, added: number, done: number, dead: number, failed: number])[];
+}
+
 export interface QueueState {
   /** The counter of the round robin among groups. A group that starts a job gets its value, and so goes to the back. */
   readonly turn: number;
@@ -291,6 +307,8 @@ export interface QueueState {
   readonly pushAccepted: number;
   /** The token of the push that showed the end of an outage: its job had been refused, and then succeeded. */
   readonly pushRecovered: number;
+  /** J61: null until the first event is counted, and before version 0.4.0. */
+  readonly throughput: Throughput | null;
 }
 
 export const newQueue: QueueState = {
@@ -316,6 +334,7 @@ export const newQueue: QueueState = {
   pushBackoff: null,
   pushAccepted: 0,
   pushRecovered: 0,
+  throughput: null,
 };
 
 function textWithoutDefaults<Of extends object>(value: Of, defaults: Of): string {

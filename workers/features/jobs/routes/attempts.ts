@@ -1,5 +1,6 @@
 /** `POST /attempts`: workers report progress, results and failures of their jobs. */
 import * as v from "valibot";
+import { clippedStack } from "../../../../src/support/clipped-stack.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { JobCommand } from "../../../../src/store/jobs/commands.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
@@ -29,6 +30,10 @@ import type { AttemptUpdate, AttemptReport, ReportStatus } from "../../../../src
 
 const failedSchema = v.strictObject({
   message: v.optional(v.string(), ""),
+  stack: about(
+    `Stored with the attempt. Above ${limits.jobs.jobStackCharacters} characters, its middle is left out`,
+    v.optional(v.nullable(v.string())),
+  ),
   retry: about("False: the job is dead at once", v.optional(v.boolean(), true)),
   after: about("Seconds until the next attempt", v.optional(wholeSchema(0, limits.jobs.jobDelaySecondsMax))),
 });
@@ -251,7 +256,8 @@ function updateOf(attempt: Attempt, at: string): AttemptUpdate {
     const kept = checkpoint === undefined ? null : jsonTextOf(checkpoint, `${at}.checkpoint`);
     return { type: "beat", progress: progress ?? null, checkpoint: kept };
   }
-  const { message, retry, after } = failed;
+  const { message, stack, retry, after } = failed;
   const short = message.toWellFormed().slice(0, limits.jobs.jobErrorCharacters).toWellFormed();
-  return { type: "failed", message: short, retry, afterMs: after === undefined ? null : after * 1000 };
+  const afterMs = after === undefined ? null : after * 1000;
+  return { type: "failed", message: short, retry, afterMs, ...(stack ? { stack: clippedStack(stack) } : {}) };
 }

@@ -35,7 +35,7 @@ const claimRoute = route({
     200: {
       about: "The jobs with their tokens, or none after the wait",
       json: claimsSchema,
-      headers: writeResponseHeaders,
+      headers: [...writeResponseHeaders, "Synod-Stack-Limit"],
     },
   },
   problems: [...readCodes, ...writeCodes, "too-many-watches", "idempotency-key-reused"],
@@ -56,7 +56,8 @@ export const claimRoutes: readonly Served[] = [served(claimRoute, claim)];
 async function claim({ request, params, body, context }: Call<typeof claimRoute>): Responds<typeof claimRoute> {
   const identity = claimIdentity(context, request.headers);
   const claimed = await claims.claim(context, { ...claimIn(request, params.queue, body.value), identity });
-  return claimResponse(context, request, claimed, {});
+  const headers = { ...claimed.headers, "synod-stack-limit": String(limits.jobs.jobStackCharacters) };
+  return claimResponse(context, request, { ...claimed, headers }, {});
 }
 
 export const claimIn = (

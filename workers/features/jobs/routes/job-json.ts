@@ -71,7 +71,10 @@ export const jobFields = {
 };
 
 export function jobToJson({ queue, job, record, data }: FoundJob): FieldsJson<typeof jobFields> {
-  const { key, group, priority, attempts, token, worker, progress, checkpoint, result, errors } = record;
+  const { key, group, priority, attempts, token, worker, progress, checkpoint, result } = record;
+  const errors = record.errors
+    .slice(-limits.jobs.jobErrors)
+    .map(({ attempt, at, message }) => ({ attempt, at, message }));
   const { createdAt, readyAt, endedAt } = record;
   return {
     id: jobId(queue, job),

@@ -18,12 +18,13 @@ import {
   writeCodes,
   writeHeaders,
 } from "../../../replica-client/route-parts.ts";
+import { historyField, historyOf } from "./job-history.ts";
 import { jobFields, jobIn, jobStateSchema, jobToJson } from "./job-json.ts";
 import { idIn, requestPartsOf } from "./requests.ts";
 import { whyJobsWait } from "../waiting.ts";
 import { waitingJson } from "./waiting-json.ts";
 
-const jobSchema = named("Job", fields({ ...jobFields, revision: revisionField }));
+const jobSchema = named("Job", fields({ ...jobFields, history: historyField, revision: revisionField }));
 const changedSchema = named(
   "JobChanged",
   fields({
@@ -126,7 +127,12 @@ async function get({ request, params, query, context }: Call<typeof getRoute>): 
       ? await jobs.jobNamed(context, consistencyIn(query), queue, job)
       : await jobs.jobEnded(context, queue, job, { until: context.now() + waitMs, signal: request.signal });
   const waiting = waitingJson((await whyJobsWait(context, found.revision, [found.job])).get(job));
-  return jsonResponse({ ...jobToJson(found.job), ...waiting, revision: found.revision }, 200, found.headers);
+  const history = await historyOf(context, found.job, found.revision);
+  return jsonResponse(
+    { ...jobToJson(found.job), ...waiting, ...history, revision: found.revision },
+    200,
+    found.headers,
+  );
 }
 
 async function change(

@@ -14,6 +14,7 @@ import { jobStates } from "../../../../src/store/jobs/storage/record.ts";
 import { jobFields, jobStateSchema } from "./job-json.ts";
 import { settingsFields } from "./queue-settings.ts";
 import { waitingField } from "./waiting-json.ts";
+import { throughputSchema } from "./throughput-json.ts";
 import { ignoredFields } from "../../../../src/store/jobs/queues/job-commands.ts";
 
 export const configuredSchema = named(
@@ -27,6 +28,7 @@ const queueFields = {
   jobs: fields({ waiting: integer, running: integer, done: integer, dead: integer, cancelled: integer }),
   waiting: waitingField,
   bytes: about("The data, large checkpoints and long errors of waiting, running and dead jobs", integer),
+  throughput: about("With `throughput=true`", v.optional(throughputSchema)),
   handler: about(
     "Where a Worker has a handler for the queue: the export `Jobs`, or a service binding",
     v.optional(v.string()),

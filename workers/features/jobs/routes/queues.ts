@@ -25,6 +25,7 @@ import { pushIn } from "./push-settings.ts";
 import { configuredSchema, queuePageSchema, queueSchema } from "./queue-schemas.ts";
 import { changesIn, settingsSchema, settingsToJson } from "./queue-settings.ts";
 import { cursorOf, resourceSegment, pageIn, pageParameters, requestPartsOf } from "./requests.ts";
+import { throughputParameter, throughputToJson } from "./throughput-json.ts";
 import { onName } from "../../../../src/tokens/needs.ts";
 import { visiblePage, type PageWanted } from "../visible-pages.ts";
 import { lookingUpQueues } from "../permissions.ts";
@@ -51,7 +52,7 @@ const listRoute = route(
     path: "/queues",
     about: "the job queues with their settings and counts, page by page",
     permission: needs("visible", "jobs:read"),
-    parameters: [agesParameter, ...pageParameters, ...consistencyParameters],
+    parameters: [agesParameter, throughputParameter, ...pageParameters, ...consistencyParameters],
     responses: {
       200: {
         about: "A page of queues, and the cursor of the next one",
@@ -77,7 +78,7 @@ const showRoute = route({
   segments,
   about: "the settings of a job queue, and its jobs by state",
   permission: needs("path", "jobs:read"),
-  parameters: consistencyParameters,
+  parameters: [throughputParameter, ...consistencyParameters],
   responses: {
     200: {
       about: "Settings and counts; a queue without jobs has the default settings",
@@ -205,6 +206,7 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
   const listed = queues.map((one) => ({
     ...queueToJson(one, declarations),
     ...waitingJson(waits.get(one.name)),
+    ...(query.get(throughputParameter) === true && { throughput: throughputToJson(one.state, context.clock()) }),
     ...(times && { oldestReadyAt: times.get(one.name) ?? null }),
   }));
   return jsonResponse({ queues: listed, cursor: cursorOf(revision, next), revision }, 200, headers);
@@ -216,7 +218,11 @@ async function show({ params: { queue }, query, context }: Call<typeof showRoute
   const oldestReadyAt = (await oldestReadyTimes(context, revision, [found])).get(queue) ?? null;
   const declarations = await declarationsIn(context);
   const waits = await whyQueuesWait(context, revision, [found], declarations);
-  const shown = { ...queueToJson(found, declarations), ...waitingJson(waits.get(queue)) };
+  const shown = {
+    ...queueToJson(found, declarations),
+    ...waitingJson(waits.get(queue)),
+    ...(query.get(throughputParameter) === true && { throughput: throughputToJson(found.state, context.clock()) }),
+  };
   return jsonResponse({ ...shown, oldestReadyAt, revision }, 200, headers);
 }
 

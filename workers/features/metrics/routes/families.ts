@@ -2,7 +2,7 @@
  * The series of `/metrics`. Each value comes from a Durable Object, never from the gateway itself: consecutive scrapes
  * reach different gateways, and a counter that jumps between them gives false rates. Pure.
  */
-import { jobStates } from "../../../../src/store/jobs/storage/record.ts";
+import { jobStates, type Counts } from "../../../../src/store/jobs/storage/record.ts";
 import type { QueueView } from "../../../../src/store/jobs/queues/next-start.ts";
 import type { StatusJson } from "../../status/routes/schema.ts";
 import type { Family, Labels } from "./exposition.ts";
@@ -218,6 +218,7 @@ function ofQueues(scraped: ScrapedQueues | null, now: number): readonly Family[]
   const each = (value: (queue: QueueView) => Value): Family["samples"] =>
     queues.map((one) => [{ queue: one.name }, value(one)]);
   const ageMs = ({ name }: QueueView): number => Math.max(0, now - (scraped?.readyTimes.get(name) ?? now));
+  const total = (event: keyof Counts): Family["samples"] => each(({ state }) => state.throughput?.total[event] ?? 0);
   const jobs = queues.flatMap(({ name, state }) =>
     jobStates.map((which) => [{ queue: name, state: which }, state[which]] as const),
   );
@@ -225,6 +226,10 @@ function ofQueues(scraped: ScrapedQueues | null, now: number): readonly Family[]
     gauge("queues_up", "1 if the queues could be read.", single(scraped !== null)),
     gauge("queues_truncated", "1 if queues are left out, because there are too many.", single(scraped?.truncated)),
     gauge("queue_jobs", "Jobs by state. Delayed ones are waiting.", jobs),
+    counter("queue_jobs_added", "Jobs that were added.", total("added")),
+    counter("queue_jobs_done", "Jobs that have succeeded.", total("done")),
+    counter("queue_jobs_dead", "Jobs that have died. One that dies again after a retry counts again.", total("dead")),
+    counter("queue_attempts_failed", "Attempts that have failed, timed out or lost their lease.", total("failed")),
     gauge(
       "queue_oldest_ready_age_seconds",
       "How long the oldest ready job has waited. 0 if there is none.",

@@ -102,7 +102,9 @@ describe("a field", () => {
     const { jobs, job, token } = claimed();
     jobs.report(job, token, failure("e".repeat(bytes)));
     expect(keysIn(jobs, "job-data")).toBe(keys);
-    expect(jobs.job(job).errors).toStrictEqual([{ attempt: 1, at: jobs.now, message: "e".repeat(bytes) }]);
+    expect(jobs.job(job).errors).toStrictEqual([
+      { attempt: 1, worker: "w", startedAt: jobs.now, at: jobs.now, message: "e".repeat(bytes) },
+    ]);
   });
 
   it("is replaced by a larger and by a smaller one, and reaches the next attempt", () => {
@@ -126,11 +128,11 @@ describe("a field", () => {
 
   it("keeps the last errors, and deletes the messages of earlier ones", () => {
     const jobs = new Jobs();
-    const [job = ""] = jobs.add({});
-    const messages = ["a", "b", "c", "d", "e", "f", "g", "h"].map((one) => one.repeat(one === "e" ? 1 : 500));
+    const [job = ""] = jobs.add({ attemptsMax: 20 });
+    const messages = "abcdefghijklm".split("").map((one) => one.repeat(one === "e" ? 1 : 500));
     for (const message of messages) jobs.report(job, jobs.claim().token, failure(message));
-    expect(jobs.job(job).errors.map(({ message }) => message)).toEqual(messages.slice(-limits.jobs.jobErrors));
-    expect(keysIn(jobs, "job-data")).toBe(limits.jobs.jobErrors - 1);
+    expect(jobs.job(job).errors.map(({ message }) => message)).toEqual(messages.slice(-limits.jobs.jobFailures));
+    expect(keysIn(jobs, "job-data")).toBe(limits.jobs.jobFailures - 1);
   });
 
   it("counts for the size of a claim and of a page", () => {

@@ -147,6 +147,10 @@ queue_jobs{queue="mail",state="running"} 2
 queue_jobs{queue="mail",state="done"} 3
 queue_jobs{queue="mail",state="dead"} 4
 queue_jobs{queue="mail",state="cancelled"} 5
+queue_jobs_added_total{queue="mail"} 0
+queue_jobs_done_total{queue="mail"} 0
+queue_jobs_dead_total{queue="mail"} 0
+queue_attempts_failed_total{queue="mail"} 0
 queue_oldest_ready_age_seconds{queue="mail"} 7
 queue_bytes{queue="mail"} 6
 queue_paused{queue="mail"} 0`);

@@ -308,6 +308,23 @@ describe("a workflow", () => {
   });
 });
 
+it.each([{}, { claim: { queue: "q" } }])("[L10] a failure goes to 0.3.0 without its stack: %j", async (more) => {
+  const [gateway, writes] = [new Gateway(), [] as string[]];
+  const reported = { type: "reported", reports: ["ok"] } as const;
+  const claimed = { type: "claimed", jobs: [], token: revision(0), leaseMs: 5000, next: null } as const;
+  const answer = "claim" in more ? ({ type: "exchanged", reported, claimed } as const) : reported;
+  gateway.context = contextWith(async (_port, _address, payload) => {
+    const isStatus = payload.includes('"status"');
+    if (!isStatus) writes.push(payload);
+    const reply = isStatus ? status : outcome({ type: "jobs", answer, revision: revision(2) }, 2);
+    return Promise.resolve(encodeClientReply(reply).replace(/"semantics":\d+/, '"semantics":6'));
+  });
+  const attempts = [{ id: "q:2-0", token: 3, failed: { message: "no mailbox", stack: "at send" } }];
+  expect((await gateway.root.send("POST /attempts", { attempts, ...more })).status).toBe(200);
+  expect(writes).toEqual([expect.stringContaining("no mailbox")]);
+  expect([writes.join().includes("at send"), writes.join().includes("/workers")]).toEqual([false, "claim" in more]);
+});
+
 describe("the settings of a queue", () => {
   /** Sends a request to a replica of version 0.3.0. @returns the status, and the writes that reached the replica. */
   async function sent(line: string, body: object): Promise<readonly [number, readonly string[]]> {

@@ -1,0 +1,68 @@
+/** The attempts at a job in their order, each with its worker, its times, and the error and stack of a failure. */
+import type { VNode } from "preact";
+import type { JobAttemptJson, JobJson } from "../../../src/client/json-types.ts";
+import { Clipped } from "../../parts/clipped.tsx";
+import { Code, Muted, State, Time } from "../../parts/inline.tsx";
+import { Panel } from "../../parts/panel.tsx";
+import { Table } from "../../parts/table.tsx";
+import { Block } from "../../parts/value.tsx";
+import { durationText, plural } from "../../state/format.ts";
+
+const lengthText = (ms: number): string => (ms < 1000 ? `${ms} ms` : durationText(ms / 1000));
+
+function Times({ of: { startedAt, endedAt } }: { readonly of: JobAttemptJson }): VNode {
+  const at = startedAt ?? endedAt;
+  const lengthMs = Math.max(0, (endedAt ?? Date.now()) - (startedAt ?? 0));
+  return (
+    <div class="stack">
+      {at !== undefined && <Time at={at} relative={false} />}
+      {startedAt !== undefined && <Muted>{`${endedAt === undefined ? "for" : "took"} ${lengthText(lengthMs)}`}</Muted>}
+    </div>
+  );
+}
+
+export function Attempts({ job }: { readonly job: JobJson | undefined }): VNode | null {
+  const { history = [], errors = [] } = job ?? {};
+  // A job that has expired or was replaced has an error that belongs to no attempt.
+  const others = errors.filter(
+    ({ at, message }) => !history.some((one) => one.endedAt === at && one.message === message),
+  );
+  if (history.length + others.length === 0) return null;
+  const newestWithStack = history.findLast(({ stack }) => stack !== undefined);
+  const dropped = (history[0]?.attempt ?? 1) - 1;
+  const errorOf = (one: JobAttemptJson): VNode => (
+    <>
+      {one.message !== undefined && <Clipped text={one.message} class="error" />}
+      {one.stack !== undefined && (
+        <details class="trace" open={one === newestWithStack}>
+          <summary>Stack</summary>
+          <Block text={one.stack} />
+        </details>
+      )}
+    </>
+  );
+  return (
+    <Panel title="Attempts" tools={dropped > 0 && <Muted>Not kept: {plural(dropped, "earlier attempt")}</Muted>}>
+      {history.length > 0 && (
+        <Table
+          caption="Attempts"
+          rows={history}
+          idOf={(one) => history.indexOf(one)}
+          columns={[
+            ["Attempt", ({ attempt }) => `Attempt ${attempt}`],
+            ["Error", errorOf, "wide"],
+            ["State", ({ state }) => <State state={state} />],
+            ["Worker", ({ worker }) => worker !== undefined && <Code of={worker} />],
+            ["Time", (one) => <Times of={one} />],
+          ]}
+        />
+      )}
+      {others.map(({ at, message }) => (
+        <div class="panel-foot">
+          <Clipped text={message} class="error" />
+          <Time at={at} />
+        </div>
+      ))}
+    </Panel>
+  );
+}

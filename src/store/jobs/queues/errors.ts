@@ -1,0 +1,34 @@
+/** The errors in a job's record, with the evidence of failed attempts (SPEC J60). Must be deterministic (SPEC L3). */
+import { Hash } from "../../../support/hash.ts";
+import { limits } from "../../../support/limits.ts";
+import type { JobName } from "../storage/keys.ts";
+import { stackKey } from "../storage/large-fields.ts";
+import type { JobError, JobRecord } from "../storage/record.ts";
+import type { JobWork, OpenQueue } from "./work.ts";
+
+type Evidence = Pick<JobError, "worker" | "startedAt" | "stack">;
+
+/** The job's errors with one more. The oldest ones are dropped. */
+export function withError(work: JobWork, record: JobRecord, message: string, evidence?: Evidence): readonly JobError[] {
+  const most = work.hasRulesOf040 ? limits.jobs.jobFailures : limits.jobs.jobErrors;
+  return [...record.errors, { attempt: record.attempts, at: work.now, message, ...evidence }].slice(-most);
+}
+
+/** Like `withError`, for the running attempt. Stores the stack, unless an earlier attempt had the same one. */
+export function withFailure(
+  work: JobWork,
+  queue: OpenQueue,
+  job: JobName,
+  record: JobRecord,
+  { message, stack }: { readonly message: string; readonly stack?: string | undefined },
+): readonly JobError[] {
+  if (!work.hasRulesOf040) return withError(work, record, message);
+  const { worker, startedAt, errors } = record;
+  const evidence = { ...(worker === null ? {} : { worker }), ...(startedAt === 0 ? {} : { startedAt }) };
+  if (stack === undefined) return withError(work, record, message, evidence);
+  const hash = new Hash();
+  hash.add(stack);
+  const id = hash.hex();
+  if (!errors.some((error) => error.stack === id)) work.put(stackKey(queue.name, job, id), JSON.stringify(stack));
+  return withError(work, record, message, { ...evidence, stack: id });
+}

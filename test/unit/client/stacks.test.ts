@@ -1,0 +1,74 @@
+/** The stack that a worker sends with a failure. */
+import { expect, it, vi } from "vitest";
+import { stackOf } from "../../../src/client/jobs/stack.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { bodyOf, Queue } from "./scripted-queue.ts";
+import { refuse, useVirtualTime } from "./scripted-server.ts";
+
+useVirtualTime();
+
+function sendMail(): never {
+  throw new Error("no mailbox");
+}
+const inSendMail = expect.stringMatching(/^Error: no mailbox\n +at (\S+\.)?sendMail/) as string;
+const report = (failed: object) => ({
+  id: "q:1-0",
+  token: 7,
+  failed: { message: "no mailbox", retry: true, ...failed },
+});
+
+function queueOf040(): Queue {
+  const queue = new Queue();
+  queue.claims = async (request, count) =>
+    Response.json(await queue.usual(request, count), { headers: { "synod-stack-limit": "4096" } });
+  return queue;
+}
+
+async function reportsOf(queue: Queue, handler: Parameters<Queue["work"]>[0] = sendMail): Promise<readonly object[]> {
+  queue.work(handler);
+  await vi.advanceTimersByTimeAsync(1500);
+  return queue.reported;
+}
+
+it("[J60] is sent only to a server that has announced stacks", async () => {
+  expect(await reportsOf(queueOf040())).toEqual([report({ stack: inSendMail })]);
+  expect(await reportsOf(new Queue())).toEqual([report({})]);
+});
+
+it("is left out if an older gateway refuses it", async () => {
+  const queue = queueOf040();
+  queue.ends = (request, count) =>
+    (JSON.stringify(bodyOf(request)).includes('"stack"') ? refuse(400, "invalid-body") : queue.usual)(request, count);
+  expect((await reportsOf(queue)).at(-1)).toEqual(report({}));
+});
+
+it("shows where a handler was when its timeout came", async () => {
+  const queue = Object.assign(queueOf040(), { more: { timeout: 1 } });
+  const reports = await reportsOf(queue, async ({ signal }) => {
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+    sendMail();
+  });
+  expect(reports).toEqual([report({ message: expect.stringMatching(/^timeout/) as string, stack: inSendMail })]);
+});
+
+it("has the causes of an error, each once", () => {
+  const [inner, other] = [new TypeError("inner"), new Error("other", { cause: "text" })];
+  const outer = new Error("outer", { cause: new AggregateError([inner, other], "both") });
+  inner.cause = outer;
+  const lines = stackOf(outer)
+    ?.split("\n")
+    .filter((line) => !line.startsWith(" "));
+  expect(lines?.[0]).toBe("Error: outer");
+  expect(lines?.at(-1)).toBe("Caused by: text");
+  expect(lines?.filter((line) => line.includes("outer"))).toHaveLength(1);
+});
+
+it.each(["text", null, undefined, 5, { stack: 5 }])("is absent for the thrown value %j", (thrown) => {
+  expect(stackOf(thrown)).toBeUndefined();
+});
+
+it("keeps its frames after a very long message", () => {
+  const stack = stackOf(new Error("😀".repeat(50_000))) ?? "";
+  expect(stack.length).toBeLessThanOrEqual(limits.jobs.jobStackCharacters);
+  expect([stack.isWellFormed(), stack.includes("stacks.test.ts")]).toEqual([true, true]);
+});

@@ -1,0 +1,161 @@
+/** What a job keeps of its attempts, and what a queue counts. */
+import { describe, expect, it } from "vitest";
+import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { withoutStacks, type AttemptUpdate } from "../../../../../src/store/jobs/queues/job-commands.ts";
+import { recentCounts } from "../../../../../src/store/jobs/queues/throughput.ts";
+import { stackKey } from "../../../../../src/store/jobs/storage/large-fields.ts";
+import { jobText, queueText, storedText } from "../../../../../src/store/jobs/storage/record.ts";
+import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
+import { limits } from "../../../../../src/support/limits.ts";
+import { done, failed, Jobs, released } from "../../../../support/store/job-driver.ts";
+import { backUp, newStore, restore } from "../../restore/driver.ts";
+import { copyOf, keysIn } from "../stored.ts";
+
+const { jobFailures, jobStackCharacters, throughputPeriodMs, throughputPeriods } = limits.jobs;
+const before040 = (): Jobs => new Jobs().upgrade(logSemantics.jobRulesOf040 - 1);
+const thrown = (stack: string): AttemptUpdate => failed({ afterMs: 0, stack });
+
+/** Runs one attempt at the next job, which takes 70 ms. */
+function attempt(jobs: Jobs, update: AttemptUpdate): void {
+  const { jobs: names, token } = jobs.claim();
+  jobs.now += 70;
+  expect(jobs.report(names[0] ?? "", token, update)).toBe("ok");
+}
+
+const stacksOf = (jobs: Jobs, job: string): readonly unknown[] =>
+  jobs.job(job).errors.map(({ stack = "" }): unknown => {
+    const entry = jobs.store.get(stackKey(jobs.queue, job, stack));
+    return entry && JSON.parse(storedText(entry.value));
+  });
+
+describe("the attempts at a job", () => {
+  it("[J60] keep their worker, their times and their stack", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({});
+    const startedAt = jobs.now;
+    attempt(jobs, thrown("Error: no\n    at send"));
+    attempt(jobs, done());
+    expect(jobs.job(job)).toMatchObject({
+      errors: [{ attempt: 1, worker: "w", startedAt, at: startedAt + 70 }],
+      ...{ worker: "w", startedAt: startedAt + 70, endedAt: startedAt + 140 },
+    });
+    expect(stacksOf(jobs, job)).toEqual(["Error: no\n    at send"]);
+  });
+
+  it("[J60] keep them after a lost lease and a timeout", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({});
+    const starts = [jobs.now];
+    jobs.claim();
+    jobs.expireAfterLease();
+    jobs.update({ timeoutMs: 50 });
+    starts.push((jobs.now += 60_000));
+    attempt(jobs, thrown("at slow"));
+    expect(jobs.job(job).errors).toMatchObject([
+      { message: expect.stringMatching(/^lease-expired/) as string, worker: "w", startedAt: starts[0] },
+      { message: expect.stringMatching(/^timeout/) as string, worker: "w", startedAt: starts[1] },
+    ]);
+    expect(stacksOf(jobs, job)).toEqual([null, "at slow"]);
+    expect(jobs.state.throughput?.total.failed).toBe(2);
+  });
+
+  it("[J60] take bounded room however many there are, and are deleted with the job", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({ attemptsMax: 1000 });
+    const stacks = Array.from({ length: 1000 }, (_, at) => String(at).padEnd(jobStackCharacters, "€"));
+    for (const stack of stacks) attempt(jobs, thrown(stack));
+    expect(stacksOf(jobs, job)).toEqual(stacks.slice(-jobFailures));
+    expect(jobText(jobs.job(job)).length).toBeLessThan(2000);
+    expect(keysIn(jobs, "job-data")).toBe(jobFailures);
+    jobs.bulk("delete", "dead");
+    expect(keysIn(jobs, "job-data")).toBe(0);
+  });
+
+  it("[J60] share a stack, which stays until its last attempt is dropped", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({ attemptsMax: 100 });
+    for (const stack of ["a", "a", ...Array<string>(jobFailures - 1).fill("b")]) attempt(jobs, thrown(stack));
+    expect([stacksOf(jobs, job)[0], keysIn(jobs, "job-data")]).toEqual(["a", 2]);
+    attempt(jobs, thrown("b"));
+    expect(keysIn(jobs, "job-data")).toBe(1);
+  });
+
+  it("[L10] a stack needs the semantics of 0.4.0, and the report has a form without it", () => {
+    const reports = [{ queue: "q", job: new Jobs().add({})[0] ?? "", token: 3, update: thrown("at send") }];
+    const report = { type: "report", reports } as const;
+    const claim = { type: "claim", queue: "q", max: 1, worker: null, leaseGroup: null } as const;
+    const older = withoutStacks(report) ?? report;
+    const commands = [report, { type: "exchange", report, claim } as const, older];
+    expect(commands.map(semanticsOfJobCommand)).toEqual([7, 7, logSemantics.jobsAndAtomic]);
+    expect(commands.map((one) => jobCommandCodec.read(jobCommandCodec.pack(one)))).toEqual(commands);
+    expect(jobCommandCodec.pack(older)).toEqual(["r", [["q", reports[0]?.job, 3, "f", "no", 1, 0]]]);
+  });
+});
+
+describe("the counters of a queue", () => {
+  function busy(jobs = new Jobs()): Jobs {
+    jobs.add({ key: "k" }, { attemptsMax: 2 }, {});
+    jobs.add({ key: "k" });
+    for (const update of [released, done(), failed({ afterMs: 0 }), failed()]) attempt(jobs, update);
+    return jobs;
+  }
+  const total = { added: 3, done: 1, dead: 1, failed: 2 };
+
+  it("[J61] stay when jobs are deleted or past their retention, and go with the queue", () => {
+    const jobs = busy();
+    jobs.bulk("delete", "dead");
+    jobs.now += 2 * limits.jobs.endedJobsMs;
+    jobs.tend();
+    expect(jobs.state).toMatchObject({ done: 0, dead: 0, waiting: 1, throughput: { total } });
+    jobs.add({});
+    jobs.claim();
+    jobs.bulk("delete", "all");
+    jobs.expireAfterLease();
+    expect(queueText(jobs.state)).toBe("{}");
+  });
+
+  it("[J61] stay when the deletion of running jobs empties the queue", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({});
+    const { token } = jobs.claim();
+    jobs.bulk("delete", "running");
+    jobs.report(job, token, released);
+    expect(jobs.state).toMatchObject({ running: 0, throughput: { total: { added: 1, failed: 0 } } });
+  });
+
+  it("[J61] are in snapshots and backups", () => {
+    const jobs = busy();
+    for (const copy of [copyOf(jobs), restore(Object.assign(newStore(), { now: jobs.now }), backUp(jobs))])
+      expect(copy.state.throughput?.total).toEqual(total);
+  });
+
+  it("[J61] keep a bounded number of periods", () => {
+    const jobs = new Jobs();
+    for (let period = 1; period <= 30; period += 1) {
+      jobs.now += throughputPeriodMs;
+      jobs.add(...Array.from({ length: period }, () => ({})));
+    }
+    const { throughput } = jobs.state;
+    expect(throughput?.periods).toHaveLength(throughputPeriods);
+    const addedAt = (now: number) => recentCounts(throughput, now).map(({ added }) => added);
+    expect(addedAt(jobs.now + 9 * throughputPeriodMs)).toEqual([28, 29, 30, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
+    expect(addedAt(jobs.now - throughputPeriodMs).at(-1)).toBe(30);
+  });
+
+  it("[J61] cost no row", () => {
+    const [now, before] = [new Jobs().upgrade(), before040()].map((jobs) => jobs.rowsWritten(() => busy(jobs)));
+    expect(now).toBe(before);
+  });
+
+  it("[L3] and the evidence of attempts begin with the semantics of 0.4.0", () => {
+    const jobs = before040();
+    const [job = ""] = jobs.add({});
+    for (let round = 0; round < 7; round += 1) attempt(jobs, failed({ afterMs: 0 }));
+    const { token } = jobs.claim();
+    expect(jobText(jobs.job(job)) + queueText(jobs.state)).not.toMatch(/startedAt|throughput/);
+    expect(jobs.job(job).errors.map(Object.keys)).toEqual(Array(5).fill(["attempt", "at", "message"]));
+    jobs.upgrade().report(job, token, thrown("at send"));
+    expect(jobs.job(job).errors.at(-1)).toMatchObject({ attempt: 8, worker: "w" });
+    expect(jobs.state.throughput?.total).toEqual({ added: 0, done: 0, dead: 0, failed: 1 });
+  });
+});
