@@ -5,6 +5,7 @@
 import { WorkerEntrypoint } from "cloudflare:workers";
 import * as v from "valibot";
 import { Synod } from "../src/client/synod.ts";
+import type { JobFailure } from "../src/client/jobs/failures.ts";
 import { checkHandlers, type JobHandlers } from "../src/client/jobs/handlers.ts";
 import { runPushed } from "../src/client/jobs/pushed.ts";
 import { isQueueName } from "../src/store/jobs/storage/keys.ts";
@@ -25,6 +26,7 @@ interface SynodAccess {
 export interface JobsOptions<Env> {
   readonly namespaces?: readonly string[];
   readonly synod?: (env: Env, ctx: ExecutionContext) => SynodAccess;
+  readonly onFailure?: ((failure: JobFailure, env: Env) => unknown) | undefined;
 }
 
 export type JobsClass<Env, Handlers> = (new (ctx: ExecutionContext, env: Env) => WorkerEntrypoint<Env>) & {
@@ -36,6 +38,7 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
   handlers: Handlers,
   namespaces: readonly string[] = ["default"],
   synod: NonNullable<JobsOptions<Env>["synod"]>,
+  onFailure?: JobsOptions<Env>["onFailure"],
 ): JobsClass<Env, Handlers> {
   checkHandlers("jobs", handlers);
   if (!isNamespaceList(namespaces))
@@ -68,7 +71,12 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
         return new Synod(binding, { token, namespace, headers });
       };
       const request = new Request("https://jobs.invalid/", { method: "POST", body, signal: stop.signal });
-      const response = runPushed(request, { handlers: serves(namespace) ? handlers : {}, env, synod: client });
+      const response = runPushed(request, {
+        handlers: serves(namespace) ? handlers : {},
+        env,
+        synod: client,
+        onFailure: onFailure && ((failure) => onFailure(failure, env)),
+      });
       ctx.waitUntil(response);
       try {
         return await replyOf(await response);

@@ -94,12 +94,13 @@ export function local(
 /** Makes the entrypoint that runs these handlers. The main module must export it as `Jobs`. */
 export function jobs<Env, Handlers extends JobHandlers<Env>>(
   handlers: Handlers & JobHandlers<Env>,
-  { namespaces, synod }: JobsOptions<Env> = {},
+  { namespaces, synod, onFailure }: JobsOptions<Env> = {},
 ): JobsClass<Env, Handlers> {
   if (synod === undefined) noteHandlers();
   return entrypointFor<Env, Handlers>(
     handlers,
     namespaces,
     synod ?? ((env, ctx) => ({ binding: local(env as Given, ctx) })),
+    onFailure,
   );
 }

@@ -38,8 +38,8 @@ const withoutGrpc: Plugin = {
     bundler.onResolve({ filter: /\/bridges\/etcd\/server\.ts$/ }, () => ({ path: "./etcd.js", external: true })),
 };
 
-/** Keeps the package small. Names stay, so stack traces remain useful. Shorter lines would compress worse. */
-const compact = { minifyWhitespace: true, minifySyntax: true, lineLimit: 1000 } as const satisfies BuildOptions;
+/** Nothing is minified, and long strings are split, because Node and Wrangler print the line where an error arose. */
+const readable = { lineLimit: 160 } as const satisfies BuildOptions;
 
 /**
  * The command line: one file for Node. `synod start` also needs `worker.js` and `keeper.js` beside it, and `synod etcd`
@@ -51,7 +51,7 @@ export async function bundleCommand(outfile: string): Promise<Metafile> {
     ...forNode,
     entryPoints: ["src/cli/main.ts"],
     outfile,
-    ...compact,
+    ...readable,
     plugins: [installed, withoutGrpc],
     define: { PINNED_RUNTIME: JSON.stringify(pinned) },
   });
@@ -63,7 +63,7 @@ export async function bundleCommand(outfile: string): Promise<Metafile> {
 export async function bundleEtcd(outfile: string): Promise<Metafile> {
   const { metafile } = await build({
     ...forNode,
-    ...compact,
+    ...readable,
     entryPoints: ["src/bridges/etcd/server.ts"],
     outfile,
   });
@@ -87,14 +87,14 @@ export async function bundleClient(name: string, outdir: string): Promise<Metafi
 }
 
 /**
- * Bundlers keep an unused class that has a computed name such as `[asyncDispose]`, and with it most of the library. They
+ * Bundlers keep an unused class that has a computed name such as `[asyncDispose]` or a static block, and with it most of the library. They
  * drop a call that is marked as pure. esbuild indents everything inside a class.
  */
 const withPureClasses = (code: string): string =>
   code.replaceAll(
     /^var (\w+) = class( (?:extends \w+ )?\{\n(?:(?: .*)?\n)*\});$/gm,
     (whole, name: string, rest: string) =>
-      /^ {2}(async |get )?\[\w+\]\(/m.test(rest)
+      /^ {2}((async |get )?\[\w+\]\(|static \{)/m.test(rest)
         ? `var ${name} = /* @__PURE__ */ (() => class ${name}${rest})();`
         : whole,
   );
@@ -108,7 +108,7 @@ export async function bundleWorkerModule(outfile: string): Promise<Metafile> {
     target: "es2024",
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*", "node:*"],
-    ...compact,
+    ...readable,
   });
   return metafile;
 }

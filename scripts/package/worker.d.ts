@@ -5,7 +5,7 @@
  *   export { default } from "synod/worker";
  */
 import type { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
-import type { Binding, HasHandlers, JobHandlers } from "../../src/client/index.ts";
+import type { Binding, HasHandlers, JobFailure, JobHandlers } from "../../src/client/index.ts";
 
 /** The variables and bindings that Synod reads. All have defaults but the token. */
 export interface SynodBindings {
@@ -73,6 +73,8 @@ export interface JobsOptions<Env> {
   readonly namespaces?: readonly string[];
   /** For a separate Synod: the service binding to it, and a token that may work on the queues. */
   readonly synod?: (env: Env) => { readonly binding: Binding; readonly token?: string | undefined };
+  /** Called after each failed attempt, and awaited. Default: logs it with `console.error`. */
+  readonly onFailure?: ((failure: JobFailure, env: Env) => unknown) | undefined;
 }
 
 /**

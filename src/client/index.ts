@@ -31,13 +31,14 @@ export type { CallOptions, Expiring, OrNull, PrefixDeleted, Results, Store, Writ
 export type { Stream } from "./transport/stream.ts";
 export { Synod } from "./synod.ts";
 export type { Added, JobShown } from "./jobs/jobs-client.ts";
-export type { Binding, Decision, LeaseOptions, StatusOptions, SynodOptions } from "./synod.ts";
+export type { Binding, Decision, LeaseOptions, StatusOptions, SynodOptions, SynodSettings } from "./synod.ts";
 export type { TxnResult } from "./keys/txn.ts";
 export type { Transaction } from "./keys/transaction.ts";
 export type { Fetch } from "./transport/transport.ts";
 export { json } from "./keys/value.ts";
 export type { Bytes, Entry, Schema, Value } from "./keys/value.ts";
 export type { Effects } from "./jobs/effects.ts";
+export type { FailureHook, JobFailure } from "./jobs/failures.ts";
 export type { JobHandler, JobHandlers, QueueHandler } from "./jobs/handlers.ts";
 export type { HasHandlers, JobData, QueueName } from "./jobs/typed-queues.ts";
 export { serve } from "./jobs/serve.ts";

@@ -1671,6 +1671,8 @@ export interface ReportedJson {
   readonly error?: string;
   /** The job was cancelled or deleted, or has timed out. Stop, and then report the end. */
   readonly cancel?: true;
+  /** With `Synod-Attempt-Limit`, after a failure: how many attempts the job may have. */
+  readonly attemptLimit?: number;
   /** The follow-up jobs. Absent if the report is a repetition. */
   readonly jobs?: readonly AddResultJson[];
 }

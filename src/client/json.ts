@@ -1,5 +1,6 @@
 /** Writes the JSON of a request that contains the data of a job. */
 import { invalid } from "./error.ts";
+import { warnOfLostContent } from "./mistakes.ts";
 import { warnOnce } from "./warning.ts";
 
 /**
@@ -11,6 +12,7 @@ export const jsonOf = (body: unknown): string =>
     if (typeof value === "bigint") {
       throw invalid(`the BigInt ${value} in "${name}" cannot be sent as JSON: send it as a string`);
     }
+    if (typeof value === "object") warnOfLostContent(value);
     if (typeof value !== "number" || Number.isFinite(value)) return value;
     // A queue's limit of null means no limit.
     const isLimit = value === Infinity && this === body && /^(concurrency|perGroup)$/.test(name);

@@ -3,6 +3,7 @@
  * with one rule for each option, and uses only its result. `undefined` stands for an option that is left out.
  */
 import { invalid } from "./error.ts";
+import { remedyFor, warnOfMilliseconds } from "./mistakes.ts";
 import { warnOnce } from "./warning.ts";
 
 /** What a value must be, as in "must be a string", and the test for it. An option is converted before the test. */
@@ -88,7 +89,7 @@ function describe(value: unknown): string {
 
 /** @param what the argument, such as "the revision". @throws {SynodError} `invalid-argument` */
 export function checkArgument(what: string, value: unknown, [expected, holds]: Rule): void {
-  if (!holds(value)) throw invalid(`${what} must be ${expected}, not ${describe(value)}`);
+  if (!holds(value)) throw invalid(`${what} must be ${expected}, not ${describe(value)}${remedyFor(what, value)}`);
 }
 
 /**
@@ -108,7 +109,10 @@ export function knownOptions<Options extends object>(
   if (options === undefined && required.length === 0) return {} as Options;
   const given = Object(options) as Fields;
   // A number only causes a warning, because `map` and `forEach` pass an index as the second argument.
-  if (typeof options === "number") warnOnce(`${method}: a number in the place of the options is ignored`);
+  if (typeof options === "number")
+    warnOnce(
+      `${method}: a number in the place of the options is ignored${"ttl" in rules ? ": pass { ttl: SECONDS }" : ""}`,
+    );
   else if (options !== undefined && !("signal" in given)) checkArgument(`${method}: the options`, options, is.object);
   const isHolder = isJobOrLock(given);
   const known: Record<string, unknown> = {};
@@ -118,6 +122,7 @@ export function knownOptions<Options extends object>(
     if (value === undefined && !(required as readonly string[]).includes(name)) continue;
     if (isHolder && typeof value === "number" && (name === "lease" || name === "deadline")) continue;
     checkArgument(`${method}: ${name}`, value, rule);
+    if (typeof value === "number") warnOfMilliseconds(method, name, value);
     known[name] = value;
   }
   if (!isHolder) warnOfMisspelling(method, given, Object.keys(rules));
@@ -138,10 +143,21 @@ export function warnOfMisspelling(method: string, options: object, known: readon
   const given = options as Fields;
   for (const name of Object.keys(given)) {
     if (known.includes(name)) continue;
-    const meant = known.find((one) => given[one] === undefined && resembles(name, one));
+    const meant = known.find((one) => given[one] === undefined && resembles(otherNames.get(name) ?? name, one));
     if (meant !== undefined) warnOnce(`${method}: the option ${name} is unknown and ignored: did you mean ${meant}?`);
   }
 }
+
+/** What other libraries call some options. */
+const otherNames: ReadonlyMap<string, string> = new Map([
+  ["expirationTtl", "ttl"],
+  ["expireIn", "ttl"],
+  ["EX", "ttl"],
+  ["jobId", "key"],
+  ["retries", "attempts"],
+  ["maxAttempts", "attempts"],
+  ["apiKey", "token"],
+]);
 
 const plainName = (name: string): string => name.toLowerCase().replaceAll(/[_-]|(ms|millis|secs?|seconds)$/g, "");
 

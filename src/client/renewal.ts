@@ -15,8 +15,8 @@ export interface Renewed {
   readonly sent: Moment;
   /** One renewal, which calls `confirm` if it succeeds. Repeated after every error until `end`. */
   readonly renew: () => Promise<unknown>;
-  /** Called once each time that `trustedMs` pass without a renewal. */
-  readonly onExpiry: () => void;
+  /** Called once each time that `trustedMs` pass without a renewal. Gets the last error, if there was one. */
+  readonly onExpiry: (lastError: unknown) => void;
 }
 
 export class Renewal {
@@ -26,6 +26,8 @@ export class Renewal {
   #sent: Moment;
   #isExpired = false;
   #isOver = false;
+  /** Why the last renewal failed, if it did. */
+  #lastError: unknown;
   #cancelExpiry = (): void => undefined;
   #cancelRenewal = (): void => undefined;
 
@@ -62,6 +64,7 @@ export class Renewal {
     if (this.#isOver || sent.steady < this.#sent.steady) return;
     this.#sent = sent;
     this.#isExpired = false;
+    this.#lastError = undefined;
     this.#watch();
   }
 
@@ -81,7 +84,7 @@ export class Renewal {
   #check(): void {
     if (this.#isOver || this.#isExpired || this.leftMs > 0) return;
     this.#isExpired = true;
-    this.#renewed.onExpiry();
+    this.#renewed.onExpiry(this.#lastError);
   }
 
   #watch(): void {
@@ -100,6 +103,7 @@ export class Renewal {
       await this.#renewed.renew();
       this.#renewAfter(this.#dueMs);
     } catch (error) {
+      this.#lastError = error;
       // Errors that are not retryable are retried too, but more slowly: even a wrong API token may be corrected.
       this.#renewAfter(SynodError.is(error) && error.retryable ? backOff(3) : this.#renewed.ttlMs / 10);
     }

@@ -2,6 +2,7 @@
  * The client of Synod: keys, locks, elections, services, decisions (values chosen once) and the time. Uses only web
  * standards, so it runs in Node, Deno, Bun, browsers and Workers. Creating one starts nothing.
  */
+import { traceMethods } from "./call-site.ts";
 import { asyncDispose } from "./dispose.ts";
 import { invalid, nullIf } from "./error.ts";
 import { timeOf, type Interval } from "./interval.ts";
@@ -58,6 +59,12 @@ export interface SynodOptions {
   readonly share?: boolean | undefined;
 }
 
+/** The address and the options in one object, for `new Synod({ url, token })`. */
+export interface SynodSettings extends SynodOptions {
+  /** The address of the deployment, such as `https://synod.example`. */
+  readonly url: string | URL;
+}
+
 export interface LeaseOptions extends CallOptions {
   /** Seconds until the lease expires without a renewal. Default: 15. */
   readonly ttl?: number | undefined;
@@ -82,19 +89,31 @@ const bindingUrl = "http://synod";
 
 /** `new Synod<typeof handlers>(...)` makes the compiler check the queue and the data in `enqueue`. */
 export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
+  static {
+    traceMethods(this.prototype);
+  }
+
   readonly #transport: Transport;
   readonly #once: Once;
   #limiter: Limiter | undefined;
 
-  /** @param target the address of a deployment, or a binding. @throws {SynodError} that names the wrong option. */
-  constructor(target: string | URL | Binding, options: SynodOptions = {}) {
-    const transport = transportTo(target, options);
+  /**
+   * @param target the address of a deployment, a binding, or the address with the options as `{ url, token }`.
+   * @throws {SynodError} that names the wrong option.
+   */
+  constructor(target: string | URL | Binding | SynodSettings, options: SynodOptions = {}) {
+    const transport = isSettings(target)
+      ? transportTo(target.url, { ...target, ...options })
+      : transportTo(target, options);
     super(transport);
     this.#transport = transport;
     this.#once = new Once(transport, this);
   }
 
-  /** Takes a lock. Without `wait` it fails with `lock-held` if another client holds it. */
+  /**
+   * Takes a lock. Without `wait` it fails with `lock-held` if another client holds it. The lock is renewed until you
+   * call `release`, so a script that never releases it does not end. `await using` releases it at the end of the block.
+   */
   async lock(name: string, options: LockOptions = {}): Promise<Lock<Jobs>> {
     return takeLock(this.#transport, name, options) as Promise<Lock<Jobs>>;
   }
@@ -298,6 +317,14 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
 const leasePath = (id: string): string => `/leases/${segment(id, "the lease")}`;
 
+/** A binding may have a `url`, too. It is then an instance of a class, or its `url` is not an address. */
+function isSettings(target: unknown): target is SynodSettings {
+  const given = Object(target) as Partial<SynodSettings>;
+  if (target instanceof URL || !Object.hasOwn(given, "url")) return false;
+  const isPlain = Object.getPrototypeOf(given) === Object.prototype;
+  return typeof given.fetch !== "function" || (isPlain && /^https?:/.test(String(given.url)));
+}
+
 function transportTo(target: string | URL | Binding, given: SynodOptions): Transport {
   const rules = {
     token: is.string,
@@ -311,7 +338,9 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
   if (target instanceof URL) return new Transport(target.href, options);
   if (typeof target === "string" || !target) return new Transport(target, options);
   if (typeof target.fetch !== "function")
-    throw invalid("the binding has no fetch: check its name in the configuration");
+    throw invalid(
+      "the binding has no fetch: pass an address, { url, token }, local(env, ctx), or a service binding such as env.SYNOD",
+    );
   // Called through a wrapper, because the binding's `fetch` needs the binding as `this`.
   const { share = true } = options;
   const binding = deploymentOf(target);

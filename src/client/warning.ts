@@ -1,4 +1,4 @@
-/** Warns of a probable mistake that the library does not refuse. */
+/** Warns of probable mistakes that the library does not refuse, and of failures in the background. */
 
 /** The most warnings that are printed and remembered. Limited, because each name of the user can make a new message. */
 const mostWarnings = 100;
@@ -9,4 +9,17 @@ export function warnOnce(message: string): void {
   if (printed.has(message) || printed.size === mostWarnings) return;
   printed.add(message);
   console.warn(`synod: ${message}`);
+}
+
+const quietMs = 60_000;
+/** When each subject was last warned of, by `Date.now()`. */
+const warnedAt = new Map<string, number>();
+
+/** Reports a failure in the background, which no caller sees. Prints at most one line a minute for each subject. */
+export function warnOfFailure(subject: string, error: unknown): void {
+  const now = Date.now();
+  for (const [other, at] of warnedAt) if (Math.abs(now - at) >= quietMs) warnedAt.delete(other);
+  if (warnedAt.has(subject) || warnedAt.size === mostWarnings) return;
+  warnedAt.set(subject, now);
+  console.warn(`synod: ${subject}: ${error instanceof Error ? error.message : String(error)}`);
 }

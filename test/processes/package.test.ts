@@ -33,6 +33,7 @@ import { EtcdCalls } from "../support/etcd-calls.ts";
 import { startBridge } from "../support/etcd-bridge.ts";
 import { served } from "../support/served.ts";
 import { released } from "../released/versions.ts";
+import { failingScript, failingWorker } from "./package-errors.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const directory = mkdtempSync(join(tmpdir(), "synod-package-"));
@@ -59,10 +60,20 @@ describe("the package", () => {
   it("is small, and contains no source", () => {
     const paths = packed.files.map(({ path }) => path);
     expect(paths.length).toBeLessThan(20);
-    expect(packed.size).toBeLessThan(1_250_000);
+    expect(packed.size).toBeLessThan(1_600_000);
     expect(paths.filter((path) => /(?<!\.d)\.ts$/.test(path))).toEqual([]);
     expect(paths).toEqual(expect.arrayContaining(["LICENSE", "README.md", "dist/LICENCES.txt"]));
     expect(readFileSync(join(installed, "dist/LICENCES.txt"), "utf8")).toMatch(/^preact$/m);
+  });
+
+  it("has no long line, which the trace of an error would print", () => {
+    for (const { path } of packed.files.filter((file) => file.path.endsWith(".js"))) {
+      const lines = readFileSync(join(installed, path), "utf8").split("\n");
+      expect(
+        lines.filter((line) => line.length > 500),
+        path,
+      ).toEqual([]);
+    }
   });
 
   it("installs nothing else", () => {
@@ -141,6 +152,7 @@ describe("its types", () => {
       return SynodError.is(read) ? written.revision : read?.json<number>();
     }
     export const synod = new Synod("http://localhost", { fetch });
+    export const other = new Synod({ url: "http://localhost", token: undefined });
     import { serve, type RunningJob } from "synod";
     const served = serve({ mail: (job: RunningJob<string>) => job.data }, { secret: undefined, synod });
     export const respond = async (request: Request): Promise<Response> => served(request);
@@ -216,6 +228,34 @@ describe("its types", () => {
   });
 });
 
+/** Bundles a Worker with the installed package, and runs it without any binding. */
+async function startWorker(name: string, entryPoint: string) {
+  const place = join(directory, name);
+  const objects = join(place, "objects");
+  mkdirSync(objects, { recursive: true });
+  await build({
+    entryPoints: [entryPoint],
+    outfile: join(place, "worker.js"),
+    bundle: true,
+    format: "esm",
+    target: "es2024",
+    external: ["cloudflare:*", "node:*"],
+    alias: { synod: join(installed, "dist/index.js"), "synod/worker": join(installed, "dist/worker.js") },
+  });
+  const configFile = join(place, "synod.capnp");
+  const config = writeConfig({
+    compatibilityDate: compatibilityDate(),
+    module: "worker.js",
+    bindings: { SYNOD_TOKEN: "secret" },
+    sockets: [{ name: "http", address: "127.0.0.1:0" }],
+    peers: {},
+  });
+  writeFileSync(configFile, config.replaceAll(/^.*, durableObjectNamespace = .*\n/gm, ""));
+  const { keeper } = await openDataDirectory(join(place, "data"), "single");
+  const options = { configFile, storageDirectory: objects, sockets: ["http"], keeper, log: () => undefined };
+  return { runtime: await RuntimeProcess.start(options), release: async () => keeper.release() };
+}
+
 describe("the examples", () => {
   let runtime: RuntimeProcess;
   let url: string;
@@ -224,31 +264,7 @@ describe("the examples", () => {
 
   /** The Worker of a user without any binding, which is also the Synod of the other examples. */
   beforeAll(async () => {
-    const place = join(directory, "worker");
-    const objects = join(place, "objects");
-    mkdirSync(objects, { recursive: true });
-    await build({
-      entryPoints: [join(root, "examples/worker/src/index.ts")],
-      outfile: join(place, "worker.js"),
-      bundle: true,
-      format: "esm",
-      target: "es2024",
-      external: ["cloudflare:*", "node:*"],
-      alias: { synod: join(installed, "dist/index.js"), "synod/worker": join(installed, "dist/worker.js") },
-    });
-    const configFile = join(place, "synod.capnp");
-    const config = writeConfig({
-      compatibilityDate: compatibilityDate(),
-      module: "worker.js",
-      bindings: { SYNOD_TOKEN: "secret" },
-      sockets: [{ name: "http", address: "127.0.0.1:0" }],
-      peers: {},
-    });
-    writeFileSync(configFile, config.replaceAll(/^.*, durableObjectNamespace = .*\n/gm, ""));
-    const { keeper } = await openDataDirectory(join(place, "data"), "single");
-    release = async () => keeper.release();
-    const options = { configFile, storageDirectory: objects, sockets: ["http"], keeper, log: () => undefined };
-    runtime = await RuntimeProcess.start(options);
+    ({ runtime, release } = await startWorker("worker", join(root, "examples/worker/src/index.ts")));
     url = `http://127.0.0.1:${runtime.port("http")}`;
   });
   afterAll(async () => {
@@ -290,6 +306,24 @@ describe("the examples", () => {
     const counted = vi.fn<typeof fetch>(fetch);
     await expect(new Synod(`${url}/synod`, { fetch: counted }).get("a")).rejects.toThrow("option `token`");
     expect(counted).toHaveBeenCalledOnce();
+  });
+
+  it("an uncaught error is short, and names the call and the caller's line", () => {
+    writeFileSync(join(project, "failing.js"), failingScript);
+    const env = { ...process.env, NODE_OPTIONS: "", SYNOD_URL: `${url}/synod`, SYNOD_TOKEN: "secret" };
+    const { stderr } = spawnSync(process.execPath, ["failing.js"], { cwd: project, env, encoding: "utf8" });
+    expect(stderr).toMatch(/SynodError: put\("missing"\): .+orElse.+\n +at save .+failing\.js:3:/);
+    expect(stderr.length).toBeLessThan(1500);
+  });
+
+  it("in a Worker, an error begins at the caller, and a handler's failure reaches the hook", async () => {
+    writeFileSync(join(project, "failing-worker.js"), failingWorker);
+    const own = await startWorker("failing", join(project, "failing-worker.js"));
+    onTestFinished(async () => own.runtime.stop().then(own.release));
+    expect(await (await fetch(`http://127.0.0.1:${own.runtime.port("http")}`)).json()).toMatchObject({
+      stack: expect.stringMatching(/^SynodError: put\("missing"\): .+\n +at save\d* /) as string,
+      failures: [{ queue: "mail", attempt: 1, attemptLimit: 1, next: "dead", message: "no mailbox" }],
+    });
   });
 
   it("nightly: one of two machines does the job", async () => {

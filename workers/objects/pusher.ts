@@ -8,7 +8,7 @@ import type { Random } from "../../src/support/random.ts";
 import type { ClientReply, ClientRequest } from "../../src/replica/messages.ts";
 import type { JobResult, JobCommand } from "../../src/store/jobs/commands.ts";
 import { recordKey, settingsKey } from "../../src/store/jobs/storage/keys.ts";
-import { isStopping, readJob, readSettings, type Push } from "../../src/store/jobs/storage/record.ts";
+import { defaultSettings, isStopping, readJob, readSettings, type Push } from "../../src/store/jobs/storage/record.ts";
 import type { Store } from "../../src/store/store.ts";
 import { freshIdentity } from "../http/identity.ts";
 import type { PushedJob } from "../features/jobs/push.ts";
@@ -16,6 +16,7 @@ import type { HandlerSource } from "../adapters/port.ts";
 import { HandledQueues, type HandlersPlatform } from "./handled-queues.ts";
 import { PushStop } from "./push-stop.ts";
 import { withoutStacks, type AttemptReport, type AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
+import { mostAttempts } from "../../src/store/jobs/queues/attempts.ts";
 import { pauseAfter } from "../../src/support/back-off.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 
@@ -181,11 +182,21 @@ export class Pusher {
     const { store, namespace } = this.#platform;
     const [settings, entry] = [settingsKey(queue), recordKey(queue, job)].map((key) => store.get(key)?.value);
     const [claimed] = store.claimedJobs(queue, [job], token);
-    const push = settings === undefined ? null : readSettings(settings).push;
+    const view = { settings: settings === undefined ? defaultSettings : readSettings(settings) };
+    const { push } = view.settings;
     const record = entry === undefined ? null : readJob(entry);
     if (claimed === undefined || record === null || isStopping(record)) return { type: "released" };
     if (signal.aborted) return { type: "released" };
-    const pushed = { namespace, queue, job, record, data: claimed.data, leaseMs, timeoutMs };
+    const pushed = {
+      namespace,
+      queue,
+      job,
+      record,
+      data: claimed.data,
+      leaseMs,
+      timeoutMs,
+      attemptLimit: mostAttempts(view, record),
+    };
     if (push === null) return this.#deliverToHandler(pushed, signal);
     const update = await this.#platform.deliver(push, pushed, signal);
     // Replicas of older versions do not know the update `refused`, so it is reported as a failure (L10).

@@ -27,7 +27,9 @@ export async function startJobs(synod: Synod, signal: AbortSignal): Promise<void
 }
 
 function work<Data>(synod: Synod, queue: string, signal: AbortSignal, handler: (job: Job<Data>) => unknown): void {
-  const options = { concurrency: 3, worker: `${queue}-worker`, sigterm: false, signal };
+  // The demo's jobs fail on purpose, and the console shows that.
+  const quiet = { onFailure: () => undefined, onError: () => undefined };
+  const options = { concurrency: 3, worker: `${queue}-worker`, sigterm: false, signal, ...quiet };
   repeat(signal, async () => synod.work(queue, options, handler).finished);
 }
 

@@ -45,6 +45,8 @@ async function runWorker({
     signal: ending.signal,
     sigterm: false,
     onError: (error: unknown): void => log(`synod: ${(error as Error).message}`),
+    // The handler below logs one line. The stack would show only this command's own code.
+    onFailure: (): void => undefined,
   };
   return explained(async () => {
     const working = clientOf(values).work(queue, options, async (job) => {

@@ -1,4 +1,5 @@
 /** What the commands that use the client library share: connection flags, the client, JSON output, and exit codes. */
+import { causeOf } from "../../client/call-site.ts";
 import { Synod, SynodError, type Change, type Entry, type Value, type Watched } from "../../client/index.ts";
 import { Transport, type TransportOptions } from "../../client/transport/transport.ts";
 import { base64Of, textOf } from "../../support/bytes.ts";
@@ -61,9 +62,9 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
     return await work();
   } catch (error) {
     if (!SynodError.is(error)) throw error;
-    const { code, message, status, retryable, outcome } = error;
+    const { code, status, retryable, outcome } = error;
     const doubt = outcome === "unknown" ? "; the write may have been applied" : "";
-    const text = `${message.replace("option `token`", "set SYNOD_TOKEN")} (${code}${doubt})`;
+    const text = `${causeOf(error).replace("option `token`", "set SYNOD_TOKEN")} (${code}${doubt})`;
     // These errors get exit code 2, because a script would read exit code 1 as "the key does not exist".
     const isWrong =
       ["invalid-argument", "unauthorized", "forbidden", "not-synod", "not-found", "method-not-allowed"].includes(

@@ -102,6 +102,9 @@ export class Attempt {
   /** `ending`: the handler has returned. `over`: nothing more is sent. */
   #state: "running" | "ending" | "over" = "running";
 
+  /** The report of the attempt's end, once Synod has accepted it. */
+  accepted: { readonly outcome: HandlerOutcome; readonly attemptLimit: number | undefined } | undefined;
+
   /** @param claimed when the claim was sent. */
   constructor({ id, token, timeout = Infinity, data }: ClaimedJobJson, leaseMs: number, claimed: Moment, owner: Owner) {
     this.#name = { id, token };
@@ -126,6 +129,11 @@ export class Attempt {
 
   get deadline(): number {
     return Date.now() + Math.min(this.#leftMs(), this.#timeoutInMs());
+  }
+
+  /** Why the attempt was aborted. Undefined if it was not. */
+  get abortReason(): unknown {
+    return this.#aborted?.reason;
   }
 
   get lease(): number {
@@ -277,8 +285,14 @@ export class Attempt {
     const { requests, onError, stopping } = this.#owner;
     for (let failures = 1, began = moment(); ; failures += 1) {
       try {
-        const { status, error, jobs = [] } = await requests.end(report, Object.keys(effects).length > 0, update);
+        const {
+          status,
+          error,
+          attemptLimit,
+          jobs = [],
+        } = await requests.end(report, Object.keys(effects).length > 0, update);
         if (status === 412) onError(error === undefined ? this.#lost() : this.#refused(error));
+        else this.accepted = { outcome: update, attemptLimit };
         for (const other of jobs.filter((one) => one.status === 422)) {
           onError(new SynodError("job-key-reused", `a follow-up job of ${id} was not added: ${other.id} has its key`));
         }

@@ -2,6 +2,7 @@
  * The methods for jobs, queues, schedules, workflows and runs. `Synod`, `Lock` and `Seat` (a won election) inherit
  * them. A write through a `Lock` or a `Seat` is refused once the lock or leadership is lost.
  */
+import { traceMethods } from "../call-site.ts";
 import type { JobData, QueueName, Unchecked } from "./typed-queues.ts";
 import { enqueueThrough, type Added, type Enqueue } from "./enqueue.ts";
 import { jobQueue, type EnqueueOptions, type QueueClient } from "./job-queue.ts";
@@ -34,6 +35,10 @@ export const transportKey: unique symbol = Symbol.for("synod.transport");
 
 /** `Jobs` is the type of the handlers. If it is given, the compiler checks the names of queues and the data of jobs. */
 export class JobsClient<Jobs = Unchecked> extends Store {
+  static {
+    traceMethods(this.prototype);
+  }
+
   readonly #transport: Transport;
   readonly #fence: Fence | undefined;
   readonly #enqueue: Enqueue;

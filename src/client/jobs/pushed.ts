@@ -8,6 +8,7 @@
  * answered with 200 only after Synod has confirmed it. Otherwise the replica could report the result without them (G10).
  */
 import { Attempt, failure, type HandlerOutcome, type Owner } from "./attempt.ts";
+import { announce, failureOf, messageOf, type FailureHook } from "./failures.ts";
 import { handlerFor, type JobHandler, type JobHandlers } from "./handlers.ts";
 import { transportKey } from "./jobs-client.ts";
 import { runningJob } from "./work.ts";
@@ -24,6 +25,7 @@ export interface PushedOptions<Env> {
   readonly env: Env;
   /** Returns the client for the job's namespace. Servers before 0.4.0 do not name the namespace. */
   readonly synod: (namespace: string | undefined) => Synod;
+  readonly onFailure?: FailureHook | undefined;
 }
 
 /** The body of a push. Servers before 0.4.0 send only the claimed job. Times are in seconds. */
@@ -31,6 +33,7 @@ interface Push extends ClaimedJobJson {
   readonly namespace?: string;
   readonly lease?: number;
   readonly pushTimeout?: number;
+  readonly attemptLimit?: number;
 }
 
 /** The default of a queue's `lease` and the maximum of `push.timeout`, for servers that send neither. */
@@ -49,7 +52,7 @@ export async function runPushed<Env>(request: Request, options: PushedOptions<En
 export async function runPushedBody<Env>(
   request: Request,
   body: string,
-  { handlers, env, synod }: PushedOptions<Env>,
+  { handlers, env, synod, onFailure }: PushedOptions<Env>,
 ): Promise<Response> {
   const push = pushIn(body);
   if (push === null) return new Response("the body is not a job that Synod has pushed", { status: 400 });
@@ -65,7 +68,7 @@ export async function runPushedBody<Env>(
   } catch (error) {
     return misconfigured(error);
   }
-  return pushed.run(handler, env);
+  return pushed.run(handler, env, onFailure);
 }
 
 /** Logs a mistake in the handlers' options. It affects all jobs, so the response is 401, which costs no attempt. */
@@ -103,6 +106,7 @@ class PushedAttempt {
   readonly #requests: WorkerRequests;
   readonly #attempt: Attempt;
   readonly #lease: number;
+  readonly #attemptLimit: number | undefined;
   /** How long progress waits before it is sent, so that frequent calls share one request. */
   readonly #progressMs: number;
   #cancelProgress: (() => void) | undefined;
@@ -111,13 +115,14 @@ class PushedAttempt {
   #outcome = failure("the attempt was lost before its handler returned");
 
   constructor(request: Request, push: Push, queue: string, synod: Synod) {
-    const { namespace: _namespace, lease = usualLease, pushTimeout = longestPushTimeout, ...job } = push;
+    const { namespace: _namespace, lease = usualLease, pushTimeout = longestPushTimeout, attemptLimit, ...job } = push;
     const timeout = Math.min(job.timeout ?? Infinity, pushTimeout);
     this.#request = request;
     this.#job = job;
     this.#queue = queue;
     this.#synod = synod;
     this.#lease = lease;
+    this.#attemptLimit = attemptLimit;
     this.#progressMs = (Math.min(lease, timeout) * 1000) / 3;
     this.#requests = new WorkerRequests(synod[transportKey], queue, undefined, noClaims);
     // The attempt gets an endless lease, because the replica closes the request before the real lease can expire.
@@ -130,11 +135,12 @@ class PushedAttempt {
     });
   }
 
-  async run<Env>(handler: JobHandler<unknown, Env>, env: Env): Promise<Response> {
+  async run<Env>(handler: JobHandler<unknown, Env>, env: Env, onFailure: FailureHook | undefined): Promise<Response> {
     if (this.#request.signal.aborted) return responseTo(this.#outcome);
     this.#request.signal.addEventListener("abort", this.#onClose);
     const job = runningJob(this.#synod[transportKey], this.#job, this.#attempt);
     let outcome: HandlerOutcome;
+    let thrown: unknown;
     try {
       const done: unknown = await handler(
         Object.assign(job, { lease: this.#lease, progress: this.#progress }),
@@ -143,13 +149,20 @@ class PushedAttempt {
       );
       outcome = { done: done ?? null };
     } catch (error) {
-      this.#log("has failed", error);
+      thrown = error;
       outcome = this.#outcome = failure(error);
     }
     // Some servers abort the request's signal after the response, too.
     this.#request.signal.removeEventListener("abort", this.#onClose);
     this.#cancelProgress?.();
     await this.#attempt.end(outcome);
+    if ("failed" in outcome || "failed" in this.#outcome) {
+      const error = "failed" in outcome ? thrown : (this.#attempt.abortReason ?? messageOf(this.#outcome));
+      // Once the replica has closed the request, only it knows what follows.
+      const reported = this.#request.signal.aborted ? undefined : this.#outcome;
+      // Awaited, because a platform may stop the hook's work after the response.
+      await announce(failureOf(this.#job, error, reported, this.#attemptLimit), onFailure);
+    }
     return responseTo(this.#outcome);
   }
 

@@ -1,4 +1,5 @@
 /** The handlers of pushed jobs as a `fetch` handler behind a URL. Runs only signed requests (SPEC G11). */
+import type { FailureHook } from "./failures.ts";
 import { checkHandlers, type JobHandlers } from "./handlers.ts";
 import type { QueueSettings } from "./job-queue.ts";
 import { transportKey } from "./jobs-client.ts";
@@ -13,6 +14,8 @@ export interface ServeOptions {
   readonly secret: Secrets;
   /** The client for progress, writes and follow-up jobs, or a function that returns it for the job's namespace. */
   readonly synod: Synod | ((namespace: string | undefined) => Synod);
+  /** Called after each failed attempt, and awaited before the response. Default: logs it with `console.error`. */
+  readonly onFailure?: FailureHook | undefined;
 }
 
 /** What `serve` returns: a `fetch` handler. It passes `env` on to the handlers of the jobs. */
@@ -41,9 +44,9 @@ export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(
     if (request.method !== "POST") return new Response("this URL takes Synod's jobs by POST", { status: 405, headers });
     const env = given as Env;
     try {
-      const { keys, synod } = checked(typeof options === "function" ? options(env) : options);
+      const { keys, ...rest } = checked(typeof options === "function" ? options(env) : options);
       const body = await verifiedBody(request, keys);
-      return typeof body === "string" ? await runPushedBody(request, body, { handlers, env, synod }) : body;
+      return typeof body === "string" ? await runPushedBody(request, body, { handlers, env, ...rest }) : body;
     } catch (error) {
       return misconfigured(error);
     }
@@ -56,9 +59,9 @@ export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(
 }
 
 function checked(options: ServeOptions) {
-  const { secret, synod } = Object(options) as ServeOptions;
+  const { secret, synod, onFailure } = Object(options) as ServeOptions;
   const keys = keysOf(secret);
-  if (typeof synod === "function") return { keys, synod };
-  if (transportKey in Object(synod)) return { keys, synod: (): Synod => synod };
+  if (typeof synod === "function") return { keys, synod, onFailure };
+  if (transportKey in Object(synod)) return { keys, synod: (): Synod => synod, onFailure };
   throw invalid("serve: the option synod must be a client, such as new Synod(url, { token })");
 }

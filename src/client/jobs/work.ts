@@ -4,6 +4,7 @@
  */
 import { Attempt, failure, type HandlerOutcome, type Owner } from "./attempt.ts";
 import type { Effects } from "./effects.ts";
+import { announce, failureOf, messageOf, type FailureHook } from "./failures.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { ClaimedJobJson } from "../json-types.ts";
 import { after, onEnd, pause } from "../limited.ts";
@@ -14,6 +15,7 @@ import { onSigterm } from "./sigterm.ts";
 import { Store } from "../keys/store.ts";
 import type { Buildable } from "../released.ts";
 import { backOff, type Transport } from "../transport/transport.ts";
+import { warnOfFailure } from "../warning.ts";
 import { WorkerRequests, type Claimant } from "./worker-requests.ts";
 
 /** What `work` passes to its handler. `Data` is what the caller expects. It is not validated. */
@@ -70,8 +72,16 @@ export interface WorkOptions {
   readonly signal?: AbortSignal | undefined;
   /** By default the first SIGTERM calls `stop` instead of ending the process. False: signals are left alone. */
   readonly sigterm?: boolean | undefined;
-  /** Called with each request error that does not stop the worker. */
+  /** Called with each request error that does not stop the worker. Default: logs one line a minute. */
   readonly onError?: ((error: unknown) => void) | undefined;
+  /** Called after each failed attempt, as when the handler throws. Default: logs it with `console.error`. */
+  readonly onFailure?: FailureHook | undefined;
+}
+
+/** How a handler has ended. */
+interface Ran {
+  readonly outcome: HandlerOutcome;
+  readonly thrown?: unknown;
 }
 
 const workRules = {
@@ -80,6 +90,7 @@ const workRules = {
   signal: is.signal,
   sigterm: is.boolean,
   onError: is.function,
+  onFailure: is.function,
 };
 
 const waitSeconds = 20;
@@ -109,6 +120,7 @@ export class Work {
   readonly #transport: Transport;
   readonly #handler: (job: RunningJob) => unknown;
   readonly #concurrency: number;
+  readonly #onFailure: FailureHook | undefined;
   readonly #owner: Owner & { readonly requests: WorkerRequests };
   /** The attempts that are claimed and not yet reported. May hold both a lost attempt and the same job's next one. */
   readonly #attempts = new Set<Attempt>();
@@ -135,14 +147,20 @@ export class Work {
       signal,
       sigterm = true,
       onError,
+      onFailure,
     } = knownOptions("work", given, workRules);
+    const logError = (error: unknown): void => {
+      const code = SynodError.is(error) ? ` (${error.code})` : "";
+      warnOfFailure(`the worker of the queue ${queue} has a problem${code}, and continues`, error);
+    };
+    this.#onFailure = onFailure;
     this.#transport = transport;
     this.#handler = handler;
     this.#concurrency = concurrency;
     this.#owner = {
       requests: new WorkerRequests(transport, queue, worker, this.#claimant),
       // In a task of its own, because a callback that throws must not interrupt a report.
-      onError: (error) => void (SynodError.is(error, "closed") || queueMicrotask(() => onError?.(error))),
+      onError: (error) => void (SynodError.is(error, "closed") || queueMicrotask(() => (onError ?? logError)(error))),
       stopping: this.#stopping.signal,
       pause: async (ms) => pause(ms, transport.lifetime, undefined),
     };
@@ -238,19 +256,31 @@ export class Work {
     this.#renewIn(attempt.renewInMs);
     // Renew first if little of the lease is left, because the response to the claim may have been delayed.
     const mayStart = (attempt.mayStart || (await attempt.confirm())) && !this.#stopping.signal.aborted;
-    const outcome = mayStart ? await this.#outcomeOf(job, attempt) : ({ released: true } as const);
+    const ran: Ran = mayStart ? await this.#runHandler(job, attempt) : { outcome: { released: true } };
     this.#busy -= 1;
-    await attempt.end(outcome);
+    await attempt.end(ran.outcome);
+    if (mayStart) this.#announceFailure(job, attempt, ran);
     this.#attempts.delete(attempt);
     this.#wake();
   }
 
-  async #outcomeOf(job: ClaimedJobJson, attempt: Attempt): Promise<HandlerOutcome> {
+  /** Runs after the report, because only its response tells whether the job has attempts left. */
+  #announceFailure(job: ClaimedJobJson, { accepted, abortReason }: Attempt, ran: Ran): void {
+    const reported = accepted?.outcome;
+    // A job that was cancelled or given back has not failed, although its handler may have thrown.
+    if (reported === undefined ? SynodError.is(abortReason, "closed") : !("failed" in reported)) return;
+    const reason = abortReason ?? messageOf(reported);
+    if (!("thrown" in ran) && reason === undefined) return;
+    const error = "thrown" in ran ? ran.thrown : reason;
+    void announce(failureOf(job, error, reported, accepted?.attemptLimit), this.#onFailure);
+  }
+
+  async #runHandler(job: ClaimedJobJson, attempt: Attempt): Promise<Ran> {
     try {
       const done: unknown = await this.#handler(runningJob(this.#transport, job, attempt));
-      return { done: done ?? null };
+      return { outcome: { done: done ?? null } };
     } catch (error) {
-      return failure(error);
+      return { outcome: failure(error), thrown: error };
     }
   }
 

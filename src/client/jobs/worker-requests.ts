@@ -24,6 +24,7 @@ export interface Claimant {
 }
 
 const headers = { "content-type": "application/json" };
+const reportHeaders = { ...headers, "synod-attempt-limit": "true" };
 /** The longest timeout of a renewal. Below 15 s, because only then does the transport resend unanswered requests. */
 const longestRenewalMs = 14_000;
 /** How long a stopping worker tries to withdraw its waiting claim. Synod responds within 5 s. */
@@ -141,7 +142,7 @@ export class WorkerRequests {
 
   async #post(reports: readonly WorkerReport[], more: string, how: Pick<Request, "repeatable" | "timeoutMs">) {
     const { json, sent } = await this.#transport.send({
-      ...{ method: "POST", path: "/attempts", headers, ...how },
+      ...{ method: "POST", path: "/attempts", headers: reportHeaders, ...how },
       body: `{"attempts":[${reports.map(({ text }) => text).join()}]${more}}`,
       accept: ({ json: received, status }) => {
         if ((received as ReportResultsJson).results.length === reports.length) return;

@@ -2,6 +2,7 @@
  * Keys of one namespace: reads, conditional writes, batches, transactions and watches. `Synod` is a store, and so is a
  * lock: its writes carry the fencing token, so the server refuses them when the lock is lost.
  */
+import { traceMethods } from "../call-site.ts";
 import { nullIf, type SynodError } from "../error.ts";
 import { callRules, checkArgument, is, knownOptions, ttlRule, type CallOptions, type Rule } from "../options.ts";
 import { queryOf, readRules, type ReadOptions } from "../reads.ts";
@@ -53,6 +54,10 @@ const singleAddRules = { ...addRules, ...writeRules };
 const operationRule: Rule = ["made by op", (value) => "resultOf" in Object(value)];
 
 export class Store {
+  static {
+    traceMethods(this.prototype);
+  }
+
   readonly #transport: Transport;
   readonly #fence: Fence | undefined;
   readonly #single: SingleOperations;
@@ -116,7 +121,11 @@ export class Store {
   async deletePrefix(prefix: Bytes, given: CallOptions = {}): Promise<PrefixDeleted> {
     const options = knownOptions("deletePrefix", given, callRules);
     // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
-    const { results, revision } = await this.txn({ then: [{ delete: prefixFields(prefix) }] }, options);
+    const transaction = { then: [{ delete: prefixFields(prefix) }] };
+    const { results, revision } = await sendTxn(this.#transport, transaction, {
+      fence: this.#fence,
+      signal: options.signal,
+    });
     const [result] = results ?? [];
     return { deleted: result !== undefined && "delete" in result ? result.delete.deleted : 0, revision };
   }

@@ -2,6 +2,7 @@
  * Transactions: runs a function whose reads all see one revision, and commits its writes if none of the keys that it
  * read has changed since. After a conflict the function runs again, until the client's deadline.
  */
+import { keepAsItIs, traceMethods } from "../call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import { limited, pause } from "../limited.ts";
 import { callRules, is, knownOptions, type CallbackIndex } from "../options.ts";
@@ -24,6 +25,10 @@ interface Read {
 }
 
 export class Transaction {
+  static {
+    traceMethods(this.prototype, "commit");
+  }
+
   readonly #transport: Transport;
   readonly #signal: AbortSignal;
   /** The revision that the first read saw. All later reads use this revision. */
@@ -142,6 +147,7 @@ export async function transact<Result>(
         isCommitting = true;
         if (await transaction.commit(fence)) return result;
       } catch (error) {
+        if (!isCommitting) keepAsItIs(error);
         // The revision of the first read was compacted in the meantime. That is retried like a conflict.
         if (!SynodError.is(error, "revision-compacted")) throw error;
       }

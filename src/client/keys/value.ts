@@ -5,6 +5,7 @@
 import { base64Of, bytesOf, isAscii, utf8 } from "../../support/bytes.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { EntryJson } from "../json-types.ts";
+import { warnOfLostContent } from "../mistakes.ts";
 import { checkArgument, is } from "../options.ts";
 
 export type Bytes = string | Uint8Array;
@@ -25,6 +26,7 @@ const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
 /** A value for writes: `put("config", json({ colour: "blue" }))`. */
 export function json(value: unknown): string {
   const text = JSON.stringify(value) as string | undefined;
+  if (text === "{}" && !("toJSON" in Object(value))) warnOfLostContent(value);
   if (text === undefined) throw invalid(`${typeof value} has no form in JSON`);
   return text;
 }
@@ -43,11 +45,13 @@ export class Value {
 
   /** @throws {SynodError} `invalid-value` if the bytes are not JSON, or do not fit the schema. */
   json<Output = unknown>(schema?: Schema<Output>): Output {
+    const what = (): string => ("key" in this ? `the value of the key ${JSON.stringify(this.key)}` : "the value");
     let value: unknown;
     try {
       value = JSON.parse(this.text());
     } catch (cause) {
-      throw new SynodError("invalid-value", `the value is not JSON: ${(cause as Error).message}`, { cause });
+      const text = `${what()} is not JSON: ${(cause as Error).message}. Read it with text(), or write it with json(value)`;
+      throw new SynodError("invalid-value", text, { cause });
     }
     if (schema === undefined) return value as Output;
     checkArgument("the schema", schema, ["a Standard Schema", (given) => "~standard" in Object(given)]);
@@ -55,7 +59,7 @@ export class Value {
     if (result instanceof Promise) throw invalid("the schema must not be asynchronous");
     if (result.issues === undefined) return result.value;
     const issues = result.issues.map(({ message }) => message).join("; ");
-    throw new SynodError("invalid-value", `the value does not fit the schema: ${issues}`);
+    throw new SynodError("invalid-value", `${what()} does not fit the schema: ${issues}`);
   }
 }
 

@@ -2,6 +2,7 @@
  * Watches: the changes of a key, a prefix or a range, each once and in order, across reconnections. Throws when a
  * change may have been missed: its history was deleted, or the store was emptied.
  */
+import { keepAsItIs, nameText } from "../call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import type {
   ChangeJson,
@@ -45,7 +46,7 @@ export interface WatchOptions {
    * called if only unwatched keys have changed. A returned promise is awaited, and an error ends the watch.
    */
   readonly onProgress?: ((place: string) => unknown) | undefined;
-  /** Called when `connected` or `caughtUp` changes. */
+  /** Called when `connected` or `caughtUp` changes. Without this option, a long outage is logged. */
   readonly onState?: ((state: WatchState) => void) | undefined;
 }
 
@@ -154,7 +155,12 @@ async function* followed(
   let lists = initial && position === null;
   let reported: string | undefined;
   const reach = async (place: string): Promise<void> => {
-    if (place !== reported) await onProgress?.(place);
+    try {
+      if (place !== reported) await onProgress?.(place);
+    } catch (error) {
+      keepAsItIs(error);
+      throw error;
+    }
     reported = place;
   };
   for (;;) {
@@ -206,14 +212,15 @@ export async function* changesFrom(
   transport: Transport,
   range: Range,
   start: string | null,
-  { previous, only, times }: WatchOptions & { readonly times?: true | undefined },
+  { previous, only, times, onState }: WatchOptions & { readonly times?: true | undefined },
   signal: AbortSignal,
   onBreak?: () => void,
 ): AsyncGenerator<WatchStep, void> {
   let position = start;
   const query = { ...encodedRange(range, percent), previous: previous === true || undefined, events: only, times };
   const path = (): string => `/watch${queryOf(transport, {}, { ...query, place: position ?? undefined })}`;
-  for await (const { event, data } of resumedEvents(transport, signal, path, onBreak)) {
+  const subject = onState === undefined ? `the watch of ${nameText(range, "watch")}` : undefined;
+  for await (const { event, data } of resumedEvents(transport, signal, path, onBreak, subject)) {
     const { next, events = [], revision, at, compactedRevision } = data as EventJson;
     if (event === "compacted") throw compacted(compactedRevision);
     if (event === "ready" || event === "progress") await refuseReset(transport, revision, position, signal);

@@ -1,4 +1,5 @@
 /** A held lock or leadership. Its writes carry the fencing token (SPEC K1), as no signal can stop a write in flight. */
+import { setOrigin, traceMethods } from "../call-site.ts";
 import { asyncDispose } from "../dispose.ts";
 import type { Unchecked } from "../jobs/typed-queues.ts";
 import { JobsClient } from "../jobs/jobs-client.ts";
@@ -30,6 +31,7 @@ class HeldLock<Jobs> extends JobsClient<Jobs> {
     this.name = name;
     this.token = token;
     this.#hold = hold;
+    setOrigin(this, `${kind === "lock" ? "lock" : "stand"}(${JSON.stringify(name)})`);
   }
 
   /** Aborts when the lock is lost or released. Pass it to all work that needs the lock. */
@@ -57,6 +59,10 @@ export class Lock<Jobs = Unchecked> extends HeldLock<Jobs> {}
 
 /** A leadership of this client. */
 export class Seat<Jobs = Unchecked> extends HeldLock<Jobs> {
+  static {
+    traceMethods(this.prototype);
+  }
+
   readonly #hold: Hold;
   readonly #timeoutMs: number;
 

@@ -7,6 +7,7 @@ import { SynodError } from "../error.ts";
 import { msSince, type Moment } from "../limited.ts";
 import { Renewal } from "../renewal.ts";
 import type { Request, Transport } from "../transport/transport.ts";
+import { warnOfFailure } from "../warning.ts";
 
 export interface Grant {
   /** For messages, such as `the lock deploy`. */
@@ -52,6 +53,8 @@ export class Hold {
   readonly #grant: Grant;
   readonly #renewal: Renewal;
   #releasing: Promise<boolean> | null = null;
+  /** Whether the user has read `signal`, and so learns of a loss. */
+  #isWatched = false;
 
   constructor(transport: Transport, grant: Grant) {
     this.#transport = transport;
@@ -60,11 +63,13 @@ export class Hold {
       ...grant,
       trustedMs: trustedMsOf(grant),
       renew: async () => this.renew(),
-      onExpiry: () => this.#lose("it could not be renewed in time"),
+      onExpiry: (error) =>
+        this.#lose(`it could not be renewed in time${error instanceof Error ? `: ${error.message}` : ""}`, error),
     });
   }
 
   get signal(): AbortSignal {
+    this.#isWatched = true;
     return this.#renewal.signal;
   }
 
@@ -79,7 +84,8 @@ export class Hold {
 
   /** @param more further fields of the request, for a renewal that also writes. */
   async renew(more: Partial<Request> = {}): Promise<void> {
-    this.signal.throwIfAborted();
+    const { signal } = this.#renewal;
+    signal.throwIfAborted();
     const { sent } = await this.#transport.send({
       method: "PUT",
       path: this.#grant.path,
@@ -87,7 +93,7 @@ export class Hold {
       timeoutMs: this.#renewal.leftMs,
       fence: { headers: this.#renewal.headers, onError: this.onError },
       ...more,
-      signal: more.signal ?? this.signal,
+      signal: more.signal ?? signal,
     });
     this.#renewal.confirm(sent);
   }
@@ -98,11 +104,12 @@ export class Hold {
 
   #lose(why: string, cause?: unknown): void {
     const { lost, title } = this.#grant;
+    if (!this.#isWatched) warnOfFailure(`${title} is lost, and nothing reads its signal`, why);
     this.#renewal.end(new SynodError(lost, `${title} is lost: ${why}`, { cause }));
   }
 
   async #release(): Promise<boolean> {
-    if (this.signal.aborted) return false;
+    if (this.#renewal.signal.aborted) return false;
     const { title, path } = this.#grant;
     this.#renewal.end(new SynodError("closed", `${title} was released`));
     try {

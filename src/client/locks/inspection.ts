@@ -100,7 +100,7 @@ export async function* leadersOf(
   signal: AbortSignal,
 ): AsyncGenerator<Leader | null, void> {
   let last: string | null = null;
-  for await (const { event, data } of resumedEvents(transport, signal, () => path)) {
+  for await (const { event, data } of resumedEvents(transport, signal, () => path, undefined, `the watch of ${path}`)) {
     // Skip duplicates, because the stream repeats the current leader after each reconnection.
     const text = JSON.stringify(data);
     if (text === last || !event.endsWith("leader")) continue;

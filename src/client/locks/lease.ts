@@ -31,7 +31,9 @@ export async function holdLease(transport: Transport, ttl: number, signal: Abort
   const hold = new Hold(transport, await refreshed(transport, first, signal, until));
   return {
     id,
-    signal: hold.signal,
+    get signal() {
+      return hold.signal;
+    },
     get deadline() {
       return hold.deadline;
     },

@@ -14,6 +14,7 @@ import type { Options } from "../released.ts";
 import { Renewal } from "../renewal.ts";
 import { exchange } from "../transport/resource.ts";
 import { segment, type Transport } from "../transport/transport.ts";
+import { warnOfFailure } from "../warning.ts";
 
 export interface RegisterOptions
   extends
@@ -27,7 +28,7 @@ export interface RegisterOptions
   readonly checks?: readonly object[] | undefined;
   /**
    * Called with `lost` when the instance could not be renewed within its ttl. Called with `registered` when it was
-   * registered again, after a loss or after another client removed it.
+   * registered again, after a loss or after another client removed it. Without this option, a loss is logged.
    */
   readonly onState?: ((state: RegistrationState) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -95,9 +96,11 @@ export class Registration {
       trustedMs: ttl * 1000,
       sent,
       renew: async () => (this.#renewing = this.#renew()),
-      onExpiry: () => {
+      onExpiry: (error = "it could not be renewed in time") => {
         if (this.#wasLost) return;
         this.#wasLost = true;
+        if (onState === undefined)
+          warnOfFailure(`the registration of ${instance} in ${service} is lost, and is tried again`, error);
         notify(onState, "lost");
       },
     });

@@ -2,6 +2,7 @@
  * Lookups of one service. Keeps the last known instances, refreshes them when they are used, and keeps returning them
  * while Synod cannot be reached. Has no timers and no open requests between two calls.
  */
+import { traceMethods } from "../call-site.ts";
 import { nullIf, SynodError } from "../error.ts";
 import type { CheckStatusJson, InstanceJson, LookupJson } from "../json-types.ts";
 import { pause } from "../limited.ts";
@@ -11,6 +12,7 @@ import type { Released } from "../released.ts";
 import { resourceAt } from "../transport/resource.ts";
 import { Stream } from "../transport/stream.ts";
 import { backOff, segment, type Transport } from "../transport/transport.ts";
+import { warnOfFailure } from "../warning.ts";
 import { instancePath } from "./registration.ts";
 
 export interface Instance extends Released<
@@ -71,6 +73,10 @@ const refreshMs = 1_000;
 const waitSeconds = 30;
 
 export class Service {
+  static {
+    traceMethods(this.prototype);
+  }
+
   readonly name: string;
   readonly #transport: Transport;
   readonly #path: string;
@@ -120,6 +126,7 @@ export class Service {
       return (await this.#ask("", signal, known === null ? undefined : refreshMs)).instances;
     } catch (error) {
       if (known === null || !SynodError.is(error) || !error.retryable) throw error;
+      this.#warn(error);
       this.#askAgainAt = performance.now() + this.#maxAgeMs;
       return known.instances;
     }
@@ -198,9 +205,14 @@ export class Service {
         last = text;
       } catch (error) {
         if (last === null || !SynodError.is(error) || !error.retryable) throw error;
+        this.#warn(error);
         await pause(backOff(5), this.#transport.lifetime, signal);
       }
     }
+  }
+
+  #warn(error: SynodError): void {
+    warnOfFailure(`the instances of ${this.name} cannot be read, so the last known ones are used`, error);
   }
 
   async #ask(

@@ -1,4 +1,5 @@
 /** One path of the API that takes and returns JSON. Queues, schedules, workflows and runs are built on it. */
+import { withFixedMessage } from "../call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import type { CallOptions } from "../options.ts";
 import { jsonBody } from "./request.ts";
@@ -48,6 +49,8 @@ export async function exchange(
   return transport
     .send({ method, path, repeatable, ...(body !== undefined && jsonBody(body)), ...more })
     .catch((error: unknown) => {
-      throw SynodError.is(error, "invalid-body") && mistyped.test(error.message) ? invalid(error.message) : error;
+      const isMistyped = SynodError.is(error, "invalid-body") && mistyped.test(error.message);
+      // Programs for 0.3.0 may compare this message with the server's.
+      throw isMistyped ? withFixedMessage(invalid(error.message)) : error;
     });
 }

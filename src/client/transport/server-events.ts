@@ -4,6 +4,7 @@
  */
 import { problem, SynodError } from "../error.ts";
 import { limited, pause } from "../limited.ts";
+import { warnOfFailure } from "../warning.ts";
 import { isProblem } from "./recognition.ts";
 import { backOff, parsed, type Transport } from "./transport.ts";
 
@@ -14,10 +15,13 @@ export interface ServerEvent {
 
 /** A stream that is silent for this long counts as broken. Synod sends something at least every 10 s. */
 const silenceMs = 15_000;
+/** The failed connections in a row that cause no warning. They take about 5 s, which covers a restart of Synod. */
+const quietFailures = 8;
 
 /**
  * @param path is called before each connection.
  * @param onBreak is called whenever a connection has ended.
+ * @param subject names the stream in the warning about a long outage. Without it there is no warning.
  * @throws {SynodError} the first error that no retry solves.
  */
 export async function* resumedEvents(
@@ -25,6 +29,7 @@ export async function* resumedEvents(
   signal: AbortSignal,
   path: () => string,
   onBreak?: () => void,
+  subject?: string,
 ): AsyncGenerator<ServerEvent, never> {
   for (let failures = 0; ; failures += 1) {
     let afterMs = 0;
@@ -36,6 +41,8 @@ export async function* resumedEvents(
       }
     } catch (error) {
       if (!SynodError.is(error) || !transport.mayRetry(error)) throw error;
+      if (subject !== undefined && failures >= quietFailures)
+        warnOfFailure(`${subject} is interrupted, and keeps trying`, error);
       afterMs = 1000 * Number(error.details["retryAfter"] ?? 0);
     }
     onBreak?.();

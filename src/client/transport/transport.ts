@@ -8,6 +8,7 @@ import { AbandonedWrites } from "./abandoned-writes.ts";
 import { Attempts } from "./attempts.ts";
 import { invalid, problem, SynodError } from "../error.ts";
 import { Lifetime, limited } from "../limited.ts";
+import { checkArgument, type Rule } from "../options.ts";
 import { isProblem, isResponseTo } from "./recognition.ts";
 import type { ReceivedResponse, Request } from "./request.ts";
 
@@ -242,9 +243,11 @@ export function parsed(text: string): unknown {
   }
 }
 
+const nameRule: Rule = ["a string that is not empty", (value) => typeof value === "string" && value !== ""];
+
 /** A segment of a path. @throws {SynodError} for names that every URL parser would remove. */
 export function segment(name: string, what: string): string {
-  if (typeof name !== "string" || name === "") throw invalid(`${what} must be a string that is not empty`);
+  checkArgument(what, name, nameRule);
   if (!name.isWellFormed()) throw invalid(`${what} contains half of a surrogate pair`);
   if (name.split("/").some((part) => part === "." || part === "..")) {
     throw invalid(`${what} cannot be "${name}", because URLs cannot contain the segments . and ..`);
@@ -256,7 +259,8 @@ function baseOf(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
     const fault = text ? `"${text}" is wrong` : "is missing";
-    throw invalid(`the url ${fault}: pass an address with http:// or https://, such as "https://synod.example"`);
+    const more = text ? "" : ". If it comes from a variable such as SYNOD_URL, set that";
+    throw invalid(`the url ${fault}: pass an address with http:// or https://, such as "https://synod.example"${more}`);
   }
   // The messages do not quote the URL, because it may contain a secret.
   if (url.search || url.hash) throw invalid("the url must have no query or fragment");
@@ -266,5 +270,7 @@ function baseOf(text: string): string {
 
 function apiTokenIn(token: string): string {
   if (/^[!-~]+$/.test(token)) return token;
-  throw invalid("the token must have only visible ASCII characters, and at least one");
+  throw invalid(
+    "the token must have only visible ASCII characters, and at least one: pass it without spaces, line breaks or `Bearer`, or leave the option out",
+  );
 }

@@ -31,5 +31,6 @@ async function doTask({ id, token, attempt, data, store }: Job): Promise<unknown
 const synod = new Synod(url);
 // The region may be down at the start, which the client takes for a wrong address.
 await eventually("the region", async () => synod.queue(queue).get(), Infinity);
-await synod.work(queue, { concurrency: 8 }, queue === stepQueue ? doStep : doTask).finished;
+const options = { concurrency: 8, onFailure: () => undefined, onError: () => undefined };
+await synod.work(queue, options, queue === stepQueue ? doStep : doTask).finished;
 process.exit(0);

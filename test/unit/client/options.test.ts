@@ -84,7 +84,7 @@ describe("every method", () => {
       const error = await call(server.client, path, [...args, { ...further, ...needed[path] }]).catch(String);
       // Without the random parts.
       return JSON.stringify([error, server.lines, server.requests[0]?.body]).replace(
-        /(synod |t1=|idempotencyKey\W+)\w+/,
+        /(:\d+ |t1=|idempotencyKey\W+)\w+/,
         "",
       );
     };

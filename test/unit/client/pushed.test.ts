@@ -87,7 +87,9 @@ describe("the error of a pushed job", () => {
   ])("is logged, and is the response: %o", async (fields, expected) => {
     const { answer, server } = push(throwing(fields));
     expect([await within(0, answer), server.lines]).toEqual([expected, []]);
-    const logged = "synod: attempt 1 at the job mail:2-0 of the queue mail has failed:";
+    const logged: unknown = expect.stringContaining(
+      "synod: attempt 1 at the job mail:2-0 of the queue mail has failed.",
+    );
     expect(console.error).toHaveBeenCalledExactlyOnceWith(logged, expect.any(Error));
   });
 

@@ -89,6 +89,8 @@ export interface PushedJob extends FoundJob {
   /** The queue's lease and timeout, from the result of the claim. */
   readonly leaseMs: number;
   readonly timeoutMs: number | undefined;
+  /** How many attempts the job may have, for the handler's log. */
+  readonly attemptLimit?: number;
 }
 
 const bodyOf = (job: PushedJob, pushTimeoutMs: number): string =>
@@ -97,6 +99,7 @@ const bodyOf = (job: PushedJob, pushTimeoutMs: number): string =>
     namespace: job.namespace,
     lease: job.leaseMs / 1000,
     pushTimeout: pushTimeoutMs / 1000,
+    attemptLimit: job.attemptLimit,
   });
 
 /** The same for all attempts at a job, as the specification demands. The queue is left out, as it may contain dots. */

@@ -78,6 +78,10 @@ const meanings = {
     about: "A percent-encoded name of the candidate, which other clients see as `owner`. Cut after 256 characters",
     code: null,
   },
+  "Synod-Attempt-Limit": {
+    about: "`true`: the result of each report of a failure gets `attemptLimit`. That costs two reads",
+    code: null,
+  },
 } as const satisfies Readonly<Record<string, Meaning>>;
 
 export type RequestHeader = keyof typeof meanings;

@@ -188,7 +188,7 @@ function afterwards(work: JobWork, record: JobRecord): JobRecord {
   return { ...record, errors, state: "cancelled", startedAt: 0, endedAt: work.now, cancelling: false };
 }
 
-export const mostAttempts = ({ settings }: OpenQueue, { attemptsMax }: JobRecord): number =>
+export const mostAttempts = ({ settings }: Pick<OpenQueue, "settings">, { attemptsMax }: JobRecord): number =>
   attemptsMax === 0 ? settings.attempts : attemptsMax;
 
 type Failure = Omit<Extract<AttemptUpdate, { readonly type: "failed" }>, "type">;

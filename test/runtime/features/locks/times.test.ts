@@ -67,7 +67,8 @@ it("the history has the time of each change", async () => {
   await synod.put("a", "1");
   const between = await later();
   await synod.delete("a");
-  const times = (await Array.fromAsync(synod.history({ key: "a" }))).map(({ at }) => at ?? 0);
+  const times: number[] = [];
+  for await (const { at = 0 } of synod.history({ key: "a" })) times.push(at);
   const all = [began, times[0] ?? 0, between, times[1] ?? 0];
   expect(all).toEqual(all.toSorted((a, b) => a - b));
   await expectProblem(await get(`${ns}/watch?times=true`, { upgrade: "websocket" }), 400, "invalid-query");

@@ -73,7 +73,7 @@ class Jobs implements Workload {
 
   async #work(program: Program): Promise<void> {
     while (!this.#hasQueue) await program.sleep(100, 200);
-    const options = { concurrency: program.rng.whole(1, 3), sigterm: false };
+    const options = { concurrency: program.rng.whole(1, 3), sigterm: false, onFailure: () => undefined };
     const work = program.synod.work(queue, options, async (job) => {
       // The library would report a violation as the job's failure.
       await this.#handle(program, job).catch((error: unknown) => this.#stage.world.fail(error));

@@ -6,9 +6,10 @@ import type { JobCommand } from "../../../../src/store/jobs/commands.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
-import { about, fields, named, type Json } from "../../../http/bodies/schemas.ts";
+import { about, fields, integer, named, type Json } from "../../../http/bodies/schemas.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { oncePerBody, route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import { attemptLimitsOf } from "../attempt-limits.ts";
 import { reportAndClaim } from "../claims.ts";
 import * as jobs from "../jobs.ts";
 import { moveCodes, writeResponseHeaders, writeCodes, writeHeaders } from "../../../replica-client/route-parts.ts";
@@ -82,6 +83,10 @@ const reportedSchema = named(
       "The job was cancelled or deleted, or has timed out. Stop, and then report the end",
       v.optional(v.literal(true)),
     ),
+    attemptLimit: about(
+      "With `Synod-Attempt-Limit`, after a failure: how many attempts the job may have",
+      v.optional(integer),
+    ),
     jobs: about("The follow-up jobs. Absent if the report is a repetition", v.optional(v.array(addResultSchema))),
   }),
 );
@@ -105,7 +110,7 @@ const reportRoute = route(
       jobs: needs("body", "jobs:add"),
       onConflict: needs("body", "jobs:manage"),
     }),
-    headers: writeHeaders,
+    headers: [...writeHeaders, "Synod-Attempt-Limit"],
     body: withoutRounding(reportsBody(bodySchema, attemptSchema)),
     responses: {
       200: {
@@ -162,13 +167,20 @@ async function report({ request, body, context }: Call<typeof reportRoute>): Res
   const { bytes, value } = body;
   const requested = { method: "POST", path: "/attempts", condition: "always", body: bytes };
   const { checked, attempts, command } = reportOf({ body: value.attempts, context });
+  const asked = request.headers.get("synod-attempt-limit") === "true" ? command.reports : [];
   if (value.claim === undefined) {
-    const { answer, headers } = await jobs.change(context, request.headers, requested, command, "reported");
-    return jsonResponse(resultsToJson(checked, attempts[0], answer), 200, headers);
+    const [{ answer, headers }, attemptLimits] = await Promise.all([
+      jobs.change(context, request.headers, requested, command, "reported"),
+      attemptLimitsOf(context, asked),
+    ]);
+    return jsonResponse(resultsToJson(checked, attempts[0], answer, attemptLimits), 200, headers);
   }
   const claim = claimIn(request, value.claim.queue, value.claim);
-  const { reported, claimed } = await reportAndClaim(context, request.headers, requested, command, claim);
-  return claimResponse(context, request, claimed, resultsToJson(checked, attempts[0], reported));
+  const [{ reported, claimed }, attemptLimits] = await Promise.all([
+    reportAndClaim(context, request.headers, requested, command, claim),
+    attemptLimitsOf(context, asked),
+  ]);
+  return claimResponse(context, request, claimed, resultsToJson(checked, attempts[0], reported, attemptLimits));
 }
 
 type Checked = BadReport | { readonly id: string; readonly report: AttemptReport };
@@ -188,6 +200,7 @@ function resultsToJson(
   checked: readonly Checked[],
   first: Attempt | undefined,
   { reports, added }: jobs.JobResultOf<"reported">,
+  attemptLimits: ReadonlyMap<string, number>,
 ) {
   // The command groups the follow-up jobs by queue, but the response must list them in the order of the request.
   const sent = added === undefined ? [] : [...followUpsByQueue(first).values()].flat();
@@ -201,7 +214,8 @@ function resultsToJson(
   const results = checked.map((one) => {
     const outcome = (one.report && outcomes.next().value) ?? "lost";
     if (one instanceof BadReport) return { id: one.id, ...reportedJson.lost, error: one.problem.message };
-    return { id: one.id, ...reportedJson[outcome], ...more };
+    const attemptLimit = attemptLimits.get(one.id);
+    return { id: one.id, ...reportedJson[outcome], ...more, ...(attemptLimit !== undefined && { attemptLimit }) };
   });
   return { results };
 }

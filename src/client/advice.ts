@@ -1,0 +1,43 @@
+/** What a caller of the library can do about an error. The server's message states the cause in the terms of HTTP. */
+import type { ErrorCode, SynodError } from "./error.ts";
+
+const wrongPath = "Check that the url is Synod's address without a route such as /kv, and that Synod is up to date";
+
+const adviceByCode: Readonly<Partial<Record<ErrorCode, string>>> = {
+  "precondition-failed": 'Read the key again and retry, or pass { orElse: "null" } to get null instead of this error',
+  "not-elected": "Leave out `wait` to wait until this candidate is elected",
+  "lock-lost": "Stop the work that needs it, and take it again. Its `signal` tells when it is lost",
+  "attempt-lost": "Return from the handler. `job.signal` tells when an attempt must stop",
+  "lease-not-found": "Create a new lease. `synod.lease()` renews it for you",
+  "job-not-found": "Pass the `id` that `enqueue` has returned. Synod deletes ended jobs after a while",
+  "job-key-reused": 'Use another `key`, or pass { onConflict: "replace" }',
+  "workflow-not-found": "In the library, that is `workflow(name).put(...)`",
+  "instance-not-found": "`synod services` shows what is registered, and its health",
+  "revision-compacted": "Read the current state instead. A watch does that with { relist: true }",
+  "too-many-keys": "Use a longer prefix, or `pages`",
+  "quota-exceeded": "Delete data, or raise the limit with `synod quota`",
+  "not-found": wrongPath,
+  "method-not-allowed": wrongPath,
+  forbidden: "Pass a `token` with this permission. `synod token create` makes one",
+  "no-quorum": "Try again later. `synod status` shows the regions",
+  conflict: "Read fewer keys in the transaction, or raise the client's `timeout`",
+  deadline: "Check that Synod runs and can be reached, or raise the client's `timeout`",
+};
+
+/** @returns null if the error's own message is enough. */
+export function adviceFor(error: SynodError): string | null {
+  const advice = remedyFor(error);
+  if (error.outcome !== "unknown") return advice;
+  return `The write may have been applied, so check that before you repeat it${advice === null ? "" : `. ${advice}`}`;
+}
+
+function remedyFor({ code, message, details: { owner } }: SynodError): string | null {
+  if (code === "lock-held") {
+    const holder = typeof owner === "string" ? `Its owner is ${JSON.stringify(owner)}. ` : "";
+    return `${holder}Pass { wait: SECONDS } to wait for it, or catch the code "lock-held"`;
+  }
+  if (code === "closed") return message === "the client was closed" ? "Await all calls before `close`" : null;
+  if (code === "invalid-body" && /^(delay|ttl|wait): /.test(message)) return "Pass seconds from now, not ms or a time";
+  if (code === "network") return /: check /.test(message) ? null : "Check that Synod runs and can be reached";
+  return message.includes("`timeout`") ? null : (adviceByCode[code] ?? null);
+}

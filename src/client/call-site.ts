@@ -1,0 +1,141 @@
+/**
+ * Makes the errors of the library point at the user's call. A `SynodError` arises in a timer or a request that many
+ * calls may share, so its own stack has only lines of the library. Each public method is therefore wrapped. The wrapper
+ * throws a copy of the error, with the caller's stack and a message that names the call and a remedy.
+ */
+import { adviceFor } from "./advice.ts";
+import { SynodError } from "./error.ts";
+
+type Method = (this: object, ...args: unknown[]) => unknown;
+
+/** V8's `Error`. Other engines may lack the function. */
+const engine = Error as { captureStackTrace?: (target: object, below: Method | Fail) => void };
+
+type Fail = (error: unknown) => never;
+
+/**
+ * Recording a stack costs a tenth of a call that shares its request, so only this many calls in a second record theirs.
+ * The error of any other call gets the stack of the functions that await it.
+ */
+const recordedPerSecond = 500;
+let recorded = 0;
+let countedSince = 0;
+
+/** The errors that pass through further wrappers unchanged, each with the message that it had at first. */
+const causes = new WeakMap<SynodError, string>();
+const fixedMessages = new WeakSet<SynodError>();
+/** The calls that have returned objects with further methods, such as `queue("mail")`. */
+const origins = new WeakMap<object, string>();
+
+/** The message without the call and the advice, for programs that explain errors in their own terms. */
+export const causeOf = (error: SynodError): string => causes.get(error) ?? error.message;
+
+/** Leaves the error as it is. For errors of a user's callback, which already have the right stack. */
+export function keepAsItIs(error: unknown): void {
+  if (SynodError.is(error)) causes.set(error, causeOf(error));
+}
+
+/** Names the call only in the stack, and leaves `message` as it is. */
+export function withFixedMessage(error: SynodError): SynodError {
+  fixedMessages.add(error);
+  return error;
+}
+
+/** Makes the errors of this object's methods begin with the call that made it. */
+export const setOrigin = (object: object, call: string): void => void origins.set(object, `${call}.`);
+
+/** Wraps the methods of a prototype or a plain object. @param internal the methods that users do not call. */
+export function traceMethods(target: object, ...internal: readonly string[]): void {
+  for (const name of Object.getOwnPropertyNames(target)) {
+    const method: unknown = Object.getOwnPropertyDescriptor(target, name)?.value;
+    if (typeof method !== "function" || name === "constructor" || internal.includes(name)) continue;
+    Object.assign(target, { [name]: traced(name, method as Method) });
+  }
+}
+
+function traced(name: string, method: Method): Method {
+  const wrapper: Method = function (...args) {
+    const site = mayRecord() ? stackBelow(wrapper) : undefined;
+    const fail: Fail = (error) => {
+      if (!SynodError.is(error) || causes.has(error) || args.some((one) => isReasonOf(one, error))) throw error;
+      throw located(error, callText(this, name, args[0]), site ?? stackBelow(fail));
+    };
+    try {
+      const result = method.apply(this, args);
+      return result instanceof Promise
+        ? result.then(undefined, fail)
+        : followed(result, callText(this, name, args[0]), fail);
+    } catch (error) {
+      return fail(error);
+    }
+  };
+  return Object.defineProperties(wrapper, { name: { value: name }, length: { value: method.length } });
+}
+
+/** Also covers the later errors of what a method has returned: a loop, a worker, or an object with further methods. */
+function followed(result: unknown, call: string, fail: Fail): unknown {
+  if (typeof result !== "object" || result === null) return result;
+  if (Symbol.asyncIterator in result) {
+    const next = (result as AsyncIterableIterator<unknown>).next.bind(result);
+    return Object.defineProperty(result, "next", {
+      value: async () => next().catch(fail),
+      configurable: true,
+      writable: true,
+    });
+  }
+  if ("finished" in result && result.finished instanceof Promise) result.finished = result.finished.catch(fail);
+  if (Object.getPrototypeOf(result) === Object.prototype) traceMethods(result);
+  setOrigin(result, call);
+  return result;
+}
+
+function mayRecord(): boolean {
+  if (recorded >= recordedPerSecond) {
+    const now = Date.now();
+    if (Math.abs(now - countedSince) < 1000) return false;
+    [recorded, countedSince] = [0, now];
+  }
+  recorded += 1;
+  return true;
+}
+
+function stackBelow(top: Method | Fail): { readonly stack?: unknown } {
+  const site = {};
+  engine.captureStackTrace?.(site, top);
+  return site;
+}
+
+/** An aborted call rejects with the very reason of its signal, like `fetch`. */
+const isReasonOf = (options: unknown, error: SynodError): boolean =>
+  (options as { readonly signal?: AbortSignal } | null | undefined)?.signal?.reason === error;
+
+function located(error: SynodError, call: string, site: { readonly stack?: unknown }): SynodError {
+  const { code, status, retryable, outcome, details, cause } = error;
+  const advice = adviceFor(error);
+  const text = `${withCall(error.message, call)}${advice === null ? "" : `. ${advice}`}`;
+  const message = fixedMessages.has(error) ? error.message : text;
+  const copy = new SynodError(code, message, { status, retryable, outcome, details, cause });
+  const frames = String(site.stack).match(/^ {4}at (?!.*\bnode:internal\/).*/gm);
+  if (frames !== null) copy.stack = [`SynodError: ${text}`, ...frames].join("\n");
+  causes.set(copy, error.message);
+  return copy;
+}
+
+/** A message about an argument may begin with the method's name already, as in `queue.add: `. */
+function withCall(message: string, call: string): string {
+  const method = /^(?:\w+\.)?(\w+): /.exec(message)?.[1];
+  return call.includes(`${method}(`) ? `${message} (in ${call})` : `${call}: ${message}`;
+}
+
+/** Such as `queue("mail").find("a")`. Shows only a first argument that is a name, because others are the user's data. */
+const callText = (self: object | undefined, method: string, first: unknown): string =>
+  `${(self && origins.get(self)) ?? ""}${method}(${method === "start" || method === "proclaim" ? "" : nameText(first, method)})`;
+
+export function nameText(name: unknown, method: string): string {
+  if (name instanceof Uint8Array) return nameText(new TextDecoder().decode(name.subarray(0, 200)), method);
+  if (typeof name === "string") return JSON.stringify(name.length > 100 ? `${name.slice(0, 100)}...` : name);
+  if (method !== "watch" && method !== "history") return "";
+  const range = Object(name) as Readonly<Record<string, unknown>>;
+  const field = ["key", "prefix", "from"].find((one) => range[one] !== undefined);
+  return field === undefined ? "" : `{ ${field}: ${nameText(range[field], "")} }`;
+}

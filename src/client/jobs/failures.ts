@@ -1,0 +1,70 @@
+/** Tells the user that an attempt at a job has failed: through the option `onFailure`, or in the log. */
+import type { ClaimedJobJson } from "../json-types.ts";
+import type { HandlerOutcome } from "./attempt.ts";
+
+/** A failed attempt at a job. */
+export interface JobFailure {
+  /** What the handler has thrown. If it has returned, why the attempt failed all the same, such as a timeout. */
+  readonly error: unknown;
+  /** The job's id. */
+  readonly id: string;
+  readonly queue: string;
+  /** The job's data. */
+  readonly data: unknown;
+  /** The number of this attempt, starting at 1. */
+  readonly attempt: number;
+  /** How many attempts the job may have. Undefined if Synod has not told, as during an outage or before 0.4.0. */
+  readonly attemptLimit: number | undefined;
+  /** `retry`: the job gets another attempt. `dead`: it gets none. `unknown`: Synod has not told. */
+  readonly next: "retry" | "dead" | "unknown";
+}
+
+/** Replaces the log of failed attempts. If it throws or rejects, the failure and the hook's error are logged. */
+export type FailureHook = (failure: JobFailure) => unknown;
+
+/** @param outcome what was reported to Synod. Undefined if no report was accepted. */
+export function failureOf(
+  { id, data, attempt }: ClaimedJobJson,
+  error: unknown,
+  outcome: HandlerOutcome | undefined,
+  attemptLimit: number | undefined,
+): JobFailure {
+  const next = nextAfter(outcome, attempt, attemptLimit);
+  return { error, id, queue: id.slice(0, id.lastIndexOf(":")), data, attempt, attemptLimit, next };
+}
+
+/** The message of a failure. Undefined for other outcomes. */
+export const messageOf = (outcome: HandlerOutcome | undefined): string | undefined =>
+  outcome !== undefined && "failed" in outcome ? outcome.failed.message : undefined;
+
+function nextAfter(
+  outcome: HandlerOutcome | undefined,
+  attempt: number,
+  limit: number | undefined,
+): JobFailure["next"] {
+  if (outcome === undefined || !("failed" in outcome)) return "unknown";
+  if (!outcome.failed.retry) return "dead";
+  if (limit === undefined) return "unknown";
+  return attempt < limit ? "retry" : "dead";
+}
+
+/** Never rejects. */
+export async function announce(failure: JobFailure, hook: FailureHook | undefined): Promise<void> {
+  if (hook === undefined) return log(failure);
+  try {
+    await hook(failure);
+  } catch (error) {
+    log(failure);
+    console.error("synod: onFailure has thrown:", error);
+  }
+}
+
+function log({ error, id, queue, attempt, attemptLimit, next }: JobFailure): void {
+  const outlook = {
+    retry: "The job will be tried again",
+    dead: `The job is dead. To run it again: synod job retry ${id}`,
+    unknown: `To see what follows: synod job get ${id}`,
+  }[next];
+  const count = `${attempt}${attemptLimit === undefined ? "" : ` of ${attemptLimit}`}`;
+  console.error(`synod: attempt ${count} at the job ${id} of the queue ${queue} has failed. ${outlook}\n`, error);
+}

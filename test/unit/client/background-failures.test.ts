@@ -1,0 +1,113 @@
+/** What the library logs of failures that no caller sees. */
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import type { JobFailure } from "../../../src/client/index.ts";
+import { runPushed } from "../../../src/client/jobs/pushed.ts";
+import { bodyOf, forever, Queue } from "./scripted-queue.ts";
+import { broken, refuse, scripted, useVirtualTime, within } from "./scripted-server.ts";
+
+useVirtualTime();
+beforeEach(() => {
+  vi.spyOn(console, "error").mockReturnValue();
+  vi.spyOn(console, "warn").mockReturnValue();
+});
+
+const boom = new Error("boom");
+const throwing = (): never => {
+  throw boom;
+};
+
+function queueWithLimit(attempt: number): Queue {
+  const queue = new Queue();
+  queue.more = { attempt };
+  queue.ends = (request) => ({
+    results: bodyOf(request).attempts?.map(({ id }) => ({ id, status: 200, attemptLimit: 3 })),
+  });
+  return queue;
+}
+
+describe("a handler of a worker", () => {
+  it.each([
+    [1, "synod: attempt 1 of 3 at the job q:1-0 of the queue q has failed. The job will be tried again\n"],
+    [3, expect.stringContaining("3 of 3 at the job q:1-0 of the queue q has failed. The job is dead")],
+  ])("that throws in attempt %i is logged with its error", async (attempt, line) => {
+    queueWithLimit(attempt).work(throwing);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(console.error).toHaveBeenCalledExactlyOnceWith(line, boom);
+  });
+
+  it("is not logged if there is a hook", async () => {
+    const onFailure = vi.fn<(failure: JobFailure) => void>();
+    queueWithLimit(2).work(throwing, { onFailure });
+    await vi.advanceTimersByTimeAsync(1);
+    const failure = { error: boom, id: "q:1-0", queue: "q", data: 1, attempt: 2, attemptLimit: 3, next: "retry" };
+    expect(onFailure).toHaveBeenCalledExactlyOnceWith(failure);
+    expect(console.error).not.toHaveBeenCalled();
+  });
+
+  it.each([throwing, async () => throwing(), forever])(
+    "goes on after a hook that fails or hangs",
+    async (onFailure) => {
+      const queue = new Queue(3);
+      queue.work(throwing, { onFailure });
+      await vi.advanceTimersByTimeAsync(1);
+      expect(queue.reported).toHaveLength(3);
+      expect(console.error).toHaveBeenCalledTimes(onFailure === forever ? 0 : 6);
+    },
+  );
+
+  it("is not logged if it succeeds, or throws because the worker was aborted", async () => {
+    const stop = new AbortController();
+    const queue = new Queue(2);
+    queue.work(({ data, signal }) => data === 1 || (stop.abort(), signal.throwIfAborted()), { signal: stop.signal });
+    await vi.advanceTimersByTimeAsync(1);
+    expect(queue.reported).toMatchObject([{ done: true }, { released: true }]);
+    expect(console.error).not.toHaveBeenCalled();
+  });
+});
+
+describe("a handler of a pushed job", () => {
+  const body = JSON.stringify({ id: "q:1-0", token: 3, attempt: 3, attemptLimit: 3, data: 1, checkpoint: null });
+
+  it("gets the same hook, whose error does not change the response", async () => {
+    const onFailure = vi.fn<(failure: JobFailure) => void>(throwing);
+    const request = new Request("http://app.test", { method: "POST", body });
+    const options = { handlers: { q: throwing }, env: null, synod: () => scripted().client, onFailure };
+    expect(await within(0, runPushed(request, options))).toMatchObject({ status: 500 });
+    expect(onFailure.mock.calls).toMatchObject([[{ error: boom, attempt: 3, attemptLimit: 3, next: "dead" }]]);
+    expect(console.error).toHaveBeenCalledWith(expect.stringContaining("attempt 3 of 3"), boom);
+  });
+});
+
+describe("an outage", () => {
+  it("of a worker is logged once a minute", async () => {
+    scripted(broken).client.work("mail", { sigterm: false }, () => 1);
+    await vi.advanceTimersByTimeAsync(150_000);
+    expect(console.warn).toHaveBeenCalledTimes(3);
+    expect(console.warn).toHaveBeenCalledWith(expect.stringMatching(/the queue mail .+ cannot be reached/));
+  });
+
+  it("of a watch is logged unless it has onState", async () => {
+    const { client } = scripted(broken);
+    void within(0, client.watch({ key: "a" }).next());
+    await within(50_000, client.watch({ key: "b" }, { onState: () => undefined }).next());
+    expect(console.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('the watch of { key: "a" }'));
+  });
+
+  it("that ends a lock is logged with its cause, unless the program reads the signal", async () => {
+    const { client } = scripted((request, count) =>
+      request.line.startsWith("POST") ? { name: "a", token: 2 } : refuse(403, "forbidden")(request, count),
+    );
+    await client.lock("silent");
+    const { signal } = await client.lock("watched");
+    await vi.advanceTimersByTimeAsync(20_000);
+    expect(console.warn).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(/the lock silent is lost.+forbidden/));
+    expect(() => signal.throwIfAborted()).toThrow("could not be renewed in time: forbidden");
+  });
+
+  it("that ends a registration is logged", async () => {
+    const { client } = scripted(() => ({ revision: 2, region: "weur" }), broken);
+    await client.register("web", { instance: "web-1", address: "127.0.0.1", port: 80 });
+    await vi.advanceTimersByTimeAsync(50_000);
+    expect(console.warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("web-1 in web is lost"));
+  });
+});

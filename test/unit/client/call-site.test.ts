@@ -1,0 +1,128 @@
+/** Errors name the call and a remedy, and their stack begins at the caller. */
+import { describe, expect, it, vi } from "vitest";
+import { json, Synod, SynodError, type Fetch } from "../../../src/client/index.ts";
+import { batchOf, broken, refuse, scripted, silent, useVirtualTime, within, written } from "./scripted-server.ts";
+
+useVirtualTime();
+
+const topOf = (error: unknown): string => (error as Error).stack?.split("\n")[1] ?? "";
+const messageOf = (error: unknown): string => (error as Error).message;
+
+describe("the stack of an error begins at the caller", () => {
+  it.each([
+    ["refused", refuse(403, "forbidden"), "forbidden"],
+    ["retried", broken, "network"],
+    ["ended by a timer", silent, "deadline"],
+  ])("for each call of a shared request that is %s, although nobody awaits it", async (_, script, code) => {
+    const { client } = scripted(script);
+    const errors: unknown[] = [];
+    const first = (): void => void client.put("a", "1").catch((error: unknown) => errors.push(error));
+    const second = (): void => void client.delete("b").catch((error: unknown) => errors.push(error));
+    first();
+    second();
+    await vi.advanceTimersByTimeAsync(20_000);
+    expect(errors).toMatchObject([{ code }, { code }]);
+    expect(errors.map(topOf)).toEqual([expect.stringContaining("at first"), expect.stringContaining("at second")]);
+    expect(errors.map(messageOf)).toEqual([
+      expect.stringMatching(/^put\("a"\): /),
+      expect.stringMatching(/^delete\("b"\): /),
+    ]);
+  });
+
+  it("for an awaited call after more calls than are recorded", async () => {
+    const { client } = scripted(refuse(403, "forbidden"));
+    async function caller(): Promise<void> {
+      await client.get("a");
+    }
+    const errors = await within(1000, Promise.all(Array.from({ length: 1500 }, async () => caller().catch(topOf))));
+    expect(new Set(errors as string[])).toEqual(
+      new Set([expect.stringMatching(/at caller /), expect.stringMatching(/at async caller /)]),
+    );
+  });
+
+  it.each<[string, (synod: Synod) => Promise<unknown>]>([
+    ['queue("q").pause()', async (synod) => synod.queue("q").pause()],
+    ['workflow("w").start()', async (synod) => synod.workflow("w").start("private")],
+    ['service("s").pick()', async (synod) => synod.service("s").pick()],
+    ['watch({ prefix: "p" })', async (synod) => synod.watch({ prefix: "p" }).next()],
+    ["leases()", async (synod) => synod.leases().next()],
+    ['deletePrefix("p")', async (synod) => synod.deletePrefix("p")],
+    ['get("t")', async (synod) => synod.transact(async (transaction) => transaction.get("t"))],
+    ['work("q")', async (synod) => synod.work("q", { sigterm: false }, () => 1).finished],
+  ])("for %s", async (call, run) => {
+    // The calls of the test before have used up this second's stacks.
+    vi.advanceTimersByTime(60_000);
+    const error = await within(0, run(scripted(refuse(403, "forbidden")).client));
+    expect(messageOf(error)).toBe(
+      `${call}: forbidden. Pass a \`token\` with this permission. \`synod token create\` makes one`,
+    );
+    expect(topOf(error)).toContain("call-site.test.ts");
+  });
+});
+
+it("an error that the user's callback throws is not replaced", async () => {
+  const own = new SynodError("conflict", "mine");
+  expect(
+    await within(
+      0,
+      scripted().client.transact(async () => Promise.reject(own)),
+    ),
+  ).toBe(own);
+});
+
+it("an unknown outcome is part of the message", async () => {
+  expect(messageOf(await within(20_000, scripted(silent).client.put("a", "1")))).toContain("may have been applied");
+});
+
+describe("a common mistake", () => {
+  /** The client as a JavaScript program sees it. */
+  type Loose = Record<string, (...args: readonly unknown[]) => unknown>;
+  const call = async (method: string, args: readonly unknown[]): Promise<unknown> =>
+    (scripted(batchOf(written)).client as unknown as Loose)[method]?.(...args);
+
+  it.each<[string, readonly unknown[], string]>([
+    ["put", ["a", { x: 1 }], "json(value)"],
+    ["put", ["a", 1], "json(value)"],
+    ["put", ["a"], "call delete"],
+    ["put", ["a", Promise.resolve("1")], "missing await"],
+    ["put", ["a", "1", { ttl: "30s" }], "seconds"],
+    ["put", ["a", "1", { lease: { id: "7" } }], "lease.id"],
+    ["put", ["a", "1", { if: 3 }], "{ revision: 3 }"],
+    ["get", [undefined], "unset variable"],
+    ["get", [7], "String(key)"],
+    ["get", ["a", { signal: new AbortController() }], "controller.signal"],
+    ["list", [], '"" for all keys'],
+    ["batch", [[Promise.resolve()]], "op.put"],
+    ["lock", ["a", () => undefined], "no callback"],
+    ["enqueue", [{ to: "a" }, "mail"], "first argument"],
+    ["enqueue", ["mail", 1, { delay: new Date(0) }], "seconds from now"],
+    ["job", [{ id: "q:1-0" }], "its id"],
+    ["work", ["q", { concurrency: "4" }, () => 1], "Number(text)"],
+  ])("in %s %j is refused with %s", async (method, args, remedy) => {
+    await expect(call(method, args)).rejects.toThrow(remedy);
+  });
+
+  it.each<[string, () => unknown]>([
+    ["did you mean 30?", async () => call("lock", ["a", { ttl: 30_000 }])],
+    ["did you mean ttl?", async () => call("put", ["a", "1", { expirationTtl: 60 }])],
+    ["missing await", async () => call("enqueue", ["q", { user: Promise.resolve() }])],
+    ["Object.fromEntries", () => json(new Map([[1, 2]]))],
+  ])("that may be meant gets only the warning: %s", async (remedy, run) => {
+    const warn = vi.spyOn(console, "warn").mockReturnValue();
+    expect(await within(0, Promise.resolve(run()))).not.toMatchObject({ code: "invalid-argument" });
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(remedy));
+  });
+});
+
+it("the constructor takes the address and the options in one object, and still takes a binding with a url", async () => {
+  const fetch = vi.fn<Fetch>(async () => Response.json({ results: [written] }));
+  await new Synod({ url: "http://synod.test", token: "secret", namespace: "shop", fetch }).put("a", "1");
+  await new Synod(
+    Object.assign(Object.create({ fetch }) as { readonly fetch: Fetch }, { url: "http://other.test" }),
+  ).put("a", "1");
+  expect(fetch.mock.calls).toMatchObject([
+    ["http://synod.test/ns/shop/batch", { headers: { authorization: "Bearer secret" } }],
+    ["http://synod/batch", {}],
+  ]);
+  expect(() => new Synod({ url: undefined as unknown as string })).toThrow("the url is missing");
+});
