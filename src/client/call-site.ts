@@ -21,18 +21,24 @@ const recordedPerSecond = 500;
 let recorded = 0;
 let countedSince = 0;
 
-/** The errors that pass through further wrappers unchanged, each with the message that it had at first. */
-const causes = new WeakMap<SynodError, string>();
+/** The original of each copy. If one method calls another, the error names the outer call, which the user has made. */
+const originals = new WeakMap<SynodError, SynodError>();
+const kept = new WeakSet<SynodError>();
 const fixedMessages = new WeakSet<SynodError>();
 /** The calls that have returned objects with further methods, such as `queue("mail")`. */
 const origins = new WeakMap<object, string>();
 
 /** The message without the call and the advice, for programs that explain errors in their own terms. */
-export const causeOf = (error: SynodError): string => causes.get(error) ?? error.message;
+export const causeOf = (error: SynodError): string => (originals.get(error) ?? error).message;
 
-/** Leaves the error as it is. For errors of a user's callback, which already have the right stack. */
-export function keepAsItIs(error: unknown): void {
-  if (SynodError.is(error)) causes.set(error, causeOf(error));
+/** Runs a callback of the user. Its errors pass through the wrappers unchanged, because they have the right stack. */
+export async function callUser<Result>(callback: () => Promise<Result> | Result): Promise<Result> {
+  try {
+    return await callback();
+  } catch (error) {
+    if (SynodError.is(error)) kept.add(error);
+    throw error;
+  }
 }
 
 /** Names the call only in the stack, and leaves `message` as it is. */
@@ -57,8 +63,8 @@ function traced(name: string, method: Method): Method {
   const wrapper: Method = function (...args) {
     const site = mayRecord() ? stackBelow(wrapper) : undefined;
     const fail: Fail = (error) => {
-      if (!SynodError.is(error) || causes.has(error) || args.some((one) => isReasonOf(one, error))) throw error;
-      throw located(error, callText(this, name, args[0]), site ?? stackBelow(fail));
+      if (!SynodError.is(error) || kept.has(error) || args.some((one) => isReasonOf(one, error))) throw error;
+      throw located(originals.get(error) ?? error, callText(this, name, args[0]), site ?? stackBelow(fail));
     };
     try {
       const result = method.apply(this, args);
@@ -117,7 +123,7 @@ function located(error: SynodError, call: string, site: { readonly stack?: unkno
   const copy = new SynodError(code, message, { status, retryable, outcome, details, cause });
   const frames = String(site.stack).match(/^ {4}at (?!.*\bnode:internal\/).*/gm);
   if (frames !== null) copy.stack = [`SynodError: ${text}`, ...frames].join("\n");
-  causes.set(copy, error.message);
+  originals.set(copy, error);
   return copy;
 }
 

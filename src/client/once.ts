@@ -5,6 +5,7 @@
  */
 import { utf8Length } from "../support/bytes.ts";
 import { requestLimits } from "../support/limits/requests.ts";
+import { callUser } from "./call-site.ts";
 import { SynodError } from "./error.ts";
 import { jsonOf } from "./json.ts";
 import type { Store } from "./keys/store.ts";
@@ -76,7 +77,8 @@ export class Once {
       const stored = await this.#store.get(key, { signal });
       if (stored !== null) return resultIn(stored);
       // The work gets the lock's signal. If the caller gives up, the release below aborts that signal.
-      const run = async (): Promise<unknown> => this.#until(lock.signal, async () => work(lock.signal));
+      const run = async (): Promise<unknown> =>
+        this.#until(lock.signal, async () => callUser(async () => work(lock.signal)));
       const text = textOf(key, await this.#until(signal, run));
       await lock.put(key, text, { ttl, signal });
       // This caller gets the same value as the others, such as a string in the place of a `Date`.

@@ -2,7 +2,7 @@
  * Transactions: runs a function whose reads all see one revision, and commits its writes if none of the keys that it
  * read has changed since. After a conflict the function runs again, until the client's deadline.
  */
-import { keepAsItIs, traceMethods } from "../call-site.ts";
+import { callUser, traceMethods } from "../call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import { limited, pause } from "../limited.ts";
 import { callRules, is, knownOptions, type CallbackIndex } from "../options.ts";
@@ -143,11 +143,10 @@ export async function transact<Result>(
     for (; ; conflicts += 1) {
       const transaction = new Transaction(transport, own);
       try {
-        const result = await work(transaction);
+        const result = await callUser(async () => work(transaction));
         isCommitting = true;
         if (await transaction.commit(fence)) return result;
       } catch (error) {
-        if (!isCommitting) keepAsItIs(error);
         // The revision of the first read was compacted in the meantime. That is retried like a conflict.
         if (!SynodError.is(error, "revision-compacted")) throw error;
       }

@@ -2,7 +2,7 @@
  * Watches: the changes of a key, a prefix or a range, each once and in order, across reconnections. Throws when a
  * change may have been missed: its history was deleted, or the store was emptied.
  */
-import { keepAsItIs, nameText } from "../call-site.ts";
+import { callUser, nameText } from "../call-site.ts";
 import { invalid, SynodError } from "../error.ts";
 import type {
   ChangeJson,
@@ -155,12 +155,7 @@ async function* followed(
   let lists = initial && position === null;
   let reported: string | undefined;
   const reach = async (place: string): Promise<void> => {
-    try {
-      if (place !== reported) await onProgress?.(place);
-    } catch (error) {
-      keepAsItIs(error);
-      throw error;
-    }
+    if (place !== reported && onProgress !== undefined) await callUser(() => onProgress(place));
     reported = place;
   };
   for (;;) {
