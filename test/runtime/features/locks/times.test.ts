@@ -24,7 +24,10 @@ it("a holder counts from the release before it, and a waiter from its client's f
   const leaving = postJson(`${ns}/locks/a`, { ttl: 600, wait: 60 });
   await waiting(1);
   const next = postJson(`${ns}/locks/a`, { ttl: 600, wait: 60 }, { "synod-waited": "3600" });
-  const { holder, waiting: [second, third] = [] } = await waiting(2);
+  const {
+    holder,
+    waiting: [second, third],
+  } = await waiting(2);
   expect(holder?.since).toBeGreaterThan(began);
   expect(holder?.remaining).toBeGreaterThan(300);
   expect(holder?.remaining).toBeLessThanOrEqual(600);
