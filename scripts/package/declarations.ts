@@ -72,7 +72,8 @@ function moduleIn(text: string): Module {
     if (from !== undefined) {
       imported.push(from);
       const [, type = "", names] = /^export (type )?\{ (.*) \}/.exec(code) ?? [];
-      for (const name of names?.split(", ") ?? []) exported.push(`${type}${name}`);
+      // A list that has several lines in the source ends with a comma.
+      for (const name of names?.replace(/,$/, "").split(", ") ?? []) exported.push(`${type}${name}`);
       continue;
     }
     const [, isExported, kind = "", name] =
