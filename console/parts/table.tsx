@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { countText } from "../state/format.ts";
-import type { List } from "../state/resource.ts";
+import type { List, Resource } from "../state/resource.ts";
 import { Empty, Loaded, Panel } from "./panel.tsx";
 
 /**
@@ -61,6 +61,13 @@ export const Table = <Row,>({ caption, columns, rows, idOf }: TableProps<Row>): 
   </table>
 );
 
+/** The text of a list's search field, and the rows that the server has found for it in all pages and states. */
+export interface Search<Row> {
+  readonly text: string;
+  readonly setText: (text: string) => void;
+  readonly found: Resource<readonly Row[]>;
+}
+
 interface ListProps<Row> extends Columns<Row> {
   readonly title: string;
   readonly list: List<Row>;
@@ -68,14 +75,19 @@ interface ListProps<Row> extends Columns<Row> {
   readonly tools?: ComponentChildren;
   /** Adds a filter that searches this text in the rows of the page. */
   readonly textOf?: (row: Row) => string;
+  /** Makes the filter also show the row with that key or id. */
+  readonly search?: Search<Row>;
 }
 
-export function ListPanel<Row>({ title, list, empty, tools, textOf, columns, idOf }: ListProps<Row>): VNode {
-  const [filter, setFilter] = useState("");
+export function ListPanel<Row>({ title, list, empty, tools, textOf, search, columns, idOf }: ListProps<Row>): VNode {
+  const own = useState("");
+  const [filter, setFilter] = search === undefined ? own : [search.text, search.setText];
   const { data, cursors, turnTo } = list;
   const { rows: all = [], cursor = null } = data ?? {};
   const wanted = filter.trim().toLowerCase();
-  const rows = wanted === "" ? all : all.filter((row) => textOf?.(row).toLowerCase().includes(wanted));
+  const matching = wanted === "" ? all : all.filter((row) => textOf?.(row).toLowerCase().includes(wanted));
+  const rows = [...new Map([...(search?.found.data ?? []), ...matching].map((row) => [idOf(row), row])).values()];
+  const isSearching = search !== undefined && wanted !== "";
   const isPaged = cursor !== null || cursors.length > 0;
   const turn = (to: readonly string[]): void => {
     turnTo(to);
@@ -84,23 +96,34 @@ export function ListPanel<Row>({ title, list, empty, tools, textOf, columns, idO
   const count = `${wanted === "" ? "" : `${countText(rows.length)} of `}${countText(all.length)}`;
   const heading = (
     <>
-      {title} {data !== undefined && <span class="count">{isPaged ? `${count} on this page` : count}</span>}
+      {title}{" "}
+      {data !== undefined && (
+        <span class="count">
+          {isSearching ? `${countText(rows.length)} found` : isPaged ? `${count} on this page` : count}
+        </span>
+      )}
     </>
   );
-  const search = textOf !== undefined && (all.length > 0 || filter !== "") && (
+  const field = textOf !== undefined && (search !== undefined || all.length > 0 || filter !== "") && (
     <input
       type="search"
       aria-label={`Filter ${title.toLowerCase()}`}
-      placeholder={isPaged ? "Filter this page" : "Filter"}
+      placeholder={search !== undefined ? "Key, id or text" : isPaged ? "Filter this page" : "Filter"}
       value={filter}
       onInput={({ currentTarget }) => setFilter(currentTarget.value)}
     />
   );
   return (
-    <Panel title={heading} tools={[search, tools]}>
+    <Panel title={heading} tools={[field, tools]}>
       <Loaded from={list}>
         {() => {
           if (rows.length > 0) return <Table caption={title} columns={columns} rows={rows} idOf={idOf} />;
+          if (isSearching)
+            return (
+              <Loaded from={search.found}>
+                {() => <Empty>Nothing has this key or id, and no row on this page matches.</Empty>}
+              </Loaded>
+            );
           return all.length > 0 || isPaged ? <Empty>No row on this page matches.</Empty> : empty;
         }}
       </Loaded>

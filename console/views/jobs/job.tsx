@@ -11,6 +11,7 @@ import { linkTo } from "../../state/address.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useJson } from "../../state/resource.ts";
 import { Attempts } from "./attempts.tsx";
+import { WaitingNotice } from "./waiting.tsx";
 
 /** @param progress from 0 to 1. */
 export const progressOf = (progress: number): VNode => (
@@ -72,6 +73,7 @@ export function Job({ name }: { readonly name: Name }): VNode {
       source={job}
       tools={data && <JobAction job={data} />}
     >
+      <WaitingNotice of={data?.waiting} />
       <Panel title="Job">
         <Loaded from={job}>
           {(json) => (

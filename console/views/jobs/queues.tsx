@@ -16,6 +16,8 @@ import { path, type Name } from "../../state/names.ts";
 import { useJson, useList } from "../../state/resource.ts";
 import { JobAction, progressOf } from "./job.tsx";
 import { Chart, Throughput } from "./throughput.tsx";
+import { chosenOrder, IdLookup, OrderSwitch, useSearch } from "./search.tsx";
+import { Reason, WaitingNotice, Why } from "./waiting.tsx";
 
 const states = ["waiting", "running", "done", "dead", "cancelled"] as const;
 type JobState = (typeof states)[number];
@@ -39,14 +41,20 @@ export function Queues(): VNode {
       "number",
     ];
   });
-  const nameCell = ({ queue, paused, pushBackoff }: ListedQueueJson): VNode => (
+  const nameCell = ({ queue, paused, pushBackoff, waiting }: ListedQueueJson): VNode => (
     <>
       <Code of={queue} href={linkTo("queues", queue)} /> {paused && <State state="paused" />}{" "}
       {pushBackoff !== undefined && <Badge tone="warn">pushes fail</Badge>}
+      <Why of={waiting} />
     </>
   );
   return (
-    <View title="Queues" about="Jobs by state. A dead job has used all its attempts." source={list}>
+    <View
+      title="Queues"
+      about="Jobs by state. A dead job has used all its attempts."
+      source={list}
+      tools={<IdLookup kind="job" />}
+    >
       <ListPanel
         title="Queues"
         list={list}
@@ -77,6 +85,7 @@ export function Queue({ name }: { readonly name: Name }): VNode {
   );
   return (
     <View title={name} above={[["Queues", linkTo("queues")]]} source={queue} tools={pause}>
+      <WaitingNotice of={data?.waiting} />
       <Panel title="Queue" tools={data?.paused && <State state="paused" />}>
         <Loaded from={queue}>
           {(json) => (
@@ -111,6 +120,7 @@ export function Queue({ name }: { readonly name: Name }): VNode {
 }
 
 const timeOf = ({ endedAt, readyAt, createdAt }: ListedJob): number => endedAt ?? readyAt ?? createdAt;
+const reasonColumn: Column<ListedJob> = ["Reason", ({ waiting }) => <Reason of={waiting} />];
 const lastError = ({ errors }: ListedJob): string => errors?.at(-1)?.message ?? "";
 
 function Jobs({ name, counts }: { readonly name: Name; readonly counts: QueueJson["jobs"] }): VNode {
@@ -120,7 +130,8 @@ function Jobs({ name, counts }: { readonly name: Name; readonly counts: QueueJso
   );
   const state: JobState = states.find((one) => one === parameter("state").text) ?? first;
   const at = path`/queues/${name}`;
-  const list = useList(`${at}/jobs`, { state, limit: 100 }, ({ jobs }: JobPageJson) => jobs);
+  const list = useList(`${at}/jobs`, { state, order: chosenOrder(), limit: 100 }, ({ jobs }: JobPageJson) => jobs);
+  const search = useSearch<ListedJob>("jobs", `${at}/jobs`, name.text);
   // The question says "all": the request also affects jobs that the filter hides, or that end in the meantime.
   const all = `all ${state} jobs of ${name.text} (${countText(counts[state])} at present)`;
   const bulk = (state === "dead" || state === "cancelled") && counts[state] > 0 && (
@@ -143,7 +154,7 @@ function Jobs({ name, counts }: { readonly name: Name; readonly counts: QueueJso
   );
   const details = (job: ListedJob): VNode => (
     <div class="stack">
-      {state !== "done" && lastError(job) !== "" && <Clipped class="error" text={lastError(job)} />}
+      {job.state !== "done" && lastError(job) !== "" && <Clipped class="error" text={lastError(job)} />}
       <Muted>
         {job.dataBytes === undefined ? <JsonPreview of={job.data} /> : `${bytesText(job.dataBytes)} of data`}
       </Muted>
@@ -152,12 +163,16 @@ function Jobs({ name, counts }: { readonly name: Name; readonly counts: QueueJso
   );
   return (
     <>
-      <Tabs name="state" current={state} tabs={states.map((one) => [one, counts[one]])} />
+      <div class="list-tabs">
+        <Tabs name="state" current={state} tabs={states.map((one) => [one, counts[one]])} />
+        <OrderSwitch usual={state === "waiting" ? "Queue order" : "Oldest first"} />
+      </div>
       <ListPanel
         key={state}
         title={`${capitalized(state)} jobs`}
         list={list}
         tools={bulk}
+        search={search}
         empty={<Empty>This queue has no {state} jobs.</Empty>}
         idOf={({ id }) => id}
         textOf={(job) =>
@@ -166,7 +181,7 @@ function Jobs({ name, counts }: { readonly name: Name; readonly counts: QueueJso
         columns={[
           [
             "Job",
-            ({ id, key }) => (
+            ({ id, key, state: own }) => (
               <div class="stack">
                 <Code of={id} href={linkTo("jobs", id)} />
                 {key !== undefined && (
@@ -174,10 +189,16 @@ function Jobs({ name, counts }: { readonly name: Name; readonly counts: QueueJso
                     <Code of={key} />
                   </Muted>
                 )}
+                {own !== state && (
+                  <span>
+                    <State state={own} />
+                  </span>
+                )}
               </div>
             ),
           ],
           [state === "dead" ? "Last error and data" : "Data", details, "wide"],
+          ...(state === "waiting" ? [reasonColumn] : []),
           ["Attempts", ({ attempts }) => attempts, "number"],
           [state === "waiting" ? "Ready" : state === "running" ? "Added" : "Ended", (job) => <Time at={timeOf(job)} />],
           ["Actions", (job) => <JobAction job={job} />, "actions"],

@@ -17,6 +17,7 @@ import { useJson, useList } from "../../state/resource.ts";
 import { Graph } from "./graph.tsx";
 import { JsonPanel, timeIfAny } from "./job.tsx";
 import { kindOf } from "./steps.ts";
+import { WaitingNotice } from "./waiting.tsx";
 import { durationOf } from "./workflows.tsx";
 
 export function Run({ name }: { readonly name: Name }): VNode {
@@ -62,6 +63,7 @@ export function Run({ name }: { readonly name: Name }): VNode {
           <Clipped text={data.error} />
         </p>
       )}
+      <WaitingNotice of={data?.waiting} />
       <Panel title="Run">
         <Loaded from={run}>
           {(json) => (
@@ -82,6 +84,8 @@ export function Run({ name }: { readonly name: Name }): VNode {
           )}
         </Loaded>
       </Panel>
+      {/* The notice at the top already explains one step. */}
+      {step !== data?.waiting?.step && <WaitingNotice of={data?.steps[step ?? ""]?.waiting} />}
       {data !== undefined && step !== undefined && <Step key={step} run={data} name={step} />}
       <JsonPanel title="Input" of={data?.input} />
     </View>
@@ -95,13 +99,13 @@ function stepsDone({ steps }: RunJson): string {
   return `${done} of ${all.length}${skipped === 0 ? "" : `, ${skipped} skipped`}`;
 }
 
-/** The step that the URL names. The default is fixed at the first load: a failed, a running, or the last done step. */
+/** The step that the URL names. The default is fixed at the first load: a failed, an open, or the last done step. */
 function useChosenStep(run: RunJson | undefined): string | undefined {
   const steps = Object.entries(run?.steps ?? {});
   const inState = (wanted: string) => steps.find(([, { state }]) => state === wanted);
   const lastDone = steps.findLast(([, { state, skipped }]) => state === "done" && !skipped);
   const first = useRef<string | undefined>(undefined);
-  first.current ??= (inState("failed") ?? inState("running") ?? lastDone ?? steps[0])?.[0];
+  first.current ??= inState("failed")?.[0] ?? run?.waiting?.step ?? (inState("running") ?? lastDone ?? steps[0])?.[0];
   return steps.find(([name]) => name === parameter("step").text)?.[0] ?? first.current;
 }
 

@@ -37,10 +37,11 @@ export interface Progress {
 }
 
 export function progressOf(run: Run, name: string): Progress {
-  const [{ state = "pending", skipped, jobs } = {}, step = {}] = [run.steps[name], run.definition?.[name]];
+  const [{ state = "pending", skipped, jobs, waiting } = {}, step = {}] = [run.steps[name], run.definition?.[name]];
   if (skipped) return { state: "skipped", text: "skipped", done: 0, failed: 0 };
   if (jobs === undefined || step.each === undefined) {
-    const text = state === "running" && step.queue === undefined ? "waiting" : state;
+    const reason = step.queue === undefined ? "waiting" : waiting?.reason.replace("-", " ");
+    const text = state === "running" ? (reason ?? state) : state;
     return { state, text, done: Number(state === "done"), failed: Number(state === "failed") };
   }
   const { open, done, failed } = jobs;

@@ -13,6 +13,8 @@ import { capitalized, durationText } from "../../state/format.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useJson, useList } from "../../state/resource.ts";
 import { Graph } from "./graph.tsx";
+import { chosenOrder, IdLookup, OrderSwitch, useSearch } from "./search.tsx";
+import { Why } from "./waiting.tsx";
 
 const states = ["running", "done", "failed", "cancelled"] as const;
 
@@ -22,7 +24,12 @@ export const durationOf = ({ createdAt, endedAt = Date.now() }: RunPageJson["run
 export function Workflows(): VNode {
   const list = useList("/workflows", { limit: 500 }, ({ workflows }: WorkflowPageJson) => workflows);
   return (
-    <View title="Workflows" about="Dependent steps, whose runs add jobs to queues" source={list}>
+    <View
+      title="Workflows"
+      about="Dependent steps, whose runs add jobs to queues"
+      source={list}
+      tools={<IdLookup kind="run" />}
+    >
       <ListPanel
         title="Workflows"
         list={list}
@@ -60,23 +67,40 @@ export function Workflow({ name }: { readonly name: Name }): VNode {
 function Runs({ name, counts }: { readonly name: Name; readonly counts: WorkflowJson["runs"] | undefined }): VNode {
   const [first] = useState(states.find((one) => counts?.[one] !== 0) ?? "running");
   const state = states.find((one) => one === parameter("state").text) ?? first;
-  const list = useList(path`/workflows/${name}/runs`, { state, limit: 100 }, ({ runs }: RunPageJson) => runs);
+  const at = path`/workflows/${name}/runs`;
+  const list = useList(at, { state, order: chosenOrder(), limit: 100 }, ({ runs }: RunPageJson) => runs);
+  const search = useSearch<RunPageJson["runs"][number]>("runs", at, name.text);
   return (
     <>
-      <Tabs name="state" current={state} tabs={states.map((one) => [one, counts?.[one]])} />
+      <div class="list-tabs">
+        <Tabs name="state" current={state} tabs={states.map((one) => [one, counts?.[one]])} />
+        <OrderSwitch />
+      </div>
       <ListPanel
         key={state}
         title={state === "running" ? "Runs in progress" : `${capitalized(state)} runs`}
         list={list}
+        search={search}
         empty={<Empty>No run of this workflow is {state}.</Empty>}
         idOf={({ id }) => id}
-        textOf={({ id, key, error, createdAt }) => [id, key, error, timeForms(createdAt)].join(" ")}
+        textOf={({ id, key, error, waiting, createdAt }) =>
+          [id, key, error, waiting?.message, timeForms(createdAt)].join(" ")
+        }
         columns={[
           ["Run", ({ id }) => <Code of={id} href={linkTo("runs", id)} />],
           ["State", (run) => <State state={run.state} />],
           state === "failed"
             ? ["Error", ({ error = "" }) => <Clipped class="error" text={error} />, "wide"]
-            : ["Key", ({ key }) => key && <Code of={key} />, "wide"],
+            : [
+                state === "running" ? "Key and reason" : "Key",
+                ({ key, waiting }) => (
+                  <>
+                    {key && <Code of={key} />}
+                    <Why of={waiting} />
+                  </>
+                ),
+                "wide",
+              ],
           ["Duration", durationOf, "number"],
           ["Started", ({ createdAt }) => <Time at={createdAt} />],
         ]}

@@ -10,6 +10,7 @@ import "./sizes.ts";
 import "./liveness.ts";
 import "./jobs.ts";
 import "./attempts.ts";
+import "./waiting.ts";
 import "./coordination.ts";
 import "./tokens.ts";
 import "./every-view.ts";
