@@ -134,6 +134,8 @@ export function changesKeyTwice({ success, failure }: Transaction): boolean {
 
 /** The keys that the operations put and delete. @returns null if they could change a key twice. */
 function touchedBy(operations: readonly TxnOperation[]): Touched | null {
+  // A lone operation, such as each add of a batch, has no neighbour to be compared with.
+  if (operations.length === 1 && operations[0] !== undefined) return touchedByOne(operations[0]);
   const puts = new Set<ByteString>();
   const deletes: KeyRange[] = [];
   for (const operation of operations) {

@@ -2,7 +2,7 @@
 import * as v from "valibot";
 import { assert } from "../../../src/support/assert.ts";
 import { revision } from "../../../src/support/brand.ts";
-import { bytesOf, utf8 } from "../../../src/support/bytes.ts";
+import { bytesOf } from "../../../src/support/bytes.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import type { Condition, Fence, Operation } from "../../../src/store/shared/command.ts";
 import { packTransaction } from "../../../src/store/engine/transactions/transaction-codec.ts";
@@ -98,8 +98,8 @@ function conditionFrom(given: v.InferOutput<typeof conditionSchema>): Condition 
 /** The fields of an operation that are hashed to detect an idempotency key that is reused for another request. */
 export function fingerprinted(operation: Write, guard: Fence | null) {
   if (operation.type === "txn") {
-    const body = utf8(JSON.stringify(packTransaction(operation.transaction)));
-    return { method: "POST", path: "/batch", condition: "always", body, ...(guard === null ? {} : { guard }) };
+    const condition = JSON.stringify(packTransaction(operation.transaction));
+    return { method: "POST", path: "/batch", condition, body: new Uint8Array(0), ...(guard === null ? {} : { guard }) };
   }
   const tied = operation.type === "put" && operation.tie !== undefined ? ` lease=${operation.tie}` : "";
   return {

@@ -3,10 +3,16 @@ import type { Revision } from "../../../support/brand.ts";
 import { limits } from "../../../support/limits.ts";
 import type { ScannedKeys } from "../keys/keys.ts";
 import { allOf, type Ranges } from "../keys/ranges.ts";
+import { isPlain } from "../../shared/transaction.ts";
 import type { Compare, KeyRange, Transaction } from "../../shared/transaction.ts";
+
+/** True if the transaction only writes single keys. This test is much faster than the walks below, which find nothing. */
+const examinesNothing = (transaction: Transaction): boolean =>
+  transaction.compares.length === 0 && isPlain(transaction);
 
 /** True if comparisons and counts would examine more keys than one command may. This bounds the time to apply it. */
 export const looksAtTooMuch = (ranges: Ranges, at: Revision, transaction: Transaction): boolean =>
+  !examinesNothing(transaction) &&
   scan(ranges, at, rangesIn(transaction), Infinity).keys > limits.store.transactionKeys;
 
 /** True if a transaction that only reads would examine too many keys, deleted keys or bytes. */
@@ -23,6 +29,7 @@ export function costOfTransaction(
   transaction: Transaction,
   withDeletions: boolean,
 ): number | "too-large" {
+  if (examinesNothing(transaction)) return 0;
   const { keys, deleted } = scan(ranges, at, rangesIn(transaction), limits.store.transactionDeletedKeys);
   let passed = deleted;
   for (const range of withDeletions ? deletionsIn(transaction) : []) {
