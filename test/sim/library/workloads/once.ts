@@ -1,10 +1,17 @@
 /** Programs that call `once` for one key, with work that may fail, and one that breaks its lock. They check G20 and G21. */
+import { Synod } from "../../../../src/client/index.ts";
 import { violated } from "../../violated.ts";
 import { gaveUp } from "../client-process.ts";
 import type { Program, Stage, Workload } from "../stage.ts";
 import { startWriters } from "./keys.ts";
 
 const ttl = 3;
+
+/** A client behind a proxy that refuses streams. It finds the result of another caller only when it gets the lock. */
+const withoutWatches = ({ link }: Program): Synod =>
+  new Synod("http://synod", {
+    fetch: async (url, init) => (url.includes("/watch") ? new Response(null, { status: 403 }) : link.fetch(url, init)),
+  });
 
 export function once(stage: Stage): Workload {
   const { truth, world } = stage;
@@ -29,7 +36,8 @@ export function once(stage: Stage): Workload {
   });
 
   async function call(_: Stage, program: Program): Promise<void> {
-    const { rng, synod } = program;
+    const { rng } = program;
+    const synod = rng.chance(0.6) ? withoutWatches(program) : program.synod;
     const from = truth.revision;
     let own: string | undefined;
     const work = async (): Promise<string> => {
@@ -50,13 +58,13 @@ export function once(stage: Stage): Workload {
     world.count(result === own ? "result-computed" : "result-shared");
   }
 
-  const callTwice = async (_: Stage, program: Program): Promise<unknown> =>
-    Promise.all([call(stage, program), call(stage, program)]);
+  const callSeveral = async (_: Stage, program: Program): Promise<unknown> =>
+    Promise.all([call(stage, program), call(stage, program), call(stage, program)]);
 
   stage.start("breaker", async (program) => {
     for (; stage.hasFaults; await program.sleep(2_000, 8_000))
       await program.call("break", async () => program.synod.breakLock("result:once"));
   });
-  const calling = startWriters(stage, [call, callTwice]);
+  const calling = startWriters(stage, [call, callSeveral]);
   return { awaited: () => (calling() ? ["G21", "a call of once has not ended"] : null) };
 }
