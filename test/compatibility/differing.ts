@@ -82,6 +82,12 @@ export const differing: readonly Differing[] = [
   },
   {
     versions: ["0.3.0"],
+    file: "test/unit/client/options.test.ts",
+    tests: ["every method > is in this test"],
+    wrong: "No result differs. The test checks that its own list names every method, so each new method fails it.",
+  },
+  {
+    versions: ["0.3.0"],
     file: "test/unit/client/worker.test.ts",
     tests: ["the requests of a worker > are not sent with an unknown option"],
     wrong: furtherFields,

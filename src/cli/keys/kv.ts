@@ -27,10 +27,10 @@ import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts"
 const forms = [
   `get KEY [--revision N] ${consistencyForm}`,
   "put KEY [VALUE] [--if CONDITION] [--ttl SECONDS] [--lease ID]",
-  "add KEY [--by N] [--min N] [--max N] [--lease ID]",
   "delete [KEY] [--if CONDITION] [--prefix PREFIX]",
   `list [PREFIX] [--separator TEXT] [--keys-only] [--limit N] [--revision N] ${consistencyForm}`,
   "history [KEY] [--prefix PREFIX] [--after REVISION] [--previous] [--times]",
+  "add KEY [--by N] [--min N] [--max N] [--lease ID]",
 ];
 
 const flags = {

@@ -42,7 +42,7 @@ const workloads: readonly ((stage: Stage) => Workload)[] = [
 ];
 
 /** The workloads of the seeds that leave these remainders when divided by 100. */
-const rareWorkloads: Readonly<Record<number, (stage: Stage) => Workload>> = { 28: counters, 48: once };
+const rareWorkloads: Readonly<Record<number, (stage: Stage) => Workload>> = { 28: counters, 68: once };
 
 /** Every tenth seed runs the concurrent calls instead. */
 const workloadOf = (seed: number): ((stage: Stage) => Workload) =>

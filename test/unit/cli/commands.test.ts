@@ -62,7 +62,7 @@ it.each([
 it.each([
   ["tx", ["txn"]],
   ["help lo", ["lock", "locks"]],
-  ["kv ", ["get", "put", "delete", "list", "history"]],
+  ["kv ", ["get", "put", "delete", "list", "history", "add"]],
   ["kv --json p", ["put"]],
   ["kv put ", []],
   ["kv put a --if ", ["absent", "present"]],
