@@ -109,8 +109,8 @@ const WaitLists = ({ kind, list }: { readonly kind: typeof locks; readonly list:
       columns={[
         ["Name", ({ name }) => <Code of={name} href={linkTo(kind.view, name)} />],
         [kind.who, whoCell, "wide"],
-        ["Since", sinceCell],
         ["Waiting", ({ name, waiting }) => <Count of={waiting} tone="idle" href={linkTo(kind.view, name)} />, "number"],
+        ["Since", sinceCell],
         ["Fencing token", ({ token }) => token, "number"],
         ["Time left", leftCell, "number"],
       ]}

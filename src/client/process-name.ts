@@ -18,10 +18,10 @@ let known: string | undefined;
 export const processName = (): string => (known ??= nameOn(globalThis as Platform));
 
 function nameOn(platform: Platform): string {
-  const id = newIdentity().slice(-6);
-  if (isInWorker()) return `worker:${id}`;
+  const id = (): string => newIdentity().slice(-6);
+  if (isInWorker()) return `worker:${id()}`;
   const pid = platform.process?.pid;
-  return pid === undefined ? `browser:${id}` : `${hostOn(platform) ?? "process"}:${pid}`;
+  return pid === undefined ? `browser:${id()}` : `${hostOn(platform) ?? "process"}:${pid}`;
 }
 
 function hostOn({ process, Deno }: Platform): string | undefined {

@@ -132,15 +132,19 @@ const deleteInBulk =
     if ((await orNull(synod.enqueue(name, null))) === null) return;
     const stop = new AbortController();
     let isSpared = false;
-    const work = synod.work(name, { signal: stop.signal, sigterm: false }, async ({ id, signal }) => {
-      const isDeleted = (await orNull(queue.clear("waiting", { wait: 0 }))) !== null;
-      if (isDeleted) for (const one of covered) actor.record({ type: "covered", id: one });
-      // G1: the signal is still live, so the job was running when the deletion began.
-      isSpared = isDeleted && !signal.aborted;
-      if (isSpared) actor.record({ type: "spared", id });
-      stop.abort();
-      throw signal.reason;
-    });
+    const work = synod.work(
+      name,
+      { signal: stop.signal, sigterm: false, onFailure: () => undefined },
+      async ({ id, signal }) => {
+        const isDeleted = (await orNull(queue.clear("waiting", { wait: 0 }))) !== null;
+        if (isDeleted) for (const one of covered) actor.record({ type: "covered", id: one });
+        // G1: the signal is still live, so the job was running when the deletion began.
+        isSpared = isDeleted && !signal.aborted;
+        if (isSpared) actor.record({ type: "spared", id });
+        stop.abort();
+        throw signal.reason;
+      },
+    );
     await work.finished;
     noteIf(actor, "job-released-during-deletion", isSpared && ((await orNull(queue.get()))?.pending?.length ?? 0) > 0);
   };

@@ -11,7 +11,7 @@ const stopMs = 200;
 /** Works on all queues. @returns when the work has ended. */
 export async function work(actor: Actor, sigterm: boolean): Promise<void> {
   const works = Object.keys(queues).map((queue) =>
-    actor.synod.work(queue, { concurrency: 3, sigterm }, async (job) => {
+    actor.synod.work(queue, { concurrency: 3, sigterm, onFailure: () => undefined }, async (job) => {
       const { id, token, data } = job;
       if (queue !== stepQueue) {
         const task = data as Task;

@@ -1,5 +1,6 @@
 /** Runs the checks of `synod doctor`, and cleans up afterwards. The checks that mostly wait run concurrently. */
 import * as v from "valibot";
+import { causeOf } from "../../client/call-site.ts";
 import { SynodError } from "../../client/error.ts";
 import { doctorNamespace } from "../../support/doctor-namespace.ts";
 import { systemNamespace } from "../../support/system-namespace.ts";
@@ -54,7 +55,7 @@ export const isMisdirected = ({ code, status }: SynodError): boolean =>
 export function findingOf(error: unknown, advice: string = platformAdvice): Finding {
   if (!SynodError.is(error)) throw error;
   return failed(
-    `${error.message.replace(" (option `token`)", "")} (${error.code})`,
+    `${causeOf(error).replace(" (option `token`)", "")} (${error.code})`,
     (error.code === "network" ? adviceByStatus[error.status ?? 0] : undefined) ?? adviceByCode[error.code] ?? advice,
   );
 }

@@ -26,6 +26,8 @@ it.for([
   const entries = async (): Promise<string[]> => rows.locator("th, .wide").allInnerTexts();
   const holds = view === "locks" ? "Holds the lock" : "Leads";
   await expect.poll(entries).toEqual([holds, "first", "Waits, no. 1", "second"]);
+  expect(await rows.locator("time").count()).toBe(2);
+  await sees("of 10 min");
   await confirm("Remove", rows.last());
   expect(await second).toContain("lock-lost");
   const third = enter("third");

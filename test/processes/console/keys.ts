@@ -196,6 +196,7 @@ it("shows the history with differences, also after a compaction, and restores a 
   await show("keys/a");
   const values = async (): Promise<string[]> => rows.locator(".wide").allInnerTexts();
   expect(await values()).toEqual(["deleted", "same new", "same old"]);
+  expect(await rows.locator("time").count()).toBe(3);
   await rows.getByRole("link", { name: String(revision + 1) }).click();
   await loaded(page);
   expect(await page.locator("pre").first().textContent()).toBe("  same\n- old\n+ new\n");

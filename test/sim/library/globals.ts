@@ -20,6 +20,8 @@ export function useVirtualGlobals(onError: (error: unknown) => void): () => void
     }),
     replace(Date, "now", () => running.getStore()?.wallMs ?? realWall()),
     replace(performance, "now", () => running.getStore()?.steadyMs ?? realSteady()),
+    // The simulated faults would fill the output with the library's warnings.
+    replace(console, "warn", () => undefined),
     replace(Math, "random", () => running.getStore()?.rng.between(0, 1) ?? realRandom()),
     replace(crypto, "getRandomValues", (array: Uint8Array<ArrayBuffer> | Uint32Array<ArrayBuffer>) => {
       const rng = running.getStore()?.rng;

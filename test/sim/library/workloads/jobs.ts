@@ -73,7 +73,13 @@ class Jobs implements Workload {
 
   async #work(program: Program): Promise<void> {
     while (!this.#hasQueue) await program.sleep(100, 200);
-    const options = { concurrency: program.rng.whole(1, 3), sigterm: false, onFailure: () => undefined };
+    // The default name has the id of the real process, which differs between runs.
+    const options = {
+      worker: program.process.name,
+      concurrency: program.rng.whole(1, 3),
+      sigterm: false,
+      onFailure: () => undefined,
+    };
     const work = program.synod.work(queue, options, async (job) => {
       // The library would report a violation as the job's failure.
       await this.#handle(program, job).catch((error: unknown) => this.#stage.world.fail(error));
