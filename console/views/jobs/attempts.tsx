@@ -10,16 +10,29 @@ import { durationText, plural } from "../../state/format.ts";
 
 const lengthText = (ms: number): string => (ms < 1000 ? `${ms} ms` : durationText(ms / 1000));
 
-function Times({ of: { startedAt, endedAt } }: { readonly of: JobAttemptJson }): VNode {
-  const at = startedAt ?? endedAt;
+function stateOf({ state, startedAt, endedAt }: JobAttemptJson): VNode {
   const lengthMs = Math.max(0, (endedAt ?? Date.now()) - (startedAt ?? 0));
   return (
     <div class="stack">
-      {at !== undefined && <Time at={at} relative={false} />}
-      {startedAt !== undefined && <Muted>{`${endedAt === undefined ? "for" : "took"} ${lengthText(lengthMs)}`}</Muted>}
+      <span>
+        <State state={state} />
+      </span>
+      {startedAt !== undefined && <Muted>{`${endedAt === undefined ? "for" : "after"} ${lengthText(lengthMs)}`}</Muted>}
     </div>
   );
 }
+
+/** An attempt from before version 0.4.0 has no start, so its end is shown. */
+const startOf = ({ worker, endedAt, startedAt = endedAt }: JobAttemptJson): VNode => (
+  <div class="stack">
+    {startedAt !== undefined && <Time at={startedAt} relative={false} />}
+    {worker !== undefined && (
+      <Muted>
+        by <Code of={worker} />
+      </Muted>
+    )}
+  </div>
+);
 
 export function Attempts({ job }: { readonly job: JobJson | undefined }): VNode | null {
   const { history = [], errors = [] } = job ?? {};
@@ -51,9 +64,8 @@ export function Attempts({ job }: { readonly job: JobJson | undefined }): VNode 
           columns={[
             ["Attempt", ({ attempt }) => `Attempt ${attempt}`],
             ["Error", errorOf, "wide"],
-            ["State", ({ state }) => <State state={state} />],
-            ["Worker", ({ worker }) => worker !== undefined && <Code of={worker} />],
-            ["Time", (one) => <Times of={one} />],
+            ["State", stateOf],
+            ["Started", startOf],
           ]}
         />
       )}

@@ -24,7 +24,7 @@ it("shows the stack of a handler that throws, the attempts in order, and the que
   expect(await violationsOf(page)).toEqual([]);
 
   await rows.getByRole("link", { name: id }).click();
-  await sees(/Attempt 1.*failed.*mailer-1.*took.*Attempt 2.*failed.*mailer-1.*Attempt 3.*done.*mailer-1/s);
+  await sees(/Attempt 1.*failed.*after.*mailer-1.*Attempt 2.*failed.*mailer-1.*Attempt 3.*done.*mailer-1/s);
   const stacks = page.locator("tbody pre:visible");
   expect(await stacks.allInnerTexts()).toEqual([
     expect.stringMatching(/^Error: the mailbox is <b>full<\/b> \(2\)\n +at openMailbox .*attempts\.ts:6/),
