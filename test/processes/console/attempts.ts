@@ -10,7 +10,7 @@ it("shows the stack of a handler that throws, the attempts in order, and the que
   const { page, synod, show, rows, sees } = await createFixture();
   await synod.queue("mail").update({ backoff: { delay: 1, factor: 1 } });
   const { id } = await synod.enqueue("mail", { to: "ada" });
-  const options = { worker: "mailer-1", sigterm: false };
+  const options = { worker: "mailer-1", sigterm: false, onFailure: () => undefined };
   const work = synod.work("mail", options, ({ attempt }) => attempt > 2 || openMailbox(attempt));
   await expect.poll(async () => (await synod.job(id)).state).toBe("done");
   await work.stop();

@@ -84,7 +84,8 @@ export class Link {
     this.#latencyMs = rng.pick([1, 10, 60]);
   }
 
-  readonly fetch = async (url: string, init: RequestInit): Promise<Response> => {
+  readonly fetch = async (url: string, given: RequestInit): Promise<Response> => {
+    const init = withFixedStacks(given);
     init.signal?.throwIfAborted();
     const exchange = new Exchange(this.#process, init.signal);
     const fault = this.#drawFault();
@@ -257,3 +258,9 @@ function overloaded(method: string): WholeResponse {
   const headers = new Headers({ "content-type": "application/problem+json", "retry-after": "1" });
   return [{ status: document.status, headers }, JSON.stringify(document)];
 }
+
+/** The stack of a failed job has the paths of this machine, and a seed must give the same run on every machine. */
+const withFixedStacks = (init: RequestInit): RequestInit =>
+  typeof init.body === "string"
+    ? { ...init, body: init.body.replaceAll(/"stack":"(?:[^"\\]|\\.)*"/g, '"stack":"at handler"') }
+    : init;
