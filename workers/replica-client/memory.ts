@@ -82,6 +82,8 @@ export class Memory {
   readonly busyQueues = new Lru<number>(limits.gateway.rememberedObjects);
   /** The recent refusals of rate limits, by cluster, namespace and name. */
   readonly limitRefusals = new RefusalMemory();
+  /** The names of the recent calls of rate limits that were not refused, by cluster, namespace and idempotency key. */
+  readonly sentTakes = new Lru<string>(limits.rateLimits.rememberedNames);
   /** The token bucket of each address that asks for the time. */
   readonly timeBudgets = new Lru<Bucket>(limits.gateway.rememberedObjects);
   /** The period in which this gateway's own clock is considered wrong, and the open WebSockets of `/time`. */

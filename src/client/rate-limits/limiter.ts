@@ -27,6 +27,9 @@ export class Limiter {
   readonly #transport: Transport;
   readonly #sharing: Sharing;
   readonly #memory: LimitMemory;
+  /** With the number of a call it forms that call's idempotency key. */
+  readonly #identity = newIdentity();
+  #calls = 0;
 
   constructor(transport: Transport) {
     this.#transport = transport;
@@ -120,7 +123,8 @@ export class Limiter {
   ): Promise<LimitResult> {
     const { limit, perMs, cost } = demand;
     const asked = moment();
-    const call = { name, limit, per: perMs / 1000, cost, reserve: reserve?.size, idempotencyKey: newIdentity() };
+    const idempotencyKey = `${this.#identity}-${(this.#calls += 1)}`;
+    const call = { name, limit, per: perMs / 1000, cost, reserve: reserve?.size, idempotencyKey };
     const body = JSON.stringify(call);
     const alone = async (waitedMs: number): Promise<LimitTakenJson> => this.#sendAlone(body, signal, waitedMs);
     const taken = await this.#sharing.send(route, { body, signal, resultOf: takenIn, alone });

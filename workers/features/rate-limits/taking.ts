@@ -8,7 +8,7 @@ import type { Outcome } from "../../../src/store/shared/command.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { Demand, Standing } from "../../../src/support/refusal-memory.ts";
 import type { RequestContext } from "../../context.ts";
-import { briefIdentity, freshIdentity } from "../../http/identity.ts";
+import { briefIdentity, freshIdentity, ownName } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
 import { askBatch } from "../../replica-client/batches.ts";
 import { askReplicas } from "../../replica-client/stages.ts";
@@ -31,8 +31,14 @@ export interface Taken extends Standing {
 export const memoryKey = ({ config, namespace }: RequestContext, name: string): string =>
   `${config.cluster}\0${namespace}\0${name}`;
 
-const remembered = (context: RequestContext, { name, demand }: Take): Standing | null =>
-  context.memory.limitRefusals.find(memoryKey(context, name), demand, context.now());
+const retryKey = (context: RequestContext, key: string): string => memoryKey(context, ownName(context, key));
+
+/** A retry of a call that may have taken its permits gets no refusal from memory, because the store knows its result. */
+function remembered(context: RequestContext, { name, demand, key }: Take): Standing | null {
+  const { limitRefusals, sentTakes } = context.memory;
+  const refusal = limitRefusals.find(memoryKey(context, name), demand, context.now());
+  return refusal === null || (key !== null && sentTakes.get(retryKey(context, key)) === name) ? null : refusal;
+}
 
 function holdMsOf({ demand, extra }: Take): number {
   const { reserveMinMs, reserveMaxMs } = limits.rateLimits;
@@ -43,6 +49,7 @@ function requestOf(context: RequestContext, take: Take): WriteRequest {
   const { name, demand, extra, key } = take;
   const parts = [name, demand.limit, demand.perMs, demand.cost, extra];
   const identity = key === null ? freshIdentity(context.random) : briefIdentity(context, key, parts);
+  if (key !== null) context.memory.sentTakes.set(retryKey(context, key), name);
   const operation = { type: "take-permits", name, ...demand, extra, holdMs: holdMsOf(take) } as const;
   return writeRequest(context, { identity, guard: null, operation });
 }
@@ -51,6 +58,7 @@ function requestOf(context: RequestContext, take: Take): WriteRequest {
 function takenBy(context: RequestContext, take: Take, outcome: Outcome, inDoubt: boolean): Taken {
   const { outcome: permits } = expectOutcome(outcome, "permits", inDoubt, {});
   context.memory.limitRefusals.note(memoryKey(context, take.name), take.demand, permits, context.now());
+  if (take.key !== null && permits.retryAfterMs > 0) context.memory.sentTakes.delete(retryKey(context, take.key));
   const { reserved } = permits;
   return reserved === 0 ? permits : { ...permits, reserve: { reserved, reservedMs: holdMsOf(take) } };
 }

@@ -1,5 +1,6 @@
 /** Rate limits in the store: the rule against a list of all permits, and their rows. */
 import { describe, expect, test } from "vitest";
+import { formatOf } from "../../../../src/backup/manifest.ts";
 import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
 import type { Operation } from "../../../../src/store/shared/command.ts";
 import { logSemantics } from "../../../../src/store/shared/semantics.ts";
@@ -7,6 +8,7 @@ import { fitTables } from "../../../../src/store/tables/page-digest.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { integerBetween, seededRandom } from "../../../../src/support/random.ts";
 import { Driver, loadFrom, put, smallLimits } from "../../../support/store/driver.ts";
+import { backUp, newStore, restore } from "../restore/driver.ts";
 
 type Take = Extract<Operation, { readonly type: "take-permits" }>;
 
@@ -145,6 +147,17 @@ describe("the rows", () => {
     for (const name of all) expect(take(target, { name }, `after ${name}`).remaining).toBe(0);
   });
 
+  test("[K13] a backup has one line for a name, and its permits return on time after a restore", () => {
+    const [source, target] = [newStore(), newStore()];
+    take(source, { cost: 5 });
+    const backup = backUp(source);
+    const entries = [[source.now, 5, source.now + 60_000]];
+    expect(backup.pages.flat()).toEqual([{ type: "rate-limit", id: "login/ada", limit: 5, perMs: 60_000, entries }]);
+    expect(formatOf(null, { "rate-limit": 1 })).toBe(2);
+    target.now = source.now + 20_000;
+    expect(take(restore(target, backup))).toMatchObject({ allowed: false, retryAfterMs: 40_000 });
+  });
+
   test("[L13] replicas compare the rows, but only when no replica of 0.3.0 takes part", () => {
     const driver = new Driver();
     driver.one(put("k", "v"));
@@ -164,7 +177,7 @@ describe("the rows", () => {
     driver.reopen();
     expect(take(driver).allowed).toBe(true);
     const rows = [["m", "a", 5, 1_000, [[1, 1, 1_001]]]];
-    const restore = { type: "restore", command: { type: "rows", id: "r", page: 0, rows } } as const;
-    for (const operation of [taking(), restore]) expect(semanticsOf({ operation })).toBe(logSemantics.jobRulesOf040);
+    const page = { type: "restore", command: { type: "rows", id: "r", page: 0, rows } } as const;
+    for (const operation of [taking(), page]) expect(semanticsOf({ operation })).toBe(logSemantics.jobRulesOf040);
   });
 });

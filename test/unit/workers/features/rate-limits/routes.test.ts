@@ -79,6 +79,13 @@ describe("refusals from memory", () => {
     expect(store.asked.length).toBeGreaterThan(asked);
   });
 
+  it("[K15] do not refuse the retry of a call that has taken the last permit", async () => {
+    const { root, store } = new Gateway();
+    const take = async (key: string) => (await root.must("POST /limits/a", one, { "idempotency-key": key }))["allowed"];
+    expect([await take("first"), await take("second"), await take("first")]).toEqual([true, false, true]);
+    expect([await take("second"), await take("third"), store.asked.length]).toEqual([false, false, 3]);
+  });
+
   it("[K14] end with a reset through the same gateway, and need the permission", async () => {
     const gateway = new Gateway();
     const { root } = gateway;
