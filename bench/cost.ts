@@ -2,6 +2,7 @@
  * `npm run cost`: counts object requests, written and read rows, and stored bytes for each kind of operation, and
  * prices them. The production code runs in workerd, and the objects do the counting.
  * `npm run cost -- fleet [CASE]` counts only the bill of 50 instances, for each kind of client.
+ * `npm run cost -- limits` counts only the calls of rate limits.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -29,6 +30,7 @@ import {
 import { printFleet } from "./cost/fleet.ts";
 import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { reads, renewals, writes, type Operation } from "./cost/operations.ts";
+import { rateLimits } from "./cost/rate-limits.ts";
 import { pause } from "../test/support/processes/gateway.ts";
 import { print, printHead, printTable } from "../test/support/measuring/report.ts";
 
@@ -122,13 +124,20 @@ Keys of 5 to 9 bytes, values of 1. Each operation in a namespace of its own, aft
 Prices as listed in ${prices.listed}, of what exceeds the plan: $${prices.perMillion.objectRequests} for a million requests to objects, $${prices.perMillion.workerRequests} to the Worker, $${prices.perMillion.rowsWritten} for rows written, $${prices.perMillion.rowsRead} for rows read.`,
 );
 const [part, only = ""] = process.argv.slice(2);
-await printFleet(part === "fleet" ? only : "library asked");
+if (part !== "limits") await printFleet(part === "fleet" ? only : "library asked");
 if (part === "fleet") process.exit(0);
 const directory = mkdtempSync(join(tmpdir(), "synod-cost-"));
 const synod = await startCounted(join(directory, "data"));
 const onSignal = (): void => void synod.single.stop().finally(() => process.exit(1));
 process.once("SIGINT", onSignal).once("SIGTERM", onSignal);
-try {
+async function printRateLimits(): Promise<void> {
+  print("Rate limits. The row of a name is written once more in each region when it is deleted:\n");
+  const counted = await countAll(synod, rateLimits, 300);
+  printCounted(counted);
+  printParts(counted);
+}
+
+async function printOthers(): Promise<void> {
   print("Writes, before anything old is cleared:\n");
   const written = await countAll(synod, writes, 0);
   printCounted(written);
@@ -198,6 +207,11 @@ try {
   print(
     `Not in these figures: the time that objects are awake ($${prices.awakeGbSeconds} for each million GB-s that is begun; one that never sleeps uses ${Math.round(awakeMonthGbSeconds)} a month), and $${prices.storedGbMonth} a month for a GB stored.`,
   );
+}
+
+try {
+  await printRateLimits();
+  if (part !== "limits") await printOthers();
 } finally {
   process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
   await synod.single.stop();

@@ -24,11 +24,13 @@ export const loads = {
   enqueue: "enqueue",
   putOne: "puts of one key",
   add: "adds to one key",
+  limit: "calls of one rate limit",
+  limitReserve: "calls of one rate limit with a reserve of 100",
 } as const;
 
 export type Load = keyof typeof loads;
 /** The loads that only a library can send. */
-const onlyLibrary = ["enqueue", "putOne", "add"] as const;
+const onlyLibrary = ["enqueue", "putOne", "add", "limit", "limitReserve"] as const;
 export type OnlyLibrary = (typeof onlyLibrary)[number];
 export const isOnlyLibrary = (load: Load): load is OnlyLibrary => onlyLibrary.some((one) => one === load);
 /** The loads that wrk can send. */

@@ -50,6 +50,15 @@ function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Cli
       applied: async () => (await synod.get(name))?.version ?? 0,
     };
   }
+  if (load === "limit" || load === "limitReserve") {
+    const options = { limit: 1e9, per: 3600, reserve: load === "limit" ? undefined : 100 };
+    const call = async (): Promise<void> => {
+      if (!(await synod.limit(name, options)).allowed) throw new Error("a call within the limit was refused");
+    };
+    const taken = async (): Promise<number> => options.limit - (await synod.peekLimit(name, options)).remaining;
+    // A reserve takes more permits than its callers use.
+    return { call, applied: async (calls) => Math.min(await taken(), load === "limit" ? Infinity : calls) };
+  }
   const waitingIn = async (at: number): Promise<number> => (await synod.queue(`${name}-${at}`).get()).jobs.waiting;
   return {
     call: async (index) => synod.enqueue(`${name}-${Math.floor(index / jobsPerQueue)}`, data),

@@ -17,7 +17,7 @@ const mostUnsharedCallers = 64;
 const warmUpCallers = 64;
 
 /** The loads on one name, which have no rival. They are compared with the first of them. */
-const ownLoads: readonly LibraryLoad[] = ["putOne", "add"];
+const ownLoads: readonly LibraryLoad[] = ["putOne", "add", "limit", "limitReserve"];
 
 const progress = (what: string): void => void process.stderr.write(`library: ${what} ...\n`);
 

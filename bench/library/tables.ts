@@ -16,6 +16,12 @@ const latency = (series: Series | undefined): string =>
     ? ""
     : `${whole(middle(series, ({ p50Ms }) => p50Ms))}; ${whole(middle(series, ({ p99Ms }) => p99Ms))}`;
 
+const lone: readonly ((turn: Trial) => number)[] = [
+  ({ p50Ms }) => p50Ms,
+  ({ perSecond }) => 1e3 / perSecond,
+  ({ p99Ms }) => p99Ms,
+];
+
 /** The processor time of a call in the client and in the server. */
 function processorTime(series: Series | undefined): string {
   if (series === undefined) return "";
@@ -50,6 +56,12 @@ export function libraryTables(series: readonly Series[], burst: Burst | undefine
     [
       [`${distantPerSecond} calls a second, ${delayMs} ms away`, "Median; 99th percentile, ms", "With sharing off"],
       ...of(names.distantShared).map((own) => [own.load, latency(own), latency(beside(own, names.distantUnshared))]),
+    ],
+    [
+      ["One caller", "Median, ms", "Mean, ms", "99th percentile, ms"],
+      ...of(names.shared)
+        .filter(({ load, connections }) => connections === 1 && ["putOne", "limit", "limitReserve"].includes(load))
+        .map((own) => [own.load, ...lone.map((figure) => middle(own, figure).toFixed(3))]),
     ],
     [
       ["Puts at once", "Seconds", "The client's memory before, MiB", "Its peak, MiB"],

@@ -2,17 +2,18 @@
 
 export class Client {
   readonly namespace: string;
-  readonly #base: string;
+  /** The address of the namespace. */
+  readonly url: string;
 
   constructor(url: string, namespace: string) {
     this.namespace = namespace;
-    this.#base = `${url}/ns/${namespace}`;
+    this.url = `${url}/ns/${namespace}`;
   }
 
   /** @throws {Error} unless the answer is a success or explicitly allowed. An error would distort the counts. */
   async ask(method: string, path: string, body?: unknown, headers: Readonly<Record<string, string>> = {}) {
     const isText = body === undefined || typeof body === "string";
-    const response = await fetch(this.#base + path, {
+    const response = await fetch(this.url + path, {
       method,
       headers: isText ? headers : { "content-type": "application/json", ...headers },
       ...(body === undefined ? {} : { body: isText ? body : JSON.stringify(body) }),
