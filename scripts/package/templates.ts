@@ -74,7 +74,7 @@ export function templates(): Templates {
   return {
     app: {
       ...shared,
-      ...read("worker", ...common, "src/jobs.ts", "test/app.test.ts"),
+      ...read("worker", ...common, "src/jobs.ts", "src/rate-limit.ts", "test/app.test.ts"),
       ...packageFiles(["hono"]),
     },
     standalone: { ...shared, ...read("standalone", ...common, "test/synod.test.ts"), ...packageFiles([]) },

@@ -3,6 +3,7 @@ import { Hono } from "hono";
 import { json, Synod } from "synod";
 import { local, under } from "synod/worker";
 import { Jobs, storePlans } from "./jobs.ts";
+import { rateLimit } from "./rate-limit.ts";
 
 // Synod's Durable Objects, and the handlers that they call.
 export { Acceptor, Checker, Clock, Replica } from "synod/worker";
@@ -28,6 +29,10 @@ app.post("/tickets", async (c) => {
   await lock.put("last-ticket", json(ticket)); // refused if another request has the lock by now
   return c.json({ ticket });
 });
+
+// A rate limit: 5 attempts for each user in any 60 seconds. Further ones get the status 429.
+const fiveAttempts = rateLimit((c) => `login/${c.req.param("user")}`, { limit: 5, per: 60 });
+app.post("/login/:user", fiveAttempts, (c) => c.json({ welcome: c.req.param("user") }));
 
 // A job. The compiler checks the name of the queue and the data.
 app.post("/mail/:to", async (c) => {

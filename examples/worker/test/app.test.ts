@@ -20,6 +20,15 @@ it("gives each ticket another number", async () => {
   expect(await post("/tickets")).toEqual({ ticket: 2 });
 });
 
+it("refuses a user's sixth login, and says when to try again", async () => {
+  const login = async (user: string) => app.fetch(`https://app.test/login/${user}`, { method: "POST" });
+  const responses = await Promise.all(Array.from({ length: 6 }, async () => login("ada")));
+  const refused = responses.filter(({ status }) => status !== 200);
+  expect(refused.map(({ status }) => status)).toEqual([429]);
+  expect(Number(refused[0]?.headers.get("Retry-After"))).toBeGreaterThan(0);
+  expect((await login("grace")).status).toBe(200);
+});
+
 it("sends a mail", async () => {
   const { job } = await post<{ job: string }>("/mail/ada@example.com");
   expect(await synod.job(job, { wait: 60 })).toMatchObject({ state: "done", result: "sent to ada@example.com" });

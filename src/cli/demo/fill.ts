@@ -14,5 +14,7 @@ import { registerServices } from "./services.ts";
  */
 export async function fillDemo(synod: Synod, signal: AbortSignal): Promise<void> {
   await writeKeys(synod, signal);
+  await synod.limit("login/customer-1017", { limit: 5, per: 3600, cost: 5 });
+  await synod.limit("api/warehouse", { limit: 10_000, per: 86_400, cost: 3_200 });
   await Promise.all([registerServices(synod, signal), contend(synod, signal), startJobs(synod, signal)]);
 }

@@ -12,6 +12,7 @@ import "./jobs.ts";
 import "./attempts.ts";
 import "./waiting.ts";
 import "./coordination.ts";
+import "./rate-limits.ts";
 import "./tokens.ts";
 import "./every-view.ts";
 import "./cluster.ts";

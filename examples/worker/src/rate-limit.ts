@@ -1,0 +1,13 @@
+/** A middleware that limits how often something may happen. The limit is exact, over all of Cloudflare's locations. */
+import type { Context, MiddlewareHandler } from "hono";
+import { Synod, type LimitOptions } from "synod";
+import { local } from "synod/worker";
+
+/** @param nameOf says who is limited, such as `login/ada`. */
+export function rateLimit(nameOf: (c: Context) => string, options: LimitOptions): MiddlewareHandler {
+  return async (c, next) => {
+    const synod = new Synod(local(c.env as Cloudflare.Env, c.executionCtx));
+    const { allowed, retryAfter } = await synod.limit(nameOf(c), options);
+    return allowed ? next() : c.text("Too many requests\n", 429, { "Retry-After": String(retryAfter) });
+  };
+}
