@@ -104,4 +104,15 @@ export const corrections: readonly AnyCorrection[] = [
     },
     reason: "a queue could not be deleted",
   },
+  ...["kinds: status", "kinds: status of a trimmed log"].map((request): AnyCorrection => ({
+    version: "0.3.0",
+    request,
+    now: {
+      "body.replicas.0.storedBytes": "~number",
+      "body.replicas.1.storedBytes": "~number",
+      "body.replicas.2.storedBytes": "~number",
+      "body.storage.usedBytes": "~number",
+    },
+    reason: "these are the measured sizes of the databases, and the empty table of rate limits takes one page",
+  })),
 ];
