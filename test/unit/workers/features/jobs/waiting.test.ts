@@ -82,3 +82,23 @@ it.each(["/queues/mail/jobs", "/workflows/w/runs"])(
     expect([await statusOf("newest", "oldest"), await statusOf("oldest", "newest")]).toEqual([400, 400]);
   },
 );
+
+it.each(["/queues", "/queues/mail/jobs", "/workflows/w/runs"])(
+  "[J50] the reasons of %s cost no write, and no message for each row",
+  async (path) => {
+    const { gateway, root } = await withRun();
+    const cost = async (): Promise<readonly string[]> => {
+      gateway.store.asked.length = 0;
+      await root.must(`GET ${path}`);
+      return gateway.store.asked.map(({ type }) => type);
+    };
+    const ofOneRow = await cost();
+    for (let at = 0; at < 20; at += 1) {
+      await root.must("POST /workflows/w/runs", {});
+      await root.must(`POST /queues/q${at}/jobs`, {});
+    }
+    const { revision } = gateway.store.driver.store;
+    expect(await cost()).toEqual(ofOneRow);
+    expect(gateway.store.driver.store.revision).toBe(revision);
+  },
+);
