@@ -87,11 +87,19 @@ const errorOf = (code: ErrorCode, message: string, parts: ErrorParts): SynodErro
 export const invalid = (message: string): SynodError =>
   new SynodError("invalid-argument", message, { outcome: "not-applied" });
 
+/** How servers before 0.4.0 refuse an add in a batch, a transaction or the writes of a job. */
+const unknownAdd = /\b(operations|then|else|writes)\.\d+\.add: /;
+
+function hintFor(code: unknown, detail: string): string {
+  if (code === "unauthorized") return " (option `token`)";
+  const isOldServer = code === "invalid-body" && unknownAdd.test(detail) && detail.includes("not known here");
+  return isOldServer ? ". The server is too old for `add`: upgrade Synod to 0.4.0 or later" : "";
+}
+
 /** The error for a problem document (RFC 9457). */
 export function problem(document: Readonly<Record<string, unknown>>): SynodError {
   const { code, detail, status, retryable, outcome, type: _type, title: _title, ...details } = document;
-  const hint = code === "unauthorized" ? " (option `token`)" : "";
-  return new SynodError(code as ErrorCode, String(detail) + hint, {
+  return new SynodError(code as ErrorCode, String(detail) + hintFor(code, String(detail)), {
     status: Number(status),
     retryable: retryable === true,
     outcome: outcome as Outcome | undefined,

@@ -5,7 +5,8 @@
 import { newIdentity } from "./transport/identity.ts";
 import { SynodError } from "./error.ts";
 import type { TimeJson } from "./json-types.ts";
-import type { Transport } from "./transport/transport.ts";
+import { moment, type Moment } from "./limited.ts";
+import type { Request, Transport } from "./transport/transport.ts";
 
 /** In ms since 1970. */
 export interface Interval {
@@ -13,12 +14,51 @@ export interface Interval {
   readonly latest: number;
 }
 
-export async function timeOf(transport: Transport, signal: AbortSignal | undefined): Promise<Interval> {
+export async function timeOf(
+  transport: Transport,
+  signal: AbortSignal | undefined,
+  final: Request["final"] = [],
+): Promise<Interval> {
   const nonce = newIdentity();
   const path = `/time?t1=${nonce}`;
-  const { json, sent } = await transport.send({ method: "GET", path, repeatable: "reads", signal });
+  const { json, sent } = await transport.send({ method: "GET", path, repeatable: "reads", signal, final });
   const { t1, t2, t3, tick_ms: tick, radius_ms: radius } = json as TimeJson;
   if (t1 !== nonce) throw new SynodError("not-synod", "the time is the response to another request: check for caches");
   // The server read its clock after the request was sent, and before the answer arrived.
   return { earliest: t3 - radius, latest: t2 + tick + radius + (performance.now() - sent.steady) };
+}
+
+/** Synod limits the time requests of an address, so a clock is checked only this often. */
+const checkEveryMs = 60_000;
+/** If the wall clock and the monotonic clock move apart by this much, the clock was set or the machine slept. */
+const jumpMs = 1000;
+
+/** This machine's clock, moved only as far as Synod's time proves it wrong. A slow response leaves a right clock as it is. */
+export class CorrectedClock {
+  readonly #transport: Transport;
+  #offsetMs = 0;
+  #checked: Moment | null = null;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  /** In ms since 1970. */
+  now(): number {
+    return Date.now() + this.#offsetMs;
+  }
+
+  /** Asks for Synod's time, unless it has done so recently. Never rejects: without a time the clock stays as it is. */
+  async check(signal: AbortSignal | undefined): Promise<void> {
+    const before = moment();
+    if (this.#checked !== null) {
+      const [wallMs, steadyMs] = [before.wall - this.#checked.wall, before.steady - this.#checked.steady];
+      if (steadyMs < checkEveryMs && Math.abs(wallMs - steadyMs) < jumpMs) return;
+    }
+    const time = await timeOf(this.#transport, signal, ["rate-limited", "clock-unsynchronised"]).catch(() => null);
+    if (signal?.aborted !== true) this.#checked = before;
+    if (time === null) return;
+    const [behindMs, aheadMs] = [time.earliest - Date.now(), before.wall - time.latest];
+    this.#offsetMs = Math.round(Math.max(0, behindMs) - Math.max(0, aheadMs));
+  }
 }

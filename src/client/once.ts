@@ -1,12 +1,16 @@
 /**
- * `synod.once`: one caller computes a result, and all others get it (SPEC G20, G21). The result is a key with a lease, so
- * Synod's clock decides how long it is fresh. The caller that holds the lock `KEY:once` runs the work, and stores the
- * result with a fenced write. The others wait for that lock and watch the key, so they all get the result together.
+ * `synod.once`: one caller computes a result, and all others get it (SPEC G20, G21). The caller that holds the lock
+ * `KEY:once` runs the work, and stores the result with a fenced write. The others wait for that lock and watch the key, so
+ * they all get the result together.
+ *
+ * The key's lease deletes the result, but an outage can extend a lease (E4). So the value also states until when it is
+ * fresh. The lock's holder compares its clock with Synod's, so that a wrong clock does not make the work run again.
  */
 import { utf8Length } from "../support/bytes.ts";
 import { requestLimits } from "../support/limits/requests.ts";
 import { callUser } from "./call-site.ts";
 import { SynodError } from "./error.ts";
+import { CorrectedClock } from "./interval.ts";
 import { jsonOf } from "./json.ts";
 import type { Store } from "./keys/store.ts";
 import type { Entry } from "./keys/value.ts";
@@ -18,7 +22,7 @@ import { isInWorker } from "./transport/runtime.ts";
 import type { Transport } from "./transport/transport.ts";
 
 export interface OnceOptions extends CallOptions {
-  /** Seconds for which the result stays fresh after it was stored. A whole number from 1. */
+  /** Seconds for which the result stays fresh after the work has ended. A whole number from 1. */
   readonly ttl: number;
   /** Seconds until another caller takes over from one that has died. The work itself may take longer. Default: 15. */
   readonly lockTtl?: number | undefined;
@@ -34,15 +38,24 @@ const keyRule: Rule = [
 ];
 const onceRules = { ...callRules, ttl: ttlRule, lockTtl: ttlRule };
 
+/** The value of the key. */
+interface Stored {
+  /** In ms since 1970. */
+  readonly freshUntil: number;
+  readonly result?: unknown;
+}
+
 export class Once {
   readonly #transport: Transport;
   readonly #store: Store;
   /** For each key, the end of this client's call that waits for the lock or holds it. Empty in a Worker (G14). */
   readonly #calls = new Map<string, Promise<void>>();
+  readonly #clock: CorrectedClock;
 
   constructor(transport: Transport, store: Store) {
     this.#transport = transport;
     this.#store = store;
+    this.#clock = new CorrectedClock(transport);
   }
 
   async call<Result>(key: string, given: OnceOptions, work: OnceWork<Result>): Promise<Result> {
@@ -51,8 +64,8 @@ export class Once {
     checkArgument("once: the work", work, is.function);
     const { signal } = options;
     for (;;) {
-      const stored = await this.#store.get(key, { signal });
-      if (stored !== null) return resultIn(stored) as Result;
+      const fresh = this.#freshIn(await this.#store.get(key, { signal }));
+      if (fresh !== null) return fresh.result as Result;
       const earlier = this.#calls.get(key);
       if (earlier === undefined) break;
       // Only one call of this client joins the wait list, so that a thousand calls need no thousand connections.
@@ -71,34 +84,42 @@ export class Once {
   async #refresh(key: string, options: OnceOptions, work: OnceWork<unknown>): Promise<unknown> {
     const { ttl, signal } = options;
     const lock = await this.#lockOrResult(key, options);
-    if (!("token" in lock)) return resultIn(lock);
+    if ("freshUntil" in lock) return lock.result;
     try {
+      await this.#clock.check(signal);
       // The previous holder may have stored its result after this call's first read.
-      const stored = await this.#store.get(key, { signal });
-      if (stored !== null) return resultIn(stored);
+      const stored = this.#freshIn(await this.#store.get(key, { signal }));
+      if (stored !== null) return stored.result;
       // The work gets the lock's signal. If the caller gives up, the release below aborts that signal.
       const run = async (): Promise<unknown> =>
         this.#until(lock.signal, async () => callUser(async () => work(lock.signal)));
-      const text = textOf(key, await this.#until(signal, run));
+      const result = await this.#until(signal, run);
+      await this.#clock.check(signal);
+      const text = textOf(key, { freshUntil: this.#clock.now() + ttl * 1000, result });
       await lock.put(key, text, { ttl, signal });
       // This caller gets the same value as the others, such as a string in the place of a `Date`.
-      return text === "" ? undefined : JSON.parse(text);
+      return (JSON.parse(text) as Stored).result;
     } finally {
       await lock.release();
     }
   }
 
-  /** Waits until this call holds the lock, or another one has stored the result. */
-  async #lockOrResult(key: string, { lockTtl, signal }: OnceOptions): Promise<Lock | Entry> {
+  /** @returns the entry's value if it is fresh. */
+  #freshIn(entry: Entry | null): Stored | null {
+    const stored = entry === null ? null : storedIn(entry);
+    return stored !== null && this.#clock.now() < stored.freshUntil ? stored : null;
+  }
+
+  /** Waits until this call holds the lock, or another one has stored a fresh result. */
+  async #lockOrResult(key: string, { lockTtl, signal }: OnceOptions): Promise<Lock | Stored> {
     signal?.throwIfAborted();
     const waiting = new AbortController();
     const stopListening = onEnd(this.#transport.lifetime, signal, (reason) => waiting.abort(reason));
-    let stored: Entry | undefined;
+    let stored = null as Stored | null;
     const watch = async (): Promise<void> => {
       for await (const change of this.#store.watch({ key }, { initial: true, relist: true, signal: waiting.signal })) {
-        if (change.type !== "put") continue;
-        stored = change.entry;
-        return waiting.abort();
+        stored = this.#freshIn(change.type === "put" ? change.entry : null);
+        if (stored !== null) return waiting.abort();
       }
     };
     // If the watch fails, the call still finds the result when it gets the lock.
@@ -107,7 +128,7 @@ export class Once {
       const options = { ttl: lockTtl, wait: Infinity, signal: waiting.signal };
       return await takeLock(this.#transport, `${key}:once`, options, true);
     } catch (error) {
-      if (stored === undefined) throw error;
+      if (stored === null) throw error;
       return stored;
     } finally {
       stopListening();
@@ -124,21 +145,31 @@ export class Once {
   }
 }
 
-/** An empty value stands for `undefined`, which JSON lacks. */
-const resultIn = (entry: Entry): unknown => (entry.bytes.length === 0 ? undefined : entry.json());
-
 /** @throws {SynodError} `invalid-value` */
-function textOf(key: string, result: unknown): string {
+function storedIn(entry: Entry): Stored {
+  try {
+    const stored = entry.json<Stored>();
+    if (typeof stored.freshUntil === "number") return stored;
+  } catch {
+    // The error below has the remedy for a value that is not JSON, too.
+  }
+  const message = `once: the key ${entry.key} has a value that once has not stored. Delete it, or use another key`;
+  throw new SynodError("invalid-value", message, { outcome: "not-applied" });
+}
+
+/** @returns the JSON of `stored`. @throws {SynodError} `invalid-value` */
+function textOf(key: string, stored: Stored): string {
   const refused = (why: string, cause?: unknown): SynodError =>
     new SynodError("invalid-value", `once: the result for ${key} ${why}`, { outcome: "not-applied", cause });
-  let text: string | undefined;
+  const type = typeof stored.result;
+  if (type === "function" || type === "symbol") throw refused(`is not JSON: it is a ${type}`);
+  let text: string;
   try {
-    text = result === undefined ? "" : (jsonOf(result) as string | undefined);
+    text = jsonOf(stored);
   } catch (cause) {
     throw refused(`is not JSON: ${(cause as Error).message}`, cause);
   }
-  if (text === undefined) throw refused(`is not JSON: it is a ${typeof result}`);
   const bytes = utf8Length(text);
   if (bytes <= requestLimits.valueBytes) return text;
-  throw refused(`has ${bytes} bytes as JSON, and a value may have ${requestLimits.valueBytes}`);
+  throw refused(`needs ${bytes} bytes as JSON, and a value may have ${requestLimits.valueBytes}`);
 }

@@ -124,7 +124,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * the key.
    * @returns the result after a round trip through JSON. It may be `undefined`.
    * @throws what `work` has thrown in this call, or a {@link SynodError}: `lock-lost` if another caller has taken over,
-   * `invalid-value` if the result is not JSON or is too large.
+   * `invalid-value` if the result is not JSON or is too large, or if the key has a value that `once` has not stored.
    */
   async once<Result>(key: string, options: OnceOptions, work: OnceWork<Result>): Promise<Result> {
     return this.#once.call(key, options, work);

@@ -103,6 +103,7 @@ describe.each(Object.entries(arrangements))("handlers behind %s", (handler, work
     const synod = clientOf("shop-5");
     await synod.enqueue("chain", 60);
     await eventually(async () => expect((await synod.queue("chain").get()).jobs.done).toBe(61));
+    expect((await synod.get("counted"))?.text()).toBe("61");
     expect(logged.filter((line) => line.includes("had hung"))).toEqual([]);
   });
 

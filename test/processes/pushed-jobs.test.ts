@@ -67,6 +67,15 @@ describe("a pushed job", { timeout: 120_000 }, () => {
     expect((await synod.queue("next").get()).jobs.waiting).toBe(1);
   });
 
+  it("[V7] applies an add with its result, and fails the attempt at the add's bound", async () => {
+    const handler = (job: RunningJob): void => job.withResult({ writes: [op.add("seats", 1, { max: 1 })] });
+    const { synod, ended } = await app({ book: { attempts: 1, handler } });
+    expect(await ended("book", null)).toMatchObject({ state: "done" });
+    const errors = [{ message: expect.stringContaining("the key seats: the sum would be above max") as unknown }];
+    expect(await ended("book", null)).toMatchObject({ state: "dead", errors });
+    expect((await synod.get("seats"))?.text()).toBe("1");
+  });
+
   it("is dead after its queue's attempts, or at once with `retry: false`", async () => {
     const handler = ({ data }: RunningJob<object>): never => {
       throw Object.assign(new Error("no mailbox"), data);

@@ -54,7 +54,7 @@ function onlyReads(body: Uint8Array): boolean {
   let writes = false;
   try {
     JSON.parse(new TextDecoder().decode(body), (field, value: unknown) => {
-      writes ||= field === "put" || field === "delete";
+      writes ||= field === "put" || field === "delete" || field === "add";
       return value;
     });
   } catch {

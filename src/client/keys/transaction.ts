@@ -77,7 +77,7 @@ export class Transaction {
   put(key: Bytes, value: Bytes, given: { readonly lease?: string | undefined } = {}): void {
     const { lease } = knownOptions("transaction.put", given, { ...callRules, lease: is.string });
     const leased = lease === undefined ? {} : { lease };
-    this.#writes.set(nameOf(key), { put: { ...keyFields(key), ...valueFields(value), ...leased } });
+    this.#write(key, { put: { ...keyFields(key), ...valueFields(value), ...leased } });
   }
 
   /**
@@ -86,12 +86,20 @@ export class Transaction {
    */
   add(key: Bytes, by: number, given?: AddOptions): void {
     const { body } = addOperation(key, by, knownOptions("transaction.add", given, addRules));
-    if (this.#writes.has(nameOf(key))) throw invalid("a transaction cannot add to a key that it has already written");
-    this.#writes.set(nameOf(key), body);
+    this.#write(key, body);
   }
 
   delete(key: Bytes, _index?: CallbackIndex): void {
-    this.#writes.set(nameOf(key), { delete: keyFields(key) });
+    this.#write(key, { delete: keyFields(key) });
+  }
+
+  /** A later write of a key replaces an earlier one. With an add, that would lose an amount or the check of a bound. */
+  #write(key: Bytes, operation: object): void {
+    const name = nameOf(key);
+    const earlier = this.#writes.get(name);
+    if (earlier !== undefined && ("add" in earlier || "add" in operation))
+      throw invalid("a transaction that adds to a key cannot write that key a second time");
+    this.#writes.set(name, operation);
   }
 
   /** @internal @returns false after a conflict. */

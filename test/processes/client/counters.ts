@@ -44,6 +44,11 @@ describe("counters", () => {
     const { client } = await createFixture();
     const twice = client.transact((transaction) => [1, 2].forEach((by) => transaction.add("n", by)));
     await expect(twice).rejects.toMatchObject({ code: "invalid-argument" });
+    const deleted = client.transact((transaction) => {
+      transaction.add("n", -1, { min: 0 });
+      transaction.delete("n");
+    });
+    await expect(deleted).rejects.toMatchObject({ code: "invalid-argument" });
   });
 
   it("[V7] fail the attempt whose result has a refused add, and the next attempt decides again", async () => {

@@ -1,6 +1,6 @@
 /** `synod.once`. The simulator checks it under faults. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { Synod } from "../../../src/client/index.ts";
+import { Synod, SynodError } from "../../../src/client/index.ts";
 import { createFixture } from "./fixture.ts";
 
 const options = { ttl: 600 };
@@ -42,6 +42,66 @@ describe("once", () => {
     await other.delete("k");
     expect(await other.once("k", { ttl: 1 }, () => 2)).toBe(2);
     await until(async () => (await other.once("k", options, () => 3)) === 3);
+  });
+
+  it("[G20] does not return a result whose key has outlived its ttl", async () => {
+    const { client, other } = await createFixture();
+    await other.once("k", { ttl: 1 }, () => "old");
+    const entry = await other.get("k");
+    // Without its lease the key stays, as it does after an outage. The lease may have ended already.
+    await other.put("k", entry?.text() ?? '{"freshUntil":0,"result":"old"}');
+    await until(async () => (await client.once("k", options, () => "new")) === "new");
+    expect(await other.once("k", options, never)).toBe("new");
+  });
+
+  it("[G20] lets a waiter pass over the stale result that another caller is replacing", async () => {
+    const { client, other } = await createFixture();
+    await other.put("k", '{"freshUntil":0,"result":"old"}');
+    const first = await begin(other);
+    const second = client.once("k", options, never);
+    await Promise.race([second, until(async () => (await waiting(other)) === 1)]);
+    first.end.resolve("new");
+    expect([await first.result, await second]).toEqual(["new", "new"]);
+  });
+
+  it.each([-3_600_000, 3_600_000])("[G20] shares results with a caller whose clock is %i ms off", async (offMs) => {
+    const { client, other } = await createFixture();
+    const realNow = Date.now;
+    await other.once("a", options, () => "right");
+    const clock = vi.spyOn(Date, "now").mockImplementation(() => realNow() + offMs);
+    onTestFinished(() => clock.mockRestore());
+    expect(await client.once("a", options, never)).toBe("right");
+    await client.once("b", options, () => "wrong");
+    clock.mockRestore();
+    expect(await other.once("b", options, never)).toBe("wrong");
+  });
+
+  it("does without Synod's time, and does not ask for it at each refresh", async () => {
+    const { proxy, namespace } = await createFixture();
+    const refusal = { code: "rate-limited", status: 429, detail: "too many time requests", retryable: true };
+    const refuse = vi.fn(() => Response.json(refusal, { status: 429 }));
+    const send = async (url: string, init: RequestInit) => (url.includes("/time?") ? refuse() : fetch(url, init));
+    const client = new Synod(proxy.url, { namespace, fetch: send });
+    onTestFinished(() => client.close());
+    const now = vi.spyOn(performance, "now").mockReturnValue(performance.now());
+    const wall = vi.spyOn(Date, "now").mockReturnValue(Date.now());
+    onTestFinished(() => [now, wall].forEach((one) => one.mockRestore()));
+    for (const key of ["a", "b"]) expect(await client.once(key, options, () => key)).toBe(key);
+    expect(refuse).toHaveBeenCalledOnce();
+  });
+
+  it("leaves a value that it has not stored", async () => {
+    const { client } = await createFixture();
+    for (const value of ["", "text", "null", '{"token":"a"}']) {
+      await client.put("k", value);
+      await expect(client.once("k", options, never)).rejects.toThrow("Delete it, or use another key");
+    }
+  });
+
+  it("throws the very error of a call in its work", async () => {
+    const { client } = await createFixture();
+    const error = new SynodError("lock-held", "the lock is held");
+    await expect(client.once("k", options, async () => Promise.reject(error))).rejects.toBe(error);
   });
 
   it.each(["the same", "another"])("[G21] gives an error only to its caller, and %s client takes over", async (who) => {

@@ -42,6 +42,19 @@ describe("synod work", () => {
     });
   });
 
+  it("applies a printed add with the result, and fails the attempt at its bound", async () => {
+    const worker = start(["work", "seats", "--effects", "--", "cat"]);
+    const effects = { writes: [{ add: { key: "seats", by: 1, max: 1 } }] };
+    const ended = async () =>
+      client().job((await client().enqueue("seats", effects, { attempts: 1 })).id, { wait: 60 });
+    expect(await ended()).toMatchObject({ state: "done" });
+    const errors = [{ message: expect.stringContaining("the key seats: the sum would be above max") as unknown }];
+    expect(await ended()).toMatchObject({ state: "dead", errors });
+    expect((await client().get("seats"))?.text()).toBe("1");
+    worker.child.kill("SIGTERM");
+    await worker.ended;
+  });
+
   it("ends the command of a job that was cancelled", async () => {
     const { stdout } = await run(["enqueue", "r", "1"]);
     await fetch(`${url()}/queues/r`, {
@@ -136,6 +149,13 @@ describe("synod txn", () => {
     expect([first.code, JSON.parse(first.stdout)]).toMatchObject([0, { succeeded: true }]);
     const second = await run(["txn", "--json"], { input: Buffer.from(`\ufeff${swap}`, "utf16le") });
     expect([second.code, JSON.parse(second.stdout)]).toMatchObject([1, { succeeded: false }]);
+  });
+
+  it("does not add under a lost lock", async () => {
+    const input = '{"then":[{"add":{"key":"fenced","by":1}}]}';
+    const { code, stderr } = await run(["txn"], { env: { SYNOD_LOCK: "gone;5" }, input });
+    expect([code, await client().get("fenced")]).toEqual([1, null]);
+    expect(stderr).toContain("lock-lost");
   });
 
   it("reads but does not write under a lost lock, and names the place of a mistake", async () => {

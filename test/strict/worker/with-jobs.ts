@@ -26,9 +26,10 @@ const keepsResult: JobHandler<string, Env> = async (job, env, synod) => {
   return "kept";
 };
 
-/** Each job calls Synod, and adds the next job with its result. */
+/** Each job calls Synod, and counts itself and adds the next job with its result. */
 const countDown: JobHandler<number, Env> = async (job) => {
   await job.store.put("left", String(job.data));
+  job.withResult({ writes: [{ add: { key: "counted", by: 1 } }] });
   if (job.data > 0) job.withResult({ jobs: [{ queue: "chain", data: job.data - 1 }] });
 };
 

@@ -65,6 +65,21 @@ describe("a pipeline", () => {
     expect(await (await get(`${ns}/kv/a`)).text()).toBe("one");
   });
 
+  it("[V6] [X1] adds to a counter, once for each idempotency key", async () => {
+    const client = await Client.open(freshNamespace());
+    const add = { key: "n", by: 2, max: 3 };
+    for (const id of [1, 2]) {
+      client.ask({ id, add, idempotencyKey: "first" });
+      expect(await client.answers(1)).toMatchObject([{ id, status: 200, key: "n", value: 2 }]);
+    }
+    client.ask({ id: 3, add }, { id: 4, add: { key: "n", by: 0.5 } }, { id: 5, add: { key: "m", by: -1 } });
+    expect(await client.answers(3)).toMatchObject([
+      { status: 409, problem: { code: "out-of-bounds", current: 2 } },
+      { status: 400, problem: { code: "invalid-body" } },
+      { status: 200, value: -1 },
+    ]);
+  });
+
   it("carries out what comes in many frames at once, each once", async () => {
     const ns = freshNamespace();
     const client = await Client.open(ns);

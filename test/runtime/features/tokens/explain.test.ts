@@ -38,6 +38,19 @@ it("lists each need once, also those after a missing one, with the rules that gi
   });
 });
 
+it.each([
+  ["/batch", "operations"],
+  ["/txn", "then"],
+])("says that an add of %s also needs read", async (path, list) => {
+  const { allowed, needs } = await explained("POST", path, { [list]: [{ add: { key: "a/1", by: 1 } }] });
+  expect(allowed).toBe(false);
+  expect(needs).toContainEqual({
+    need: { ns: "shop", on: "keys", may: "read", name: "a/1" },
+    allowed: false,
+    rules: [],
+  });
+});
+
 it("allows a token its own lease, and root everything", async () => {
   expect(await explained("PUT", "/kv/a/1?lease=7", {})).toMatchObject({
     allowed: true,

@@ -6,11 +6,14 @@ import type { Program, Stage, Workload } from "../stage.ts";
 import { startWriters } from "./keys.ts";
 
 const ttl = 3;
+/** The most by which two clocks of the cluster differ. */
+const skewMs = 500;
 
-/** A client behind a proxy that refuses streams. It finds the result of another caller only when it gets the lock. */
-const withoutWatches = ({ link }: Program): Synod =>
+/** A client behind a proxy that refuses some paths. A simulated gateway stamps `/time` with the real clock, so no client gets it. */
+const refusing = ({ link }: Program, paths: RegExp): Synod =>
   new Synod("http://synod", {
-    fetch: async (url, init) => (url.includes("/watch") ? new Response(null, { status: 403 }) : link.fetch(url, init)),
+    share: true,
+    fetch: async (url, init) => (paths.test(url) ? new Response(null, { status: 403 }) : link.fetch(url, init)),
   });
 
 export function once(stage: Stage): Workload {
@@ -18,27 +21,36 @@ export function once(stage: Stage): Workload {
   const holder = (revision?: number): string | undefined => truth.keys("lresult:once\0", revision)[0]?.key;
   /** For the mark of each run of the work: the lock's holder at its start, and the time of its end. */
   const runs = new Map<string, { readonly holder: string | undefined; endedAt: number }>();
-  /** For each stored result: the revision that has deleted it. */
+  /** For each stored result: the revision that has deleted or replaced it. */
   const storedUntil = new Map<string, number>();
+  const clients = new Map<Program, Synod>();
+  const storedAt = new Map<string, number>();
+  /** A caller whose clock is wrong may misjudge a result's age. */
+  const areClocksRight = (): boolean => world.counts["process-clock-set"] === undefined;
+  const isFresh = (mark: string): boolean => world.now < (runs.get(mark)?.endedAt ?? 0) + ttl * 1000 - skewMs;
 
   truth.listeners.push(({ key, mark, before, revision }) => {
     if (key !== "kresult") return;
+    if (before !== null) storedUntil.set(before, revision);
     if (mark === null) {
-      storedUntil.set(before ?? "", revision);
-      if (world.now < (runs.get(before ?? "")?.endedAt ?? 0) + ttl * 1000 - 500)
-        violated("G20", `${before} was deleted before its time`);
+      if (isFresh(before ?? "")) violated("G20", `${before} was deleted before its time`);
       return;
     }
     if (holder(revision) === undefined || holder(revision) !== runs.get(mark)?.holder)
       violated("G21", `${mark} was stored after its caller had lost the lock`);
-    if (before !== null) violated("G20", `${mark} has replaced the fresh result ${before}`);
+    if (before !== null && isFresh(before) && areClocksRight())
+      violated("G20", `${mark} has replaced the fresh result ${before}`);
     storedUntil.set(mark, Infinity);
+    storedAt.set(mark, world.now);
   });
 
   async function call(_: Stage, program: Program): Promise<void> {
     const { rng } = program;
-    const synod = rng.chance(0.6) ? withoutWatches(program) : program.synod;
-    const from = truth.revision;
+    const usual = clients.get(program) ?? refusing(program, /\/time/);
+    clients.set(program, usual);
+    // Without a watch, a client finds the result of another caller only when it gets the lock.
+    const synod = rng.chance(0.6) ? refusing(program, /\/time|\/watch/) : usual;
+    const [from, began] = [truth.revision, world.now];
     let own: string | undefined;
     const work = async (): Promise<string> => {
       if (own !== undefined) violated("G20", `one call has run its work again after ${own}`);
@@ -55,6 +67,8 @@ export function once(stage: Stage): Workload {
     if (result === gaveUp && own === undefined) violated("G21", "a caller got the error of another caller's work");
     if (result instanceof Error) return world.count(result === gaveUp ? "work-failed" : "once-failed");
     if ((storedUntil.get(result) ?? 0) <= from) violated("G20", `${result} was not stored at any time during its call`);
+    const isStale = began > (storedAt.get(result) ?? 0) + ttl * 1000 + skewMs;
+    if (isStale && areClocksRight()) violated("G20", `${result} was no longer fresh when its call began`);
     world.count(result === own ? "result-computed" : "result-shared");
   }
 

@@ -61,6 +61,16 @@ describe("[Z19] the audit log", () => {
     ]);
   });
 
+  it("names the key of an add, and whether it was applied", async () => {
+    const app = audited().token(rule("keys", "read write", "a/"));
+    for (const _ of [1, 2]) await app.must("POST /batch", { operations: [{ add: { key: "a/1", by: 1, max: 1 } }] });
+    const line = { audit: "write", operation: "txn", resources: [written("a/1")] };
+    expect(lines()).toMatchObject([
+      { ...line, outcome: "applied" },
+      { ...line, outcome: "not-applied" },
+    ]);
+  });
+
   it("has a line for a held claim only if the replica has applied it", async () => {
     const claim = { type: "claim", queue: "q", max: 1, worker: null, leaseGroup: "g" } as const;
     const operation = { type: "jobs", command: { type: "exchange", report: null, claim } } as const;
