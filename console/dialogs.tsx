@@ -4,6 +4,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { Dialog, Form } from "./parts/controls.tsx";
 import { Icon } from "./parts/icon.tsx";
 import { shortcuts } from "./shortcuts.ts";
+import { useRules } from "./state/access.ts";
 import { refresh } from "./state/activity.ts";
 import { address, go, linkTo, serverUrl } from "./state/address.ts";
 import { capitalized } from "./state/format.ts";
@@ -52,7 +53,12 @@ interface Closable {
 /** The user can type any name, because the server lists only namespaces that have been written to. */
 export function NamespaceDialog({ view, close }: Closable & { readonly view: string }): VNode {
   const { data } = useJson<{ namespaces: readonly { name: string }[] }>("/namespaces?limit=1000", Infinity);
-  const names = new Set(["default", address.value.namespace, ...(data?.namespaces.map(({ name }) => name) ?? [])]);
+  const isLimited = useRules("store", "read") !== null;
+  const names = new Set([
+    ...(isLimited ? [] : ["default"]),
+    address.value.namespace,
+    ...(data?.namespaces.map(({ name }) => name) ?? []),
+  ]);
   const open = (valueOf: (name: string) => string): void => {
     go(linkTo(view, null, { ns: valueOf("ns") }));
     close();
@@ -78,6 +84,7 @@ export function NamespaceDialog({ view, close }: Closable & { readonly view: str
           </a>
         ))}
       </nav>
+      {isLimited && <p class="muted">This list is filtered: your API token sees only the namespaces of its rules.</p>}
       <div class="buttons">
         <button onClick={close}>Close</button>
       </div>

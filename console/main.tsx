@@ -2,6 +2,7 @@
 import { options, render } from "preact";
 import { visibleLines } from "../src/support/visible.ts";
 import { App } from "./app.tsx";
+import { followAccess } from "./state/access.ts";
 import { followActivity } from "./state/activity.ts";
 
 // Every text of the page is a node whose `props` is a string. Escaping it here means that no view can forget to.
@@ -10,4 +11,5 @@ options.vnode = (node: { props: unknown }): void => {
 };
 
 followActivity();
+followAccess();
 render(<App />, document.body);

@@ -29,6 +29,7 @@ import { regionRoutes } from "./features/regions/routes/regions.ts";
 import { serviceRoutes } from "./features/services/routes/services.ts";
 import { moveRoutes } from "./features/settings/routes/moves.ts";
 import { quotaRoutes } from "./features/settings/routes/quota.ts";
+import { attentionServed } from "./features/status/routes/attention.ts";
 import { indexServed } from "./features/status/routes/index.ts";
 import { reloadServed } from "./features/status/routes/reload.ts";
 import { statusRoutes } from "./features/status/routes/status.ts";
@@ -65,7 +66,15 @@ export const subjects: Readonly<Record<string, readonly Served[]>> = {
   time: timeRoutes,
   access: [...selfRoutes, ...tokenRoutes, explainServed(explainer(() => all)), ...namespaceRoutes],
   backups: [...backupRoutes, ...storedBackupRoutes, ...restoreRoutes],
-  server: [...statusRoutes, ...regionRoutes, metricsServed, reloadServed, indexServed(() => routes), ...openApiRoutes],
+  server: [
+    ...statusRoutes,
+    attentionServed,
+    ...regionRoutes,
+    metricsServed,
+    reloadServed,
+    indexServed(() => routes),
+    ...openApiRoutes,
+  ],
 };
 
 const all: readonly Served[] = Object.values(subjects).flat();

@@ -4,9 +4,11 @@
  */
 import type { ComponentChildren, VNode } from "preact";
 import type { SynodError } from "../../src/client/error.ts";
+import { useRefusal } from "../state/access.ts";
 import { address } from "../state/address.ts";
 import { failureOf, write, type Request } from "../state/api.ts";
 import { Shared, useShared } from "../state/shared.ts";
+import { Button } from "./access.tsx";
 import { announce } from "./announcer.tsx";
 import { Dialog } from "./controls.tsx";
 import { Code } from "./inline.tsx";
@@ -62,9 +64,14 @@ function begin(step: Step): void {
 }
 
 export const Action = (step: Step): VNode => (
-  <button class={step.kind} aria-disabled={useShared(progress).isSending} onClick={() => begin(step)}>
+  <Button
+    class={step.kind}
+    refusal={useRefusal(step.label, step.request)}
+    isBusy={useShared(progress).isSending}
+    onClick={() => begin(step)}
+  >
     {step.label}
-  </button>
+  </Button>
 );
 
 export function ActionDialog(): VNode | null {

@@ -3,6 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { countText } from "../state/format.ts";
 import type { List, Resource } from "../state/resource.ts";
+import { Limited, useFilter } from "./access.tsx";
 import { Empty, Loaded, Panel } from "./panel.tsx";
 
 /**
@@ -82,6 +83,7 @@ interface ListProps<Row> extends Columns<Row> {
 export function ListPanel<Row>({ title, list, empty, tools, textOf, search, columns, idOf }: ListProps<Row>): VNode {
   const own = useState("");
   const [filter, setFilter] = search === undefined ? own : [search.text, search.setText];
+  const limitation = useFilter();
   const { data, cursors, turnTo } = list;
   const { rows: all = [], cursor = null } = data ?? {};
   const wanted = filter.trim().toLowerCase();
@@ -115,6 +117,7 @@ export function ListPanel<Row>({ title, list, empty, tools, textOf, search, colu
   );
   return (
     <Panel title={heading} tools={[field, tools]}>
+      {limitation !== null && <Limited>{limitation}</Limited>}
       <Loaded from={list}>
         {() => {
           if (rows.length > 0) return <Table caption={title} columns={columns} rows={rows} idOf={idOf} />;
@@ -124,6 +127,7 @@ export function ListPanel<Row>({ title, list, empty, tools, textOf, search, colu
                 {() => <Empty>Nothing has this key or id, and no row on this page matches.</Empty>}
               </Loaded>
             );
+          if (limitation !== null && all.length === 0) return null;
           return all.length > 0 || isPaged ? <Empty>No row on this page matches.</Empty> : empty;
         }}
       </Loaded>

@@ -2,14 +2,16 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { activity, checkHold, refresh, togglePause } from "../state/activity.ts";
-import { address } from "../state/address.ts";
+import { address, linkTo } from "../state/address.ts";
 import { relativeText, timeText, visible } from "../state/format.ts";
+import { localState } from "../state/local-state.ts";
 import type { Name } from "../state/names.ts";
 import type { Resource } from "../state/resource.ts";
 import { settings } from "../state/settings.ts";
 import { useShared } from "../state/shared.ts";
+import { Refusals } from "./access.tsx";
 import { Icon } from "./icon.tsx";
-import { Code, type Tone } from "./inline.tsx";
+import { Code, Time, type Tone } from "./inline.tsx";
 
 /** Older data is shown with its age. */
 const freshMs = 5_000;
@@ -58,9 +60,29 @@ export function View({ title, above = [], about, tools, source, isFixed = false,
           </div>
           <div class="tools">{tools}</div>
         </div>
+        {source !== null && <LocalState />}
+        <Refusals />
         {children}
       </div>
     </>
+  );
+}
+
+function LocalState(): VNode | null {
+  const { isLocal, region, currentAt } = useShared(localState);
+  if (!isLocal) return null;
+  return (
+    <div class="notice warn local">
+      <Icon name="warn" />
+      <div>
+        <strong>This is the local state of {region ?? "one region"}, because no majority answers</strong>
+        <p>
+          {currentAt === null ? "Its age is unknown" : ["It was last confirmed at ", <Time at={currentAt} />]}. Newer
+          changes may be missing, and nothing can be changed.{" "}
+          {address.value.view !== "" && <a href={linkTo("")}>See what to do</a>}
+        </p>
+      </div>
+    </div>
   );
 }
 
@@ -72,6 +94,7 @@ function Freshness({
   readonly isFixed: boolean;
 }): VNode {
   const { isPaused, isHeld, isHidden, pace } = useShared(activity);
+  const { isLocal } = useShared(localState);
   const [, setNow] = useState(0);
   useEffect(() => {
     const timer = isHidden ? undefined : setInterval(() => setNow(Date.now()), 1_000);
@@ -84,6 +107,7 @@ function Freshness({
     if (isHeld) return ["warn", "Paused while you read"];
     if (error !== undefined && error.status !== 404) return [error.status === 403 ? "off" : "bad", "Not updating"];
     if (at === undefined) return ["off", "Loading"];
+    if (isLocal) return ["warn", "Local state"];
     return isFixed ? ["off", "Loaded"] : ["good", "Live"];
   })();
   const [day, ...time] = at === undefined ? [] : timeText(at, settings.value.zone).split(" ");

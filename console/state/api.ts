@@ -7,6 +7,7 @@ import { newIdentity } from "../../src/client/transport/identity.ts";
 import { Transport } from "../../src/client/transport/transport.ts";
 import { refresh } from "./activity.ts";
 import { address, serverUrl } from "./address.ts";
+import { localState, noteLocal, noteMajority } from "./local-state.ts";
 import { session } from "./settings.ts";
 
 /** Longer than the server needs: it responds within 5 s, and waits 3 s more for a bulk change of jobs. */
@@ -20,6 +21,8 @@ export interface Request {
   readonly body?: string | Uint8Array<ArrayBuffer>;
   /** The route takes no idempotency key. */
   readonly isUnkeyed?: boolean;
+  /** A POST that only reads, and takes a consistency level. */
+  readonly isRead?: boolean;
 }
 
 export const jsonBody = (value: unknown): Pick<Request, "headers" | "body"> => ({
@@ -44,8 +47,44 @@ export function failureOf(error: unknown): SynodError {
   return error;
 }
 
-/** @throws {SynodError} or the reason of the signal. */
-export async function send<Json>({ method, path, headers = {}, body }: Request, signal?: AbortSignal): Promise<Json> {
+/** These routes take no consistency level. They need no majority, or cannot be answered by one replica. */
+const withoutLevel = /^\/(status|attention|time|openapi|decisions|tokens\/self(\?|$))/;
+
+/**
+ * Sends a request. A read that finds no majority is answered from the state of one replica instead.
+ * @throws {SynodError} or the reason of the signal.
+ */
+export async function send<Json>(request: Request, signal?: AbortSignal): Promise<Json> {
+  const { method, path, isRead = method === "GET" } = request;
+  if (!isRead || withoutLevel.test(path)) return sendOnce(request, signal);
+  if (localState.value.isLocal) probe(request);
+  else {
+    try {
+      return await sendOnce(request, signal);
+    } catch (error) {
+      if (!SynodError.is(error, "no-quorum")) throw error;
+    }
+  }
+  return sendOnce({ ...request, path: `${path}${path.includes("?") ? "&" : "?"}consistency=local` }, signal, noteLocal);
+}
+
+let isProbing = false;
+
+/** Tries a read with a majority in the background, because that takes seconds to fail. */
+function probe(request: Request): void {
+  if (isProbing) return;
+  isProbing = true;
+  void sendOnce(request, undefined, noteMajority)
+    .catch(() => undefined)
+    .finally(() => (isProbing = false));
+}
+
+/** @param served gets the headers of a response that a replica has served, even if the resource does not exist. */
+async function sendOnce<Json>(
+  { method, path, headers = {}, body }: Request,
+  signal?: AbortSignal,
+  served?: (headers: Headers) => void,
+): Promise<Json> {
   // The browser would remove a path segment `.` or `..`, and send the request to another route.
   if (/^[^?]*\/\.\.?([/?]|$)/.test(path)) throw invalid("a URL cannot contain the name . or .., so use POST /txn");
   const transport = transportOf();
@@ -57,6 +96,7 @@ export async function send<Json>({ method, path, headers = {}, body }: Request, 
       body: body ?? null,
       signal: AbortSignal.any([deadline, signal ?? deadline]),
     });
+    if (response.ok || response.status === 404) served?.(response.headers);
     return (await transport.jsonIn(response)) as Json;
   } catch (error) {
     if (!deadline.aborted) throw error;

@@ -1,6 +1,7 @@
 /** The rate limits that are in use, with their permits and a reset. */
 import type { VNode } from "preact";
 import type { LimitPageJson } from "../../src/client/json-types.ts";
+import { Readable } from "../parts/access.tsx";
 import { Action } from "../parts/action.tsx";
 import { PrefixLookup } from "../parts/controls.tsx";
 import { Badge, Code, Meter } from "../parts/inline.tsx";
@@ -68,6 +69,7 @@ export function RateLimits(): VNode {
           ["Actions", resetOf, "actions"],
         ]}
       />
+      {list.error?.status === 403 && <Readable on="limits" />}
     </View>
   );
 }

@@ -1,6 +1,7 @@
 /** Services with their counts by health, and the instances of one service with the output of their checks. */
 import type { VNode } from "preact";
 import type { InstanceJson, LookupJson, ServicePageJson } from "../../src/client/json-types.ts";
+import { Readable } from "../parts/access.tsx";
 import { Action } from "../parts/action.tsx";
 import { Clipped } from "../parts/clipped.tsx";
 import { PrefixLookup } from "../parts/controls.tsx";
@@ -40,6 +41,7 @@ export function Services(): VNode {
           ["Critical", ({ health }) => health && <Count of={health.critical} tone="bad" />, "number"],
         ]}
       />
+      {list.error?.status === 403 && <Readable on="services" />}
     </View>
   );
 }

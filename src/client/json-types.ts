@@ -37,6 +37,43 @@ export interface AddResultsJson {
   readonly results: readonly AddResultJson[];
 }
 
+export interface AttentionJson {
+  readonly items: readonly AttentionItemJson[];
+  /** The API token may not read everything, so items may be missing. */
+  readonly filtered: boolean;
+  /** The replica that was read. */
+  readonly region: string | null;
+  /** Since that replica last knew its state to be current. Null if unknown. */
+  readonly ageMs: number | null;
+}
+
+export interface AttentionItemJson {
+  readonly kind:
+    | "no-majority"
+    | "lost-region"
+    | "dead-jobs"
+    | "stalled-queue"
+    | "failing-jobs"
+    | "failed-runs"
+    | "critical-service"
+    | "held-lock"
+    | "held-election"
+    | "old-backup"
+    | "server"
+    | "unchecked";
+  /** A `notice` is often intended. */
+  readonly severity: "critical" | "warning" | "notice";
+  /** The queue, workflow, service, lock, election or region. */
+  readonly name?: string;
+  /** Present if `name` is base64 instead of text. */
+  readonly nameEncoding?: "base64";
+  /** Of the jobs, failed attempts, runs, instances or waiters. */
+  readonly count?: number;
+  readonly message: string;
+  /** The command line that shows the cause, or repairs it. */
+  readonly command: string;
+}
+
 export interface BackoffJson {
   /** Seconds after the first failure. */
   readonly delay?: number;

@@ -12,7 +12,8 @@ export interface Stored extends EntryJson {
 async function read(key: Name, keysOnly: boolean, signal: AbortSignal): Promise<EntryJson | undefined> {
   // oxlint-disable-next-line unicorn/no-thenable -- the name of a transaction's branch
   const body = jsonBody({ then: [{ get: { ...keyFields(key.bytes), keysOnly } }] });
-  const [result] = (await send<TxnResponseJson>({ method: "POST", path: "/txn", ...body }, signal)).results;
+  const [result] = (await send<TxnResponseJson>({ method: "POST", path: "/txn", ...body, isRead: true }, signal))
+    .results;
   return result !== undefined && "get" in result ? result.get.keys?.[0] : undefined;
 }
 

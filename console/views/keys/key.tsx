@@ -1,19 +1,21 @@
 /** One key with its value and history, and the form for a new key. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { Button } from "../../parts/access.tsx";
 import { Action } from "../../parts/action.tsx";
 import { Copy } from "../../parts/controls.tsx";
 import { Code } from "../../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
 import { Value } from "../../parts/value.tsx";
 import { focusTitle, View } from "../../parts/view.tsx";
+import { useRefusal } from "../../state/access.ts";
 import { go, linkTo } from "../../state/address.ts";
 import { bytesText } from "../../state/format.ts";
 import { nameInAddress, nameOf, type Name } from "../../state/names.ts";
 import { useResource } from "../../state/resource.ts";
 import { AddToCounter, isCounter } from "./counter.tsx";
 import { Editor } from "./editor.tsx";
-import { deleteRequest, readKey, type Stored } from "./entry.ts";
+import { deleteRequest, putRequest, readKey, type Stored } from "./entry.ts";
 import { History } from "./history.tsx";
 import { foldersAbove } from "./keys.tsx";
 
@@ -21,6 +23,7 @@ export function Key({ name }: { readonly name: Name }): VNode {
   const key = useResource<Stored | null>(name.encoded, async (signal, known) => readKey(name, signal, known));
   const { data: stored } = key;
   const [editing, setEditing] = useState<{ readonly over: Stored | null } | null>(null);
+  const refusal = useRefusal("Edit", putRequest(name, new Uint8Array(), null));
   const endEditing = (): void => {
     setEditing(null);
     focusTitle();
@@ -42,9 +45,9 @@ export function Key({ name }: { readonly name: Name }): VNode {
         />
       )}
       {stored !== undefined && editing === null && (
-        <button class="primary" onClick={() => setEditing({ over: stored })}>
+        <Button class="primary" refusal={refusal} onClick={() => setEditing({ over: stored })}>
           {stored === null ? "Create" : "Edit"}
-        </button>
+        </Button>
       )}
     </>
   );

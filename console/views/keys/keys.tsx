@@ -1,17 +1,17 @@
 /** The keys below a prefix, as folders or flat. The list loads no values. */
 import type { VNode } from "preact";
-import type { KeyPageJson, CurrentTokenJson } from "../../../src/client/json-types.ts";
-import { coversNamespace } from "../../../src/tokens/rules.ts";
+import type { KeyPageJson } from "../../../src/client/json-types.ts";
+import { NewLink, Readable } from "../../parts/access.tsx";
 import { PrefixLookup, Tabs } from "../../parts/controls.tsx";
 import { Icon } from "../../parts/icon.tsx";
 import { Code } from "../../parts/inline.tsx";
-import { Empty, Panel } from "../../parts/panel.tsx";
-import { ListPanel, Table } from "../../parts/table.tsx";
+import { Empty } from "../../parts/panel.tsx";
+import { ListPanel } from "../../parts/table.tsx";
 import { View } from "../../parts/view.tsx";
-import { linkTo, linkWith, parameter, address } from "../../state/address.ts";
+import { linkTo, linkWith, parameter } from "../../state/address.ts";
 import { bytesText } from "../../state/format.ts";
 import { nameOf, nameOfBytes, type Name } from "../../state/names.ts";
-import { useList, useJson } from "../../state/resource.ts";
+import { useList } from "../../state/resource.ts";
 
 /** A row without `entry` is a folder. */
 interface Row {
@@ -57,9 +57,9 @@ export function Keys(): VNode {
       <a class="button" href={linkTo("watch", null, { prefix })}>
         Watch
       </a>
-      <a class="button primary" href={linkTo("new-key", prefix)}>
+      <NewLink on="keys" href={linkTo("new-key", prefix)}>
         New key
-      </a>
+      </NewLink>
     </>
   );
   return (
@@ -94,29 +94,7 @@ export function Keys(): VNode {
           ["Mod revision", ({ entry }) => entry?.modRevision, "number"],
         ]}
       />
-      {list.error?.status === 403 && <Readable />}
+      {list.error?.status === 403 && <Readable on="keys" />}
     </View>
-  );
-}
-
-/** For an API token that may not list all keys: the prefixes and keys that its rules let it read. */
-function Readable(): VNode | null {
-  const { data } = useJson<CurrentTokenJson>("/tokens/self", Infinity);
-  const rows = (data?.rules ?? [])
-    .filter(({ ns, on, may }) => on === "keys" && may.includes("read") && coversNamespace(ns, address.value.namespace))
-    .map((rule, id) => ({ ...rule, id }));
-  if (rows.length === 0) return null;
-  return (
-    <Panel title="What your token may read">
-      <Table
-        caption="What your token may read"
-        rows={rows}
-        idOf={({ id }) => id}
-        columns={[
-          ["Name", ({ name, prefix = "" }) => <Code of={name ?? prefix} href={linkTo("keys", name, { prefix })} />],
-          ["Kind", ({ name }) => (name === undefined ? "prefix" : "key"), "rest"],
-        ]}
-      />
-    </Panel>
   );
 }

@@ -1,5 +1,10 @@
 /** Puts the response of `/status` into words, for each region and for the whole namespace. Pure. */
-import type { AcceptorStatusJson, ReplicaStatusJson, StatusJson } from "../../../src/client/json-types.ts";
+import type {
+  AcceptorStatusJson,
+  AttentionJson,
+  ReplicaStatusJson,
+  StatusJson,
+} from "../../../src/client/json-types.ts";
 import { plural } from "../../state/format.ts";
 
 type Level = "good" | "idle" | "warn" | "bad";
@@ -51,7 +56,27 @@ export function regionsOf(status: Status): readonly Region[] {
   });
 }
 
-export function summaryOf(status: Status): { tone: Level; text: string; hasMajority: boolean } {
+export interface Summary {
+  readonly tone: Level;
+  readonly text: string;
+}
+
+export const toneOfSeverity = { critical: "bad", warning: "warn", notice: "idle" } as const;
+
+/** The first line of the overview. It is green only if the list is known to be empty, and the regions work. */
+export function headlineOf(regions: Summary | undefined, attention: AttentionJson | undefined): Summary {
+  const { items = [], filtered = false } = attention ?? {};
+  const [worst] = items;
+  if (regions?.tone === "bad") return regions;
+  if (attention === undefined) return { tone: "idle", text: "What needs attention is not known yet" };
+  if (worst === undefined && filtered) return { tone: "idle", text: "Nothing that you may read needs attention" };
+  if (worst === undefined)
+    return regions?.tone === "warn" ? regions : { tone: "good", text: "Nothing needs attention" };
+  const text = `${plural(items.length, "item")} ${items.length === 1 ? "needs" : "need"} attention`;
+  return { tone: toneOfSeverity[worst.severity], text };
+}
+
+export function summaryOf(status: Status): Summary & { readonly hasMajority: boolean } {
   if (!hasMajority(status)) {
     const text = `No majority: ${voters(status).length} of ${status.acceptors.length} regions can vote, so writes fail`;
     return { tone: "bad", text, hasMajority: false };

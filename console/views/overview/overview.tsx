@@ -1,36 +1,65 @@
-/** The first view: warnings, the leader, each region with its lag, and the clocks. */
+/** The first view: what needs attention, the leader, each region with its lag, and the clocks. */
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import type { StatusJson } from "../../../src/client/json-types.ts";
+import type { AttentionJson, StatusJson } from "../../../src/client/json-types.ts";
 import { announce } from "../../parts/announcer.tsx";
 import { Icon } from "../../parts/icon.tsx";
 import { Badge, Meter, Time } from "../../parts/inline.tsx";
 import { Facts, Loaded, Panel } from "../../parts/panel.tsx";
+import { Problem } from "../../parts/problem.tsx";
 import { shortened } from "../../parts/value.tsx";
 import { View } from "../../parts/view.tsx";
-import { capitalized, durationText, plural, storageText } from "../../state/format.ts";
+import { refresh } from "../../state/activity.ts";
+import { parameter } from "../../state/address.ts";
+import { durationText, plural, storageText } from "../../state/format.ts";
+import { localState, noteMajority } from "../../state/local-state.ts";
+import { queryOf } from "../../state/names.ts";
 import { useJson } from "../../state/resource.ts";
+import { Attention } from "./attention.tsx";
 import { Clocks } from "./clocks.tsx";
-import { regionsOf, summaryOf, type Region } from "./health.ts";
+import { headlineOf, regionsOf, summaryOf, type Region } from "./health.ts";
 
 export function Overview(): VNode {
   const status = useJson<StatusJson>("/status", 2_000);
   const { data } = status;
-  useAnnounced(data === undefined ? null : summaryOf(data).text);
+  const regions = data === undefined || status.error !== undefined ? undefined : summaryOf(data);
+  // The list costs more than the status, so it is loaded less often, and at once when the regions' state changes.
+  const trouble = regions?.tone === "good" ? undefined : regions?.text;
+  const query = queryOf({ "long-wait": parameter("long-wait") });
+  const attention = useJson<AttentionJson>(`/attention${query}`, 10_000, trouble);
+  const headline = headlineOf(regions, attention.error === undefined ? attention.data : undefined);
+  useAnnounced(attention.data === undefined ? null : headline.text);
+  useEffect(() => noteSource(attention.data), [attention.data]);
   const about =
     data === undefined ? "Regions, leader and clocks" : `Synod ${data.version}, cluster ${shortened(data.cluster, 16)}`;
   return (
-    <View title="Overview" about={about} source={status}>
+    <View title="Overview" about={about} source={status.error?.status === 403 ? attention : status}>
+      {attention.data !== undefined || regions?.tone === "bad" ? (
+        <Attention headline={headline} regions={regions?.text} attention={attention.data} />
+      ) : (
+        attention.error === undefined && <p class="empty loading">Loading…</p>
+      )}
+      {attention.error !== undefined && attention.error.code !== status.error?.code && (
+        <Problem error={attention.error} retry={refresh} />
+      )}
       {data === undefined ? (
         <Panel title="Regions">
           <Loaded from={status}>{() => null}</Loaded>
         </Panel>
       ) : (
-        <Loaded from={status}>{(json) => <Cluster status={json} isCurrent={status.error === undefined} />}</Loaded>
+        <Loaded from={status}>{(json) => <Cluster status={json} />}</Loaded>
       )}
       <Clocks silent={data?.clocks.flatMap(({ region, reachable }) => (reachable ? [] : region)).join() ?? ""} />
     </View>
   );
+}
+
+/** Tells all views whether a majority answers, so that they need not wait for a read to fail. */
+function noteSource(attention: AttentionJson | undefined): void {
+  if (attention === undefined) return;
+  if (!attention.items.some(({ kind }) => kind === "no-majority")) return noteMajority();
+  const { region, ageMs } = attention;
+  localState.update({ isLocal: true, region, currentAt: ageMs === null ? null : Date.now() - ageMs });
 }
 
 /** Announces each change of the text to screen readers. */
@@ -42,28 +71,13 @@ function useAnnounced(text: string | null): void {
   }, [text]);
 }
 
-function Cluster({ status, isCurrent }: { readonly status: StatusJson; readonly isCurrent: boolean }): VNode {
-  const [regions, { tone, text, hasMajority }] = [regionsOf(status), summaryOf(status)];
+function Cluster({ status }: { readonly status: StatusJson }): VNode {
+  const [regions, { hasMajority }] = [regionsOf(status), summaryOf(status)];
   const revisions = status.replicas.flatMap(({ revision }) => revision ?? []);
   const reachable = regions.filter(({ acceptor, replica }) => acceptor?.reachable && replica?.reachable).length;
   const resting = hasMajority ? tile("Resting", "The next write chooses one") : tile("None", "It needs a majority");
   return (
     <>
-      {isCurrent && (
-        <div class={`notice summary ${tone}`}>
-          <Icon name={tone} />
-          <div>
-            <strong>{text}</strong>
-            {status.warnings.length > 0 && (
-              <ul>
-                {status.warnings.map((warning) => (
-                  <li>{capitalized(warning)}.</li>
-                ))}
-              </ul>
-            )}
-          </div>
-        </div>
-      )}
       <Facts
         kind="tiles"
         of={{

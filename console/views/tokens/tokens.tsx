@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { TokenJson, TokenRuleJson } from "../../../src/client/json-types.ts";
+import { NewLink } from "../../parts/access.tsx";
 import { Action } from "../../parts/action.tsx";
 import { Badge, Code, Muted, Time } from "../../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
@@ -57,9 +58,9 @@ export function Tokens(): VNode {
       about="The tokens of all namespaces. Each allows only what its rules name."
       source={list}
       tools={
-        <a class="button primary" href={linkTo("new-token")}>
+        <NewLink on="tokens" href={linkTo("new-token")}>
           New token
-        </a>
+        </NewLink>
       }
     >
       <ListPanel

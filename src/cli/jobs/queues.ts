@@ -16,6 +16,7 @@ import {
   transportOf,
 } from "../verbs/client.ts";
 import { jsonIn } from "../verbs/json-input.ts";
+import { noteFiltering } from "../verbs/filtered.ts";
 import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts";
 
 const forms = [
@@ -74,6 +75,7 @@ ${connectionNotes}`,
       const { values, words } = invocation;
       const [verb, name = "", argument] = words;
       checkForm("queue", forms, invocation);
+      if (verb === "list") await noteFiltering(values, "jobs");
       if (invocation.switches.has("ages")) {
         const pages = readPages<QueuePageJson>(transportOf(values), "/queues", {}, { ages: true });
         return printEach(pages, (page) => page.queues.map(line).join(""));

@@ -5,6 +5,7 @@ import { UsageError } from "../errors.ts";
 import { readInteger } from "../flags.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained } from "../verbs/client.ts";
 import { valueIn } from "../verbs/json-input.ts";
+import { noteFiltering } from "../verbs/filtered.ts";
 import { checkForm, printResponse, printEach, verbsOf } from "../verbs/verbs.ts";
 
 const forms = [
@@ -51,6 +52,7 @@ ${connectionNotes}`,
       const [verb, name = "", cron] = words;
       if (verb === "put" && words.length > 3) throw new UsageError("put the cron pattern in quotes, as '30 2 * * *'");
       checkForm("schedule", forms, invocation);
+      if (verb === "list") await noteFiltering(values, "jobs");
       if (verb === "list") return printEach(clientOf(values).schedules());
       const named = clientOf(values, verb === "start" ? "same-store" : "never").schedule(name);
       if (verb === "get") return printResponse(await named.get({ next: readInteger("--next", values.next) }));

@@ -13,6 +13,7 @@ import {
   transportOf,
 } from "../verbs/client.ts";
 import { readText, valueIn } from "../verbs/json-input.ts";
+import { noteFiltering } from "../verbs/filtered.ts";
 import { checkForm, printResponse, printEach, verbsOf } from "../verbs/verbs.ts";
 
 const pathOf = (name: string): string => `/workflows/${segment(name, "the workflow")}`;
@@ -35,6 +36,7 @@ ${connectionNotes}`,
       checkForm("workflow", workflowForms, invocation);
       const { values, words } = invocation;
       const [verb, name = "", file = "-"] = words;
+      if (verb === "list") await noteFiltering(values, "jobs");
       if (verb === "list") return printEach(clientOf(values).workflows());
       if (verb === "get" || verb === "delete") return printResponse(await clientOf(values).workflow(name)[verb]());
       // The text is sent unparsed, so that the server's error can name the line of a mistake.

@@ -6,6 +6,7 @@ import { print } from "../output.ts";
 import { clientOf, connectionFlags, connectionNotes, explained, line } from "../verbs/client.ts";
 import { holdingFlags, holdingNotes, runHolding } from "./holding.ts";
 import { consistencyFlags, consistencyForm, consistencyOf } from "../verbs/reads.ts";
+import { noteFiltering } from "../verbs/filtered.ts";
 import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts";
 
 export const lease = command({
@@ -50,6 +51,7 @@ export const leases = command({
       const { values, switches, words } = invocation;
       const [verb, id = ""] = words;
       const synod = clientOf(values);
+      if (verb === "list") await noteFiltering(values, "leases");
       if (verb === "list") return printEach(synod.leases(consistencyOf(values)));
       if (verb === "renew") return printResponse(await synod.renewLease(id));
       if (verb === "revoke") return printResponse(await synod.revokeLease(id));

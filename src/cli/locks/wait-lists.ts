@@ -17,6 +17,7 @@ import {
   valueToJson,
 } from "../verbs/client.ts";
 import { consistencyFlags, consistencyForm, consistencyOf } from "../verbs/reads.ts";
+import { noteFiltering } from "../verbs/filtered.ts";
 import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts";
 
 const lockForms = [`list [PREFIX] ${consistencyForm}`, `get NAME ${consistencyForm}`, "break NAME [TOKEN]"];
@@ -44,6 +45,7 @@ export const locks = command({
       checkForm("locks", lockForms, invocation);
       const { values, words } = invocation;
       const [verb, name = "", token] = words;
+      if (verb === "list") await noteFiltering(values, "locks");
       if (verb === "list")
         return printEach(pagesOf<LockPageJson>("/locks", name, values), (page) => page.locks.map(line).join(""));
       const synod = clientOf(values);
@@ -66,6 +68,7 @@ export const elections = command({
       checkForm("elections", electionForms, invocation);
       const { values, words } = invocation;
       const [verb, name = "", token] = words;
+      if (verb === "list") await noteFiltering(values, "locks");
       if (verb === "list")
         return printEach(pagesOf<ElectionPageJson>("/elections", name, values), (page) =>
           page.elections.map(line).join(""),

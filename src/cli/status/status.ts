@@ -1,6 +1,11 @@
 /** `synod time`, `synod status` and `synod compact`: the time, the state and the history of a deployment. */
+import { SynodError } from "../../client/index.ts";
+import type { AttentionJson } from "../../client/json-types.ts";
+import { read } from "../../client/reads.ts";
+import { visible } from "../../support/visible.ts";
 import { command } from "../command.ts";
 import { readInteger } from "../flags.ts";
+import { log } from "../output.ts";
 import { alwaysJson, clientOf, connectionFlags, connectionNotes, explained, transportOf } from "../verbs/client.ts";
 import { printResponse } from "../verbs/verbs.ts";
 
@@ -20,22 +25,46 @@ export const time = command({
 
 export const status = command({
   name: "status",
-  about: "print the state of replicas, acceptors and clocks",
+  about: "print what needs attention, and the state of replicas, acceptors and clocks",
   usage: [""],
   flags: {
     digest: { about: "add a hash of each replica's contents, which reads all data" },
     checkers: { about: "add the objects that run health checks" },
-    ...alwaysJson,
+    "long-wait": {
+      value: "SECONDS",
+      about: "list the locks and elections for which others have waited this long (60)",
+    },
+    json: { about: "print only the JSON, even on a terminal" },
     ...connectionFlags,
   },
-  notes: connectionNotes,
+  notes: `Prints one line of JSON. Its member attention lists what needs attention, with a command for each item. A terminal also
+gets that list as text, on standard error. The exit code does not depend on the list.
+${connectionNotes}`,
   run: async ({ values, switches }) =>
     explained(async () => {
       // False is sent as undefined, because older servers refuse a parameter that they do not know.
       const options = { digest: switches.has("digest") || undefined, checkers: switches.has("checkers") || undefined };
-      return printResponse(await clientOf(values).status(options));
+      const query = { "long-wait": readInteger("--long-wait", values["long-wait"], 0) };
+      const state = await clientOf(values).status(options);
+      const attention = await read<AttentionJson>(transportOf(values), "/attention", {}, query).catch(withoutList);
+      printResponse({ attention, ...state });
+      if (attention !== undefined && process.stderr.isTTY && !switches.has("json")) log(attentionText(attention));
+      return 0;
     }),
 });
+
+/** The status is printed even without the list. A server before 0.4.0 does not have its route. */
+function withoutList(error: unknown): undefined {
+  if (!SynodError.is(error)) throw error;
+  if (error.status !== 404) log(`synod: what needs attention is unknown: ${error.message}`);
+  return undefined;
+}
+
+function attentionText({ items, filtered }: AttentionJson): string {
+  const lines = items.map(({ severity, message, command: next }) => `  ${severity}: ${visible(message)}\n    ${next}`);
+  const note = filtered ? ["This list is filtered: it has only what the API token may read."] : [];
+  return ["", items.length === 0 ? "Nothing needs attention." : "Needs attention:", ...lines, ...note].join("\n");
+}
 
 export const compact = command({
   name: "compact",

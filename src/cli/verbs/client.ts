@@ -56,6 +56,12 @@ function settingsOf(values: ClientValues, fencing: Fencing): [url: string, optio
   return [url, options];
 }
 
+function adviceOn({ code, message }: SynodError): string {
+  if (code === "no-quorum") return ". See `synod status`. Reads that take --consistency local need no majority";
+  const mayBeElsewhere = code === "forbidden" && message.includes("the namespace default");
+  return mayBeElsewhere ? ". For another namespace, pass --namespace or set SYNOD_NAMESPACE" : "";
+}
+
 /** Turns an error of the client into one line and an exit code. */
 export async function explained<Result>(work: () => Promise<Result>): Promise<Result> {
   try {
@@ -64,7 +70,7 @@ export async function explained<Result>(work: () => Promise<Result>): Promise<Re
     if (!SynodError.is(error)) throw error;
     const { code, status, retryable, outcome } = error;
     const doubt = outcome === "unknown" ? "; the write may have been applied" : "";
-    const text = `${causeOf(error).replace("option `token`", "set SYNOD_TOKEN")} (${code}${doubt})`;
+    const text = `${causeOf(error).replace("option `token`", "set SYNOD_TOKEN")} (${code}${doubt})${adviceOn(error)}`;
     // These errors get exit code 2, because a script would read exit code 1 as "the key does not exist".
     const isWrong =
       ["invalid-argument", "unauthorized", "forbidden", "not-synod", "not-found", "method-not-allowed"].includes(

@@ -43,6 +43,7 @@ const tests: readonly (readonly [RegExp, Test])[] = [
   [/ \/time\/regions/, hasArray("regions")],
   [/ \/time/, ({ radius_ms: radius }) => typeof radius === "number"],
   [/ \/status/, hasArray("acceptors")],
+  [/^GET \/attention/, hasArray("items")],
   [/ \/backups/, hasArray("backups")],
   [/ \/restore\/decisions/, hasArray("kept")],
   [/ \/doctor/, (json) => "slot" in json],

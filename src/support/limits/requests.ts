@@ -49,6 +49,23 @@ export const requestLimits = {
   metricsQueuePages: 4,
   /** The time for reading the queues, in ms. The sum with `statusMs` is below Prometheus's default timeout of 10 s. */
   metricsQueuesMs: 3_000,
+  /**
+   * The pages of `pageKeys` keys that `/attention` reads of each subject, and its time for that, in ms. A queue may have
+   * two keys in a page, so these cover 10,000 queues.
+   */
+  attentionPages: 21,
+  attentionMs: 3_000,
+  /** The queues with waiting jobs for which `/attention` looks up why they wait. */
+  attentionQueues: 1_000,
+  /** The locks, and the elections, with waiters that `/attention` examines. Each costs a read of its first waiters. */
+  attentionWaitLists: 50,
+  attentionWaiters: 10,
+  /** The items of one kind that `/attention` lists. It counts the rest. */
+  attentionItems: 10,
+  /** The recent failed attempts from which a queue's jobs "keep failing". One or two are what retries are for. */
+  attentionFailures: 3,
+  /** Waiting for a lock or a leadership needs attention from this time on, unless the request names another. */
+  longWaitSeconds: 60,
   /** The keys in one page if the request has no limit. */
   defaultPageKeys: 100,
   /** The bytes of keys and values in one page. A page is one message, and must stay far below the platform's 32 MiB. */

@@ -3,6 +3,7 @@
  * a fault which other consoles have had (docs/internals/testing.md#the-console).
  */
 import "./overview.ts";
+import "./attention.ts";
 import "./keys.ts";
 import "./counters.ts";
 import "./late-responses.ts";

@@ -40,6 +40,7 @@ it(
     for (const view of views) {
       await show(view);
       expect.soft(await page.locator(".problem.bad").allInnerTexts(), view).toEqual([]);
+      if (view === "") await fixture.sees(/Dead jobs: emails.*Stalled queue: thumbnails.*Critical service: payments/s);
       if (view === "watch") await fixture.rows.first().waitFor();
       if (!forms.includes(view)) {
         const time = page.locator(".freshness time");

@@ -76,9 +76,51 @@ it("works with a limited token, and does not repeat forbidden requests", async (
   await page.getByRole("link", { name: "app/", exact: true }).click();
   await rows.getByRole("link", { name: "app/a" }).click();
   await page.getByRole("table", { name: "History" }).waitFor();
-  await button("Edit").click();
+  await sees("Your API token lacks keys:write here. Disabled: Delete, Edit.");
+  await button("Edit").click({ force: true });
+  await page.getByRole("status").getByText("lacks keys:write").waitFor();
+  await page.goto(`${url}${guardedPrefix}/ns/${namespace}/#/new-key/app%2Fb`);
   await button("Save").click();
   await sees(/Not allowed.*Nothing was changed/s);
+});
+
+it("opens the token's namespace, says which lists are filtered, and disables what the token may not do", async () => {
+  const fixture = await createFixture();
+  const { url, namespace, synod, page, rows, button, sees, ask } = fixture;
+  await ask("POST", "/locks/deploy", { ttl: 600 });
+  for (const queue of ["mail", "mail-bulk", "secret"]) await synod.queue(queue).add([{ data: 1, delay: 3_600 }]);
+  const rules = [
+    { on: "keys", may: ["read"] },
+    { on: "jobs", prefix: "mail", may: ["read"] },
+    { on: "jobs", name: "mail-bulk", may: ["manage"] },
+  ];
+  await page.goto(`${url}${guardedPrefix}/`);
+  await signIn(fixture, await tokenFor(fixture, rules));
+  await page.locator(".namespace", { hasText: namespace }).waitFor();
+  await sees(/Nothing that you may read needs attention.*This list is filtered/s);
+  const open = async (name: string): Promise<void> => page.getByRole("link", { name, exact: true }).first().click();
+  for (const [section, text] of [
+    ["Locks", "lacks locks:read"],
+    ["Elections", "sees no elections"],
+    ["Leases", "only the leases that your API token has created"],
+    ["Queues", "may read only mail*"],
+  ] as const) {
+    await open(section);
+    await sees(text);
+    await loaded(page);
+    expect(await page.locator("main").innerText()).not.toContain("Nothing here");
+  }
+  await open("mail");
+  await rows.first().waitFor();
+  await sees(/lacks jobs:manage here. Disabled: .*Pause queue/);
+  expect(await button("Pause queue").isDisabled()).toBe(true);
+  expect(await violationsOf(page)).toEqual([]);
+  await open("Queues");
+  await open("mail-bulk");
+  await button("Pause queue").click();
+  await button("Resume queue").waitFor();
+  await open("Keys");
+  await page.getByRole("button", { name: "New key", disabled: true }).waitFor();
 });
 
 it("creates a token, shows its secret once, rotates it and revokes it", async () => {

@@ -169,6 +169,7 @@ export const table: Readonly<Record<string, readonly [library: Method | Reason, 
   getTimeKeys: [{ reason: "`receiptKeys` of synod/time takes its response" }, { during: "receipts" }],
 
   getStatus: [(synod) => synod.status(), "status"],
+  getAttention: [{ reason: "is for operators" }, { during: "status" }],
   getRegions: [{ reason: "is for operators" }, { during: "regions" }],
   changeRegions: [{ reason: "is for operators" }, { during: "regions" }],
   reloadDoctorReplica: [{ reason: "works only in the namespaces of `synod doctor`" }, { during: "doctor" }],

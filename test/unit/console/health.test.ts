@@ -1,6 +1,6 @@
 /** What the overview of the console says about a response of `/status`. */
 import { expect, it } from "vitest";
-import { regionsOf, summaryOf } from "../../../console/views/overview/health.ts";
+import { headlineOf, regionsOf, summaryOf } from "../../../console/views/overview/health.ts";
 import type { AcceptorStatusJson, ReplicaStatusJson } from "../../../src/client/json-types.ts";
 
 const voter = { reachable: true, identity: "enrolled" } as const;
@@ -47,4 +47,17 @@ it("sums up, and shows no leader without a majority", () => {
   const minority = statusOf([voter, voter, empty, silent, silent]);
   expect(summaryOf(minority)).toMatchObject({ tone: "bad", text: expect.stringContaining("2 of 5") as string });
   expect(regionsOf(minority)[0]?.isLeader).toBe(false);
+});
+
+it("is green only if the list is known to be complete and empty, and the regions work", () => {
+  const [good, none] = [
+    summaryOf(statusOf([voter, voter, voter])),
+    { items: [], filtered: false, region: null, ageMs: null },
+  ];
+  const item = { kind: "held-election", severity: "notice", message: "", command: "" } as const;
+  expect(headlineOf(good, none).tone).toBe("good");
+  expect(headlineOf(good, undefined).tone).toBe("idle");
+  expect(headlineOf(good, { ...none, filtered: true }).tone).toBe("idle");
+  expect(headlineOf(good, { ...none, items: [item] })).toEqual({ tone: "idle", text: "1 item needs attention" });
+  expect(headlineOf(summaryOf(statusOf([voter, silent, silent])), none).tone).toBe("bad");
 });

@@ -12,6 +12,7 @@ import type { Compare, TxnOperation } from "../../../src/store/shared/transactio
 import type { ByteString, Revision } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { integerBetween } from "../../../src/support/random.ts";
+import type { Consistency } from "../../../src/replica/messages.ts";
 import type { RequestContext } from "../../context.ts";
 import { audit, type AuditEvent } from "../../http/permissions/audit.ts";
 import { tagOf } from "../../http/conditions.ts";
@@ -44,9 +45,12 @@ export const tokenNotFound = (idOrName: string): Problem =>
 export async function findToken(
   context: RequestContext,
   idOrName: string,
+  consistency?: Consistency,
 ): Promise<{ readonly found: Stored<TokenRecord> | null; readonly revision: Revision }> {
-  const id = isTokenId(idOrName) ? idOrName : (await readRecord<string>(context, systemKey("name", idOrName)))?.value;
-  const { records, revision } = await readRecords<[TokenRecord]>(context, [systemKey("token", id ?? "")]);
+  const id = isTokenId(idOrName)
+    ? idOrName
+    : (await readRecord<string>(context, systemKey("name", idOrName), consistency))?.value;
+  const { records, revision } = await readRecords<[TokenRecord]>(context, [systemKey("token", id ?? "")], consistency);
   return { found: records[0], revision };
 }
 

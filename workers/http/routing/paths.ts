@@ -43,7 +43,8 @@ function split(url: string): Parts {
 export const isOperatorPath = (path: string): boolean => /^\/(regions|backups?|restore)(\/|$)/.test(path);
 
 /** The only paths that work in the system namespace, which stores API tokens. So no request can reach its keys. */
-const isSystemPath = (path: string): boolean => path === "/status" || path === "/metrics" || isOperatorPath(path);
+const isSystemPath = (path: string): boolean =>
+  ["/status", "/metrics", "/attention"].includes(path) || isOperatorPath(path);
 
 /** @throws {Problem} if the path contains an invalid namespace. */
 export function namespaceOf(url: string): string {

@@ -8,7 +8,7 @@ import { byteString, bytesOf, utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Consistency } from "../../../../src/replica/messages.ts";
 import type { WaitLists } from "../../../../src/store/engine/keys/outline.ts";
-import { cursorParameter, encodeCursor, foreignCursor } from "../../../http/routing/cursors.ts";
+import { cursorParameter, encodeCursor, foreignCursor, type Cursor } from "../../../http/routing/cursors.ts";
 import { bytesParameter, invalidQuery, wholeParameter } from "../../../http/routing/parameters.ts";
 import type { Query } from "../../../http/routing/query.ts";
 import type { RequestContext } from "../../../context.ts";
@@ -33,20 +33,35 @@ export async function readWaitLists(context: RequestContext, query: Query, space
   if (cursor !== null && !cursor.after.startsWith(space + prefix)) {
     throw foreignCursor();
   }
+  const limit = query.get(limitParameter) ?? limits.requests.defaultPageKeys;
+  const { next, ...page } = await waitListPage(context, space, { prefix, cursor, limit, consistency: requested });
+  const { lists, revision, headers } = page;
+  return { lists, revision, cursor: next === null ? null : encodeCursor(next), headers };
+}
+
+interface PageWanted {
+  readonly prefix: string;
+  readonly cursor: Cursor | null;
+  readonly limit: number;
+  readonly consistency: Consistency;
+}
+
+export async function waitListPage(context: RequestContext, space: ByteString, wanted: PageWanted) {
+  const { prefix, cursor, limit } = wanted;
   const from = cursor?.after ?? null;
   const parts = readablePrefixes(context, prefix)
     .map((part) => (space + part) as ByteString)
     .filter((part) => from === null || from < part || from.startsWith(part));
-  const limit = query.get(limitParameter) ?? limits.requests.defaultPageKeys;
-  const consistency = cursor === null ? requested : asOf(cursor.revision);
+  const consistency = cursor === null ? wanted.consistency : asOf(cursor.revision);
   const page = await readParts(context, consistency, { parts, from, limit, revision: cursor?.revision ?? null });
   const { next, revision, headers } = page;
   const lists = page.lists.flatMap(({ first, waiting }) => {
     const end = first.key.indexOf("\0");
-    const entry = entryIn({ prefix: first.key.slice(0, end + 1) as ByteString }, first);
-    return entry === null ? [] : [{ name: nameToJson({ name: bytesOf(first.key.slice(1, end)) }), entry, waiting }];
+    const waitList = { name: bytesOf(first.key.slice(1, end)), prefix: first.key.slice(0, end + 1) as ByteString };
+    const entry = entryIn(waitList, first);
+    return entry === null ? [] : [{ name: nameToJson(waitList), waitList, entry, waiting }];
   });
-  return { lists, revision, cursor: next === null ? null : encodeCursor({ revision, after: next }), headers };
+  return { lists, revision, next: next === null ? null : { revision, after: next }, headers };
 }
 
 /** The prefixes of names that the API token may read, sorted and disjoint. An exact name ends with a zero byte. */

@@ -8,6 +8,7 @@ import { may } from "../../../http/permissions/permit.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { listQueues, oldestReadyTimes } from "../../jobs/queues.ts";
 import type { StatusJson } from "../../status/routes/schema.ts";
+import { mostAdvanced } from "../../status/routes/summary.ts";
 import { regionsOf } from "../../../replica-client/current-regions.ts";
 
 export interface ScrapedQueues {
@@ -26,9 +27,7 @@ const none: ScrapedQueues = { queues: [], readyTimes: new Map(), truncated: fals
  */
 export async function scrapeQueues(context: RequestContext, { replicas }: StatusJson): Promise<ScrapedQueues | null> {
   if (!may(context, somewhere("jobs:read"))) return none;
-  const [newest] = replicas
-    .filter(({ reachable, reloading, halted }) => reachable && reloading === undefined && halted === undefined)
-    .toSorted((a, b) => (b.applied ?? 0) - (a.applied ?? 0));
+  const newest = mostAdvanced(replicas);
   if (newest === undefined) return null;
   if (newest.applied === 0) return none;
   const only = regionsOf(context).filter((region) => region === newest.region);

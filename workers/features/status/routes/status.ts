@@ -23,6 +23,7 @@ import { alarmWarnings, lagOf, leaderOf, setWarnings, warningsOf } from "./summa
 import { trustWarnings } from "./trusts.ts";
 import { flagWarnings } from "../../../config.ts";
 import { rootTokenWarnings } from "../../../http/permissions/auth.ts";
+import type { Bindings } from "../../../bindings.ts";
 import type { RequestContext } from "../../../context.ts";
 
 const digestParameter = flagParameter("digest", "`true`: add a hash of each replica's data");
@@ -46,19 +47,23 @@ export const statusRoutes: readonly Served[] = [served(statusRoute, status)];
 
 async function status({ query, context, env }: Call<typeof statusRoute>): Responds<typeof statusRoute> {
   const [digest, wantsCheckers] = [query.get(digestParameter) ?? false, query.get(checkersParameter) ?? false];
-  const [json, ofTrusts] = await Promise.all([namespaceStatus(context, digest, wantsCheckers), trustWarnings(context)]);
-  // Only the root token gets warnings about its weak secret. Other tokens must not learn that it can be guessed.
-  const warnings = [
-    ...json.warnings,
-    ...ofTrusts,
-    ...flagWarnings(),
-    ...(env.SYNOD_UNDECLARED === undefined ? [] : [env.SYNOD_UNDECLARED]),
-    ...(context.principal.root && !context.open ? rootTokenWarnings(env) : []),
-  ];
-  return jsonResponse({ ...json, warnings }, 200, { "cache-control": "no-store" });
+  const [json, more] = await Promise.all([
+    namespaceStatus(context, digest, wantsCheckers),
+    deploymentWarnings(context, env),
+  ]);
+  return jsonResponse({ ...json, warnings: [...json.warnings, ...more] }, 200, { "cache-control": "no-store" });
 }
 
-/** Collects the state of all objects of the namespace, for `/status` and `/metrics`. */
+/** The warnings that concern no single namespace. */
+export const deploymentWarnings = async (context: RequestContext, env: Bindings): Promise<readonly string[]> => [
+  ...(await trustWarnings(context)),
+  ...flagWarnings(),
+  ...(env.SYNOD_UNDECLARED === undefined ? [] : [env.SYNOD_UNDECLARED]),
+  // Only the root token gets warnings about its weak secret. Other tokens must not learn that it can be guessed.
+  ...(context.principal.root && !context.open ? rootTokenWarnings(env) : []),
+];
+
+/** Collects the state of all objects of the namespace, for `/status`, `/attention` and `/metrics`. */
 export async function namespaceStatus(
   context: RequestContext,
   digest: boolean,

@@ -1,5 +1,6 @@
 /** Summarizes the state of all objects for operators: the leader, the lag of each replica, and warnings. Pure. */
 import type { setToJson } from "../../regions/survey.ts";
+import type { StatusJson } from "./schema.ts";
 
 type RegionSet = ReturnType<typeof setToJson>;
 
@@ -33,6 +34,12 @@ export function leaderOf(acceptors: readonly AcceptorSummary[], replicas: readon
     leading.find((region) => region === promised[0]?.proposer) ?? (leading.length === 1 ? (leading[0] ?? null) : null)
   );
 }
+
+/** The replica that has applied the most, among those that serve reads. */
+export const mostAdvanced = (replicas: StatusJson["replicas"]): StatusJson["replicas"][number] | undefined =>
+  replicas
+    .filter(({ reachable, reloading, halted }) => reachable && reloading === undefined && halted === undefined)
+    .toSorted((a, b) => (b.applied ?? 0) - (a.applied ?? 0))[0];
 
 export function lagOf(applied: number, replicas: readonly ReplicaSummary[]): number {
   return Math.max(...replicas.map((replica) => replica.applied ?? 0), applied) - applied;

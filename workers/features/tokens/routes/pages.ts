@@ -6,6 +6,7 @@ import type { RequestContext } from "../../../context.ts";
 import { cursorParameter, encodeCursor } from "../../../http/routing/cursors.ts";
 import { wholeParameter } from "../../../http/routing/parameters.ts";
 import type { Query } from "../../../http/routing/query.ts";
+import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import { listRecords, type Stored } from "../../../replica-client/system.ts";
 
 /** `no-transform` keeps proxies from compressing a secret. */
@@ -13,7 +14,7 @@ export const noStore = { "cache-control": "no-store, no-transform" };
 
 const limitParameter = wholeParameter("limit", "Entries in one page; by default 100", 1, limits.requests.pageKeys);
 
-export const pageParameters = [limitParameter, cursorParameter];
+export const pageParameters = [limitParameter, cursorParameter, ...consistencyParameters];
 
 interface VisiblePage<T> {
   readonly records: readonly Stored<T>[];
@@ -34,7 +35,7 @@ export async function visiblePage<T>(
   const cursor = query.get(cursorParameter);
   for (let after = cursor === null ? null : systemKey(space, cursor.after); ;) {
     const wanted = context.principal.root ? Math.min(limit + 1, limits.requests.pageKeys) : limits.requests.pageKeys;
-    const { revision, ...page } = await listRecords<T>(context, prefix, after, wanted);
+    const { revision, ...page } = await listRecords<T>(context, prefix, after, wanted, consistencyIn(query));
     records.push(...page.records.filter((record) => isVisible(record, record.key.slice(prefix.length))));
     const last = records[limit - 1];
     if (last !== undefined && records.length > limit) {

@@ -12,6 +12,8 @@ import { tagOf, writeCondition } from "../../../http/conditions.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import type { Consistency } from "../../../../src/replica/messages.ts";
+import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import * as changes from "../changes.ts";
 import { limitsOf, reaches } from "../delegation.ts";
 import { readCodes, writeCodes } from "../../../replica-client/route-parts.ts";
@@ -116,6 +118,7 @@ const getRoute = route({
   segments: { id: tokenSegment },
   about: "show an API token",
   ...reading,
+  parameters: consistencyParameters,
   responses: {
     200: { about: "The token", json: fields({ ...tokenFields, revision: revisionField }), headers: ["ETag"] },
   },
@@ -259,14 +262,14 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
 }
 
 /** @throws {Problem} unless the caller may see the token. */
-export async function visibleToken(context: RequestContext, idOrName: string) {
-  const { found, revision } = await changes.findToken(context, idOrName);
+export async function visibleToken(context: RequestContext, idOrName: string, consistency?: Consistency) {
+  const { found, revision } = await changes.findToken(context, idOrName, consistency);
   if (found === null || !reaches(context.principal, "tokens:read", found.value)) throw changes.tokenNotFound(idOrName);
   return { ...found, revision };
 }
 
-async function get({ params, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
-  const { value, modRevision, revision } = await visibleToken(context, params.id);
+async function get({ params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
+  const { value, modRevision, revision } = await visibleToken(context, params.id, consistencyIn(query));
   const token = tokenToJson(value, modRevision, await lastUses(context, [value]));
   return jsonResponse({ ...token, revision }, 200, tagged(modRevision));
 }

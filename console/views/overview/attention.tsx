@@ -1,0 +1,80 @@
+/** The headline of the overview, and the list of what needs attention. The server computes the list. */
+import type { VNode } from "preact";
+import type { AttentionItemJson, AttentionJson } from "../../../src/client/json-types.ts";
+import { Limited } from "../../parts/access.tsx";
+import { Clipped } from "../../parts/clipped.tsx";
+import { Copy } from "../../parts/controls.tsx";
+import { Icon } from "../../parts/icon.tsx";
+import { Code } from "../../parts/inline.tsx";
+import { linkTo } from "../../state/address.ts";
+import { capitalized } from "../../state/format.ts";
+import { nameOf, type Query } from "../../state/names.ts";
+import { toneOfSeverity, type Summary } from "./health.ts";
+
+/** The title of each kind of item, and the view in which it can be repaired. */
+const kinds: Readonly<Record<AttentionItemJson["kind"], readonly [title: string, view?: string, query?: Query]>> = {
+  "no-majority": ["No majority"],
+  "lost-region": ["Lost region"],
+  "dead-jobs": ["Dead jobs", "queues", { state: "dead" }],
+  "stalled-queue": ["Stalled queue", "queues", { state: "waiting" }],
+  "failing-jobs": ["Failing jobs", "queues", { state: "waiting" }],
+  "failed-runs": ["Failed runs", "workflows", { state: "failed" }],
+  "critical-service": ["Critical service", "services"],
+  "held-lock": ["Lock with waiters", "locks"],
+  "held-election": ["Election with waiters", "elections"],
+  "old-backup": ["Old backup"],
+  unchecked: ["Not checked"],
+  server: ["Server"],
+};
+
+function Item({ item }: { readonly item: AttentionItemJson }): VNode {
+  const { kind, severity, name, nameEncoding, message, command } = item;
+  const [title, view, query] = kinds[kind];
+  const named = name === undefined ? null : nameOf(name, nameEncoding);
+  const heading = [title, named !== null && [": ", <Code of={named} />]];
+  return (
+    <li class={toneOfSeverity[severity]}>
+      <Icon name={toneOfSeverity[severity]} />
+      <div>
+        <strong>
+          <span class="unseen">{severity}: </span>
+          {view === undefined ? heading : <a href={linkTo(view, named, named === null ? {} : query)}>{heading}</a>}
+        </strong>
+        <p>{view === undefined ? `${capitalized(message)}.` : <Clipped text={`${capitalized(message)}.`} />}</p>
+      </div>
+      <div class="command">
+        <code>{command}</code>
+        <Copy label="Copy" text={() => command} />
+      </div>
+    </li>
+  );
+}
+
+interface Props {
+  readonly headline: Summary;
+  /** What the headline leaves out about the regions. */
+  readonly regions: string | undefined;
+  readonly attention: AttentionJson | undefined;
+}
+
+export const Attention = ({ headline: { tone, text }, regions, attention }: Props): VNode => (
+  <>
+    <div class={`notice summary ${tone}`}>
+      <Icon name={tone} />
+      <div>
+        <strong>{text}</strong>
+        {regions !== undefined && regions !== text && <p>{regions}.</p>}
+      </div>
+    </div>
+    {attention?.filtered === true && (
+      <Limited>This list is filtered: it has only what your API token may read.</Limited>
+    )}
+    {attention !== undefined && attention.items.length > 0 && (
+      <ul class="panel attention" aria-label="Needs attention">
+        {attention.items.map((item) => (
+          <Item key={`${item.kind} ${item.name ?? item.message.replaceAll(/\d/g, "")}`} item={item} />
+        ))}
+      </ul>
+    )}
+  </>
+);

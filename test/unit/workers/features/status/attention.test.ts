@@ -1,0 +1,188 @@
+/** `GET /attention` through the real routes and a real store. Only the status of the objects is scripted. */
+import { expect, it, onTestFinished } from "vitest";
+import type { AttentionItemJson, AttentionJson } from "../../../../../src/client/json-types.ts";
+import type { ClientRequest } from "../../../../../src/replica/messages.ts";
+import { SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
+import { slot } from "../../../../../src/support/brand.ts";
+import { decodeClientRequest, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
+import type { RequestContext } from "../../../../../workers/context.ts";
+import { withName } from "../../../../../workers/features/status/routes/attention-item.ts";
+import { serverItems } from "../../../../../workers/features/status/routes/attention-server.ts";
+import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
+import { lower } from "../../../../support/lower-limits.ts";
+
+const voter = { dataCentre: "local", identity: { type: "enrolled" }, counter: 1, promised: null, floor: 0, highest: 0 };
+
+class Site extends Gateway {
+  readonly down = new Set<string>();
+
+  constructor() {
+    super();
+    const { store, context } = this;
+    store.driver.semantics = SEMANTICS;
+    const call: RequestContext["transport"]["call"] = async (port, to, message, ...rest) => {
+      if (this.down.has(to.region)) return null;
+      if (port !== "client") return port === "acceptor-status" ? JSON.stringify(voter) : null;
+      const request = decodeClientRequest(message);
+      if (!request.ok || request.body.type !== "status") return context.transport.call(port, to, message, ...rest);
+      const { revision } = store.driver.store;
+      const log = { applied: slot(1), firstKept: slot(1), logTime: 0, waiting: 0, leading: false, leader: null };
+      const status = { region: to.region, revision, halted: null, digest: null, ...log };
+      return encodeClientReply({ type: "status", status });
+    };
+    this.context = { ...context, transport: { call } };
+  }
+
+  /** Lets a job fail this many attempts. */
+  async fail(queue: string, attempts: number): Promise<void> {
+    for (let left = attempts; left > 0; left -= 1) {
+      const { jobs } = (await this.root.must(`POST /queues/${queue}/claims`, {})) as {
+        jobs: { id: string; token: number }[];
+      };
+      const failed = jobs.map(({ id, token }) => ({ id, token, failed: { message: "boom" } }));
+      await this.root.must("POST /attempts", { attempts: failed });
+    }
+  }
+
+  async addDead(queue: string): Promise<void> {
+    await this.root.must(`PUT /queues/${queue}`, { attempts: 1 });
+    await this.root.must(`POST /queues/${queue}/jobs`, { data: 1 });
+    await this.fail(queue, 1);
+  }
+
+  /** Makes one item of each kind whose name begins with `owner`. */
+  async trouble(owner: string): Promise<void> {
+    const { root } = this;
+    await this.addDead(`${owner}-dead`);
+    await root.must(`POST /queues/${owner}-paused/pause`);
+    for (const queue of ["paused", "idle"]) await root.must(`POST /queues/${owner}-${queue}/jobs`, { data: 1 });
+    await root.must(`PUT /queues/${owner}-step`, { attempts: 1 });
+    await root.must(`PUT /workflows/${owner}-flow`, { steps: { only: { queue: `${owner}-step` } } });
+    await root.must(`POST /workflows/${owner}-flow/runs`, {});
+    await this.fail(`${owner}-step`, 1);
+    const checks = [{ kind: "plain", status: "critical" }];
+    await root.must(`PUT /services/${owner}-web/${owner}`, { address: "192.0.2.1", port: 80, ttl: 600, checks });
+  }
+}
+
+const attentionOf = async (client: Client, query = ""): Promise<AttentionJson> =>
+  (await client.must(`GET /attention${query}`)) as unknown as AttentionJson;
+const namesOf = ({ items }: AttentionJson): readonly string[] => items.map(({ kind, name }) => `${kind} ${name}`);
+
+it("lists nothing while all is well, and the worst first otherwise, with local reads only", async () => {
+  const site = new Site();
+  await site.root.must("POST /queues/fresh/jobs", { data: 1, delay: 3600 });
+  expect(await attentionOf(site.root)).toMatchObject({ items: [], filtered: false });
+  await site.trouble("a");
+  await site.store.pass(60_000);
+  site.store.asked.length = 0;
+  const found = await attentionOf(site.root);
+  expect(found.items.map(({ severity, kind, command }) => `${severity} ${kind}: ${command}`)).toEqual([
+    "critical dead-jobs: synod queue jobs --state dead a-dead --namespace n",
+    "critical dead-jobs: synod queue jobs --state dead a-step --namespace n",
+    "critical failed-runs: synod run list --state failed a-flow --namespace n",
+    "critical critical-service: synod services --health any a-web --namespace n",
+    "warning stalled-queue: synod queue get a-idle --namespace n",
+    "warning stalled-queue: synod queue resume a-paused --namespace n",
+  ]);
+  const requests = site.store.asked.flatMap((one): readonly ClientRequest[] =>
+    one.type === "batch" ? one.requests : [one],
+  );
+  expect(requests.filter((one) => one.type !== "read" || one.consistency.type === "linearizable")).toEqual([]);
+});
+
+it("lists jobs that keep failing before they are dead", async () => {
+  const site = new Site();
+  await site.root.must("PUT /queues/mail", { attempts: 10, backoff: { delay: 0 } });
+  await site.root.must("POST /queues/mail/jobs", { data: 1 });
+  await site.fail("mail", 2);
+  expect(namesOf(await attentionOf(site.root))).toEqual([]);
+  await site.fail("mail", 1);
+  expect((await attentionOf(site.root)).items).toMatchObject([{ kind: "failing-jobs", name: "mail", count: 3 }]);
+});
+
+it.each([
+  ["locks", { owner: "ci-1" }, "warning"],
+  ["elections", { value: "host" }, "notice"],
+])("lists %s for which another has waited long, and not those that are only held", async (path, body, severity) => {
+  const site = new Site();
+  for (const name of ["alone", "wanted"]) await site.root.must(`POST /${path}/${name}`, { ...body, ttl: 600 });
+  const waiting = site.root.send(`POST /${path}/wanted`, { ...body, ttl: 600, wait: 60 });
+  await site.store.pass(20_000);
+  expect(namesOf(await attentionOf(site.root))).toEqual([]);
+  expect((await attentionOf(site.root, "?long-wait=15")).items).toMatchObject([{ name: "wanted", count: 1, severity }]);
+  const stranger = site.token(rule("locks", "read", "alone"));
+  expect(namesOf(await attentionOf(stranger, "?long-wait=15"))).toEqual([]);
+  await waiting;
+});
+
+it("[Z22] tells a limited token nothing about what it may not read", async () => {
+  const site = new Site();
+  const own = (["jobs", "services", "locks"] as const).map((on) => ({ ...rule(on, "read"), prefix: "a-" }));
+  const [limited, stranger] = [site.token(...own), site.token(rule("keys", "read"))];
+  await site.trouble("a");
+  await site.store.pass(60_000);
+  const { items } = await attentionOf(limited);
+  expect(items).toHaveLength(6);
+  await site.trouble("secret");
+  for (let at = 0; at < 12; at += 1) await site.addDead(`secret-${at}`);
+  site.down.add("weur");
+  const withoutTimes = (list: readonly AttentionItemJson[]) => list.map((item) => ({ ...item, message: "" }));
+  const after = await attentionOf(limited);
+  expect(withoutTimes(after.items)).toEqual(withoutTimes(items));
+  expect(JSON.stringify(after)).not.toMatch(/secret|weur/);
+  expect(await attentionOf(stranger)).toMatchObject({ items: [], filtered: true });
+});
+
+it("counts the items beyond its limit, and says what it has not checked", async () => {
+  const site = new Site();
+  for (let at = 0; at < 6; at += 1) await site.addDead(`q${at}`);
+  onTestFinished(lower({ attentionItems: 2, attentionPages: 2, pageKeys: 4 }));
+  expect((await attentionOf(site.root)).items.map(({ name, message }) => name ?? message)).toEqual([
+    ...["q0", "q1", "2 more queues with dead jobs, which this list leaves out"],
+    "not all queues were checked: one request cannot examine so many",
+  ]);
+});
+
+it("names a lost majority first, and still reads the replica that is left", async () => {
+  const site = new Site();
+  await site.addDead("mail");
+  site.down.add("wnam").add("enam");
+  const found = await attentionOf(site.root);
+  expect(namesOf(found)).toEqual(["no-majority undefined", "dead-jobs mail", "lost-region wnam", "lost-region enam"]);
+  expect(found).toMatchObject({ region: "weur", ageMs: 0 });
+  expect(found.items[0]?.command).toBe("synod recover DIR --namespace n");
+  const limited = await attentionOf(site.token(rule("keys", "read")));
+  expect(namesOf(limited)).toEqual(["no-majority undefined"]);
+});
+
+it("lists a backup that is older than a day, and each warning of the status", () => {
+  const statusAfter = (hours: number) => ({
+    ...{ acceptors: [], replicas: [], warnings: ["a disk is full"] },
+    backup: { last: { time: 0, ageMs: hours * 3_600_000, revision: 1, by: "command" as const }, failure: null },
+  });
+  expect(serverItems(statusAfter(23))).toMatchObject([{ kind: "server", message: "a disk is full" }]);
+  expect(serverItems(statusAfter(72))[0]).toMatchObject({
+    kind: "old-backup",
+    message: "the last backup was made 3 d ago",
+  });
+});
+
+it("keeps a name as text in a command line", () => {
+  expect(withName("synod locks get", "a'; $(b)")).toBe("synod locks get 'a'\\''; $(b)'");
+  expect(withName("synod locks get", "--url")).toBe("synod locks get -- --url");
+});
+
+it("finds the one dead job among 10,000 queues with a few messages", { timeout: 120_000 }, async () => {
+  const site = new Site();
+  for (let at = 1; at < 10_000; at += 1) {
+    site.store.do({
+      type: "jobs",
+      command: { type: "queue", command: { type: "update", queue: `q${at}`, changes: { paused: true } } },
+    });
+  }
+  await site.addDead("z");
+  site.store.asked.length = 0;
+  expect(namesOf(await attentionOf(site.root))).toEqual(["dead-jobs z"]);
+  expect(site.store.asked.length).toBeLessThan(40);
+});

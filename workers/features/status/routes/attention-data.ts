@@ -1,0 +1,193 @@
+/**
+ * Finds the queues, workflows, services, locks and elections that need attention. Reads a limited number of pages from
+ * one replica, writes nothing, and returns only what the API token may read (SPEC Z22).
+ */
+import { recentCounts } from "../../../../src/store/jobs/queues/throughput.ts";
+import type { QueueView } from "../../../../src/store/jobs/queues/next-start.ts";
+import { countsForm } from "../../../../src/store/jobs/workflows/record.ts";
+import { electionSpace, jobPrefixes, lockSpace } from "../../../../src/store/shared/key-space.ts";
+import type { ServiceName } from "../../../../src/services/model.ts";
+import { revision } from "../../../../src/support/brand.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { visible } from "../../../../src/support/visible.ts";
+import { onName, somewhere } from "../../../../src/tokens/needs.ts";
+import { isWaitOver, type RequestContext } from "../../../context.ts";
+import { isDenial, may } from "../../../http/permissions/permit.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import type { Cursor } from "../../../http/routing/cursors.ts";
+import { read } from "../../../replica-client/reads.ts";
+import { readPage } from "../../jobs/job-records.ts";
+import { listQueues } from "../../jobs/queues.ts";
+import { whyQueuesWait } from "../../jobs/waiting.ts";
+import { waitListPage } from "../../locks/routes/wait-list-pages.ts";
+import { entriesOf } from "../../locks/wait-list.ts";
+import { counted, durationText, withName, type Item } from "./attention-item.ts";
+
+export const local = { type: "local", maxAgeMs: null } as const;
+
+interface Page<Position> {
+  readonly items: readonly Item[];
+  readonly next: Position | null;
+  /** Some rows of this page were not examined. */
+  readonly isPartial?: boolean;
+}
+
+/** @param longWaitMs from when on waiting for a lock or a leadership is reported. */
+export async function dataItems(context: RequestContext, longWaitMs: number): Promise<readonly Item[]> {
+  const [jobs, locks] = [may(context, somewhere("jobs:read")), may(context, somewhere("locks:read"))];
+  const found = await Promise.all([
+    jobs ? scan(context, "queues", "synod queue list", queuePages(context)) : [],
+    jobs ? scan(context, "workflows", "synod workflow list", workflowPages(context)) : [],
+    may(context, somewhere("services:read"))
+      ? scan(context, "services", "synod services --counts", servicePages(context))
+      : [],
+    locks ? scan(context, "locks", "synod locks list", waitListPages(context, "lock", longWaitMs)) : [],
+    locks ? scan(context, "elections", "synod elections list", waitListPages(context, "election", longWaitMs)) : [],
+  ]);
+  return found.flat();
+}
+
+type Pages<Position> = (after: Position | null) => Promise<Page<Position>>;
+
+/** Collects the items of all pages. What was not examined is an item too, so that an empty list means that all is well. */
+async function scan<Position>(
+  context: RequestContext,
+  subject: string,
+  command: string,
+  pageAfter: Pages<Position>,
+): Promise<readonly Item[]> {
+  const wait = { until: context.now() + limits.requests.attentionMs };
+  const items: Item[] = [];
+  let gap: string | null = null;
+  try {
+    for (let [pages, after] = [1, null as Position | null]; ; pages += 1) {
+      const page: Page<Position> = await pageAfter(after);
+      items.push(...page.items);
+      after = page.next;
+      const isCut = after !== null && (pages === limits.requests.attentionPages || isWaitOver(context, wait));
+      if (isCut || page.isPartial === true) gap = "one request cannot examine so many";
+      if (isCut || after === null) break;
+    }
+  } catch (error) {
+    if (!(error instanceof Problem) || isDenial(error)) throw error;
+    gap = error.message;
+  }
+  if (gap === null) return items;
+  return [
+    ...items,
+    { kind: "unchecked", severity: "notice", message: `not all ${subject} were checked: ${gap}`, command },
+  ];
+}
+
+function queuePages(context: RequestContext): Pages<string> {
+  let room: number = limits.requests.attentionQueues;
+  return async (after) => {
+    const page = await listQueues(context, local, { after, limit: limits.requests.pageKeys });
+    const queues = page.queues.filter(({ name }) => may(context, onName("jobs:read", name)));
+    const waiting = queues.filter(({ state }) => state.waiting > 0);
+    const examined = waiting.slice(0, room);
+    room -= examined.length;
+    const reasons = await whyQueuesWait(context, revision(0), examined);
+    const items = queues.flatMap((queue) => {
+      const reason = reasons.get(queue.name);
+      const stall =
+        reason?.stalled === true ? [stalledItem(queue, reason.message)] : failingItems(queue, context.clock());
+      return [...deadItems(queue), ...stall];
+    });
+    return { items, next: page.next, isPartial: examined.length < waiting.length };
+  };
+}
+
+function deadItems({ name, state: { dead: count } }: QueueView): readonly Item[] {
+  if (count === 0) return [];
+  const message = `the queue ${name} has ${counted(count, "dead job")}, which will not run again without a retry`;
+  const command = withName("synod queue jobs --state dead", name);
+  return [{ kind: "dead-jobs", severity: "critical", name, count, message, command }];
+}
+
+function stalledItem({ name, settings, state: { waiting: count } }: QueueView, reason: string): Item {
+  const command = withName(settings.paused ? "synod queue resume" : "synod queue get", name);
+  const message = `${counted(count, "job")} ${count === 1 ? "waits" : "wait"}. ${reason.replace(/\.$/, "")}`;
+  return { kind: "stalled-queue", severity: "warning", name, count, message, command };
+}
+
+/** Counts the failed attempts since the last period in which at least half of the attempts succeeded. */
+function failingItems({ name, state }: QueueView, now: number): readonly Item[] {
+  if (state.waiting + state.running === 0) return [];
+  const periods = recentCounts(state.throughput, now);
+  const bad = periods.slice(periods.findLastIndex(({ done, failed }) => done > 0 && done >= failed) + 1);
+  const [count = 0, done = 0] = (["failed", "done"] as const).map((of) => bad.reduce((sum, one) => sum + one[of], 0));
+  if (count < limits.requests.attentionFailures) return [];
+  const message = `jobs in the queue ${name} keep failing: ${counted(count, "recent attempt")} failed, and ${done} succeeded`;
+  const command = withName("synod queue jobs --state waiting", name);
+  return [{ kind: "failing-jobs", severity: "warning", name, count, message, command }];
+}
+
+const workflowPages =
+  (context: RequestContext): Pages<string> =>
+  async (after) => {
+    const prefix = jobPrefixes["run-counts"];
+    const { entries, next } = await readPage(context, local, prefix, { after, limit: limits.requests.pageKeys });
+    const items = entries.flatMap(({ key, value }): readonly Item[] => {
+      const [name, count] = [key.slice(prefix.length), countsForm.read(value).failed];
+      if (count === 0 || !may(context, onName("jobs:read", name))) return [];
+      const message = `the workflow ${name} has ${counted(count, "failed run")}`;
+      const command = withName("synod run list --state failed", name);
+      return [{ kind: "failed-runs", severity: "critical", name, count, message, command }];
+    });
+    return { items, next };
+  };
+
+const servicePages =
+  (context: RequestContext): Pages<ServiceName> =>
+  async (after) => {
+    const query = { type: "services", limit: limits.requests.pageKeys, after, prefix: "", counts: true } as const;
+    const { result } = await read(context, local, query, "services");
+    const services = result.services.filter(({ name }) => may(context, onName("services:read", name)));
+    const items = services.flatMap(({ name, instances, health }): readonly Item[] => {
+      const count = health?.critical ?? 0;
+      if (count === 0) return [];
+      const message = `${count} of ${counted(instances, "instance")} of the service ${name} ${count === 1 ? "is" : "are"} critical or in maintenance`;
+      const command = withName("synod services --health any", name);
+      const severity = count === instances ? "critical" : "warning";
+      return [{ kind: "critical-service", severity, name, count, message, command }];
+    });
+    const next = result.more ? (result.services.at(-1)?.name ?? null) : null;
+    return { items, next, isPartial: services.some(({ health }) => health === undefined) };
+  };
+
+/** Candidates that wait for a long time are the purpose of most elections, so an election is only a notice. */
+const waitLists = {
+  lock: { space: lockSpace, severity: "warning", get: "synod locks get", list: "synod locks list" },
+  election: { space: electionSpace, severity: "notice", get: "synod elections get", list: "synod elections list" },
+} as const;
+
+function waitListPages(context: RequestContext, kind: "lock" | "election", longWaitMs: number): Pages<Cursor> {
+  const { space, severity, get, list } = waitLists[kind];
+  let room: number = limits.requests.attentionWaitLists;
+  return async (cursor) => {
+    const page = await waitListPage(context, space, {
+      prefix: "",
+      cursor,
+      limit: limits.requests.pageKeys,
+      consistency: local,
+    });
+    const contended = page.lists.filter(({ waiting }) => waiting > 0);
+    const examined = contended.slice(0, room);
+    room -= examined.length;
+    const items = examined.map(async ({ name, waitList, waiting: count }): Promise<readonly Item[]> => {
+      const { entries } = await entriesOf(context, local, { kind, ...waitList }, 1 + limits.requests.attentionWaiters);
+      const [holder, ...waiters] = entries;
+      const now = context.clock();
+      const longestMs = Math.max(...waiters.map(({ joinedAt = Infinity, waitedMs = 0 }) => now - joinedAt + waitedMs));
+      if (longestMs < longWaitMs) return [];
+      // A name with invisible characters or other bytes cannot be typed, so the list is suggested for it.
+      const isPlain = name.nameEncoding === undefined && visible(name.name) === name.name;
+      const command = isPlain ? withName(get, name.name) : list;
+      const first = `the ${kind} ${name.name} is ${kind === "lock" ? "held" : "led"} by ${holder?.owner ?? "an unnamed client"}`;
+      const message = `${first}, and ${count} ${count === 1 ? "other has" : "others have"} waited for up to ${durationText(longestMs)}`;
+      return [{ kind: `held-${kind}`, severity, ...name, count, message, command }];
+    });
+    return { items: (await Promise.all(items)).flat(), next: page.next, isPartial: examined.length < contended.length };
+  };
+}

@@ -1,0 +1,135 @@
+/**
+ * `GET /attention`: the list with which the console's overview and `synod status` begin. Like `/status`, it needs no
+ * majority, writes no row and initializes no namespace. It is a route of its own, because monitors poll `/status`.
+ */
+import * as v from "valibot";
+import { limits } from "../../../../src/support/limits.ts";
+import { lookingUp, onAll } from "../../../../src/tokens/needs.ts";
+import type { RequestContext } from "../../../context.ts";
+import { about, fields, integer, named } from "../../../http/bodies/schemas.ts";
+import { actingAs, isDenial, may } from "../../../http/permissions/permit.ts";
+import { system } from "../../../http/permissions/principal.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import { jsonResponse } from "../../../http/responses/responses.ts";
+import { wholeParameter } from "../../../http/routing/parameters.ts";
+import { needs } from "../../../http/routing/permissions.ts";
+import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import { regionsOf } from "../../../replica-client/current-regions.ts";
+import { readRevision } from "../../../replica-client/reads.ts";
+import { lookingUpQueues } from "../../jobs/permissions.ts";
+import { dataItems, local } from "./attention-data.ts";
+import { counted, itemSchema, kinds, severities, type Item } from "./attention-item.ts";
+import { hasMajority, noMajority, serverItems } from "./attention-server.ts";
+import type { StatusJson } from "./schema.ts";
+import { deploymentWarnings, namespaceStatus } from "./status.ts";
+import { mostAdvanced } from "./summary.ts";
+
+const rights = ["jobs:read", "services:read", "locks:read", "store:read"] as const;
+
+const longWaitParameter = wholeParameter(
+  "long-wait",
+  `Seconds of waiting from which a lock or an election is listed; by default ${limits.requests.longWaitSeconds}`,
+  0,
+);
+
+const attentionRoute = route(
+  {
+    id: "getAttention",
+    method: "GET",
+    path: "/attention",
+    about: "what needs attention, with a command for each item",
+    permission: needs("visible", ...rights),
+    parameters: [longWaitParameter],
+    responses: {
+      200: {
+        about: "The items, worst first",
+        json: named(
+          "Attention",
+          fields({
+            items: v.array(itemSchema),
+            filtered: about("The API token may not read everything, so items may be missing", v.boolean()),
+            region: about("The replica that was read", v.nullable(v.string())),
+            ageMs: about("Since that replica last knew its state to be current. Null if unknown", v.nullable(integer)),
+          }),
+        ),
+      },
+    },
+    example: { url: "/attention", status: 200, response: { items: [], filtered: false, region: null, ageMs: null } },
+  },
+  () => [lookingUpQueues, lookingUp("run-counts")],
+);
+
+export const attentionServed: Served = served(attentionRoute, attention);
+
+async function attention({ query, context, env }: Call<typeof attentionRoute>): Responds<typeof attentionRoute> {
+  // Every token needs the status to find a replica, but only one with `store:read` is told what the status contains.
+  const isOperator = may(context, onAll("store:read"));
+  const [status, warnings] = await Promise.all([
+    namespaceStatus(actingAs(context, system), false, false),
+    isOperator ? deploymentWarnings(context, env) : [],
+  ]);
+  const ofServer = isOperator ? serverItems({ ...status, warnings: [...status.warnings, ...warnings] }) : [];
+  const longWaitMs = 1000 * (query.get(longWaitParameter) ?? limits.requests.longWaitSeconds);
+  const { items, ...source } = await readData(context, status, longWaitMs);
+  const all = [...(isOperator || hasMajority(status) ? ofServer : [noMajority]), ...items];
+  const json = {
+    items: ranked(all).map((item) => ({ ...item, command: inNamespace(item.command, context.namespace) })),
+    filtered: !rights.every((right) => may(context, onAll(right))),
+    ...source,
+  };
+  return jsonResponse(json, 200, { "cache-control": "no-store" });
+}
+
+/** Reads the nearest of the most advanced replicas. The nearest of all may be cut off. */
+async function readData(context: RequestContext, { replicas }: StatusJson, longWaitMs: number) {
+  const distanceOf = (one: { readonly region: string }): number =>
+    context.regions.findIndex((near) => near === one.region);
+  const newest = mostAdvanced(replicas.toSorted((a, b) => distanceOf(a) - distanceOf(b)));
+  if (newest?.applied === 0) return { items: [], region: null, ageMs: null };
+  const only = { ...context, replicas: regionsOf(context).filter((region) => region === newest?.region) };
+  try {
+    if (newest === undefined) throw new Problem("no-quorum", "no replica can serve reads");
+    const [{ headers }, items] = await Promise.all([readRevision(only, local), dataItems(only, longWaitMs)]);
+    const ageMs = Number(headers["synod-age"]);
+    return { items, region: newest.region, ageMs: Number.isNaN(ageMs) ? null : Math.round(ageMs) };
+  } catch (error) {
+    if (!(error instanceof Problem) || isDenial(error)) throw error;
+    const message = `jobs, services and locks were not checked: ${error.message}`;
+    const item: Item = { kind: "unchecked", severity: "warning", message, command: "synod doctor" };
+    return { items: [item], region: null, ageMs: null };
+  }
+}
+
+/** The commands that list everything of a kind, for the item that stands for those beyond the limit. */
+const listings: Partial<Record<Item["kind"], readonly [noun: string, command: string]>> = {
+  "dead-jobs": ["queue with dead jobs", "synod queue list"],
+  "stalled-queue": ["stalled queue", "synod queue list"],
+  "failing-jobs": ["queue with failing jobs", "synod queue list"],
+  "failed-runs": ["workflow with failed runs", "synod workflow list"],
+  "critical-service": ["service with critical instances", "synod services --counts"],
+  "held-lock": ["lock with long waits", "synod locks list"],
+  "held-election": ["election with long waits", "synod elections list"],
+};
+
+const bySeverity = (a: Item, b: Item): number => severities.indexOf(a.severity) - severities.indexOf(b.severity);
+
+/** Sorts the items, and keeps the worst of each kind. One more item counts the rest of that kind. */
+function ranked(items: readonly Item[]): readonly Item[] {
+  const ofKinds = kinds.flatMap((kind) => {
+    const same = items.filter((item) => item.kind === kind);
+    const kept = same.toSorted((a, b) => bySeverity(a, b) || (b.count ?? 0) - (a.count ?? 0));
+    const [noun, command] = listings[kind] ?? [];
+    if (noun === undefined || command === undefined) return kept;
+    const [first, ...rest] = kept.splice(limits.requests.attentionItems);
+    if (first === undefined) return kept;
+    const more = noun.replace(/^.*?(?= with|$)/, (head) => counted(1 + rest.length, `more ${head}`));
+    return [...kept, { kind, severity: first.severity, message: `${more}, which this list leaves out`, command }];
+  });
+  return ofKinds.toSorted(bySeverity);
+}
+
+/** Adds the flag before a name that is quoted or follows `--`. `synod doctor` works in namespaces of its own. */
+const inNamespace = (command: string, namespace: string): string =>
+  namespace === "default" || command === "synod doctor"
+    ? command
+    : command.replace(/(?= -- | ')|$/, ` --namespace ${namespace}`);
