@@ -90,6 +90,19 @@ describe("once", () => {
     expect(refuse).toHaveBeenCalledOnce();
   });
 
+  it("[G20] gives a waiter without a watch the result when it gets the lock", async () => {
+    const { other, proxy, namespace } = await createFixture();
+    const send = async (url: string, init: RequestInit) =>
+      url.includes("/watch") ? new Response(null, { status: 403 }) : fetch(url, init);
+    const client = new Synod(proxy.url, { namespace, fetch: send });
+    onTestFinished(() => client.close());
+    const first = await begin(other);
+    const second = client.once("k", options, () => "second");
+    await until(async () => (await waiting(other)) === 1);
+    first.end.resolve("first");
+    expect([await first.result, await second]).toEqual(["first", "first"]);
+  });
+
   it("leaves a value that it has not stored", async () => {
     const { client } = await createFixture();
     for (const value of ["", "text", "null", '{"token":"a"}']) {
