@@ -111,6 +111,14 @@ describe("a reserve", () => {
     expect(await many(64, synod, options)).toBe(36);
   });
 
+  it("is dropped by a reset, because the store no longer counts its permits", async () => {
+    const synod = new Synod(new Server());
+    await synod.limit("a", options);
+    await synod.resetLimit("a");
+    expect(await many(120, synod, { limit: 100, per: 60 })).toBe(100);
+    expect(await synod.limit("a", options)).toMatchObject({ allowed: false });
+  });
+
   it("serves its other callers if the first one aborts", async () => {
     const synod = new Synod(new Server());
     const controller = new AbortController();

@@ -79,6 +79,16 @@ describe("refusals from memory", () => {
     expect(store.asked.length).toBeGreaterThan(asked);
   });
 
+  it("[K14] ignore the reserve and the idempotency key, and ask the store once for each lower cost", async () => {
+    const { root, store } = new Gateway();
+    const take = async (cost: number, reserve: number) =>
+      root.must("POST /limits/a", { limit: 10, per: 60, cost, reserve }, { "idempotency-key": `${cost}-${reserve}` });
+    await take(10, 10);
+    for (const reserve of [1, 5, 9])
+      for (const cost of [3, 9, 2, 7, 1]) expect(await take(cost, reserve)).toMatchObject({ allowed: false });
+    expect(store.asked).toHaveLength(4);
+  });
+
   it("[K15] do not refuse the retry of a call that has taken the last permit", async () => {
     const { root, store } = new Gateway();
     const take = async (key: string) => (await root.must("POST /limits/a", one, { "idempotency-key": key }))["allowed"];
