@@ -1,6 +1,7 @@
 /** Rate limits in the store: the rule against a list of all permits, and their rows. */
 import { describe, expect, test } from "vitest";
 import { formatOf } from "../../../../src/backup/manifest.ts";
+import { growthOf } from "../../../../src/replica/writes/growth.ts";
 import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
 import type { Operation } from "../../../../src/store/shared/command.ts";
 import { logSemantics } from "../../../../src/store/shared/semantics.ts";
@@ -127,6 +128,17 @@ describe("the rows", () => {
     for (let second = 0; second < 600; second += 1, driver.now += 1_000)
       driver.apply(...[1, 2, 3].map((at) => driver.command(taking({ name: `${at}/${second}`, perMs: 1_000 }))));
     expect(names(driver).length).toBeLessThan(400);
+  });
+
+  test("[O3] the quota counts a new or idle name as data, a name in use as progress, and a reset as nothing", () => {
+    const driver = new Driver();
+    const growth = (operation: Operation) => growthOf(driver.store, { operation }, 0);
+    take(driver);
+    expect([growth(taking({ name: "new" })), growth(taking())]).toEqual(["data", "progress"]);
+    expect(growth({ type: "reset-limit", name: "login/ada" })).toBe("nothing");
+    driver.now += 60_000;
+    driver.one(put("k", "v"));
+    expect(growth(taking())).toBe("data");
   });
 
   test("[K13] a restart and a snapshot keep the permits, whatever changes while it is read", () => {
