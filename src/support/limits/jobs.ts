@@ -71,7 +71,7 @@ export const jobLimits = {
   jobsReadForAge: 1000,
   /** After a job could have started, a worker that already asks has taken it within this time, in ms. */
   noWorkerMs: 1000,
-  /** A queue without a worker counts as stalled after this time, in ms. A restart of a worker takes less. */
+  /** A queue is stalled after this time without a worker, or at this pause of pushes, in ms. A restart takes less. */
   stalledMs: 10_000,
   /** The part of an error that the reason of a wait quotes, in characters. */
   waitErrorCharacters: 200,

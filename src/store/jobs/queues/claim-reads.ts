@@ -4,7 +4,7 @@ import type { JobTables } from "../storage/tables.ts";
 import type { ClaimedJob } from "./exchange.ts";
 import { dataKey, recordKey, settingsKey, stateKey, type JobName } from "../storage/keys.ts";
 import { dataOf, withLargeFields, type ReadValue } from "../storage/large-fields.ts";
-import { nextStartAt } from "./next-start.ts";
+import { nextStartAt, type QueueView } from "./next-start.ts";
 import { defaultSettings, newQueue, readJob, readQueue, readSettings } from "../storage/record.ts";
 
 export interface Claimable {
@@ -15,15 +15,23 @@ export interface Claimable {
 
 export const nothingClaimable: Claimable = { inMs: null, leaseMs: defaultSettings.leaseMs };
 
+export function storedQueue({ jobRows }: JobTables, name: string): QueueView {
+  const [settings, state] = [jobRows.value(settingsKey(name)), jobRows.value(stateKey(name))];
+  return {
+    name,
+    settings: settings === null ? defaultSettings : readSettings(settings),
+    state: state === null ? newQueue : readQueue(state),
+  };
+}
+
 /** J4: `inMs` is 0 whenever a claim at the log time `now` would return a job. */
-export function claimable({ jobRows, jobOrder }: JobTables, name: string, now: number): Claimable {
-  const [storedSettings, storedState] = [jobRows.value(settingsKey(name)), jobRows.value(stateKey(name))];
-  const settings = storedSettings === null ? defaultSettings : readSettings(storedSettings);
-  const state = storedState === null ? newQueue : readQueue(storedState);
+export function claimable(tables: JobTables, name: string, now: number): Claimable {
+  const { jobRows, jobOrder } = tables;
+  const queue = storedQueue(tables, name);
   // The rules of 0.2.0 wake no claim if a full queue with only delayed jobs gets room, so their time is used anyway.
   const delayed = jobRows.isInUse ? null : jobOrder.first(name, "delayed");
-  const at = Math.min(nextStartAt(jobOrder, { name, settings, state }), delayed?.rank ?? Infinity);
-  return { inMs: at === Infinity ? null : Math.max(0, Math.ceil(at - now)), leaseMs: settings.leaseMs };
+  const at = Math.min(nextStartAt(jobOrder, queue), delayed?.rank ?? Infinity);
+  return { inMs: at === Infinity ? null : Math.max(0, Math.ceil(at - now)), leaseMs: queue.settings.leaseMs };
 }
 
 /** Those of the named jobs that still run under this fencing token. */

@@ -191,8 +191,7 @@ function serve(work: JobWork, queue: OpenQueue, group: string): void {
   countStart(work, queue, group);
   const isAlone = work.order.page(queue.name, "groups", { after: null, limit: 2 }).length < 2;
   const { turn, claims } = queue.state;
-  // J51: a worker has asked, so `work.finish` sets `claimableAt` again.
-  queue.state = { ...queue.state, claims: claims + 1, claimableAt: 0, turn: isAlone ? turn : turn + 1 };
+  queue.state = { ...queue.state, claims: claims + 1, turn: isAlone ? turn : turn + 1 };
   work.list(queue, group, queue.state.turn);
 }
 

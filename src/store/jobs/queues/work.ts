@@ -250,6 +250,8 @@ export class JobWork {
   addRunning(queue: OpenQueue, name: string, by: 1 | -1): void {
     const group = this.group(queue, name);
     this.setGroup(queue, name, { ...group, running: group.running + by });
+    // J51: a worker has asked for a job, or is about to ask for the next one. So `finish` sets this time again.
+    queue.state = { ...queue.state, claimableAt: 0 };
   }
 
   /**

@@ -275,7 +275,7 @@ export interface QueueState {
   /** The counter of the round robin among groups. A group that starts a job gets its value, and so goes to the back. */
   readonly turn: number;
   readonly claims: number;
-  /** J51: the log time from which a claim has found, or will find, a job that none has taken. 0: none, or unknown. */
+  /** J51: since this log time a job could start, and no attempt has begun or ended. 0: none can, or unknown. */
   readonly claimableAt: number;
   /** The last delayed job that was made ready, with its time. All earlier delayed jobs are ready, too. */
   readonly movedTo: readonly [readyAt: number, job: string];

@@ -4,13 +4,13 @@
  * asked since the queue's `claimableAt`. That holds in every region, and after every restart.
  */
 import { limits } from "../../../support/limits.ts";
+import { storedQueue } from "../queues/claim-reads.ts";
 import { isOrdered } from "../queues/groups.ts";
-import { restsUntil, type QueueView } from "../queues/next-start.ts";
+import { nextStartAt, restsUntil, type QueueView } from "../queues/next-start.ts";
 import { blockingStart } from "../queues/rate.ts";
-import { groupKey, jobId, recordKey, settingsKey, stateKey, type JobName } from "../storage/keys.ts";
+import { groupKey, jobId, recordKey, type JobName } from "../storage/keys.ts";
 import { withLargeFields } from "../storage/large-fields.ts";
-import { defaultSettings, hasStarted, newGroup, newQueue, type JobRecord, type StartRate } from "../storage/record.ts";
-import { readGroup, readJob, readQueue, readSettings } from "../storage/record.ts";
+import { hasStarted, newGroup, readGroup, readJob, type JobRecord, type StartRate } from "../storage/record.ts";
 import type { JobTables } from "../storage/tables.ts";
 import { briefly, jobsText, timeText, type Wait } from "./wait.ts";
 
@@ -20,14 +20,9 @@ export class QueueWaits {
   readonly #now: number;
 
   constructor(tables: JobTables, name: string, now: number) {
-    const [settings, state] = [tables.jobRows.value(settingsKey(name)), tables.jobRows.value(stateKey(name))];
     this.#tables = tables;
     this.#now = now;
-    this.#queue = {
-      name,
-      settings: settings === null ? defaultSettings : readSettings(settings),
-      state: state === null ? newQueue : readQueue(state),
-    };
+    this.#queue = storedQueue(tables, name);
   }
 
   record(job: JobName): JobRecord | null {
@@ -40,15 +35,16 @@ export class QueueWaits {
     const { jobOrder } = this.#tables;
     const { name, state } = this.#queue;
     if (state.waiting === 0) return null;
-    const lasting = this.#paused() ?? this.#refused();
-    if (lasting !== null) return { ...lasting, queue: name };
+    const canStart = nextStartAt(jobOrder, this.#queue) <= this.#now;
+    const ofAll = this.#paused() ?? this.#refused() ?? (canStart ? this.#ofWorkers() : null);
+    if (ofAll !== null) return { ...ofAll, queue: name };
     const groups = (["groups", "limited", "resting", "parked"] as const).map((list) => jobOrder.first(name, list));
     const firsts = groups.map((group) => group && jobOrder.first(name, "ready", group.name));
     const waits = [...firsts, jobOrder.first(name, "delayed")].flatMap((first) => {
       const record = first && this.record(first.name);
       return first && record ? [this.#ofJobAlone(first.name, record, jobId(name, first.name))] : [];
     });
-    // If one of these jobs has no reason of its own, the queue's limits or its workers are the cause.
+    // If one of these jobs has no reason of its own, the queue's limits are the cause.
     const own = waits.includes(null) ? null : waits.toSorted((a, b) => (a?.until ?? 0) - (b?.until ?? 0))[0];
     return { ...(own ?? this.#limited() ?? this.#ofWorkers()), queue: name };
   }
@@ -79,9 +75,10 @@ export class QueueWaits {
   #refused(): Wait | null {
     const { name, state } = this.#queue;
     if (state.pushBackoff === null) return null;
-    const [{ until }, error] = [state.pushBackoff, briefly(state.pushBackoff.message)];
+    const [{ until, pauseMs }, error] = [state.pushBackoff, briefly(state.pushBackoff.message)];
     const message = `The push URL of the queue ${name} refuses jobs. The next try is due at ${timeText(until)}. The last one failed: ${error}`;
-    return { reason: "push-refused", stalled: true, until, error, message };
+    // The pause doubles with each refusal, so a long one shows that the URL keeps refusing.
+    return { reason: "push-refused", ...stalledAfter(pauseMs), until, error, message };
   }
 
   #ofJobAlone(job: JobName, record: JobRecord, id: string): Wait | null {
@@ -157,23 +154,20 @@ export class QueueWaits {
       return { reason: "delivery", message: `The jobs of the queue ${name} are pushed to its URL in turn.` };
     // `claimableAt` is 0 if the queue has not changed since version 0.3.0.
     const at = Math.min(state.claimableAt, this.#now);
-    const [since, sinceText] = at === 0 ? [{}, ""] : [{ since: at }, ` since ${timeText(at)}`];
+    const [since, sinceText] = at === 0 ? [{}, " recently"] : [{ since: at }, ` since ${timeText(at)}`];
     if (state.running > 0) {
-      const message = `All workers of the queue ${name} are busy: they hold ${jobsText(state.running)}, and none has asked for another${sinceText}.`;
+      const message = `The workers of the queue ${name} hold ${jobsText(state.running)}, and none has asked for another${sinceText}.`;
       return { reason: "workers-busy", ...since, message };
     }
     if (this.#now - at < limits.jobs.noWorkerMs)
       return { reason: "ready", ...since, message: `The queue ${name} has a job for the next worker that asks.` };
     const handler = settings.declared === null ? "" : " The queue had a handler, but no Worker declares it now.";
     const message = `No worker has asked the queue ${name} for a job${sinceText}.${handler}`;
-    return {
-      reason: "no-worker",
-      ...since,
-      ...(this.#now - at >= limits.jobs.stalledMs && { stalled: true }),
-      message,
-    };
+    return { reason: "no-worker", ...since, ...stalledAfter(this.#now - at), message };
   }
 }
+
+const stalledAfter = (ms: number): Pick<Wait, "stalled"> => (ms >= limits.jobs.stalledMs ? { stalled: true } : {});
 
 const rateText = ({ jobs, perMs }: StartRate, until: number): string =>
   `is at its rate limit of ${jobsText(jobs)} in ${perMs / 1000} s until ${timeText(until)}.`;

@@ -52,8 +52,23 @@ describe("the time since which no worker has asked", () => {
     jobs.now += 20_000;
     jobs.report(job, token, beat);
     expect(ofQueue(jobs)).toMatchObject({ reason: "workers-busy", since });
+  });
+
+  it("[J51] begins again with a report, because that worker is about to ask", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({}, {});
+    const { token } = jobs.claim();
+    jobs.now += 20_000;
     jobs.report(job, token, done());
-    expect(ofQueue(jobs)).toMatchObject({ reason: "no-worker", since });
+    expect(ofQueue(jobs)).toMatchObject({ reason: "ready", since: jobs.now });
+  });
+
+  it("[J51] is not stored by a claim that finds no job after the upgrade", () => {
+    const jobs = new Jobs().beforeUpgrade().upgrade(logSemantics.largeValues);
+    jobs.add({ delayMs: 60_000 });
+    const { revision } = jobs.upgrade().store;
+    jobs.claim();
+    expect(jobs.store.revision).toBe(revision);
   });
 
   it("[J51] is not before the end of a pause or a delay, during which an idle worker may have asked", () => {
@@ -83,7 +98,7 @@ describe("the time since which no worker has asked", () => {
     jobs.add({});
     expect([jobs.state.claimableAt, ofQueue(jobs)]).toEqual([0, undefined]);
     jobs.upgrade();
-    expect(ofQueue(jobs)).toMatchObject({ message: "No worker has asked the queue encode for a job." });
+    expect(ofQueue(jobs)).toMatchObject({ message: "No worker has asked the queue encode for a job recently." });
   });
 });
 
@@ -152,7 +167,44 @@ describe("a job and its queue", () => {
     const [job = "", other] = jobs.add({}, {});
     jobs.report(job, jobs.claim().token, { type: "refused", message: "503", counts: true, afterMs: 9000 });
     for (const wait of [ofJob(jobs, job), ofJob(jobs, other), ofQueue(jobs)])
-      expect(wait).toMatchObject({ reason: "push-refused", stalled: true, error: "503", until: jobs.now + 9000 });
+      expect(wait).toMatchObject({ reason: "push-refused", error: "503", until: jobs.now + 9000 });
+  });
+
+  it("[J50] count as stalled only after the push URL has refused for a while", () => {
+    const jobs = new Jobs();
+    jobs.update({ push });
+    const [job = ""] = jobs.add({});
+    const stalled = Array.from({ length: 5 }, () => {
+      jobs.now = ofQueue(jobs)?.until ?? jobs.now;
+      jobs.report(job, jobs.claim().token, { type: "refused", message: "429", counts: false, afterMs: null });
+      return ofQueue(jobs)?.stalled === true;
+    });
+    expect(stalled).toEqual([false, false, false, false, true]);
+  });
+
+  it("[J50] do not blame a group while a delayed job of another group is due", () => {
+    const jobs = new Jobs();
+    jobs.update({ ratePerGroup: { jobs: 1, perMs: 3_600_000 } });
+    const [job = ""] = jobs.add({ group: "ada" }, { group: "ada", delayMs: 1000 }, { group: "bob", delayMs: 2000 });
+    jobs.report(job, jobs.claim().token, done());
+    jobs.now += 60_000;
+    expect(ofQueue(jobs)).toMatchObject({ reason: "no-worker", stalled: true });
+  });
+
+  it("[J50] name the wait that ends first", () => {
+    const jobs = new Jobs();
+    jobs.update({ ratePerGroup: { jobs: 1, perMs: 3_600_000 } });
+    jobs.add({ group: "ada" }, { group: "ada" }, { group: "bob", delayMs: 2000 });
+    jobs.claim();
+    expect(ofQueue(jobs)).toMatchObject({ reason: "delay", until: jobs.now + 2000 });
+  });
+
+  it("[J50] do not quote an error from before a client's retry", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({});
+    failNext(jobs, { retry: false });
+    jobs.change("retry", job);
+    expect(ofJob(jobs, job)).not.toHaveProperty("error");
   });
 
   it("[J50] name the running job that the job has replaced", () => {

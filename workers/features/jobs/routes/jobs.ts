@@ -22,7 +22,6 @@ import { historyField, historyOf } from "./job-history.ts";
 import { jobFields, jobIn, jobStateSchema, jobToJson } from "./job-json.ts";
 import { idIn, requestPartsOf } from "./requests.ts";
 import { whyJobsWait } from "../waiting.ts";
-import { waitingJson } from "./waiting-json.ts";
 
 const jobSchema = named("Job", fields({ ...jobFields, history: historyField, revision: revisionField }));
 const changedSchema = named(
@@ -126,13 +125,9 @@ async function get({ request, params, query, context }: Call<typeof getRoute>): 
     waitMs === 0
       ? await jobs.jobNamed(context, consistencyIn(query), queue, job)
       : await jobs.jobEnded(context, queue, job, { until: context.now() + waitMs, signal: request.signal });
-  const waiting = waitingJson((await whyJobsWait(context, found.revision, [found.job])).get(job));
+  const waiting = (await whyJobsWait(context, found.revision, [found.job])).get(job);
   const history = await historyOf(context, found.job, found.revision);
-  return jsonResponse(
-    { ...jobToJson(found.job), ...waiting, ...history, revision: found.revision },
-    200,
-    found.headers,
-  );
+  return jsonResponse({ ...jobToJson(found.job), waiting, ...history, revision: found.revision }, 200, found.headers);
 }
 
 async function change(

@@ -37,7 +37,6 @@ import {
 import { onName } from "../../../../src/tokens/needs.ts";
 import { foreignCursor } from "../../../http/routing/cursors.ts";
 import { whyJobsWait } from "../waiting.ts";
-import { waitingJson } from "./waiting-json.ts";
 
 const path = "/queues/{queue}/jobs";
 const segments = { queue: resourceSegment("a queue") };
@@ -156,7 +155,7 @@ async function list({ params, query, context }: Call<typeof listRoute>): Respond
     const { jobs: found, revision, headers } = await jobWithKey(context, consistencyIn(query), queue, key);
     const matching = found.filter(({ record }) => record.state === (state ?? record.state));
     const waits = await whyJobsWait(context, revision, matching);
-    const shown = matching.map((one) => ({ ...jobToJson(one), ...waitingJson(waits.get(one.job)) }));
+    const shown = matching.map((one) => ({ ...jobToJson(one), waiting: waits.get(one.job) }));
     return jsonResponse({ jobs: shown, cursor: null, revision }, 200, headers);
   }
   const which = state ?? "waiting";
@@ -168,7 +167,7 @@ async function list({ params, query, context }: Call<typeof listRoute>): Respond
   const { jobs: found, next, revision, headers } = await jobs.listJobs(context, consistencyIn(query), wanted);
   const cursor = cursorOf(revision, next === null ? null : name + next);
   const waits = await whyJobsWait(context, revision, found);
-  const listed = found.map((one) => ({ ...listedJobToJson(one), ...waitingJson(waits.get(one.job)) }));
+  const listed = found.map((one) => ({ ...listedJobToJson(one), waiting: waits.get(one.job) }));
   return jsonResponse({ jobs: listed, cursor, revision }, 200, headers);
 }
 

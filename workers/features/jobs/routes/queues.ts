@@ -30,7 +30,6 @@ import { onName } from "../../../../src/tokens/needs.ts";
 import { visiblePage, type PageWanted } from "../visible-pages.ts";
 import { lookingUpQueues } from "../permissions.ts";
 import { whyQueuesWait } from "../waiting.ts";
-import { waitingJson } from "./waiting-json.ts";
 
 const path = "/queues/{queue}";
 const segments = { queue: resourceSegment("a queue") };
@@ -205,7 +204,7 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
   const waits = await whyQueuesWait(context, revision, queues, declarations);
   const listed = queues.map((one) => ({
     ...queueToJson(one, declarations),
-    ...waitingJson(waits.get(one.name)),
+    waiting: waits.get(one.name),
     ...(query.get(throughputParameter) === true && { throughput: throughputToJson(one.state, context.clock()) }),
     ...(times && { oldestReadyAt: times.get(one.name) ?? null }),
   }));
@@ -220,7 +219,7 @@ async function show({ params: { queue }, query, context }: Call<typeof showRoute
   const waits = await whyQueuesWait(context, revision, [found], declarations);
   const shown = {
     ...queueToJson(found, declarations),
-    ...waitingJson(waits.get(queue)),
+    waiting: waits.get(queue),
     ...(query.get(throughputParameter) === true && { throughput: throughputToJson(found.state, context.clock()) }),
   };
   return jsonResponse({ ...shown, oldestReadyAt, revision }, 200, headers);

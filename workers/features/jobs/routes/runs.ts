@@ -33,7 +33,6 @@ import { partSchema, runChangedSchema, runFields, partToJson, runToJson, stepToJ
 import { stepSchema, stepsToJson } from "./workflow-json.ts";
 import { demandSteps, onQueuesOfSteps } from "../permissions.ts";
 import { waitOfRun, whyStepsWait } from "../waiting.ts";
-import { waitingJson } from "./waiting-json.ts";
 
 const path = "/runs/{id}";
 const segments = {
@@ -221,7 +220,7 @@ async function show({ request, params, query, context }: Call<typeof showRoute>)
   const steps = Object.fromEntries(
     run.steps.map((step) => [
       step.definition.name,
-      { ...stepToJson(step, results.get(step)), ...waitingJson(waitOfStep(waits, step)) },
+      { ...stepToJson(step, results.get(step)), waiting: waitOfStep(waits, step) },
     ]),
   );
   const input = parseWithDigits(run.input);
@@ -231,7 +230,7 @@ async function show({ request, params, query, context }: Call<typeof showRoute>)
   return jsonResponse(
     {
       ...runToJson(run.name, run.record),
-      ...waitingJson(waitOfRun(waits)),
+      waiting: waitOfRun(waits),
       input,
       steps,
       ...definition,
@@ -262,7 +261,7 @@ async function showStep({ params, query, context }: Call<typeof stepRoute>): Res
   return jsonResponse(
     {
       ...stepToJson(step, results.get(step)),
-      ...waitingJson(waitOfStep(waits, step)),
+      waiting: waitOfStep(waits, step),
       parts,
       cursor: cursorOf(revision, next),
       revision,

@@ -1,6 +1,6 @@
 /** The member `waiting` of jobs, queues, runs and steps. */
 import * as v from "valibot";
-import { waitReasons, type Wait } from "../../../../src/store/jobs/waits/wait.ts";
+import { waitReasons } from "../../../../src/store/jobs/waits/wait.ts";
 import { about, fields, integer, named } from "../../../http/bodies/schemas.ts";
 
 const optionalText = (meaning: string) => about(meaning, v.optional(v.string()));
@@ -23,6 +23,3 @@ const waitingSchema = named(
 );
 
 export const waitingField = about("Why it waits", v.optional(waitingSchema));
-
-export const waitingJson = (waiting: Wait | undefined): { readonly waiting?: Wait } =>
-  waiting === undefined ? {} : { waiting };

@@ -18,7 +18,6 @@ import { change } from "../jobs.ts";
 import { defineWorkflow } from "../workflows.ts";
 import { listRuns, runWithKey } from "../runs.ts";
 import { waitOfRun, whyStepsWait } from "../waiting.ts";
-import { waitingJson } from "./waiting-json.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import {
   readResponseHeaders,
@@ -338,7 +337,7 @@ async function showRuns({ params, query, context }: Call<typeof runsRoute>): Res
   const waits = await whyStepsWait(context, revision, workflow, running);
   const runs = matching.map(({ run, record }) => ({
     ...runToJson({ workflow, run }, record),
-    ...waitingJson(waitOfRun(waits.get(run))),
+    waiting: waitOfRun(waits.get(run)),
   }));
   return jsonResponse({ runs, cursor: cursorOf(revision, found.next), revision }, 200, headers);
 }

@@ -71,7 +71,9 @@ async function attention({ query, context, env }: Call<typeof attentionRoute>): 
   const ofServer = isOperator ? serverItems({ ...status, warnings: [...status.warnings, ...warnings] }) : [];
   const longWaitMs = 1000 * (query.get(longWaitParameter) ?? limits.requests.longWaitSeconds);
   const { items, ...source } = await readData(context, status, longWaitMs);
-  const all = [...(isOperator || hasMajority(status) ? ofServer : [noMajority]), ...items];
+  // Without a majority, a worker that asks gets no job. Its queue would blame the worker.
+  const ofData = hasMajority(status) ? items : items.filter(({ kind }) => kind !== "stalled-queue");
+  const all = [...(isOperator || hasMajority(status) ? ofServer : [noMajority]), ...ofData];
   const json = {
     items: ranked(all).map((item) => ({ ...item, command: inNamespace(item.command, context.namespace) })),
     filtered: !rights.every((right) => may(context, onAll(right))),

@@ -156,6 +156,14 @@ it("names a lost majority first, and still reads the replica that is left", asyn
   expect(namesOf(limited)).toEqual(["no-majority undefined"]);
 });
 
+it("blames no worker while the majority is lost", async () => {
+  const site = new Site();
+  await site.root.must("POST /queues/mail/jobs", { data: 1 });
+  await site.store.pass(60_000);
+  site.down.add("wnam").add("enam");
+  expect(namesOf(await attentionOf(site.root))).not.toContain("stalled-queue mail");
+});
+
 it("lists a backup that is older than a day, and each warning of the status", () => {
   const statusAfter = (hours: number) => ({
     ...{ acceptors: [], replicas: [], warnings: ["a disk is full"] },
