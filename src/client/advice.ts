@@ -4,7 +4,8 @@ import type { ErrorCode, SynodError } from "./error.ts";
 const wrongPath = "Check that the url is Synod's address without a route such as /kv, and that Synod is up to date";
 
 const adviceByCode: Readonly<Partial<Record<ErrorCode, string>>> = {
-  "precondition-failed": 'Read the key again and retry, or pass { orElse: "null" } to get null instead of this error',
+  "precondition-failed":
+    'Read the key again and retry. Outside a batch, { orElse: "null" } gives null instead of this error',
   "not-elected": "Leave out `wait` to wait until this candidate is elected",
   "lock-lost": "Stop the work that needs it, and take it again. Its `signal` tells when it is lost",
   "attempt-lost": "Return from the handler. `job.signal` tells when an attempt must stop",

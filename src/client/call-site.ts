@@ -5,13 +5,17 @@
  */
 import { adviceFor } from "./advice.ts";
 import { SynodError } from "./error.ts";
+import type { Operation } from "./keys/operation.ts";
+import { decodeValue } from "./keys/value.ts";
 
 type Method = (this: object, ...args: unknown[]) => unknown;
 
 /** V8's `Error`. Other engines may lack the function. */
-const engine = Error as { captureStackTrace?: (target: object, below: Method | Fail) => void };
+const engine = Error as { captureStackTrace?: (target: object, below: object) => void };
 
 type Fail = (error: unknown) => never;
+/** @param part names the operation within the call. */
+type Locate = (error: SynodError, part?: string) => SynodError;
 
 /**
  * Recording a stack costs a tenth of a call that shares its request, so only this many calls in a second record theirs.
@@ -60,22 +64,44 @@ export function traceMethods(target: object, ...internal: readonly string[]): vo
 }
 
 function traced(name: string, method: Method): Method {
+  const returnsErrors = name === "batch" || name === "limit";
   const wrapper: Method = function (...args) {
-    const site = mayRecord() ? stackBelow(wrapper) : undefined;
+    let site = mayRecord() ? stackBelow(wrapper) : undefined;
+    const locate = (top: object, error: SynodError, part = ""): SynodError =>
+      located(originals.get(error) ?? error, callText(this, name, args[0]) + part, (site ??= stackBelow(top)));
     const fail: Fail = (error) => {
       if (!SynodError.is(error) || kept.has(error) || args.some((one) => isReasonOf(one, error))) throw error;
-      throw located(originals.get(error) ?? error, callText(this, name, args[0]), site ?? stackBelow(fail));
+      throw locate(fail, error);
     };
+    const succeed = (value: unknown): unknown =>
+      withErrorsLocated(value, args[0], (error, part) => locate(succeed, error, part));
     try {
       const result = method.apply(this, args);
       return result instanceof Promise
-        ? result.then(undefined, fail)
+        ? result.then(returnsErrors ? succeed : undefined, fail)
         : followed(result, callText(this, name, args[0]), fail);
     } catch (error) {
       return fail(error);
     }
   };
   return Object.defineProperties(wrapper, { name: { value: name }, length: { value: method.length } });
+}
+
+/** Covers the errors that are not thrown: those in the results of `batch`, and the member `error` of `limit`. */
+function withErrorsLocated(result: unknown, operations: unknown, locate: Locate): unknown {
+  if (Array.isArray(result)) {
+    const partAt = (at: number): string => `: ${operationText((operations as readonly Operation<unknown>[])[at])}`;
+    return result.map((one: unknown, at) => (SynodError.is(one) ? locate(one, partAt(at)) : one));
+  }
+  const { error } = result as { readonly error?: unknown };
+  return SynodError.is(error) ? { ...(result as object), error: locate(error) } : result;
+}
+
+/** Such as `op.put("a")`. */
+function operationText(operation: Operation<unknown> | undefined): string {
+  const [verb, fields] = Object.entries(operation?.body ?? {})[0] ?? [];
+  const { key = "", keyEncoding } = Object(fields) as { readonly key?: string; readonly keyEncoding?: "base64" };
+  return `op.${verb}(${nameText(decodeValue(key, keyEncoding), "")})`;
 }
 
 /** Also covers the later errors of what a method has returned: a loop, a worker, or an object with further methods. */
@@ -105,7 +131,7 @@ function mayRecord(): boolean {
   return true;
 }
 
-function stackBelow(top: Method | Fail): { readonly stack?: unknown } {
+function stackBelow(top: object): { readonly stack?: unknown } {
   const site = {};
   engine.captureStackTrace?.(site, top);
   return site;

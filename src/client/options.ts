@@ -87,9 +87,14 @@ function describe(value: unknown): string {
   return Object(value) === value || typeof value === "bigint" ? `a value of the type ${kindOf(value)}` : String(value);
 }
 
+/** The arguments in which a mistake may put an API token, as `new Synod(url, token)` does. Messages do not quote them. */
+const secretArguments = /^Synod: (the options|token|headers)$/;
+
 /** @param what the argument, such as "the revision". @throws {SynodError} `invalid-argument` */
 export function checkArgument(what: string, value: unknown, [expected, holds]: Rule): void {
-  if (!holds(value)) throw invalid(`${what} must be ${expected}, not ${describe(value)}${remedyFor(what, value)}`);
+  if (holds(value)) return;
+  const given = value && secretArguments.test(what) ? `a value of the type ${kindOf(value)}` : describe(value);
+  throw invalid(`${what} must be ${expected}, not ${given}${remedyFor(what, value)}`);
 }
 
 /**

@@ -21,7 +21,8 @@ function nameOn(platform: Platform): string {
   const id = (): string => newIdentity().slice(-6);
   if (isInWorker()) return `worker:${id()}`;
   const pid = platform.process?.pid;
-  return pid === undefined ? `browser:${id()}` : `${hostOn(platform) ?? "process"}:${pid}`;
+  // Without a host name the process id is not enough, because it is 1 in most containers.
+  return pid === undefined ? `browser:${id()}` : `${hostOn(platform) ?? `process-${id()}`}:${pid}`;
 }
 
 function hostOn({ process, Deno }: Platform): string | undefined {

@@ -121,11 +121,7 @@ export class Store {
   async deletePrefix(prefix: Bytes, given: CallOptions = {}): Promise<PrefixDeleted> {
     const options = knownOptions("deletePrefix", given, callRules);
     // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
-    const transaction = { then: [{ delete: prefixFields(prefix) }] };
-    const { results, revision } = await sendTxn(this.#transport, transaction, {
-      fence: this.#fence,
-      signal: options.signal,
-    });
+    const { results, revision } = await this.txn({ then: [{ delete: prefixFields(prefix) }] }, options);
     const [result] = results ?? [];
     return { deleted: result !== undefined && "delete" in result ? result.delete.deleted : 0, revision };
   }

@@ -104,7 +104,8 @@ export class Hold {
 
   #lose(why: string, cause?: unknown): void {
     const { lost, title } = this.#grant;
-    if (!this.#isWatched) warnOfFailure(`${title} is lost, and nothing reads its signal`, why);
+    if (!this.#isWatched && this.#releasing === null)
+      warnOfFailure(`${title} is lost, and nothing reads its signal`, why);
     this.#renewal.end(new SynodError(lost, `${title} is lost: ${why}`, { cause }));
   }
 

@@ -58,6 +58,9 @@ export class Transport {
     this.#through = binding ?? (given === undefined ? Transport : null);
     this.#base = baseOf(url);
     this.#prefix = namespace === undefined ? "" : `/ns/${segment(namespace, "a namespace")}`;
+    // The error of `fetch` would quote the value, which may be a secret.
+    const broken = Object.keys(headers).find((name) => /\S\s*[\r\n]\s*\S/.test(headers[name] ?? ""));
+    if (broken !== undefined) throw invalid(`the header ${broken} must not contain a line break`);
     this.#headers = token === undefined ? headers : { ...headers, authorization: `Bearer ${apiTokenIn(token)}` };
     if (!(timeout > 0)) throw invalid(`timeout must be a number of seconds above 0, not ${timeout}`);
     this.timeoutMs = timeout * 1000;
@@ -255,10 +258,13 @@ export function segment(name: string, what: string): string {
   return encodeURIComponent(name);
 }
 
+/** A host name with at most a scheme and a port. Any other text in the place of the url may contain a secret. */
+const plainAddress = /^(?=.*[.:]|localhost$)([a-z]+:\/\/)?[a-z\d.-]*(:\d+)?\/?$/;
+
 function baseOf(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null;
   if (url === null || !/^https?:$/.test(url.protocol)) {
-    const fault = text ? `"${text}" is wrong` : "is missing";
+    const fault = text ? `${plainAddress.test(text) ? `"${text}" ` : ""}is wrong` : "is missing";
     const more = text ? "" : ". If it comes from a variable such as SYNOD_URL, set that";
     throw invalid(`the url ${fault}: pass an address with http:// or https://, such as "https://synod.example"${more}`);
   }

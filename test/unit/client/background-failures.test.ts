@@ -78,6 +78,16 @@ describe("a handler of a pushed job", () => {
   });
 });
 
+it("a refused write through a released lock is not logged as a loss", async () => {
+  const { client } = scripted((request, count) =>
+    request.line.includes("/locks/") ? { name: "a", token: 2 } : refuse(412, "lock-lost")(request, count),
+  );
+  const lock = await client.lock("released");
+  await lock.release();
+  await expect(lock.put("a", "1")).rejects.toMatchObject({ code: "lock-lost" });
+  expect(console.warn).not.toHaveBeenCalled();
+});
+
 describe("an outage", () => {
   it("of a worker is logged once a minute", async () => {
     scripted(broken).client.work("mail", { sigterm: false }, () => 1);

@@ -1,7 +1,17 @@
 /** Errors name the call and a remedy, and their stack begins at the caller. */
 import { describe, expect, it, vi } from "vitest";
-import { json, Synod, SynodError, type Fetch } from "../../../src/client/index.ts";
-import { batchOf, broken, refuse, scripted, silent, useVirtualTime, within, written } from "./scripted-server.ts";
+import { json, op, Synod, SynodError, type Fetch } from "../../../src/client/index.ts";
+import {
+  batchOf,
+  broken,
+  problemOf,
+  refuse,
+  scripted,
+  silent,
+  useVirtualTime,
+  within,
+  written,
+} from "./scripted-server.ts";
 
 useVirtualTime();
 
@@ -46,6 +56,13 @@ describe("the stack of an error begins at the caller", () => {
     ['service("s").pick()', async (synod) => synod.service("s").pick()],
     ['watch({ prefix: "p" })', async (synod) => synod.watch({ prefix: "p" }).next()],
     ["leases()", async (synod) => synod.leases().next()],
+    ["limits()", async (synod) => synod.limits().next()],
+    ['add("c")', async (synod) => synod.add("c", 1)],
+    ['once("o")', async (synod) => synod.once("o", { ttl: 1 }, () => 1)],
+    ['limit("l")', async (synod) => synod.limit("l", { limit: 1, per: 1 })],
+    ['peekLimit("l")', async (synod) => synod.peekLimit("l", { limit: 1, per: 1 })],
+    ['resetLimit("l")', async (synod) => synod.resetLimit("l")],
+    ['workflow("w").find("k")', async (synod) => synod.workflow("w").find("k")],
     ['deletePrefix("p")', async (synod) => synod.deletePrefix("p")],
     ['get("t")', async (synod) => synod.transact(async (transaction) => transaction.get("t"))],
     ['work("q")', async (synod) => synod.work("q", { sigterm: false }, () => 1).finished],
@@ -58,6 +75,55 @@ describe("the stack of an error begins at the caller", () => {
     );
     expect(topOf(error)).toContain("call-site.test.ts");
   });
+});
+
+describe("an error in a result names its call, and begins at the caller", () => {
+  it("in a batch", async () => {
+    const refused = { status: 403, problem: problemOf(403, "forbidden", { detail: "no" }) };
+    const { client } = scripted(() => ({ results: [written, refused, refused] }));
+    const results = await client.batch([op.put("a", "1"), op.delete("b"), op.add(new TextEncoder().encode("ü"), 1)]);
+    expect(results).toMatchObject([
+      { revision: written.revision },
+      { code: "forbidden", message: expect.stringMatching(/^batch\(\): op.delete\("b"\): no/) as unknown },
+      { code: "forbidden", message: expect.stringMatching(/^batch\(\): op.add\("ü"\): no/) as unknown },
+    ]);
+    expect(topOf(results[1])).toContain("call-site.test.ts");
+  });
+
+  it("of a rate limit that cannot be reached", async () => {
+    const taking = scripted(broken).client.limit("l", { limit: 1, per: 1, ifUnreachable: "allow" });
+    await vi.advanceTimersByTimeAsync(20_000);
+    const { allowed, error } = await taking;
+    expect([allowed, messageOf(error)]).toEqual([true, expect.stringMatching(/^limit\("l"\): /)]);
+    expect(topOf(error)).toContain("call-site.test.ts");
+  });
+});
+
+it("an error keeps the cause that `fetch` has thrown", async () => {
+  const error = await within(20_000, scripted(broken).client.get("a"));
+  expect(error).toMatchObject({ code: "network", cause: expect.any(Error) as unknown });
+});
+
+it("a spy on `txn` sees `deletePrefix`", async () => {
+  const { client } = scripted(refuse(403, "forbidden"));
+  const txn = vi.spyOn(client, "txn");
+  await within(0, client.deletePrefix("p"));
+  expect(txn).toHaveBeenCalledOnce();
+});
+
+it.each<readonly unknown[]>([
+  ["http://synod.test", "hush"],
+  ["hush"],
+  ["synod.test?token=hush"],
+  ["me:hush@synod.test"],
+  ["wss://me:hush@synod.test"],
+  ["https://me:hush@synod.test"],
+  ["http://synod.test", { headers: "Bearer hush" }],
+  ["http://synod.test", { headers: { authorization: "Bearer hush\nx" } }],
+])("the constructor refuses %j %j without printing the secret", (...args) => {
+  const construct = (): unknown => Reflect.construct(Synod, args);
+  expect(construct).toThrow(SynodError);
+  expect(construct).not.toThrow("hush");
 });
 
 it("an error that the user's callback throws is not replaced", async () => {
