@@ -1,6 +1,8 @@
 /** Recognises common mistakes in arguments, so that an error or a warning can name the remedy. */
 import { warnOnce } from "./warning.ts";
 
+const durations = ["ttl", "wait", "delay", "timeout", "per", "lockTtl"];
+
 const isPromise = (value: unknown): boolean => value instanceof Promise;
 
 /**
@@ -35,14 +37,14 @@ function findRemedy(what: string, value: unknown): string | null {
   if (what.endsWith(": lease") && "id" in fields) return "pass lease.id";
   if (what.endsWith(": signal") && "signal" in fields) return "pass controller.signal";
   if (what.endsWith(": if") && typeof value === "number") return `pass { if: { revision: ${value} } }`;
-  if (!/: (ttl|wait|delay|timeout|per|lockTtl)$/.test(what) || value === undefined) return null;
+  if (!durations.some((name) => what.endsWith(`: ${name}`)) || value === undefined) return null;
   return value instanceof Date ? "pass the seconds from now" : "pass a whole number of seconds";
 }
 
 /** Warns of a duration such as 30000. Few people mean 8 h 20 min by that, but they may, so it is not refused. */
 export function warnOfMilliseconds(method: string, name: string, value: number): void {
   const isRound = value > 0 && value <= 600_000 && value % 1000 === 0 && value % 3600 !== 0;
-  if (isRound && ["ttl", "wait", "delay", "timeout", "per", "lockTtl"].includes(name))
+  if (isRound && durations.includes(name))
     warnOnce(
       `${method}: ${name} is in seconds, so ${value} is ${Math.round(value / 60)} min: did you mean ${value / 1000}?`,
     );

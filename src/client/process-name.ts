@@ -17,7 +17,7 @@ let known: string | undefined;
 /** `HOST:PID`. Workers and browsers have neither, and get a random id for the isolate or the page. */
 export const processName = (): string => (known ??= nameOn(globalThis as Platform));
 
-function nameOn(platform: Platform): string {
+export function nameOn(platform: Platform): string {
   const id = (): string => newIdentity().slice(-6);
   if (isInWorker()) return `worker:${id()}`;
   const pid = platform.process?.pid;
