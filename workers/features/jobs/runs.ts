@@ -121,5 +121,5 @@ export async function runWithKey(
   if (run === undefined) return { runs: [], next: null, ...at };
   const found = await readJobRecords(context, at.revision, [runKey({ workflow, run })]);
   const runs = [...found.entries.values()].map(({ value }) => ({ run, record: runForm.read(value) }));
-  return { runs: runs.filter(({ record }) => record.deletedTo === null), next: null, ...at };
+  return { runs, next: null, ...at };
 }
