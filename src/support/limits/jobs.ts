@@ -72,7 +72,7 @@ export const jobLimits = {
   /** After a job could have started, a worker that already asks has taken it within this time, in ms. */
   noWorkerMs: 1000,
   /** A queue is stalled after this time without a worker, or at this pause of pushes, in ms. A restart takes less. */
-  stalledMs: 10_000,
+  queueStalledMs: 10_000,
   /** The part of an error that the reason of a wait quotes, in characters. */
   waitErrorCharacters: 200,
   /** The open jobs of a step that are read to find one that waits. */

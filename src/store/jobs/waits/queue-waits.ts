@@ -167,7 +167,7 @@ export class QueueWaits {
   }
 }
 
-const stalledAfter = (ms: number): Pick<Wait, "stalled"> => (ms >= limits.jobs.stalledMs ? { stalled: true } : {});
+const stalledAfter = (ms: number): Pick<Wait, "stalled"> => (ms >= limits.jobs.queueStalledMs ? { stalled: true } : {});
 
 const rateText = ({ jobs, perMs }: StartRate, until: number): string =>
   `is at its rate limit of ${jobsText(jobs)} in ${perMs / 1000} s until ${timeText(until)}.`;

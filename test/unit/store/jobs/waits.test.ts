@@ -30,7 +30,7 @@ describe("the time since which no worker has asked", () => {
     jobs.now += limits.jobs.noWorkerMs;
     expect(ofQueue(jobs)).toMatchObject({ reason: "no-worker", since });
     expect(ofQueue(jobs)).not.toHaveProperty("stalled");
-    jobs.now += limits.jobs.stalledMs;
+    jobs.now += limits.jobs.queueStalledMs;
     jobs.add({ priority: 9 }, { delayMs: 5 });
     jobs.update({ attempts: 3 });
     expect(ofQueue(jobs)).toMatchObject({ reason: "no-worker", since, stalled: true, queue });
