@@ -42,7 +42,8 @@ async function lost(): Promise<{ readonly ns: string; readonly token: number; re
 const stateOf = async (ns: string): Promise<readonly unknown[]> => [
   await jsonIn(await get(`${ns}/kv`)),
   (await jsonIn(await get(`${ns}/services`)))["services"],
-  (await jsonIn(await get(`${ns}/locks/deploy`)))["holder"],
+  // The time that the holder has left decreases between two reads.
+  { ...((await jsonIn(await get(`${ns}/locks/deploy`)))["holder"] as object), remaining: null },
   ((await jsonIn(await get(`${ns}/leases`)))["leases"] as readonly { readonly id: string }[]).map(({ id }) => id),
 ];
 

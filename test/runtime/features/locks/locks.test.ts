@@ -115,7 +115,7 @@ describe("POST /locks/{name}", () => {
     await new Promise((resolve) => {
       setTimeout(resolve, 3_000);
     });
-    expect((await shown(ns)).waiting).toEqual(before.waiting);
+    expect((await shown(ns)).waiting).toEqual([{ ...before.waiting[0], remaining: expect.any(Number) as number }]);
     await release(ns, token);
     expect(await taken(await waiting)).toBe(before.waiting[0]?.token);
   });
