@@ -26,7 +26,7 @@ const longest =
  * The files of `processes` in `npm test`: one server each, no faults, no outside programs. `npm run test:long` has all
  * others. `scripts/test.ts` sets `SYNOD_TESTS`; without it every file can be run.
  */
-const quick = ["test/processes/{api,cli,documentation,output,refused-bodies,released-*,start}.test.ts"];
+const quick = ["test/processes/{api,cli,documentation,manual,output,refused-bodies,released-*,start}.test.ts"];
 const all = ["test/{processes,interop}/**/*.test.ts"];
 /** The files of `runtime` in `npm run test:long`. The table of permissions creates a namespace for each route. */
 const longInRuntime = [

@@ -2,12 +2,11 @@
  * Runs the commands of the README and the tutorial, and compares the documented answers. Runs the tutorial's programs,
  * and their Python forms, with lost answers, killed processes and broken connections.
  */
-import { execFile, execFileSync, spawn, type ChildProcess } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
-import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { launch, type Launched } from "../released/launch.ts";
 import { lossyProxy, type LossyProxy } from "./support/lossy-proxy.ts";
@@ -62,14 +61,6 @@ describe.each(["README.md", tutorial])("the commands of %s", (page) => {
       }
     }
   });
-});
-
-it("the README's program takes a lock and does a job", async () => {
-  const program = programsOf("README.md").get("first.ts") ?? "";
-  writeFileSync(join(directory, "first.ts"), program.replace("http://127.0.0.1:8787", namespace("first")));
-  const { stdout } = await promisify(execFile)(process.execPath, ["first.ts"], { cwd: directory });
-  expect(stdout).toBe("sent to ada@example.com\n");
-  expect(await (await fetch(`${namespace("first")}/kv/version`)).text()).toBe("42");
 });
 
 it("the tutorial's worker does a job", async () => {

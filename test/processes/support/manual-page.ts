@@ -1,5 +1,5 @@
 /** Reads a page of the manual: its programs, and its commands with the answers that their comments state. */
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -15,6 +15,12 @@ export interface Command {
   /** Each of them must be in the answer. */
   readonly stated: readonly string[];
 }
+
+/** The pages that users read. */
+export const manualPages: readonly string[] = globSync(
+  ["README.md", "docs/*.md", "docs/{guides,reference,operating}/*.md"],
+  { cwd: root },
+).toSorted();
 
 export function blocksOf(page: string): readonly Block[] {
   const text = readFileSync(resolve(root, page), "utf8");
@@ -43,4 +49,43 @@ function commandOf(text: string): Command {
     line,
     stated: stated.startsWith("{") ? [stated.slice(1).replace(/,$/, "")] : stated.split(", ").filter(Boolean),
   };
+}
+
+/** The file name in the first line of a complete program for Node, such as `// lock.ts: takes a lock.` */
+export const programName = ({ kind, text }: Block): string | undefined =>
+  kind === "ts" ? /^\/\/ ([\w-]+\.ts):/.exec(text)?.[1] : undefined;
+
+/** Something that a reader runs, and the output that the page shows for it. */
+export interface Example {
+  readonly command: string;
+  readonly output: string;
+}
+
+/**
+ * The examples of a page, in its order: each program whose next block is `text output`, and each command of a `console`
+ * block. There, a command begins with `$ `, and continues on the next line after a backslash.
+ */
+export function examplesOf(page: string): readonly Example[] {
+  return blocksOf(page).flatMap((block, at, blocks): readonly Example[] => {
+    const [name, next] = [programName(block), blocks[at + 1]];
+    if (name !== undefined && next?.kind === "text output") return [{ command: `node ${name}`, output: next.text }];
+    if (block.kind !== "console") return [];
+    return block.text
+      .split(/^\$ /m)
+      .slice(1)
+      .map((text) => {
+        const end = text.search(/(?<!\\)\n/);
+        return { command: text.slice(0, end), output: text.slice(end + 1) };
+      });
+  });
+}
+
+/** Matches the output that a page shows. `…` stands for any text in its line, and alone in a line for any lines. */
+export function patternOf(output: string): RegExp {
+  const literal = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&").replaceAll(/ +/g, " +");
+  const lines = output.trim().split("\n");
+  const patterns = lines.map((line) =>
+    line.trim() === "…" ? "(?:.*\\n)*" : ` *${line.trim().split("…").map(literal).join(".*")} *\\n`,
+  );
+  return new RegExp(`^${patterns.join("")}$`);
 }
