@@ -39,7 +39,7 @@ beforeAll(async () => {
       if (block.kind === "ts") write(`${nameOf(page)}/${programName(block) ?? `fragment-${at + 1}.ts`}`, block.text);
     }
   }
-  synod = await launch(root, join(directory, "data"));
+  synod = await launch(root, join(directory, "data"), ["--checks", "private"]);
 });
 
 afterAll(async () => {
