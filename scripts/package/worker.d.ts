@@ -15,7 +15,7 @@ export interface SynodBindings {
   readonly SYNOD_TOKEN_NEXT?: string;
   /** "false" turns the audit log off. */
   readonly SYNOD_AUDIT?: string;
-  /** Three or five location hints. Default: `wnam,enam,weur`. Cannot change later. */
+  /** Three or five location hints. Default: `wnam,enam,weur`. Change it later only as `synod regions` says. */
   readonly SYNOD_REGIONS?: string;
   /** The cluster's name. Default: `synod`. Cannot change later. */
   readonly SYNOD_CLUSTER?: string;

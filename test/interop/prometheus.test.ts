@@ -115,7 +115,7 @@ describe.skipIf(why !== null)("Prometheus, with an API token for the status and 
 
   it("has each series that the rules, the dashboard and the manual name, and data for each panel", async () => {
     const series = async () => namesIn(JSON.stringify(await query('{job="synod"}')));
-    await expect.poll(series).toEqual(namesIn(textOf("docs/operating/monitoring.md")));
+    await expect.poll(series).toEqual(namesIn(textOf("docs/reference/metrics.md")));
     const dashboard = textOf("monitoring/dashboard.json");
     expect(await series()).toEqual(expect.arrayContaining([...namesIn(dashboard + textOf("monitoring/alerts.yml"))]));
     const { panels } = JSON.parse(dashboard) as { panels: { title: string; targets: { expr: string }[] }[] };

@@ -8,11 +8,13 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { bundleCommand } from "../../scripts/package/bundles.ts";
 import { startCluster, type Cluster } from "../../src/launcher/cluster.ts";
 import { ask, eventually, put, statusOf, urlOf } from "../support/processes/gateway.ts";
-import { commandsOf, type Command } from "./support/manual-page.ts";
+import type { Example } from "./support/manual-page.ts";
+import { sessionsOf, typeSession } from "./support/manual-session.ts";
 import { converged, nothingLost } from "../support/processes/survivors.ts";
 import { Writers } from "../support/processes/writers.ts";
 
-const [accident = [], runbook = [], moves = []] = commandsOf("docs/operating/regions.md");
+const sessions = sessionsOf("docs/operating/regions.md", "cluster");
+const [accident = [], finding = [], replacing = [], checking = [], moves = []] = sessions;
 const directory = mkdtempSync(join(tmpdir(), "synod-regions-"));
 const [command, dataDir] = [join(directory, "synod.mjs"), join(directory, "data")];
 let cluster: Cluster;
@@ -28,9 +30,7 @@ afterAll(async () => {
 
 /** @returns standard output and standard error. */
 async function shell(line: string): Promise<string> {
-  const own = line
-    .replace("npx --no synod", `"${process.execPath}" "${command}"`)
-    .replace("http://127.0.0.1:8899", cluster.controlUrl ?? "");
+  const own = line.replace("npx --no synod", `"${process.execPath}" "${command}"`);
   const env = {
     ...process.env,
     SYNOD_URL: urlOf(cluster, "wnam"),
@@ -42,15 +42,8 @@ async function shell(line: string): Promise<string> {
   return stdout + stderr;
 }
 
-async function type(commands: readonly Command[]): Promise<readonly string[]> {
-  expect(commands.length).toBeGreaterThan(2);
-  const outputs: string[] = [];
-  for (const { line, stated } of commands) {
-    outputs.push(await shell(line));
-    for (const text of stated) expect(outputs.at(-1), line).toContain(text);
-  }
-  return outputs;
-}
+const type = async (examples: readonly Example[]): Promise<readonly string[]> =>
+  typeSession({ command, directory, url: urlOf(cluster, "wnam"), controlUrl: cluster.controlUrl }, examples);
 
 it("the runbook for lost storage repairs every namespace, and the namespaces move and return", async () => {
   const gateway = urlOf(cluster, "wnam");
@@ -64,7 +57,7 @@ it("the runbook for lost storage repairs every namespace, and the namespaces mov
   await writers.progress(["wnam", "enam"], 2);
   await type(accident);
   expect((await statusOf(gateway)).warnings.join()).toContain("synod regions replace weur");
-  const [, replaced, afterwards] = await type(runbook);
+  const [, replaced, afterwards] = await type([...finding, ...replacing, ...checking]);
   expect(replaced).toMatch(/(?=[^]*^_system: now)(?=[^]*^shop: now)[^]*Changed 3 namespaces\./m);
   expect(afterwards).not.toMatch(/lost|answer|waits/);
   expect(await shell("npx --no synod regions replace weur")).toContain("Changed 0 namespaces.");

@@ -7,10 +7,10 @@ import { Synod } from "../../../src/client/index.ts";
 import { bundleWorker, compatibilityDate, gatewayEntry } from "../../../src/launcher/bundle.ts";
 import { servedSynod } from "../../support/served.ts";
 import { eventually } from "../../support/processes/gateway.ts";
-import { commandsOf } from "../support/manual-page.ts";
+import { sessionsOf, typeSession } from "../support/manual-session.ts";
 import { commandFixture } from "./fixture.ts";
 
-const { directory, run, start, startProgram, url, proxy } = commandFixture();
+const { command, directory, run, start, startProgram, url, proxy } = commandFixture();
 
 async function call(address: string, method = "GET", body?: object, headers: Record<string, string> = {}) {
   const init = { method, headers: { "content-type": "application/json", ...headers } };
@@ -33,15 +33,15 @@ async function newServer(): Promise<string> {
 const onlyBackupIn = (path: string): string => join(directory, path, readdirSync(join(directory, path))[0] ?? "");
 
 it("the commands of the manual print what it says", async () => {
-  const [first = [], , format = []] = commandsOf("docs/operating/backup.md");
-  for (const { line, stated } of [...first, ...format]) {
-    const script = `set -o pipefail; ${line.replace(/^synod/, () => "$SYNOD")}`;
-    const { code, stdout, stderr } = await startProgram(["bash", "-c", script]).ended;
-    expect([code, stderr], line).toEqual([0, ""]);
-    for (const one of stated) expect(stdout, line).toContain(one);
-  }
+  for (const page of ["docs/operating/backup.md", "docs/reference/backup.md"])
+    await typeSession({ command, directory, url: url() }, sessionsOf(page, "server").flat());
   const recorded = async () => ((await call(`${url()}/status`)).json["backup"] as object | null) ?? null;
   expect(await eventually("the record", recorded)).toMatchObject({ last: { revision: 2, by: "command" } });
+});
+
+it("the manual's commands for exporting and moving keys print what it says", async () => {
+  const examples = sessionsOf("docs/operating/moving-keys.md", "server").flat();
+  expect(await typeSession({ command, directory, url: await newServer() }, examples)).toHaveLength(examples.length);
 });
 
 it("restores everything into a deployment that knows nothing of the old one", async () => {

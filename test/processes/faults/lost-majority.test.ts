@@ -14,6 +14,7 @@ import { startCluster } from "../../../src/launcher/cluster.ts";
 import { servedSynod } from "../../support/served.ts";
 import { ask, eventually, statusOf, urlOf } from "../../support/processes/gateway.ts";
 import { commandsOf } from "../support/manual-page.ts";
+import { sessionsOf, typeSession } from "../support/manual-session.ts";
 
 const { SYNOD_DRILL_REGIONS = "3", SYNOD_DRILL_MB = "0.2" } = process.env;
 const valueBytes = 50_000;
@@ -111,21 +112,22 @@ it(
       expect(text).toContain("synod recover");
     expect(replaced.text).not.toContain("again");
 
-    const [, procedure = []] = commandsOf("docs/operating/backup.md");
+    const [, procedure = []] = commandsOf("docs/operating/recovery.md");
     expect(procedure[0]?.line).toMatch(/^synod recover/);
     const declined = await run(url, procedure[0]?.line ?? "", "n\n");
     expect(declined.code).toBe(1);
     expect(declined.text).toMatch(/behind: .*\n {2}source: the backup .*\n {2}may be lost: writes after revision 3,/);
     expect(declined.text).toContain("not recovered: _system, behind, default, late");
     expect((await statusOf(url)).set?.epoch).toBe(0);
-    for (const { line, stated } of procedure) {
+    for (const { line } of procedure) {
       const startedAt = performance.now();
       const { code, text } = await run(url, line, "y\n");
       if ("SYNOD_DRILL_MB" in process.env)
         console.log(`${line}: ${Math.round(performance.now() - startedAt)} ms\n${text}`);
       expect(code, text).toBe(0);
-      for (const one of stated) expect(text, line).toContain(one);
+      expect(text).toMatch(/may be lost[^]*restored into[^]*Every namespace that was found is working/);
     }
+    expect((await run(url, "synod status")).text).toContain('"warnings":[]');
 
     for (const { url: gateway } of cluster.regions) {
       const read = async (secret: unknown) =>
@@ -151,6 +153,14 @@ it(
   },
   300_000 + largeKeys * 1_000,
 );
+
+it("the drill on one machine prints what its page shows", async () => {
+  const cluster = await startCluster({ controlPort: 0 });
+  onTestFinished(cluster.stop);
+  const shell = { command, directory, url: urlOf(cluster, "wnam"), controlUrl: cluster.controlUrl };
+  const outputs = await typeSession(shell, sessionsOf("docs/operating/recovery.md", "cluster").flat());
+  expect(outputs.join("")).toContain("restored into default");
+}, 240_000);
 
 it("[Y13] regions that are gone for good: the survivor is saved, and a new deployment gets its data", async () => {
   const [cluster, fresh] = await Promise.all([startCluster({ links: false }), servedSynod()]);

@@ -69,15 +69,19 @@ export function examplesOf(page: string): readonly Example[] {
   return blocksOf(page).flatMap((block, at, blocks): readonly Example[] => {
     const [name, next] = [programName(block), blocks[at + 1]];
     if (name !== undefined && next?.kind === "text output") return [{ command: `node ${name}`, output: next.text }];
-    if (block.kind !== "console") return [];
-    return block.text
-      .split(/^\$ /m)
-      .slice(1)
-      .map((text) => {
-        const end = text.search(/(?<!\\)\n/);
-        return { command: text.slice(0, end), output: text.slice(end + 1) };
-      });
+    return block.kind === "console" ? sessionOf(block.text) : [];
   });
+}
+
+/** The commands of one shell session, each with its output. */
+export function sessionOf(session: string): readonly Example[] {
+  return session
+    .split(/^\$ /m)
+    .slice(1)
+    .map((text) => {
+      const end = text.search(/(?<!\\)\n/);
+      return { command: text.slice(0, end), output: text.slice(end + 1) };
+    });
 }
 
 /** Matches the output that a page shows. `…` stands for any text in its line, and alone in a line for any lines. */

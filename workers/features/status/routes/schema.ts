@@ -1,4 +1,4 @@
-/** The response of `GET /status`. docs/operating/monitoring.md explains its fields for operators. */
+/** The response of `GET /status`. docs/reference/metrics.md explains its fields for operators. */
 import * as v from "valibot";
 import { version } from "../../../../src/support/version.ts";
 import { about, fields, integer, named, timestamp, type Json } from "../../../http/bodies/schemas.ts";
