@@ -1,6 +1,6 @@
 /**
- * Runs the commands of the README and the tutorial, and compares the documented answers. Runs the tutorial's programs,
- * and their Python forms, with lost answers, killed processes and broken connections.
+ * Runs the commands of the README, and compares the documented answers. Runs the programs of `examples/javascript` and
+ * `examples/python` with lost answers, killed processes and broken connections.
  */
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -10,10 +10,9 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { launch, type Launched } from "../released/launch.ts";
 import { lossyProxy, type LossyProxy } from "./support/lossy-proxy.ts";
-import { commandsOf, programsOf } from "./support/manual-page.ts";
+import { commandsOf } from "./support/manual-page.ts";
 
 const root = resolve(import.meta.dirname, "../..");
-const tutorial = "docs/guides/getting-started.md";
 const directory = mkdtempSync(join(tmpdir(), "synod-documentation-"));
 const path = `${dirname(process.execPath)}${delimiter}${process.env["PATH"] ?? ""}`;
 const children = new Set<ChildProcess>();
@@ -31,7 +30,7 @@ beforeAll(async () => {
   writeFileSync(join(library, "package.json"), '{"type":"module","exports":"./index.js"}');
   writeFileSync(join(directory, "package.json"), '{"type":"module"}');
   cpSync(join(root, "examples/python"), directory, { recursive: true });
-  for (const [name, text] of programsOf(tutorial)) writeFileSync(join(directory, name), text);
+  cpSync(join(root, "examples/javascript"), directory, { recursive: true });
   synod = await launch(root, join(directory, "data"));
 });
 
@@ -42,7 +41,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-describe.each(["README.md", tutorial])("the commands of %s", (page) => {
+describe.each(["README.md"])("the commands of %s", (page) => {
   const name = page.toLowerCase().replaceAll(/[^a-z]+/g, "-");
 
   it("give the documented answers", () => {
@@ -63,7 +62,7 @@ describe.each(["README.md", tutorial])("the commands of %s", (page) => {
   });
 });
 
-it("the tutorial's worker does a job", async () => {
+it("the example's worker does a job", async () => {
   const worker = spawn(process.execPath, ["mailer.mjs"], { cwd: directory, env: environment(namespace("mailer")) });
   children.add(worker);
   const request = { method: "POST", headers: { "content-type": "application/json" }, body: '{"data":{"to":"ada"}}' };

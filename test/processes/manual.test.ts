@@ -12,6 +12,7 @@ import { blocksOf, examplesOf, manualPages, patternOf, programName } from "./sup
 const root = resolve(import.meta.dirname, "../..");
 const directory = mkdtempSync(join(tmpdir(), "synod-manual-"));
 const library = join(root, "src/client/index.ts");
+const timeLibrary = join(root, "src/client/time.ts");
 const nameOf = (page: string): string =>
   page
     .toLowerCase()
@@ -26,7 +27,8 @@ beforeAll(async () => {
     writeFileSync(join(directory, path), text, { mode });
   };
   write("package.json", '{"type":"module"}');
-  write("node_modules/synod/package.json", '{"type":"module","exports":"./index.js"}');
+  write("node_modules/synod/package.json", '{"type":"module","exports":{".":"./index.js","./time":"./time.js"}}');
+  write("node_modules/synod/time.js", `export * from ${JSON.stringify(timeLibrary)};`);
   write("node_modules/synod/index.js", `export * from ${JSON.stringify(library)};`);
   for (const name of ["@types", "hono", "valibot", "etcd3", "consul"]) {
     symlinkSync(join(root, "node_modules", name), join(directory, "node_modules", name));
@@ -37,6 +39,8 @@ beforeAll(async () => {
     mkdirSync(join(directory, nameOf(page)));
     for (const [at, block] of blocksOf(page).entries()) {
       if (block.kind === "ts") write(`${nameOf(page)}/${programName(block) ?? `fragment-${at + 1}.ts`}`, block.text);
+      const script = block.kind === "python" ? /^# ([\w-]+\.py):/.exec(block.text)?.[1] : undefined;
+      if (script !== undefined) write(`${nameOf(page)}/${script}`, block.text);
     }
   }
   synod = await launch(root, join(directory, "data"), ["--checks", "private"]);
@@ -95,7 +99,7 @@ it("the TypeScript of the manual compiles", () => {
   const lenient = { noUnusedLocals: false, noUnusedParameters: false, noImplicitAny: false };
   const project = {
     extends: join(root, "tsconfig.base.json"),
-    compilerOptions: { ...lenient, types: ["node"], paths: { synod: [library] } },
+    compilerOptions: { ...lenient, types: ["node"], paths: { synod: [library], "synod/time": [timeLibrary] } },
     include: ["given.d.ts", "*/*.ts"],
   };
   writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(project));

@@ -27,12 +27,6 @@ export function blocksOf(page: string): readonly Block[] {
   return [...text.matchAll(/^```(.+)\n([^]*?)^```$/gm)].map(([, kind = "", body = ""]) => ({ kind, text: body }));
 }
 
-/** The programs by file name, which each program's first line states. */
-export function programsOf(page: string): ReadonlyMap<string, string> {
-  const programs = blocksOf(page).filter(({ kind }) => kind === "js" || kind === "ts");
-  return new Map(programs.map(({ text }) => [/^\/\/ ([\w.]+):/.exec(text)?.[1] ?? "unnamed", text]));
-}
-
 /** The commands that a reader types and that end by themselves, block by block. */
 export function commandsOf(page: string): readonly (readonly Command[])[] {
   return blocksOf(page)
