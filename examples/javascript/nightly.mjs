@@ -7,6 +7,7 @@ let lock;
 try {
   lock = await synod.lock("nightly", { ttl: 30 });
   for (const part of ["orders", "refunds"]) {
+    lock.signal.throwIfAborted(); // stops once the lock is lost
     const key = `reports/${day}/${part}`;
     if ((await lock.get(key)) !== null) continue;
     await lock.put(key, `${part} of ${day}`); // your work

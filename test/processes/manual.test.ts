@@ -88,13 +88,15 @@ it.each(manualPages)("an example runs or imports each program of %s", (page) => 
 /** These errors say that a fragment uses a name of the reader's own program, or a module of a Worker. */
 const undeclared = /\/fragment-\d+\.ts\(.*error TS(2304|2307|2448|2454|2503|2552|18004):/;
 
+const givenTest = "declare function it(name: string, test: () => Promise<void>): void;";
+
 it("the TypeScript of the manual compiles", () => {
   const given = ["Synod", "SynodError", "json", "op"].map(
     (name) => `declare const ${name}: typeof import("synod").${name};`,
   );
   writeFileSync(
     join(directory, "given.d.ts"),
-    ['type Synod = import("synod").Synod;', "declare const synod: Synod;", ...given].join("\n"),
+    ['type Synod = import("synod").Synod;', "declare const synod: Synod;", givenTest, ...given].join("\n"),
   );
   const lenient = { noUnusedLocals: false, noUnusedParameters: false, noImplicitAny: false };
   const project = {
