@@ -12,17 +12,17 @@ const scopes: Readonly<Record<Need["scope"], string>> = {
   body: "as needed for each name in the request",
   messages: "as needed for each name in a message",
   header: "on the name in the header",
-  own: "on any name",
-  visible: "on each listed item; others are left out",
+  own: "on at least one name",
+  visible: "on an item, or the list leaves that item out",
   namespace: "on the whole namespace",
-  tokens: "in each namespace of the API token that it concerns",
+  tokens: "in each namespace that the other API token's rules name",
 };
 
 const plain = {
   "any-token": "any valid API token",
   "any-rule": "any rule for the namespace",
   "no-token": "no API token",
-  "no-token-without-namespace": "no API token; below `/ns/`, any rule for the namespace",
+  "no-token-without-namespace": "no API token. If the path begins with `/ns/`: any rule for that namespace",
 } as const;
 
 function textOf(permission: EtcdPermission): string {
@@ -30,7 +30,7 @@ function textOf(permission: EtcdPermission): string {
   const { scope, rights, also = {} } = permission;
   const actions = `${rights.map((one) => `\`${one}\``).join(", ")} ${scopes[scope]}`;
   const further = Object.entries(also).map(([part, need]) => `. With \`${part}\`: ${textOf(need)}`);
-  return (rights.length === 0 && scope === "own" ? "own leases and sessions only" : actions) + further.join("");
+  return (rights.length === 0 && scope === "own" ? "the lease or session must belong to the API token" : actions) + further.join("");
 }
 
 function declaredIn(document: ApiDocument, api: string | undefined): Declared {
