@@ -30,7 +30,10 @@ function textOf(permission: EtcdPermission): string {
   const { scope, rights, also = {} } = permission;
   const actions = `${rights.map((one) => `\`${one}\``).join(", ")} ${scopes[scope]}`;
   const further = Object.entries(also).map(([part, need]) => `. With \`${part}\`: ${textOf(need)}`);
-  return (rights.length === 0 && scope === "own" ? "the lease or session must belong to the API token" : actions) + further.join("");
+  return (
+    (rights.length === 0 && scope === "own" ? "the lease or session must belong to the API token" : actions) +
+    further.join("")
+  );
 }
 
 function declaredIn(document: ApiDocument, api: string | undefined): Declared {

@@ -1,9 +1,11 @@
-/** Runs every command of Debian's `etcdctl` through `synod etcd`, and checks the table of docs/reference/etcd.md. */
-import { spawnSync } from "node:child_process";
+/** Runs every command of Debian's `etcdctl` through `synod etcd`, and checks the manual's guide and table. */
+import { execFile, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { expectSessions, saveProgram } from "../processes/support/manual-session.ts";
 import { startBridge } from "../support/etcd-bridge.ts";
 import { servedSynod } from "../support/served.ts";
 import { Etcdctl, local, supported, unsupported, type Setting } from "./etcd/etcdctl.ts";
@@ -63,6 +65,22 @@ describe.skipIf(!installed)("etcdctl", () => {
 
   it.each(Object.entries(supported))("%s works as with etcd", async (_, use) => {
     expect(await use(onBridge)).toEqual(await use(onEtcd));
+  });
+
+  it("prints what the guide shows", async () => {
+    const page = "docs/guides/etcd.md";
+    const synod = await servedSynod();
+    undo.push(synod.stop);
+    const bridge = await startBridge(synod.url);
+    undo.push(bridge.stop);
+    const cwd = onBridge.directory;
+    const etcd3 = JSON.stringify(join(import.meta.dirname, "../../node_modules/etcd3/lib/index.js"));
+    saveProgram(page, "settings.ts", cwd, { '"etcd3"': etcd3, "127.0.0.1:2379": bridge.endpoint });
+    const SYNOD = `${process.execPath} ${join(import.meta.dirname, "../../src/cli/main.ts")}`;
+    const env = { PATH: process.env["PATH"], SYNOD, SYNOD_URL: synod.url, ETCDCTL_ENDPOINTS: bridge.url };
+    const bash = async (script: string): Promise<string> =>
+      (await promisify(execFile)("bash", ["-c", script], { cwd, env })).stdout;
+    await expectSessions(expect, page, "console etcd", bash);
   });
 
   it("gets a version from the bridge with which Kubernetes asks for progress", async () => {

@@ -19,6 +19,8 @@ const nameOf = (page: string): string =>
     .replaceAll(/^docs\/|\.md$/g, "")
     .replaceAll("/", "-");
 let synod: Launched | null = null;
+/** A server that calls no private address. The guide to health checks runs `synod check` for that reason. */
+let publicOnly: Launched | null = null;
 
 /** Each page gets a directory with its programs. The directory above has the library and the command. */
 beforeAll(async () => {
@@ -44,17 +46,19 @@ beforeAll(async () => {
     }
   }
   synod = await launch(root, join(directory, "data"), ["--checks", "private"]);
+  publicOnly = await launch(root, join(directory, "public-only"));
 });
 
 afterAll(async () => {
-  await synod?.stop();
+  await Promise.all([synod?.stop(), publicOnly?.stop()]);
   rmSync(directory, { recursive: true, force: true });
 });
 
 describe.concurrent("the examples print what the page shows", () => {
   it.for(manualPages.filter((page) => examplesOf(page).length > 0))("%s", async (page, context) => {
+    const server = page === "docs/guides/checks.md" ? publicOnly : synod;
     // A second try after a timeout needs an empty namespace, too.
-    const url = `${synod?.url ?? ""}/ns/${nameOf(page)}-${context.task.result?.retryCount ?? 0}`;
+    const url = `${server?.url ?? ""}/ns/${nameOf(page)}-${context.task.result?.retryCount ?? 0}`;
     const examples = examplesOf(page);
     const script = [
       "exec 2>&1",

@@ -1,7 +1,7 @@
 /** A local server that asks for a token: the guide's commands, addresses, the exchange of JWTs, and an outage. */
 import { on, once } from "node:events";
 import { appendFileSync, existsSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { startCluster } from "../../src/launcher/cluster.ts";
 import { startSingle, type Single } from "../../src/launcher/single.ts";
@@ -10,7 +10,7 @@ import { Issuer } from "../support/issuer.ts";
 import { commandFixture } from "./command/fixture.ts";
 import { processesNaming } from "../support/processes/launched.ts";
 import { lossyProxy } from "./support/lossy-proxy.ts";
-import { commandsOf } from "./support/manual-page.ts";
+import { expectSessions, saveProgram } from "./support/manual-session.ts";
 
 const root = "the-root-token-of-this-test";
 const { directory, run, startProgram } = commandFixture();
@@ -38,16 +38,14 @@ async function createToken(url: string, name: string, settings: object = {}): Pr
 }
 
 describe.concurrent("a server with SYNOD_TOKEN", () => {
-  it("gives the responses that the guide states", async ({ expect }) => {
-    const commands = commandsOf("docs/guides/tokens.md").flat();
-    const script = ['synod() { $SYNOD "$@"; }', "exec 2>&1", ...commands.map(({ line }) => `${line}\nprintf '\\036'`)];
+  it.for(["docs/guides/tokens.md", "docs/guides/ci-tokens.md"])("prints what %s shows", async (page, { expect }) => {
+    const library = JSON.stringify(resolve(import.meta.dirname, "../../src/client/index.ts"));
+    if (page === "docs/guides/tokens.md") saveProgram(page, "orders.ts", directory, { '"synod"': library });
     const options = { url: server.url, env: { SYNOD_TOKEN: root, NO_PROXY: "*" } };
-    const answers = (await startProgram(["bash", "-c", script.join("\n")], options).ended).stdout.split("\x1e");
-    for (const [index, { line, stated }] of commands.entries()) {
-      if (stated.length === 0) expect(answers[index], line).not.toContain("synod:");
-      for (const one of stated) expect(answers[index], line).toContain(one);
-    }
-    expect(readFileSync(join(directory, "synod.log"), "utf8")).not.toMatch(/synod_|teapot|the-root-token/);
+    const bash = async (script: string): Promise<string> =>
+      (await startProgram(["bash", "-c", script], options).ended).stdout;
+    await expectSessions(expect, page, "console token", bash);
+    expect(readFileSync(join(directory, "synod.log"), "utf8")).not.toMatch(/synod_|one teapot|the-root-token/);
   });
 
   it("asks for it, and keeps it out of arguments and of the data directory", async ({ expect }) => {
@@ -157,7 +155,7 @@ describe.concurrent("a server with SYNOD_TOKEN", () => {
     const issuer = await Issuer.start();
     onTestFinished(issuer.stop);
     const trust = `--issuer ${issuer.url} --audience ${server.url} --claims repository_id=41,repository_id=42`;
-    const id = (await synod(`token create ci default:keys:write:ci/* ${trust}`)).stdout.trim();
+    const id = (await synod(`token create runner default:keys:write:ci/* ${trust}`)).stdout.trim();
     const runner = {
       GITHUB_ACTIONS: "true",
       ACTIONS_ID_TOKEN_REQUEST_URL: `${issuer.url}/actions?v=2`,

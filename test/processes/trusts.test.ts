@@ -1,5 +1,5 @@
 /**
- * The guide's recipes for GitHub Actions and Cloudflare Access, run as printed. The JWTs have the real issuers' names and
+ * The manual's recipes for GitHub Actions and Cloudflare Access, run as printed. The JWTs have the real issuers' names and
  * documented claims. Each trust also gets `--jwks-url` on loopback, so Synod never contacts a real issuer.
  */
 import { createServer } from "node:http";
@@ -25,7 +25,8 @@ beforeAll(async () => {
 afterAll(async () => Promise.all([server.stop(), issuer.stop()]));
 
 const blockWith = (text: string): string =>
-  blocksOf("docs/guides/tokens.md").find((block) => block.text.includes(text))?.text ?? expect.fail(text);
+  ["docs/guides/ci-tokens.md", "docs/reference/tokens.md"].flatMap(blocksOf).find((block) => block.text.includes(text))
+    ?.text ?? expect.fail(text);
 
 /** `synod` and `npx --no synod` are the built command. The options of bash are those of a GitHub runner. */
 async function shell(script: string, env: NodeJS.ProcessEnv = { SYNOD_TOKEN: root }, url = server.url) {
@@ -43,6 +44,13 @@ const jobClaims = (repository: string, id: string, ref: string): object => ({
   ...{ repository_owner: repository.split("/")[0], repository_owner_id: "65", repository_visibility: "private" },
   ...{ event_name: "push", workflow: "deploy", run_id: "1", run_attempt: "1", runner_environment: "github-hosted" },
   job_workflow_ref: `${repository}/.github/workflows/deploy.yml@${ref}`,
+});
+
+it("the job with a stored secret writes the key", async () => {
+  const SYNOD_TOKEN = (await shell("synod token create stored 'default:keys:write:config/*'")).stdout.trim();
+  const script = blockWith("secrets.SYNOD_TOKEN").split("run: |\n")[1] ?? "";
+  expect(await shell(script, { SYNOD_TOKEN, GITHUB_SHA: "by-secret" })).toMatchObject({ code: 0 });
+  expect((await shell("synod kv get config/version")).stdout.trim()).toBe("by-secret");
 });
 
 it("[Z17] both jobs for GitHub Actions write the key, but only from the trusted repository and branch", async () => {
@@ -74,7 +82,7 @@ it("[Z17] both jobs for GitHub Actions write the key, but only from the trusted 
       const { code, stderr } = await runJob(claims);
       expect([code === 0, stderr]).toEqual([false, expect.stringContaining("no trust fits this JWT")]);
     }
-    expect((await shell("synod kv get config/version --namespace shop")).stdout.trim()).toBe(sha);
+    expect((await shell("synod kv get config/version")).stdout.trim()).toBe(sha);
   }
 });
 
