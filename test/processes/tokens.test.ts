@@ -10,7 +10,7 @@ import { Issuer } from "../support/issuer.ts";
 import { commandFixture } from "./command/fixture.ts";
 import { processesNaming } from "../support/processes/launched.ts";
 import { lossyProxy } from "./support/lossy-proxy.ts";
-import { expectSessions, saveProgram } from "./support/manual-session.ts";
+import { expectSessions, saveProgram } from "./support/guide-sessions.ts";
 
 const root = "the-root-token-of-this-test";
 const { directory, run, startProgram } = commandFixture();

@@ -1,44 +1,40 @@
-/** Runs the shell sessions of a page that need more than a plain server: an API token, or the bridge for etcd. */
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import type { ExpectStatic } from "vitest";
-import { blocksOf, patternOf, sessionOf } from "./manual-page.ts";
+/** Runs the shell sessions of the manual that need a server or a cluster of their own, and compares their output. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { expect } from "vitest";
+import { blocksOf, patternOf, sessionOf, type Example } from "./manual-page.ts";
 
-/** Writes the page's program that begins with `// name`, with each key of `replaced` replaced by its value. */
-export function saveProgram(
-  page: string,
-  name: string,
-  directory: string,
-  replaced: Readonly<Record<string, string>>,
-): void {
-  let text = blocksOf(page).find((block) => block.text.startsWith(`// ${name} `))?.text;
-  if (text === undefined) throw new Error(`${page} has no program ${name}`);
-  for (const [from, to] of Object.entries(replaced)) text = text.replaceAll(from, to);
-  writeFileSync(join(directory, "package.json"), '{"type":"module"}');
-  writeFileSync(join(directory, name), text);
+/** The blocks `console server` or `console cluster` of a page. The test of all pages leaves them out. */
+export const sessionsOf = (page: string, needs: "server" | "cluster"): readonly (readonly Example[])[] =>
+  blocksOf(page)
+    .filter(({ kind }) => kind === `console ${needs}`)
+    .map(({ text }) => sessionOf(text));
+
+export interface Shell {
+  /** The path of the built command `synod`. */
+  readonly command: string;
+  readonly directory: string;
+  readonly url: string;
+  /** The control port of the cluster, which has the number 8899 in the manual. */
+  readonly controlUrl?: string | undefined;
 }
 
-/**
- * Runs the blocks of one kind, such as `console token`, in one shell, and compares each command's output with the page.
- * @param bash runs a script with `SYNOD_URL`, and with the command `synod` in `$SYNOD`. It returns the standard output.
- */
-export async function expectSessions(
-  expect: ExpectStatic,
-  page: string,
-  kind: string,
-  bash: (script: string) => Promise<string>,
-): Promise<void> {
-  const examples = blocksOf(page).flatMap((block) => (block.kind === kind ? sessionOf(block.text) : []));
-  const script = [
-    "exec 2>&1",
-    'synod() { $SYNOD "$@"; }',
-    'curl() { command curl --silent --show-error "$@"; }',
-    `npx() { [ "$1" = node ] && "${process.execPath}" "\${@:2}"; }`,
-    ...examples.map(({ command }) => `${command.replaceAll("http://127.0.0.1:8787", "$SYNOD_URL")}\nprintf '\\036'`),
-  ];
-  const printed = (await bash(script.join("\n"))).split("\x1e");
+/** Each command must succeed, and print what the page shows. @returns the output of each, with standard error. */
+export async function typeSession(shell: Shell, examples: readonly Example[]): Promise<readonly string[]> {
   expect(examples).not.toEqual([]);
-  for (const [at, { command, output }] of examples.entries()) {
-    expect.soft(`${printed[at]?.trim()}\n`, command).toMatch(patternOf(output));
+  const settings = { SYNOD_URL: shell.url, SYNOD_TOKEN: "", SYNOD_NAMESPACE: "", NODE_OPTIONS: "", NO_PROXY: "*" };
+  const options = { cwd: shell.directory, env: { ...process.env, ...settings, BACKUPS: "drill" } };
+  const outputs: string[] = [];
+  for (const { command, output } of examples) {
+    const script = [
+      "exec 2>&1; set -o pipefail",
+      'curl() { command curl --silent --show-error "$@"; }',
+      `synod() { "${process.execPath}" "${shell.command}" "$@"; }`,
+      command.replace("http://127.0.0.1:8899", shell.controlUrl ?? ""),
+    ];
+    const { stdout } = await promisify(execFile)("bash", ["-c", script.join("\n")], options);
+    expect(`${stdout.trim()}\n`, command).toMatch(patternOf(output));
+    outputs.push(stdout);
   }
+  return outputs;
 }
