@@ -26,7 +26,7 @@ const command = resolve(import.meta.dirname, "../src/cli/main.ts");
 await promisify(execFile)(process.execPath, [command, "backup", backup, "--url", url], { env: {} });
 
 const page = await browser.newPage({
-  viewport: { width: 1280, height: 840 },
+  viewport: { width: 1280, height: 1040 },
   timezoneId: "UTC",
   reducedMotion: "reduce",
 });
