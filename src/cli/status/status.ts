@@ -32,7 +32,7 @@ export const status = command({
     checkers: { about: "add the objects that run health checks" },
     "long-wait": {
       value: "SECONDS",
-      about: "list the locks and elections for which others have waited this long (60)",
+      about: "list the locks for which others have waited this long (60)",
     },
     json: { about: "print only the JSON, even on a terminal" },
     ...connectionFlags,
@@ -45,11 +45,20 @@ ${connectionNotes}`,
       // False is sent as undefined, because older servers refuse a parameter that they do not know.
       const options = { digest: switches.has("digest") || undefined, checkers: switches.has("checkers") || undefined };
       const query = { "long-wait": readInteger("--long-wait", values["long-wait"], 0) };
-      const state = await clientOf(values).status(options);
-      const attention = await read<AttentionJson>(transportOf(values), "/attention", {}, query).catch(withoutList);
-      printResponse({ attention, ...state });
-      if (attention !== undefined && process.stderr.isTTY && !switches.has("json")) log(attentionText(attention));
-      return 0;
+      const readList = async (): Promise<AttentionJson | undefined> =>
+        read<AttentionJson>(transportOf(values), "/attention", {}, query).catch(withoutList);
+      const isForPerson = process.stderr.isTTY && !switches.has("json");
+      try {
+        const state = await clientOf(values).status(options);
+        const attention = await readList();
+        printResponse({ attention, ...state });
+        if (isForPerson) logList(attention);
+        return 0;
+      } catch (error) {
+        // The state needs `store:read`. Any API token may read its own part of the list.
+        if (isForPerson && SynodError.is(error, "forbidden")) logList(await readList());
+        throw error;
+      }
     }),
 });
 
@@ -60,10 +69,12 @@ function withoutList(error: unknown): undefined {
   return undefined;
 }
 
-function attentionText({ items, filtered }: AttentionJson): string {
+function logList(attention: AttentionJson | undefined): void {
+  if (attention === undefined) return;
+  const { items, filtered } = attention;
   const lines = items.map(({ severity, message, command: next }) => `  ${severity}: ${visible(message)}\n    ${next}`);
   const note = filtered ? ["This list is filtered: it has only what the API token may read."] : [];
-  return ["", items.length === 0 ? "Nothing needs attention." : "Needs attention:", ...lines, ...note].join("\n");
+  log(["", items.length === 0 ? "Nothing needs attention." : "Needs attention:", ...lines, ...note].join("\n"));
 }
 
 export const compact = command({

@@ -19,10 +19,11 @@ export async function noteFiltering(
   if (self === null || self.root) return;
   if (on === "leases") return log("synod: this list is filtered: it has only the leases of this API token");
   const namespace = environmentOf(values)["SYNOD_NAMESPACE"] || "default";
-  const names = self.rules
-    .filter((rule) => rule.on === on && rule.may.includes("read") && coversNamespace(rule.ns, namespace))
-    .map(({ name, prefix = "" }) => name ?? `${prefix}*`);
-  if (names.includes("*")) return;
+  const rules = self.rules.filter(
+    (rule) => rule.on === on && rule.may.includes("read") && coversNamespace(rule.ns, namespace),
+  );
+  if (rules.some(({ name, prefix }) => name === undefined && prefix === undefined)) return;
+  const names = rules.map(({ name, prefix }) => name ?? `${prefix}*`);
   const reason = names.length === 0 ? `lacks ${on}:read` : `may read only ${names.join(", ")}`;
   log(`synod: this list is filtered: the API token ${reason}`);
 }

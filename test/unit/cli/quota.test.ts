@@ -27,3 +27,8 @@ it.each([
   const refused = explained(async () => Promise.reject(new SynodError(code, "no", { status, outcome: "not-applied" })));
   await expect(refused).rejects.toMatchObject({ exitCode });
 });
+
+it("suggests synod status and local reads if no majority answers", async () => {
+  const refused = explained(async () => Promise.reject(new SynodError("no-quorum", "no", { status: 503 })));
+  await expect(refused).rejects.toThrow(/See `synod status`.*--consistency local/);
+});
