@@ -57,13 +57,12 @@ export interface AttentionItemJson {
     | "failed-runs"
     | "critical-service"
     | "held-lock"
-    | "held-election"
     | "old-backup"
     | "server"
     | "unchecked";
-  /** A `notice` is often intended. */
+  /** A `notice` says that something was not checked. */
   readonly severity: "critical" | "warning" | "notice";
-  /** The queue, workflow, service, lock, election or region. */
+  /** The queue, workflow, service, lock or region. */
   readonly name?: string;
   /** Present if `name` is base64 instead of text. */
   readonly nameEncoding?: "base64";

@@ -203,6 +203,8 @@ export type ServiceQuery =
       readonly limit: number;
       readonly prefix?: string;
       readonly counts?: true;
+      /** The counts by status leave out the instances in maintenance, which are critical otherwise. */
+      readonly withoutMaintenance?: true;
     }
   | { readonly type: "nodes"; readonly after: NodeName | null; readonly limit: number }
   /** A node with its checks and instances. With `after`, only the instances that follow that name are returned. */

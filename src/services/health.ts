@@ -5,7 +5,15 @@
  */
 import type { Revision } from "../support/brand.ts";
 import { maintenanceCheck, nodeMaintenanceCheck } from "./keys.ts";
-import type { CheckDefinition, CheckState, CheckStatus, CheckView, InstanceName, Lookup } from "./model.ts";
+import type {
+  CheckDefinition,
+  CheckState,
+  CheckStatus,
+  CheckView,
+  InstanceName,
+  InstanceView,
+  Lookup,
+} from "./model.ts";
 
 const order: readonly CheckStatus[] = ["passing", "warning", "critical"];
 
@@ -78,6 +86,12 @@ export const maintenance = (instance: InstanceName): CheckDefinition =>
   plain(maintenanceCheck(instance), "Service Maintenance Mode");
 
 export const nodeMaintenance: CheckDefinition = plain(nodeMaintenanceCheck, "Node Maintenance Mode");
+
+/** Whether the instance, or its node, is in maintenance. */
+export const isInMaintenance = ({ states, nodeStates }: InstanceView): boolean =>
+  [...states, ...nodeStates].some(
+    ({ definition, status }) => status === "critical" && /^_(service|node)_maintenance/.test(definition.check),
+  );
 
 /** Whether the Checker, which runs health checks, must run this one, or remove its instance after a long failure. */
 export const needsChecker = ({ kind, deregisterAfterMs }: CheckDefinition): boolean =>

@@ -10,7 +10,7 @@ import { serviceSpace } from "../store/shared/key-space.ts";
 import { covers, prefixRange, type KeyRange } from "../store/shared/transaction.ts";
 import { unlessExceeded } from "./bounded-reads.ts";
 import { ServiceCache, type ServiceSnapshot } from "./cache.ts";
-import { needsChecker } from "./health.ts";
+import { isInMaintenance, needsChecker } from "./health.ts";
 import * as keys from "./keys.ts";
 import type {
   CheckName,
@@ -152,7 +152,7 @@ export function findServices(
 }
 
 /** Counts the instances of a page of services by status. The page gets shorter if that reads too much. */
-export function withHealth(reads: RegistryReads, page: ServicesFound): ServicesFound {
+export function withHealth(reads: RegistryReads, page: ServicesFound, withoutMaintenance = false): ServicesFound {
   // Health also depends on the checks of nodes, and an alias check may copy the status of any service's instance.
   const basis = basisOf(new Reader(reads), [keys.allServices, keys.allNodes, keys.allNodeChecks, keys.allNodeStates]);
   const services: ServiceSummary[] = [];
@@ -164,7 +164,7 @@ export function withHealth(reads: RegistryReads, page: ServicesFound): ServicesF
     // so that it does not block the rest of the list.
     if (whole === null) return { services: services.length > 0 ? services : [summary], more: true, ...basis };
     const health = { passing: 0, warning: 0, critical: 0 };
-    for (const { status } of whole.views) health[status] += 1;
+    for (const view of whole.views) if (!withoutMaintenance || !isInMaintenance(view)) health[view.status] += 1;
     services.push({ ...summary, instances: whole.views.length, health });
     bytes += whole.bytes;
   }

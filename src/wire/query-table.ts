@@ -167,7 +167,13 @@ export const queryTable: { readonly [Type in Query["type"]]: QueryKind<OfType<Qu
   instances: { since: original, fields: { lookup: fromStart }, ...services.instances, coalesces: false },
   services: {
     since: original,
-    fields: { after: fromStart, limit: fromStart, prefix: fromStart, counts: administration },
+    fields: {
+      after: fromStart,
+      limit: fromStart,
+      prefix: fromStart,
+      counts: administration,
+      withoutMaintenance: jobRulesOf040,
+    },
     ...services.services,
     coalesces: false,
   },

@@ -80,6 +80,7 @@ export const serviceQueryCodecs: ObjectCodecTable<ServiceQuery> = {
         limit: pageLimit,
         prefix: v.nullable(v.pipe(text(63), v.check(isServicePrefix, "not a prefix"))),
         counts: v.exactOptional(v.literal(true)),
+        withoutMaintenance: v.exactOptional(v.literal(true)),
       }),
       v.transform(({ prefix, ...rest }) => ({ ...rest, ...(prefix === null ? {} : { prefix }) })),
     ),

@@ -92,7 +92,7 @@ export function answer(store: Store, query: Query, clock: Instant): QueryResult 
     default: {
       const found = withinLimits(store, (reads) => lookUp(reads, query));
       if (found?.type !== "services" || !("counts" in query)) return found ?? tooManyKeys(store);
-      const counted = withinLimits(store, (reads) => services.withHealth(reads, found));
+      const counted = withinLimits(store, (reads) => services.withHealth(reads, found, query.withoutMaintenance));
       return counted === null ? tooManyKeys(store) : { type: "services", ...counted };
     }
   }

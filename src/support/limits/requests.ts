@@ -57,14 +57,14 @@ export const requestLimits = {
   attentionMs: 3_000,
   /** The queues with waiting jobs for which `/attention` looks up why they wait. */
   attentionQueues: 1_000,
-  /** The locks, and the elections, with waiters that `/attention` examines. Each costs a read of its first waiters. */
-  attentionWaitLists: 50,
+  /** The locks with waiters that `/attention` examines. Each costs a read of its first waiters. */
+  attentionLocks: 50,
   attentionWaiters: 10,
   /** The items of one kind that `/attention` lists. It counts the rest. */
   attentionItems: 10,
   /** The recent failed attempts from which a queue's jobs "keep failing". One or two are what retries are for. */
   attentionFailures: 3,
-  /** Waiting for a lock or a leadership needs attention from this time on, unless the request names another. */
+  /** Waiting for a lock needs attention from this time on, unless the request names another. */
   longWaitSeconds: 60,
   /** The keys in one page if the request has no limit. */
   defaultPageKeys: 100,

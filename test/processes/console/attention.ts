@@ -1,9 +1,9 @@
-/** From the overview to the cause within two clicks. `cluster.ts` does the same for a lost majority. */
+/** From the overview to the cause within two clicks. `waiting.ts` does the same for runs, and `cluster.ts` for a lost majority. */
 import { execFile } from "node:child_process";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { expect } from "vitest";
-import type { AttentionJson } from "../../../src/client/json-types.ts";
+import type { AttentionJson, ClaimJson } from "../../../src/client/json-types.ts";
 import { createFixture, it, sidewaysPixels, undoAfterTest, violationsOf } from "./fixture.ts";
 
 const main = resolve(import.meta.dirname, "../../../src/cli/main.ts");
@@ -74,7 +74,7 @@ it("leads from a paused queue to its button, and from a queue without a worker t
 });
 
 it("leads from a critical instance to the output of its check, on a phone too", async () => {
-  const { page, show, sees, ask } = await createFixture({ viewport: { width: 320, height: 640 } });
+  const { page, show, sees, ask, confirm } = await createFixture({ viewport: { width: 320, height: 640 } });
   const checks = [{ kind: "plain", status: "critical", output: "all connections are in use" }];
   await ask("PUT", "/services/payments/payments-1", { address: "192.0.2.1", port: 80, ttl: 600, checks });
   await show("");
@@ -82,6 +82,25 @@ it("leads from a critical instance to the output of its check, on a phone too", 
   expect(await sidewaysPixels(page)).toBe(0);
   await page.getByRole("link", { name: "Critical service: payments" }).click();
   await sees(/payments-1.*critical.*all connections are in use/s);
+  await confirm("Start maintenance");
+  await show("");
+  await page.locator(".summary.good").waitFor();
+});
+
+it("escapes the names and owners of its items, and the text of attempts and rate limits", async () => {
+  const { synod, page, show, sees, ask } = await createFixture();
+  const [text, shown] = ["<b>a\u202eb", "<b>a\\u202eb"];
+  await synod.lock(text, { owner: text, ttl: 600 });
+  void synod.lock(text, { ttl: 600, wait: Infinity }).catch(() => undefined);
+  await synod.limit(text, { limit: 5, per: 3_600 });
+  const { id } = await synod.enqueue("mail", 1);
+  const { jobs } = await ask<ClaimJson>("POST", "/queues/mail/claims", { worker: text });
+  await ask("POST", "/attempts", { attempts: [{ id, token: jobs[0]?.token, failed: { message: text, stack: text } }] });
+  for (const view of ["?long-wait=0", "limits", `jobs/${id}`]) {
+    await show(view);
+    await sees(shown);
+    expect(await page.locator("main").textContent()).not.toContain("\u202e");
+  }
 });
 
 it("escapes characters that reverse or hide text, wherever a value is shown", async () => {

@@ -17,7 +17,8 @@ it(
     undoAfterTest(async () => synod.close());
     const card = (region: string) => page.locator(".region", { has: page.getByRole("heading", { name: region }) });
     await synod.put("colour", "red");
-    await synod.queue("mail").add([{ data: "for ada", delay: 3_600 }]);
+    const job = await synod.enqueue("mail", "for ada", { delay: 3_600 });
+    await synod.limit("login/ada", { limit: 5, per: 86_400 });
     await synod.workflow("order").put({ review: { event: "approved" } });
     const run = await synod.workflow("order").start({});
     await synod.schedule("nightly").put({ every: 86_400, job: { queue: "mail", data: 1 } });
@@ -73,6 +74,7 @@ it(
       ...{ "services/web": "web-1", queues: "mail", "queues/mail": "for ada", workflows: "order" },
       ...{ "workflows/order": run.id, [`runs/${run.id}`]: "review", schedules: "nightly" },
       ...{ "schedules/nightly": "every 1 d", tokens: "reader", "tokens/reader": "Created by" },
+      ...{ [`jobs/${job.id}`]: "for ada", limits: "login/ada" },
     };
     for (const [view, text] of Object.entries(views)) {
       await overview.goto(page.url().replace(/#.*/, `#/${view}`));

@@ -100,7 +100,7 @@ it("14: keeps 16 long outputs of checks apart on a phone", async () => {
     await ask("PUT", `/services/web/web-1/checks/${id}`, { status: "critical", output: "E".repeat(4096) });
   await show("services/web");
   const boxes = await page
-    .locator(".checks :is(.badge, pre)")
+    .locator(".checks :is(.badge, .clipped)")
     .evaluateAll((all) => all.map((one) => one.getBoundingClientRect().toJSON() as DOMRect));
   expect(boxes).toHaveLength(32);
   for (const [at, { top, right }] of boxes.entries()) {

@@ -113,14 +113,14 @@ export class Contents {
     for (const name of sharedNames) this.#keep(`/decisions/${name}`, this.#may(name, "decisions:write"));
   }
 
-  /** Each queue has a job that is done, one that runs, and one with a key that waits. */
+  /** Each queue has a job that is done, one that is dead, one that runs, and one with a key that waits. */
   async #queues(): Promise<void> {
     for (const name of this.#namesOf("jobs")) {
       const data = this.#secret(this.#may(name, "jobs:read", "jobs:work"));
       const attempts = 5 + this.#variant(this.#may(name, "jobs:read", "jobs:manage"));
       await this.#write(`PUT /queues/${name}`, { lease: 3600, attempts });
       const ids: string[] = [];
-      for (const key of ["done", "running", "k"]) {
+      for (const key of ["done", "dead", "running", "k"]) {
         const { id } = await this.#write(`POST /queues/${name}/jobs`, { data, key });
         ids.push(String(id));
         if (key === "k") break;
@@ -128,6 +128,8 @@ export class Contents {
         const [{ token }] = jobs as [{ readonly token: number }];
         const done = this.#secret(this.#may(name, "jobs:read"));
         if (key === "done") await this.#write("POST /attempts", { attempts: [{ id, token, done }] });
+        const failed = { message: done, retry: false };
+        if (key === "dead") await this.#write("POST /attempts", { attempts: [{ id, token, failed }] });
       }
       for (const id of ids) this.#keep(`/jobs/${id}`, this.#may(name, "jobs:work", "jobs:manage"));
       // Runs and schedules add and cancel jobs only in the queues with shared names.
@@ -181,6 +183,8 @@ export class Contents {
         TTL: "24h",
         Status: "passing",
       });
+      const failing = [{ kind: "plain", status: "critical", output: shown }];
+      await this.#write(`PUT /services/${name}/down${at}`, { address, port: 80, checks: failing });
       this.#keep(`/services/${name}?health=any`, writes);
     }
   }

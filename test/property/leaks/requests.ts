@@ -33,7 +33,7 @@ const lockRequests: Generators = {
 export const generators: Readonly<Record<Subject, Generators>> = {
   keys: keyRequests,
   locks: lockRequests,
-  jobs: jobRequests,
+  jobs: { ...jobRequests, getAttention: () => ["GET /attention?long-wait=0"] },
   services: serviceRequests,
   events: {
     "PUT /v1/event/fire/": (d) => [`PUT /v1/event/fire/${d.name("events")}`, d.guess()],
@@ -56,8 +56,6 @@ export const notGenerated: Readonly<Record<string, RegExp>> = {
     /Backup|Restore|^restoreDecisions$|^replaceLostAcceptors$|Move/,
   "It shows or changes the servers, with counts and sizes of the whole namespace.":
     /Quota$|^(getStatus|getMetrics|getRegions|changeRegions|reloadDoctorReplica)$|^\/v3\/(maintenance|cluster)\/|hashkv$|\/v1\/(status\/|agent\/members)/,
-  "It needs the status of all objects. test/unit/workers/features/status/attention.test.ts checks what it reveals.":
-    /^getAttention$/,
   "It concerns API tokens, which are not data of a namespace.": /Tokens?$|^listNamespaces$|^\/v3\/auth\/|\/v1\/acl\//,
   "It concerns rate limits, which refer to no other data. test/unit/workers/features/rate-limits has their permissions.":
     /Limits?$/,

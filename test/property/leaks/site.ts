@@ -4,6 +4,7 @@ import type { JobCommand } from "../../../src/store/jobs/commands.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { AcceptorObjects } from "../../support/acceptor-objects.ts";
 import { Gateway, type Client } from "../../support/gateway/permissions.ts";
+import { answerStatus } from "../../support/gateway/status.ts";
 import { seededRandom } from "../../../src/support/random.ts";
 import { SEMANTICS } from "../../../src/store/shared/semantics.ts";
 
@@ -34,6 +35,7 @@ export class Site extends Gateway {
 
   constructor() {
     super();
+    answerStatus(this);
     const { store, context } = this;
     const acceptors = new AcceptorObjects();
     store.driver.semantics = SEMANTICS;

@@ -54,7 +54,7 @@ it("is green only if the list is known to be complete and empty, and the regions
     summaryOf(statusOf([voter, voter, voter])),
     { items: [], filtered: false, region: null, ageMs: null },
   ];
-  const item = { kind: "held-election", severity: "notice", message: "", command: "" } as const;
+  const item = { kind: "unchecked", severity: "notice", message: "", command: "" } as const;
   expect(headlineOf(good, none).tone).toBe("good");
   expect(headlineOf(good, undefined).tone).toBe("idle");
   expect(headlineOf(good, { ...none, filtered: true }).tone).toBe("idle");

@@ -18,6 +18,7 @@ it("[L10] queries keep the semantics of their release", () => {
 it("[L10] only a list of services with counts needs an upgraded replica", () => {
   const query = { type: "services", after: null, limit: 1 } as const;
   expect([semanticsOfQuery(query), semanticsOfQuery({ ...query, counts: true })]).toEqual([1, 5]);
+  expect(semanticsOfQuery({ ...query, counts: true, withoutMaintenance: true })).toBe(7);
 });
 
 it("gateways coalesce only the queries whose results are short", () => {

@@ -114,6 +114,17 @@ export const access: readonly Twin[] = [
     expected: /\[Z22\] has only what/,
   },
   {
+    name: "lists-dead-jobs-of-a-hidden-queue",
+    area,
+    rule: "Z22",
+    wrong: "The list of what needs attention tells the names and counts of foreign queues.",
+    file: "workers/features/status/routes/attention-data.ts",
+    find: 'page.queues.filter(({ name }) => may(context, onName("jobs:read", name)))',
+    replace: "page.queues",
+    check: "test/unit/workers/features/status/attention.test.ts",
+    expected: /\[Z22\] tells a limited token nothing/,
+  },
+  {
     name: "checks-the-name-and-not-the-id",
     area,
     rule: "Z23",

@@ -3,7 +3,7 @@
  * registered instances of its node, so every gateway gives the same response.
  */
 import { agentNode, instanceName, nodeMaintenanceCheck, sameNode, serviceName } from "../../../../src/services/keys.ts";
-import { nodeMaintenance } from "../../../../src/services/health.ts";
+import { isInMaintenance, nodeMaintenance } from "../../../../src/services/health.ts";
 import type { CheckStatus, InstanceName, InstanceView } from "../../../../src/services/model.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import type { Consistency } from "../../../../src/replica/messages.ts";
@@ -192,12 +192,7 @@ const forAllMachines =
 const statusCodes: Readonly<Record<CheckStatus, number>> = { passing: 200, warning: 429, critical: 503 };
 
 /** The status, or "maintenance" for a service in maintenance. */
-const wordOf = ({ status, states, nodeStates }: InstanceView): string => {
-  const maintained = [...states, ...nodeStates].some(
-    ({ definition, status: own }) => own === "critical" && /^_(service|node)_maintenance/.test(definition.check),
-  );
-  return maintained ? "maintenance" : status;
-};
+const wordOf = (instance: InstanceView): string => (isInMaintenance(instance) ? "maintenance" : instance.status);
 
 const infoOf = (instance: InstanceView, datacenter: string) => ({
   AggregatedStatus: wordOf(instance),

@@ -1,11 +1,11 @@
 /**
- * Finds the queues, workflows, services, locks and elections that need attention. Reads a limited number of pages from
+ * Finds the queues, workflows, services and locks that need attention. Reads a limited number of pages from
  * one replica, writes nothing, and returns only what the API token may read (SPEC Z22).
  */
 import { recentCounts } from "../../../../src/store/jobs/queues/throughput.ts";
 import type { QueueView } from "../../../../src/store/jobs/queues/next-start.ts";
 import { countsForm } from "../../../../src/store/jobs/workflows/record.ts";
-import { electionSpace, jobPrefixes, lockSpace } from "../../../../src/store/shared/key-space.ts";
+import { jobPrefixes, lockSpace } from "../../../../src/store/shared/key-space.ts";
 import type { ServiceName } from "../../../../src/services/model.ts";
 import { revision } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
@@ -32,7 +32,7 @@ interface Page<Position> {
   readonly isPartial?: boolean;
 }
 
-/** @param longWaitMs from when on waiting for a lock or a leadership is reported. */
+/** @param longWaitMs from when on waiting for a lock is reported. */
 export async function dataItems(context: RequestContext, longWaitMs: number): Promise<readonly Item[]> {
   const [jobs, locks] = [may(context, somewhere("jobs:read")), may(context, somewhere("locks:read"))];
   const found = await Promise.all([
@@ -41,8 +41,7 @@ export async function dataItems(context: RequestContext, longWaitMs: number): Pr
     may(context, somewhere("services:read"))
       ? scan(context, "services", "synod services --counts", servicePages(context))
       : [],
-    locks ? scan(context, "locks", "synod locks list", waitListPages(context, "lock", longWaitMs)) : [],
-    locks ? scan(context, "elections", "synod elections list", waitListPages(context, "election", longWaitMs)) : [],
+    locks ? scan(context, "locks", "synod locks list", lockPages(context, longWaitMs)) : [],
   ]);
   return found.flat();
 }
@@ -141,32 +140,27 @@ const workflowPages =
 const servicePages =
   (context: RequestContext): Pages<ServiceName> =>
   async (after) => {
-    const query = { type: "services", limit: limits.requests.pageKeys, after, prefix: "", counts: true } as const;
+    const page = { limit: limits.requests.pageKeys, after, prefix: "" };
+    const query = { type: "services", ...page, counts: true, withoutMaintenance: true } as const;
     const { result } = await read(context, local, query, "services");
     const services = result.services.filter(({ name }) => may(context, onName("services:read", name)));
     const items = services.flatMap(({ name, instances, health }): readonly Item[] => {
-      const count = health?.critical ?? 0;
+      const { passing = 0, warning = 0, critical: count = 0 } = health ?? {};
       if (count === 0) return [];
-      const message = `${count} of ${counted(instances, "instance")} of the service ${name} ${count === 1 ? "is" : "are"} critical or in maintenance`;
+      const message = `${count.toLocaleString("en")} of ${counted(instances, "instance")} of the service ${name} ${count === 1 ? "is" : "are"} critical`;
       const command = withName("synod services --health any", name);
-      const severity = count === instances ? "critical" : "warning";
+      const severity = passing + warning === 0 ? "critical" : "warning";
       return [{ kind: "critical-service", severity, name, count, message, command }];
     });
     const next = result.more ? (result.services.at(-1)?.name ?? null) : null;
     return { items, next, isPartial: services.some(({ health }) => health === undefined) };
   };
 
-/** Candidates that wait for a long time are the purpose of most elections, so an election is only a notice. */
-const waitLists = {
-  lock: { space: lockSpace, severity: "warning", get: "synod locks get", list: "synod locks list" },
-  election: { space: electionSpace, severity: "notice", get: "synod elections get", list: "synod elections list" },
-} as const;
-
-function waitListPages(context: RequestContext, kind: "lock" | "election", longWaitMs: number): Pages<Cursor> {
-  const { space, severity, get, list } = waitLists[kind];
-  let room: number = limits.requests.attentionWaitLists;
+/** Elections are not examined, because a candidate that waits for a long time is a standby. */
+function lockPages(context: RequestContext, longWaitMs: number): Pages<Cursor> {
+  let room: number = limits.requests.attentionLocks;
   return async (cursor) => {
-    const page = await waitListPage(context, space, {
+    const page = await waitListPage(context, lockSpace, {
       prefix: "",
       cursor,
       limit: limits.requests.pageKeys,
@@ -176,17 +170,18 @@ function waitListPages(context: RequestContext, kind: "lock" | "election", longW
     const examined = contended.slice(0, room);
     room -= examined.length;
     const items = examined.map(async ({ name, waitList, waiting: count }): Promise<readonly Item[]> => {
-      const { entries } = await entriesOf(context, local, { kind, ...waitList }, 1 + limits.requests.attentionWaiters);
+      const lock = { kind: "lock", ...waitList } as const;
+      const { entries } = await entriesOf(context, local, lock, 1 + limits.requests.attentionWaiters);
       const [holder, ...waiters] = entries;
       const now = context.clock();
       const longestMs = Math.max(...waiters.map(({ joinedAt = Infinity, waitedMs = 0 }) => now - joinedAt + waitedMs));
       if (longestMs < longWaitMs) return [];
       // A name with invisible characters or other bytes cannot be typed, so the list is suggested for it.
       const isPlain = name.nameEncoding === undefined && visible(name.name) === name.name;
-      const command = isPlain ? withName(get, name.name) : list;
-      const first = `the ${kind} ${name.name} is ${kind === "lock" ? "held" : "led"} by ${holder?.owner ?? "an unnamed client"}`;
+      const command = isPlain ? withName("synod locks get", name.name) : "synod locks list";
+      const first = `the lock ${name.name} is held by ${holder?.owner ?? "an unnamed client"}`;
       const message = `${first}, and ${count} ${count === 1 ? "other has" : "others have"} waited for up to ${durationText(longestMs)}`;
-      return [{ kind: `held-${kind}`, severity, ...name, count, message, command }];
+      return [{ kind: "held-lock", severity: "warning", ...name, count, message, command }];
     });
     return { items: (await Promise.all(items)).flat(), next: page.next, isPartial: examined.length < contended.length };
   };

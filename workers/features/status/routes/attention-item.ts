@@ -8,15 +8,15 @@ export const severities = ["critical", "warning", "notice"] as const;
 /** Items of one severity are listed in this order. */
 export const kinds = [
   ...(["no-majority", "lost-region", "dead-jobs", "stalled-queue", "failing-jobs", "failed-runs"] as const),
-  ...(["critical-service", "held-lock", "held-election", "old-backup", "server", "unchecked"] as const),
+  ...(["critical-service", "held-lock", "old-backup", "server", "unchecked"] as const),
 ] as const;
 
 export const itemSchema = named(
   "AttentionItem",
   fields({
     kind: v.picklist(kinds),
-    severity: about("A `notice` is often intended", v.picklist(severities)),
-    name: about("The queue, workflow, service, lock, election or region", v.optional(v.string())),
+    severity: about("A `notice` says that something was not checked", v.picklist(severities)),
+    name: about("The queue, workflow, service, lock or region", v.optional(v.string())),
     nameEncoding: base64Mark("name"),
     count: about("Of the jobs, failed attempts, runs, instances or waiters", v.optional(integer)),
     message: v.string(),

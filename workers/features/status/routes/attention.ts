@@ -28,7 +28,7 @@ const rights = ["jobs:read", "services:read", "locks:read", "store:read"] as con
 
 const longWaitParameter = wholeParameter(
   "long-wait",
-  `Seconds of waiting from which a lock or an election is listed; by default ${limits.requests.longWaitSeconds}`,
+  `Seconds of waiting from which a lock is listed; by default ${limits.requests.longWaitSeconds}`,
   0,
 );
 
@@ -110,7 +110,6 @@ const listings: Partial<Record<Item["kind"], readonly [noun: string, command: st
   "failed-runs": ["workflow with failed runs", "synod workflow list"],
   "critical-service": ["service with critical instances", "synod services --counts"],
   "held-lock": ["lock with long waits", "synod locks list"],
-  "held-election": ["election with long waits", "synod elections list"],
 };
 
 const bySeverity = (a: Item, b: Item): number => severities.indexOf(a.severity) - severities.indexOf(b.severity);

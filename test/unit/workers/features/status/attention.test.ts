@@ -1,36 +1,21 @@
 /** `GET /attention` through the real routes and a real store. Only the status of the objects is scripted. */
 import { expect, it, onTestFinished } from "vitest";
-import type { AttentionItemJson, AttentionJson } from "../../../../../src/client/json-types.ts";
+import type { AttentionItemJson, AttentionJson, ClaimJson } from "../../../../../src/client/json-types.ts";
 import type { ClientRequest } from "../../../../../src/replica/messages.ts";
 import { SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
-import { slot } from "../../../../../src/support/brand.ts";
-import { decodeClientRequest, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
-import type { RequestContext } from "../../../../../workers/context.ts";
 import { withName } from "../../../../../workers/features/status/routes/attention-item.ts";
 import { serverItems } from "../../../../../workers/features/status/routes/attention-server.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
+import { answerStatus } from "../../../../support/gateway/status.ts";
 import { lower } from "../../../../support/lower-limits.ts";
-
-const voter = { dataCentre: "local", identity: { type: "enrolled" }, counter: 1, promised: null, floor: 0, highest: 0 };
 
 class Site extends Gateway {
   readonly down = new Set<string>();
 
   constructor() {
     super();
-    const { store, context } = this;
-    store.driver.semantics = SEMANTICS;
-    const call: RequestContext["transport"]["call"] = async (port, to, message, ...rest) => {
-      if (this.down.has(to.region)) return null;
-      if (port !== "client") return port === "acceptor-status" ? JSON.stringify(voter) : null;
-      const request = decodeClientRequest(message);
-      if (!request.ok || request.body.type !== "status") return context.transport.call(port, to, message, ...rest);
-      const { revision } = store.driver.store;
-      const log = { applied: slot(1), firstKept: slot(1), logTime: 0, waiting: 0, leading: false, leader: null };
-      const status = { region: to.region, revision, halted: null, digest: null, ...log };
-      return encodeClientReply({ type: "status", status });
-    };
-    this.context = { ...context, transport: { call } };
+    this.store.driver.semantics = SEMANTICS;
+    answerStatus(this, this.down);
   }
 
   /** Lets a job fail this many attempts. */
@@ -99,21 +84,66 @@ it("lists jobs that keep failing before they are dead", async () => {
   expect(namesOf(await attentionOf(site.root))).toEqual([]);
   await site.fail("mail", 1);
   expect((await attentionOf(site.root)).items).toMatchObject([{ kind: "failing-jobs", name: "mail", count: 3 }]);
+  await site.root.must("DELETE /queues/mail/jobs?state=waiting");
+  expect(namesOf(await attentionOf(site.root))).toEqual([]);
 });
 
-it.each([
-  ["locks", { owner: "ci-1" }, "warning"],
-  ["elections", { value: "host" }, "notice"],
-])("lists %s for which another has waited long, and not those that are only held", async (path, body, severity) => {
+it("lists no queue in which as many attempts succeed as fail", async () => {
   const site = new Site();
-  for (const name of ["alone", "wanted"]) await site.root.must(`POST /${path}/${name}`, { ...body, ttl: 600 });
-  const waiting = site.root.send(`POST /${path}/wanted`, { ...body, ttl: 600, wait: 60 });
+  const { root } = site;
+  await root.must("PUT /queues/mail", { attempts: 10, backoff: { delay: 0 } });
+  await root.must("POST /queues/mail/jobs", { jobs: [{}, {}, {}, { delay: 3600 }] });
+  await site.fail("mail", 3);
+  const { jobs } = (await root.must("POST /queues/mail/claims", { max: 3 })) as unknown as ClaimJson;
+  await root.must("POST /attempts", { attempts: jobs.map(({ id, token }) => ({ id, token, done: 1 })) });
+  expect(namesOf(await attentionOf(root))).toEqual([]);
+});
+
+it("suggests a command that can be typed for each lock, and says if it has not examined all", async () => {
+  const { root, store } = new Site();
+  const paths = ["--url", "a\u202eb"].map((name) => `POST /locks/${encodeURIComponent(name)}`);
+  for (const path of paths) await root.must(path, { ttl: 600 });
+  const waiting = paths.map(async (path) => root.send(path, { ttl: 600, wait: 60 }));
+  await store.pass(20_000);
+  const commands = (await attentionOf(root, "?long-wait=15")).items.map(({ command }) => command);
+  expect(commands).toEqual(["synod locks get --namespace n -- --url", "synod locks list --namespace n"]);
+  onTestFinished(lower({ attentionLocks: 1 }));
+  expect(namesOf(await attentionOf(root, "?long-wait=15"))).toEqual(["held-lock --url", "unchecked undefined"]);
+  await Promise.all(waiting);
+});
+
+it("lists a lock for which another has waited long, but no lock that is only held, and no standby", async () => {
+  const site = new Site();
+  const { root } = site;
+  for (const name of ["alone", "wanted"]) await root.must(`POST /locks/${name}`, { owner: "ci-1", ttl: 600 });
+  await root.must("POST /elections/primary", { value: "host-1", ttl: 600 });
+  const waiting = [
+    root.send("POST /locks/wanted", { owner: "ci-2", ttl: 600, wait: 60 }),
+    root.send("POST /elections/primary", { value: "host-2", ttl: 600, wait: 60 }),
+  ];
   await site.store.pass(20_000);
-  expect(namesOf(await attentionOf(site.root))).toEqual([]);
-  expect((await attentionOf(site.root, "?long-wait=15")).items).toMatchObject([{ name: "wanted", count: 1, severity }]);
+  expect(namesOf(await attentionOf(root))).toEqual([]);
+  const found = await attentionOf(root, "?long-wait=15");
+  expect(found.items).toMatchObject([{ kind: "held-lock", name: "wanted", count: 1, severity: "warning" }]);
   const stranger = site.token(rule("locks", "read", "alone"));
   expect(namesOf(await attentionOf(stranger, "?long-wait=15"))).toEqual([]);
-  await waiting;
+  await Promise.all(waiting);
+});
+
+it("lists no instance in maintenance, and calls a service critical if no other instance is left", async () => {
+  const { root } = new Site();
+  const register = async (instance: string, status: string): Promise<unknown> =>
+    root.must(`PUT /services/web/${instance}`, { address: "192.0.2.1", port: 80, checks: [{ kind: "plain", status }] });
+  await register("web-1", "critical");
+  await register("web-2", "warning");
+  await root.must("PUT /services/web/web-1/maintenance", { reason: "new disk" });
+  expect(namesOf(await attentionOf(root))).toEqual([]);
+  expect(await root.must("GET /services?counts=true")).toMatchObject({ services: [{ health: { critical: 1 } }] });
+  await register("web-3", "critical");
+  const item = { count: 1, message: "1 of 3 instances of the service web is critical" };
+  expect((await attentionOf(root)).items).toMatchObject([{ ...item, severity: "warning" }]);
+  await root.must("PUT /services/web/web-2/maintenance", { reason: "new disk" });
+  expect((await attentionOf(root)).items).toMatchObject([{ ...item, severity: "critical" }]);
 });
 
 it("[Z22] tells a limited token nothing about what it may not read", async () => {
@@ -130,16 +160,18 @@ it("[Z22] tells a limited token nothing about what it may not read", async () =>
   const withoutTimes = (list: readonly AttentionItemJson[]) => list.map((item) => ({ ...item, message: "" }));
   const after = await attentionOf(limited);
   expect(withoutTimes(after.items)).toEqual(withoutTimes(items));
+  expect(await attentionOf(site.token(rule("jobs", "read")))).toMatchObject({ filtered: true });
   expect(JSON.stringify(after)).not.toMatch(/secret|weur/);
   expect(await attentionOf(stranger)).toMatchObject({ items: [], filtered: true });
 });
 
-it("counts the items beyond its limit, and says what it has not checked", async () => {
+it("keeps the largest items, counts those beyond its limit, and says what it has not checked", async () => {
   const site = new Site();
   for (let at = 0; at < 6; at += 1) await site.addDead(`q${at}`);
+  await site.addDead("q3");
   onTestFinished(lower({ attentionItems: 2, attentionPages: 2, pageKeys: 4 }));
   expect((await attentionOf(site.root)).items.map(({ name, message }) => name ?? message)).toEqual([
-    ...["q0", "q1", "2 more queues with dead jobs, which this list leaves out"],
+    ...["q3", "q0", "2 more queues with dead jobs, which this list leaves out"],
     "not all queues were checked: one request cannot examine so many",
   ]);
 });
@@ -174,6 +206,16 @@ it("lists a backup that is older than a day, and each warning of the status", ()
     kind: "old-backup",
     message: "the last backup was made 3 d ago",
   });
+});
+
+it("calls no region lost whose replica answers, and suggests a backup if the scheduled one has failed", () => {
+  const items = serverItems({
+    acceptors: [{ region: "weur", reachable: false }],
+    replicas: [{ region: "weur", reachable: true }],
+    backup: null,
+    warnings: ["the acceptor in weur does not answer", "the scheduled backup has failed"],
+  });
+  expect(items).toMatchObject([{ kind: "server" }, { kind: "old-backup", command: "synod backup DIR" }]);
 });
 
 it("keeps a name as text in a command line", () => {
