@@ -256,75 +256,75 @@ export interface CheckJson {
 export type CheckDefinitionJson =
   | {
       readonly kind: "ttl";
-      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
       readonly id?: string;
-      /** A title for people; by default the id. */
+      /** A title for people. The default is the id. */
       readonly name?: string;
-      /** Text for people. */
+      /** A description of the check for people. */
       readonly notes?: string;
-      /** Seconds after which a critical instance is removed. */
+      /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The first status; by default `critical`. Not for `alias`. */
+      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The first output. */
+      /** The output of the check before the first result. */
       readonly output?: string;
       /** Seconds for which a reported status counts, 1 to 86,400. */
       readonly ttl: number;
     }
   | {
       readonly kind: "http";
-      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
       readonly id?: string;
-      /** A title for people; by default the id. */
+      /** A title for people. The default is the id. */
       readonly name?: string;
-      /** Text for people. */
+      /** A description of the check for people. */
       readonly notes?: string;
-      /** Seconds after which a critical instance is removed. */
+      /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The first status; by default `critical`. Not for `alias`. */
+      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The first output. */
+      /** The output of the check before the first result. */
       readonly output?: string;
-      /** 1 to 3,600 seconds. */
+      /** The seconds between two runs of the check, from 1 to 3,600. */
       readonly interval: number;
-      /** At most 60 seconds and at most the interval; by default 10. */
+      /** The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval. */
       readonly timeout?: number;
-      /** 0 to 100 results in a row. By default `0`. */
+      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
       readonly successBeforePassing?: number;
-      /** 0 to 100 results in a row. By default `0`. */
+      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
       readonly failuresBeforeCritical?: number;
-      /** Its status 2xx is passing, 429 is a warning. */
+      /** The URL to request. A response with the status 2xx is passing, and 429 is a warning. */
       readonly url: string;
-      /** Of the request. By default `"GET"`. */
+      /** The HTTP method of the check's request. By default `"GET"`. */
       readonly method?: string;
-      /** Of the request. */
+      /** The headers of the check's request. */
       readonly headers?: Readonly<Record<string, string>>;
-      /** Of the request. */
+      /** The body of the check's request. */
       readonly body?: string;
-      /** Accepts every certificate. */
+      /** With `true`, the check accepts every TLS certificate. */
       readonly skipVerify?: boolean;
     }
   | {
       readonly kind: "tcp";
-      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
       readonly id?: string;
-      /** A title for people; by default the id. */
+      /** A title for people. The default is the id. */
       readonly name?: string;
-      /** Text for people. */
+      /** A description of the check for people. */
       readonly notes?: string;
-      /** Seconds after which a critical instance is removed. */
+      /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The first status; by default `critical`. Not for `alias`. */
+      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The first output. */
+      /** The output of the check before the first result. */
       readonly output?: string;
-      /** 1 to 3,600 seconds. */
+      /** The seconds between two runs of the check, from 1 to 3,600. */
       readonly interval: number;
-      /** At most 60 seconds and at most the interval; by default 10. */
+      /** The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval. */
       readonly timeout?: number;
-      /** 0 to 100 results in a row. By default `0`. */
+      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
       readonly successBeforePassing?: number;
-      /** 0 to 100 results in a row. By default `0`. */
+      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
       readonly failuresBeforeCritical?: number;
       /** An IP address or a host name. */
       readonly host: string;
@@ -333,29 +333,29 @@ export type CheckDefinitionJson =
     }
   | {
       readonly kind: "grpc";
-      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
       readonly id?: string;
-      /** A title for people; by default the id. */
+      /** A title for people. The default is the id. */
       readonly name?: string;
-      /** Text for people. */
+      /** A description of the check for people. */
       readonly notes?: string;
-      /** Seconds after which a critical instance is removed. */
+      /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The first status; by default `critical`. Not for `alias`. */
+      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The first output. */
+      /** The output of the check before the first result. */
       readonly output?: string;
-      /** 1 to 3,600 seconds. */
+      /** The seconds between two runs of the check, from 1 to 3,600. */
       readonly interval: number;
-      /** At most 60 seconds and at most the interval; by default 10. */
+      /** The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval. */
       readonly timeout?: number;
-      /** 0 to 100 results in a row. By default `0`. */
+      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
       readonly successBeforePassing?: number;
-      /** 0 to 100 results in a row. By default `0`. */
+      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
       readonly failuresBeforeCritical?: number;
       readonly host: string;
       readonly port: number;
-      /** By default the whole server. */
+      /** The gRPC service to check. By default, the whole server is checked. */
       readonly service?: string;
       /** By default `false`. */
       readonly tls?: boolean;
@@ -363,61 +363,61 @@ export type CheckDefinitionJson =
     }
   | {
       readonly kind: "command";
-      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
       readonly id?: string;
-      /** A title for people; by default the id. */
+      /** A title for people. The default is the id. */
       readonly name?: string;
-      /** Text for people. */
+      /** A description of the check for people. */
       readonly notes?: string;
-      /** Seconds after which a critical instance is removed. */
+      /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The first status; by default `critical`. Not for `alias`. */
+      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The first output. */
+      /** The output of the check before the first result. */
       readonly output?: string;
-      /** 1 to 3,600 seconds. */
+      /** The seconds between two runs of the check, from 1 to 3,600. */
       readonly interval: number;
-      /** At most 60 seconds and at most the interval; by default 10. */
+      /** The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval. */
       readonly timeout?: number;
-      /** 0 to 100 results in a row. By default `0`. */
+      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
       readonly successBeforePassing?: number;
-      /** 0 to 100 results in a row. By default `0`. */
+      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
       readonly failuresBeforeCritical?: number;
       /** The program and its arguments. */
       readonly args: readonly string[];
     }
   | {
       readonly kind: "alias";
-      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
       readonly id?: string;
-      /** A title for people; by default the id. */
+      /** A title for people. The default is the id. */
       readonly name?: string;
-      /** Text for people. */
+      /** A description of the check for people. */
       readonly notes?: string;
-      /** Seconds after which a critical instance is removed. */
+      /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The first status; by default `critical`. Not for `alias`. */
+      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The first output. */
+      /** The output of the check before the first result. */
       readonly output?: string;
-      /** The node of the target. By default `"synod"`. */
+      /** The node whose health this check mirrors. By default `"synod"`. */
       readonly node?: string;
-      /** The target; by default its node. */
+      /** The instance whose health this check mirrors. By default, the check mirrors the node itself. */
       readonly instance?: string | null;
     }
   | {
       readonly kind: "plain";
-      /** By default `service:{instance}`, with several checks `service:{instance}:1` and so on. */
+      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
       readonly id?: string;
-      /** A title for people; by default the id. */
+      /** A title for people. The default is the id. */
       readonly name?: string;
-      /** Text for people. */
+      /** A description of the check for people. */
       readonly notes?: string;
-      /** Seconds after which a critical instance is removed. */
+      /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The first status; by default `critical`. Not for `alias`. */
+      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The first output. */
+      /** The output of the check before the first result. */
       readonly output?: string;
     };
 
@@ -526,11 +526,11 @@ export interface CurrentTokenJson {
   readonly name: string;
   readonly rules: readonly TokenRuleJson[];
   readonly expires: number | null;
-  /** The IP addresses and CIDR ranges from which it works. Empty: all. */
+  /** The IP addresses and CIDR ranges from which the token works. An empty list allows all addresses. */
   readonly addresses: readonly string[];
-  /** Requests per second in each gateway isolate. */
+  /** The requests per second that the token may make, counted separately in each instance of the Worker. */
   readonly rate: number | null;
-  /** The largest body of a request. */
+  /** The largest request body that the token may send, in bytes. */
   readonly maxBytes: number | null;
   /** It may do everything, and has no rules. */
   readonly root: boolean;
@@ -1619,7 +1619,7 @@ export interface RegisteredJson {
 export interface RegistrationJson {
   /** An IP address or a host name. */
   readonly address: string;
-  /** 0 to 65535, 0 for none. */
+  /** The port, from 0 to 65535. Use 0 if the instance has no port. */
   readonly port: number;
   /** By default `"tcp"`. */
   readonly protocol?: "tcp" | "udp";
@@ -1627,14 +1627,14 @@ export interface RegistrationJson {
   readonly tags?: readonly string[];
   /** Up to 64 strings of up to 512 characters, with names of up to 128. */
   readonly meta?: Readonly<Record<string, string>>;
-  /** 0 to 65535 for each status: the share in weighted lookups. By default `{"passing":1,"warning":1}`. */
+  /** The instance's weight in weighted lookups, from 0 to 65535, for each of the statuses `passing` and `warning`. By default `{"passing":1,"warning":1}`. */
   readonly weights?: {
     readonly passing: number;
     readonly warning: number;
   };
-  /** Seconds until the instance ends without a renewal, 1 to 86,400, with fractions. Required without `checks`. */
+  /** The seconds until the instance expires without a renewal, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`. */
   readonly ttl?: number;
-  /** By default as registered before, or the region nearest to the gateway. */
+  /** The instance's region. By default, an instance keeps its region, and a new instance gets the region nearest to the gateway. */
   readonly region?: string;
   /** Up to 16 health checks. */
   readonly checks?: readonly CheckDefinitionJson[];
@@ -2112,11 +2112,11 @@ export interface TokenJson {
   readonly name: string;
   readonly rules: readonly TokenRuleJson[];
   readonly expires: number | null;
-  /** The IP addresses and CIDR ranges from which it works. Empty: all. */
+  /** The IP addresses and CIDR ranges from which the token works. An empty list allows all addresses. */
   readonly addresses: readonly string[];
-  /** Requests per second in each gateway isolate. */
+  /** The requests per second that the token may make, counted separately in each instance of the Worker. */
   readonly rate: number | null;
-  /** The largest body of a request. */
+  /** The largest request body that the token may send, in bytes. */
   readonly maxBytes: number | null;
   /** It is part of the ids of the token's leases. */
   readonly number: number;

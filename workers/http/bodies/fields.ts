@@ -20,7 +20,7 @@ export const wholeSchema = (low: number, high: number = Number.MAX_SAFE_INTEGER)
 };
 
 export const ttlSchema = about(
-  "Seconds until it ends without a renewal",
+  "The time to live: the seconds from the last renewal until the expiry",
   wholeSchema(limits.store.leaseSecondsMin, limits.store.leaseSecondsMax),
 );
 

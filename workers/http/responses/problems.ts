@@ -14,14 +14,14 @@ interface Kind {
   readonly retryable?: true;
 }
 
-const badName = "A malformed or too long name";
-const missing = "It does not exist, or was deleted";
+const badName = "The namespace, key or name is malformed or too long";
+const missing = "The requested resource does not exist, or was deleted";
 
 const kinds = {
   "invalid-path": {
     status: 400,
     title: "The path is invalid",
-    cause: "An invalid percent-escape, an unescaped character, or a segment `.` or `..`",
+    cause: "The path has an invalid percent-escape, an unescaped character, or a segment `.` or `..`",
   },
   "invalid-namespace": { status: 400, title: "The namespace is invalid", cause: badName },
   "invalid-key": { status: 400, title: "The key is invalid", cause: badName },
@@ -29,62 +29,65 @@ const kinds = {
   "invalid-query": {
     status: 400,
     title: "The query string is invalid",
-    cause: "An unknown, repeated, malformed or out-of-range parameter",
+    cause: "A query parameter is unknown, repeated, malformed or out of range",
   },
   "invalid-header": {
     status: 400,
     title: "A header is invalid",
-    cause: "A malformed header, or one that the route does not support",
+    cause: "A header is malformed, or the route does not support it",
   },
   "invalid-precondition": {
     status: 400,
     title: "The condition is invalid",
-    cause: "A malformed conditional header, or one that the route does not support",
+    cause: "A conditional header such as `If-Match` is malformed, or the route does not support it",
   },
   "invalid-cursor": {
     status: 400,
     title: "The cursor is invalid",
-    cause: "A malformed cursor, or one of another list",
+    cause: "The cursor is malformed, or belongs to another list",
   },
   "invalid-body": {
     status: 400,
     title: "The body is invalid",
-    cause: "An incomplete body, invalid JSON, an unknown or repeated field, or a value out of range",
+    cause: "The body is incomplete or is not valid JSON, or a field is unknown, repeated or out of range",
   },
   "duplicate-key": { status: 400, title: "A transaction may change each key only once" },
   "unknown-region": {
     status: 400,
     title: "The region does not exist",
-    cause: "A region that the deployment does not have (`/time`), or that does not exist (`near`, `/regions`)",
+    cause:
+      "The region in `near` or in a request to `/regions` does not exist, or the region in a request to `/time` is not part of the deployment",
   },
   "revision-in-future": { status: 400, title: "The revision does not exist yet" },
   unauthorized: {
     status: 401,
     title: "A valid token is required",
-    cause: "No API token, or a wrong one. Where none is required: a request from a foreign web page or host name",
+    cause:
+      "The API token is missing or wrong. A server without tokens sends this error for a request from a web page or to a host name that it does not allow",
   },
   forbidden: {
     status: 403,
     title: "The API token lacks a permission",
-    cause: "No rule of the API token allows this. `missing` names the permission",
+    cause: "No rule of the API token allows the request. The field `missing` names the permission that is needed",
   },
   "not-found": { status: 404, title: "No route matches this path" },
   "key-not-found": { status: 404, title: "The key does not exist", cause: missing },
   "backup-not-found": {
     status: 404,
     title: "The backup does not exist",
-    cause: "The bucket has no such file, or the named replica has no data",
+    cause: "The backup bucket has no such file, or the replica that should be backed up has no data",
   },
   "decision-not-found": { status: 404, title: "The decision does not exist", cause: missing },
   "lease-not-found": {
     status: 404,
     title: "The lease does not exist",
-    cause: "The lease has ended, or was never granted. Also for writes that name it",
+    cause:
+      "The lease has expired, was revoked, or never existed. A write that attaches a key to such a lease gets this error too",
   },
   "lock-not-found": {
     status: 404,
     title: "The queue has no entry with that token",
-    cause: "The entry with that fencing token has ended",
+    cause: "The lock or election has no entry with that fencing token, because the entry has expired or was removed",
   },
   "instance-not-found": {
     status: 404,
@@ -95,27 +98,37 @@ const kinds = {
   "token-not-found": {
     status: 404,
     title: "The API token does not exist",
-    cause: "It does not exist, was revoked, or has rules in a namespace whose tokens the caller may not manage",
+    cause:
+      "The API token does not exist, was revoked, or has rules in a namespace whose tokens the caller may not manage",
   },
   "no-leader": { status: 404, title: "The election has no leader" },
   "method-not-allowed": {
     status: 405,
     title: "The path does not support this method",
-    cause: "`Allow` lists the methods of the path",
+    cause: "The path does not support this HTTP method. The header `Allow` lists the supported methods",
   },
-  "out-of-order": { status: 409, title: "The sequence is not the next one of its session" },
+  "out-of-order": {
+    status: 409,
+    title: "The sequence is not the next one of its session",
+    cause: "`Synod-Sequence` is not the next number of its session",
+  },
   "check-not-settable": {
     status: 409,
     title: "The status of this check cannot be set",
-    cause: "Clients set only the status of `ttl` and `plain` checks",
+    cause: "A client can set the status only of `ttl` and `plain` checks",
   },
   "instance-elsewhere": { status: 409, title: "The instance is registered under another service" },
   "backup-gone": {
     status: 409,
     title: "The replica no longer has the state of this backup",
-    cause: "A restart, a pause between two pages, a compaction or a restore. Begin again without a cursor",
+    cause:
+      "The backup cannot continue after a restart of the replica, a long pause between two pages, a compaction or a restore. Begin the backup again without a cursor",
   },
-  "namespace-not-empty": { status: 409, title: "The namespace is not empty", cause: "A restore without `replace`" },
+  "namespace-not-empty": {
+    status: 409,
+    title: "The namespace is not empty",
+    cause: "The namespace has data, and the restore was requested without `replace`",
+  },
   "restore-conflict": {
     status: 409,
     title: "The request does not continue the restore",
@@ -124,7 +137,7 @@ const kinds = {
   "lease-exists": {
     status: 409,
     title: "A lease with this id already exists",
-    cause: "The lease id was granted before",
+    cause: "A lease with the requested id already exists",
   },
   "token-exists": { status: 409, title: "An API token with this name already exists" },
   "rotation-conflict": {
@@ -147,7 +160,11 @@ const kinds = {
     title: "The counter would leave the range of integers",
     cause: "The value or the sum of an `add` is beyond ±9,007,199,254,740,991",
   },
-  "revision-compacted": { status: 410, title: "The revision was compacted" },
+  "revision-compacted": {
+    status: 410,
+    title: "The revision was compacted",
+    cause: "The requested revision is no longer in the history",
+  },
   "prefix-moved": {
     status: 410,
     title: "The keys have moved to another namespace",
@@ -161,9 +178,14 @@ const kinds = {
   "regions-refused": {
     status: 409,
     title: "The namespace cannot move to these regions",
-    cause: "A region does not answer or is outdated, two acceptors share a data centre, or the namespace is unused",
+    cause:
+      "A region does not respond or runs an old version, two acceptors would share a data centre, or the namespace has never been written",
   },
-  "regions-changed": { status: 409, title: "The namespace has another set of regions than the request replaces" },
+  "regions-changed": {
+    status: 409,
+    title: "The namespace has another set of regions than the request replaces",
+    cause: "The namespace's current regions are not the regions that the request expects to replace",
+  },
   "job-not-found": { status: 404, title: "The job does not exist", cause: missing },
   "workflow-not-found": { status: 404, title: "The workflow does not exist", cause: missing },
   "schedule-not-found": { status: 404, title: "The schedule does not exist", cause: missing },
@@ -171,20 +193,26 @@ const kinds = {
   "step-not-found": {
     status: 404,
     title: "The run has no such step",
-    cause: "The run has no such step, or none that waits for this event",
+    cause: "The run has no step with this name, or no step that waits for this event",
   },
   "schedule-overlap": { status: 409, title: "The last job or run of the schedule has not ended" },
-  "run-conflict": { status: 409, title: "The state of the run does not allow this" },
+  "run-conflict": {
+    status: 409,
+    title: "The state of the run does not allow this",
+    cause: "The request is not possible in the current state of the workflow's run",
+  },
   "run-key-reused": { status: 422, title: "The workflow has another run with this key" },
   "precondition-failed": {
     status: 412,
     title: "The condition does not hold",
-    cause: "The condition does not hold. `ETag` shows the mod revision if the key exists",
+    cause:
+      "The condition of the write does not hold. If the key exists, `ETag` has the revision of the key's last change",
   },
   "lock-lost": {
     status: 412,
     title: "The lock is no longer held with that token",
-    cause: "The lock is not held, or the election not led, with that fencing token",
+    cause:
+      "The fencing token does not belong to the current holder of the lock, or to the current leader of the election",
   },
   "job-key-reused": { status: 422, title: "The queue has another job with this key" },
   "attempt-lost": {
@@ -195,12 +223,14 @@ const kinds = {
   "body-too-large": {
     status: 413,
     title: "The body is too large",
-    cause: "The body is too large. Up to 64 MiB it is read to its end, so that every client gets this response",
+    cause:
+      "The body is too large. Synod still reads a body of up to 64 MiB to its end, so that the client gets this response instead of a broken connection",
   },
   "too-large": {
     status: 413,
     title: "The request or its response is too large for one message",
-    cause: "The request exceeds one batch of the log, or the response exceeds one message",
+    cause:
+      "The write is too large for one entry of the replicated log, or the response is too large for one message between Synod's objects",
   },
   "result-too-large": { status: 413, title: "The response is too large" },
   "too-many-keys": { status: 413, title: "The range has too many keys for one request" },
@@ -211,10 +241,11 @@ const kinds = {
   "rate-limited": {
     status: 429,
     title: "Too many requests",
-    cause: "The rate of the API token is exceeded, or one address sent too many wrong tokens or requests for the time",
+    cause:
+      "The API token has exceeded its `rate`, or one IP address has sent too many wrong tokens or too many requests to `/time`",
     retryable: true,
   },
-  internal: { status: 500, title: "Internal error", cause: "A bug. The outcome of a write is `unknown`" },
+  internal: { status: 500, title: "Internal error", cause: "Synod has a bug. The outcome of a write is `unknown`" },
   misconfigured: { status: 500, title: "The deployment is misconfigured" },
   "checker-unavailable": {
     status: 503,
@@ -234,13 +265,13 @@ const kinds = {
   "queue-full": {
     status: 503,
     title: "The queue is full",
-    cause: "Too many clients wait for the lock or election, or too many jobs in the queue",
+    cause: "Too many clients wait for the lock or election, or too many jobs wait in the queue",
     retryable: true,
   },
   "prefix-frozen": {
     status: 503,
     title: "The keys are being moved to another namespace",
-    cause: "The write includes a prefix whose last changes are being copied",
+    cause: "The write affects a prefix that is read-only while `synod move` copies its last changes",
     retryable: true,
   },
   "too-stale": {
@@ -252,19 +283,20 @@ const kinds = {
   "awaits-restore": {
     status: 503,
     title: "The namespace waits for a restore",
-    cause: "It has new acceptors after a majority was lost, and `synod recover` has not finished",
+    cause: "The namespace has lost a majority of its regions, and `synod recover` has not finished",
     retryable: true,
   },
   "catching-up": { status: 503, title: "The replicas that responded are still catching up", retryable: true },
   "deadline-passed": {
     status: 503,
     title: "The request's deadline has passed",
-    cause: "The write reached the log too late, or most clocks were wrong",
+    cause: "The write was delayed beyond its deadline, or most of the regions' clocks were wrong",
     retryable: true,
   },
   "founding-incomplete": {
     status: 503,
     title: "The acceptors that answer do not know the namespace, and its first write requires all of them",
+    cause: "The first write to a namespace needs all regions, and a region does not respond",
     retryable: true,
   },
   "founding-conflict": {
@@ -279,7 +311,12 @@ const kinds = {
     cause: "A replica runs a version that is too old for the request or its data, or has not reported its version",
     retryable: true,
   },
-  "clock-unsynchronised": { status: 503, title: "The clock is not synchronised", retryable: true },
+  "clock-unsynchronised": {
+    status: 503,
+    title: "The clock is not synchronised",
+    cause: "The server's clock is not synchronised, so `/time` cannot be served",
+    retryable: true,
+  },
   "time-key-not-set": { status: 503, title: "The key that signs the time is not set" },
   "clock-unreachable": { status: 503, title: "The region's clock did not respond", retryable: true },
   "issuer-unavailable": { status: 503, title: "The keys of the JWT's issuer cannot be read", retryable: true },

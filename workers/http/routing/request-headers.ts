@@ -19,12 +19,13 @@ const seesLock = needs("header", "locks:read", "locks:write");
 
 const meanings = {
   "If-Match": {
-    about: 'Applied only if the entity tag is current, such as `"7"`, or with `*` if the resource exists',
+    about:
+      'Synod applies the write only if this is the current `ETag`, such as `"7"`. With `*`, the resource must exist',
     code: "invalid-precondition",
   },
   "If-None-Match": {
     about:
-      "On writes `*`: applied only if the resource does not exist. On reads entity tags: 304 if one of them is current",
+      "With `*`, Synod applies a write only if the resource does not exist. A read gets 304 if the header has the current `ETag`",
     code: "invalid-precondition",
   },
   "If-Unmodified-Since": {
@@ -36,26 +37,27 @@ const meanings = {
     code: "invalid-header",
   },
   "If-Lock": {
-    about: "`<name>;<token>`: applied only while that lock is held with that token",
+    about: "With `<name>;<token>`, Synod applies the write only while that lock is held with that fencing token",
     permission: seesLock,
     code: "invalid-header",
   },
   "If-Election": {
-    about: "`<name>;<token>`: applied only while that election is led with that token",
+    about: "With `<name>;<token>`, Synod applies the write only while that election's leader has that fencing token",
     permission: seesLock,
     code: "invalid-header",
   },
   "If-Attempt": {
-    about: "`<job id>;<token>`: applied only while that attempt at a job is valid",
+    about: "With `<job id>;<token>`, Synod applies the write only while that attempt at the job is running",
     permission: needs("header", "jobs:read", "jobs:work"),
     code: "invalid-header",
   },
   "Idempotency-Key": {
-    about: "Applied at most once under this key. A retry gets the first outcome",
+    about:
+      "Synod applies a write with this key at most once. A retry with the same key gets the result of the first try",
     code: "invalid-header",
   },
   "Synod-Session": {
-    about: "With `Synod-Sequence`: the session whose writes are applied in order",
+    about: "Names a session, whose writes Synod applies in the order of their `Synod-Sequence`",
     code: "invalid-header",
   },
   "Synod-Sequence": {
@@ -63,23 +65,28 @@ const meanings = {
     code: "invalid-header",
   },
   "Synod-Claim-Key": {
-    about: "A new random name for this claim. A write with the same `Idempotency-Key` withdraws the claim, or gets 422",
+    about:
+      "A new random name for a worker's request for jobs. To cancel that request, send a write with this name as its `Idempotency-Key`. The write gets 422 if the request was applied first",
     code: null,
   },
   "Synod-Renewal": {
-    about: "`wait`: a renewal may wait up to 1 s for others, which costs less. `now`: it must not",
+    about:
+      "With `wait`, Synod may delay a renewal by up to 1 s to store it with other renewals, which costs less. With `now`, Synod does not delay it",
     code: null,
   },
   "Synod-Waited": {
-    about: "The whole seconds that the client has already waited with earlier requests. It changes only `since`",
+    about:
+      "The whole seconds for which the client has already waited for a lock or an election in earlier requests. The header affects only the reported time `since`",
     code: null,
   },
   "Synod-Owner": {
-    about: "A percent-encoded name of the candidate, which other clients see as `owner`. Cut after 256 characters",
+    about:
+      "The percent-encoded name of a candidate in an election, which other clients see as `owner`. Synod keeps the first 256 characters",
     code: null,
   },
   "Synod-Attempt-Limit": {
-    about: "`true`: the result of each report of a failure gets `attemptLimit`. That costs two reads",
+    about:
+      "With `true`, the response to a worker's report of a failure has `attemptLimit`, the number of attempts that the job may have. This costs two more reads",
     code: null,
   },
 } as const satisfies Readonly<Record<string, Meaning>>;

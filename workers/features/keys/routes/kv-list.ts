@@ -26,15 +26,21 @@ import { read } from "../../../replica-client/reads.ts";
 import { readCodes, readResponseHeaders } from "../../../replica-client/route-parts.ts";
 import { asOf, revisionIn, revisionParameter } from "./past-revisions.ts";
 
-const prefixParameter = bytesParameter("prefix", "Keys that begin with these bytes; by default all");
+const prefixParameter = bytesParameter(
+  "prefix",
+  "Lists only the keys that begin with these bytes. By default, all keys are listed",
+);
 const separatorParameter = bytesParameter(
   "separator",
-  "Keys that have these bytes after the prefix are left out, and their `folders` are listed once each",
+  "Groups keys into folders. A key that contains the separator after the prefix is left out, and its folder appears once in `folders`",
 );
-const keysOnlyParameter = flagParameter("keysOnly", "`true`: the `size` of each value instead of the value");
+const keysOnlyParameter = flagParameter(
+  "keysOnly",
+  "With `true`, each key has the `size` of its value instead of the value",
+);
 const limitParameter = wholeParameter(
   "limit",
-  "Keys and folders in one page; by default 100. A page also ends at 1 MiB",
+  "The most keys and folders in one page, by default 100. A page also ends at 1 MiB",
   1,
   limits.requests.pageKeys,
 );
@@ -57,7 +63,7 @@ const listRoute = route(
     id: "listKeys",
     method: "GET",
     path: "/kv",
-    about: "keys in order, page by page, at one revision; also folders, and sizes instead of values",
+    about: "list keys in order, page by page",
     permission: needs("query", "keys:read"),
     parameters: [
       prefixParameter,

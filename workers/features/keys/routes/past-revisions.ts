@@ -8,7 +8,7 @@ import { consistencyParameters } from "../../../replica-client/consistency.ts";
 
 export const revisionParameter = wholeParameter(
   "revision",
-  "The state at this revision. Excludes `cursor` and the consistency parameters",
+  "Reads the state at this revision. Cannot be combined with `cursor` or the consistency parameters",
   1,
 );
 

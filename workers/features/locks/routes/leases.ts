@@ -38,7 +38,10 @@ const bodySchema = named(
   "LeaseRequest",
   v.strictObject({
     ttl: ttlSchema,
-    id: about("A decimal number from 1 to 2^63 - 1; by default a new one", v.optional(v.string())),
+    id: about(
+      "The lease's id, as a decimal number from 1 to 2^63 - 1 in a string. By default, Synod chooses the id",
+      v.optional(v.string()),
+    ),
   }),
 );
 

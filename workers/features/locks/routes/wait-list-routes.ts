@@ -46,7 +46,10 @@ export const nameFields = { name: v.string(), nameEncoding: base64Mark("name") }
 export const tokenField = about("The fencing token. It grows from one holder to the next", integer);
 export const heldFields = { ...nameFields, token: tokenField, ttl: seconds };
 export const waitingCountField = about("The number of entries that wait behind it", integer);
-export const waitField = about("Seconds to wait for it", v.optional(wholeSchema(0, limits.store.lockWaitSeconds), 0));
+export const waitField = about(
+  "The seconds to wait if another client holds the lock or leads",
+  v.optional(wholeSchema(0, limits.store.lockWaitSeconds), 0),
+);
 
 export const nameToJson = ({ name }: Pick<WaitList, "name">) => bytesField("name", "nameEncoding", name);
 

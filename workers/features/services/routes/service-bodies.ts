@@ -36,20 +36,35 @@ const statusField = checkedLater({ type: "string", enum: ["passing", "warning", 
 
 const checkCommon = {
   id: about(
-    "By default `service:{instance}`, with several checks `service:{instance}:1` and so on",
+    "The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on",
     v.optional(v.string()),
   ),
-  name: about("A title for people; by default the id", v.optional(textField)),
-  notes: about("Text for people", v.optional(textField, "")),
-  deregisterAfter: about("Seconds after which a critical instance is removed", v.optional(v.number())),
-  status: about("The first status; by default `critical`. Not for `alias`", v.optional(statusField)),
-  output: about("The first output", v.optional(textField)),
+  name: about("A title for people. The default is the id", v.optional(textField)),
+  notes: about("A description of the check for people", v.optional(textField, "")),
+  deregisterAfter: about(
+    "Synod removes the instance when this check has been critical for this many seconds",
+    v.optional(v.number()),
+  ),
+  status: about(
+    "The status before the first result, by default `critical`. An `alias` check does not accept this field",
+    v.optional(statusField),
+  ),
+  output: about("The output of the check before the first result", v.optional(textField)),
 };
 const active = {
-  interval: about("1 to 3,600 seconds", v.number()),
-  timeout: about("At most 60 seconds and at most the interval; by default 10", v.optional(v.number())),
-  successBeforePassing: about("0 to 100 results in a row", v.optional(v.number(), 0)),
-  failuresBeforeCritical: about("0 to 100 results in a row", v.optional(v.number(), 0)),
+  interval: about("The seconds between two runs of the check, from 1 to 3,600", v.number()),
+  timeout: about(
+    "The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval",
+    v.optional(v.number()),
+  ),
+  successBeforePassing: about(
+    "How many results in a row are needed to change the status, from 0 to 100",
+    v.optional(v.number(), 0),
+  ),
+  failuresBeforeCritical: about(
+    "How many results in a row are needed to change the status, from 0 to 100",
+    v.optional(v.number(), 0),
+  ),
 };
 const checkSchema = named(
   "CheckDefinition",
@@ -65,11 +80,11 @@ const checkSchema = named(
         kind: v.literal("http"),
         ...checkCommon,
         ...active,
-        url: about("Its status 2xx is passing, 429 is a warning", textField),
-        method: about("Of the request", v.optional(textField, "GET")),
-        headers: about("Of the request", v.optional(textsField, {})),
-        body: about("Of the request", v.optional(textField, "")),
-        skipVerify: about("Accepts every certificate", v.optional(v.boolean())),
+        url: about("The URL to request. A response with the status 2xx is passing, and 429 is a warning", textField),
+        method: about("The HTTP method of the check's request", v.optional(textField, "GET")),
+        headers: about("The headers of the check's request", v.optional(textsField, {})),
+        body: about("The body of the check's request", v.optional(textField, "")),
+        skipVerify: about("With `true`, the check accepts every TLS certificate", v.optional(v.boolean())),
       }),
       v.strictObject({
         kind: v.literal("tcp"),
@@ -84,7 +99,10 @@ const checkSchema = named(
         ...active,
         host: textField,
         port: v.number(),
-        service: about("By default the whole server", v.optional(v.string(), "")),
+        service: about(
+          "The gRPC service to check. By default, the whole server is checked",
+          v.optional(v.string(), ""),
+        ),
         tls: v.optional(v.boolean(), false),
         skipVerify: v.optional(v.boolean()),
       }),
@@ -97,9 +115,9 @@ const checkSchema = named(
       v.strictObject({
         kind: v.literal("alias"),
         ...checkCommon,
-        node: about("The node of the target", v.optional(textField, agentNode)),
+        node: about("The node whose health this check mirrors", v.optional(textField, agentNode)),
         instance: about(
-          "The target; by default its node",
+          "The instance whose health this check mirrors. By default, the check mirrors the node itself",
           v.optional(checkedLater({ type: ["string", "null"] }), null),
         ),
       }),
@@ -112,19 +130,22 @@ type CheckBody = v.InferOutput<typeof checkSchema>;
 
 export const instanceFields = {
   address: about("An IP address or a host name", textField),
-  port: about("0 to 65535, 0 for none", v.number()),
+  port: about("The port, from 0 to 65535. Use 0 if the instance has no port", v.number()),
   protocol: v.optional(checkedLater({ type: "string", enum: ["tcp", "udp"] }), "tcp"),
   tags: about("Up to 64 different strings of 1 to 1,024 characters", v.optional(v.array(v.string()), [])),
   meta: about("Up to 64 strings of up to 512 characters, with names of up to 128", v.optional(textsField, {})),
   weights: about(
-    "0 to 65535 for each status: the share in weighted lookups",
+    "The instance's weight in weighted lookups, from 0 to 65535, for each of the statuses `passing` and `warning`",
     v.optional(v.strictObject({ passing: v.number(), warning: v.number() }), { passing: 1, warning: 1 }),
   ),
   ttl: about(
-    "Seconds until the instance ends without a renewal, 1 to 86,400, with fractions. Required without `checks`",
+    "The seconds until the instance expires without a renewal, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`",
     v.optional(v.number()),
   ),
-  region: about("By default as registered before, or the region nearest to the gateway", v.optional(textField)),
+  region: about(
+    "The instance's region. By default, an instance keeps its region, and a new instance gets the region nearest to the gateway",
+    v.optional(textField),
+  ),
   checks: about("Up to 16 health checks", v.optional(v.array(checkSchema), [])),
 };
 export const instanceSchema = named("Registration", v.strictObject(instanceFields));

@@ -44,57 +44,67 @@ import { serviceSegment } from "./service-segments.ts";
 
 const regionCharacters = 32;
 
-const healthParameter = choiceParameter("health", "Which instances; by default `healthy`: passing or warning", [
-  "passing",
-  "healthy",
-  "any",
-]);
+const healthParameter = choiceParameter(
+  "health",
+  "Selects instances by their health. The default, `healthy`, selects the statuses passing and warning",
+  ["passing", "healthy", "any"],
+);
 const tagParameter = repeatable(
-  textParameter("tag", "Instances with all of these tags, in any case", limits.services.tagCharacters),
+  textParameter(
+    "tag",
+    "Selects the instances that have all of these tags, ignoring upper and lower case",
+    limits.services.tagCharacters,
+  ),
 );
 const notTagParameter = repeatable(
-  textParameter("not-tag", "Instances with none of these tags", limits.services.tagCharacters),
+  textParameter("not-tag", "Selects the instances that have none of these tags", limits.services.tagCharacters),
 );
 const metaParameter = repeatable(
   textParameter(
     "meta",
-    "Instances with this metadata: `meta=zone:a`",
+    "Selects the instances with this metadata, as in `meta=zone:a`",
     limits.services.metaKeyCharacters + limits.services.metaValueCharacters + 1,
   ),
 );
-const regionParameter = repeatable(textParameter("region", "Instances in any of these regions", regionCharacters));
+const regionParameter = repeatable(
+  textParameter("region", "Selects the instances in any of these regions", regionCharacters),
+);
 const nearParameter = parsedParameter(
-  textParameter("near", "Sorts by the distance to this region; by default to the client's", regionCharacters),
+  textParameter(
+    "near",
+    "Sorts the instances by their distance to this region. The default is the client's region",
+    regionCharacters,
+  ),
   regionNear,
 );
 const orderParameter = choiceParameter(
   "order",
-  "By default `near`, and by name within a region. `weighted` is random",
+  "The default, `near`, sorts by distance, and by name within a region. `weighted` shuffles by the instances' weights",
   ["near", "name", "weighted", "round-robin"],
 );
 const failoverParameter = textParameter(
   "failover",
-  "Regions, separated by commas: only the nearest region, or the first of these that has instances",
+  "A list of regions, separated by commas. The response has only the instances of the nearest region. If that region has none, the first listed region with instances is used",
   limits.gateway.queryCharacters,
 );
 const limitParameter = wholeParameter(
   "limit",
-  "Instances in one response; by default 1,000. A response also ends at 2 MiB",
+  "The most instances in one response, by default 1,000. A response also ends at 2 MiB",
   1,
   limits.services.instancesPerLookup,
 );
 const lookupCursorParameter = {
   ...cursorParameter,
-  about: "With `order=name`: continues after the response that returned it",
+  about: "With `order=name`, the `cursor` of the previous response selects the next page",
 };
 const indexParameter = wholeParameter(
   "index",
-  "The index of an earlier response: waits until the service has changed",
+  "With the `index` of an earlier response, the request waits until the service has changed",
   0,
 );
 const waitParameter = wholeParameter(
   "wait",
-  "With `index`: seconds to wait; by default 30",
+  "The seconds for which a request with `index` waits, by default 30",
   0,
   limits.services.lookupWaitSeconds,
 );

@@ -58,22 +58,22 @@ const claimsAbout = "For each claim the accepted values. A value that ends in `*
 const claimValues = v.union([text(512), list(text(512), 1, 100)], "must be a string, or an array of strings");
 
 const limitsAbout = {
-  addresses: "The IP addresses and CIDR ranges from which it works. Empty: all",
-  rate: "Requests per second in each gateway isolate",
-  maxBytes: "The largest body of a request",
+  addresses: "The IP addresses and CIDR ranges from which the token works. An empty list allows all addresses",
+  rate: "The requests per second that the token may make, counted separately in each instance of the Worker",
+  maxBytes: "The largest request body that the token may send, in bytes",
 };
 
 const settingFields = {
   rules: list(ruleSchema, 1, limits.tokens.tokenRules),
   expires: about(
-    "In ms since 1970, or as in RFC 3339. By default the limits are those of the caller. Root has none",
+    "When the token expires, in ms since 1970 or as an RFC 3339 time. The default is the expiry of the caller's token",
     v.nullish(v.union([wholeSchema(0, 8e15), text(40)], "must be an integer or a string")),
   ),
   addresses: about(limitsAbout.addresses, v.optional(list(text(64), 0, limits.tokens.tokenAddresses))),
   rate: about(limitsAbout.rate, v.nullish(wholeSchema(1, limits.tokens.tokenRateMax))),
   maxBytes: about(limitsAbout.maxBytes, v.nullish(wholeSchema(1, limits.tokens.tokenBytesMax))),
   trust: about(
-    "The JWTs that may be exchanged for this token. Then it has no secret of its own",
+    "The JWTs that may be exchanged for this token. A token with `trust` has no secret of its own",
     v.nullish(
       v.strictObject({ ...trustFields, claims: about(claimsAbout, v.optional(v.record(text(256), claimValues))) }),
     ),
@@ -81,11 +81,11 @@ const settingFields = {
 };
 
 export const formatField = about(
-  "`uuid` for Consul clients that accept no other secret",
+  "The format of the secret. Choose `uuid` for Consul clients that accept only UUIDs",
   v.optional(oneOf(secretFormats), "synod"),
 );
 
-export const nameField = about("Unique among the tokens. It cannot be changed", text(63));
+export const nameField = about("The token's name, which must be unique and cannot be changed", text(63));
 
 export const newTokenSchema = named(
   "NewToken",
