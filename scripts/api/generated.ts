@@ -1,9 +1,10 @@
-/** The files that follow from the declarations of routes: the OpenAPI document, the client's JSON types, and the tables of the manual. */
+/** The generated files: the OpenAPI document, the client's JSON types, the library's reference, and the manual's tables. */
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { format } from "oxfmt";
 import { clientTypes } from "./client-types.ts";
 import { apiDocument } from "./document.ts";
+import { libraryPage } from "./library/page.ts";
 import { withTables } from "./tables.ts";
 
 export interface GeneratedFile {
@@ -16,6 +17,7 @@ export interface GeneratedFile {
 const root = resolve(import.meta.dirname, "../..");
 const documentPath = "workers/features/openapi/routes/document.ts";
 const typesPath = "src/client/json-types.ts";
+const libraryPath = "docs/reference/library.md";
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
@@ -45,6 +47,7 @@ export async function generatedFiles(): Promise<readonly GeneratedFile[]> {
   return [
     { path: documentPath, current: read(documentPath), generated: documentModule(document) },
     { path: typesPath, current: read(typesPath), generated: code },
+    { path: libraryPath, current: read(libraryPath), generated: libraryPage(root, { [typesPath]: code }) },
     ...pages,
   ];
 }

@@ -14,13 +14,21 @@ import { withResolvers } from "./limited.ts";
 import { is, knownOptions, warnOfMisspelling } from "./options.ts";
 
 export interface SynodClockOptions {
-  /** More than half of the time sources must agree. With three sources, one may be wrong or unreachable. */
+  /**
+   * The time sources, such as one `httpTimeSource` for each region. More than half of the sources must agree. With
+   * three sources, one may be wrong or unreachable.
+   */
   readonly sources: readonly TimeSource[];
+  /** The machine's clocks and timers. Pass `usualPlatform()`. */
   readonly platform: ClockPlatform;
+  /** Replaces parameters of the algorithm that estimates the time. Default: values that follow NTP and chrony. */
   readonly settings?: Partial<TimeSettings>;
-  /** When the sources are polled. Default: periodically. */
+  /** Decides whether the clock polls its sources once, periodically or daily. Default: `{ type: "periodic" }`. */
   readonly plan?: SyncPlan;
-  /** Called after each round of polling, with the sources that agreed, or with the reason why the round failed. */
+  /**
+   * The clock calls this function after each round of polling. The argument names the sources that agreed, or the
+   * reason why the round failed.
+   */
   readonly onRound?: (conclusion: Conclusion) => void;
 }
 
@@ -29,6 +37,9 @@ const recheckMs = 1000;
 /** How often wall clock and monotonic clock are compared when no caller reads the clock. */
 const observeMs = 1000;
 
+/**
+ * A clock that polls several time sources, and returns bounds for the true time. Reading the clock sends no request.
+ */
 export class SynodClock {
   readonly #synchroniser: Synchroniser;
   readonly #sources: ReadonlyMap<string, TimeSource>;
@@ -41,7 +52,10 @@ export class SynodClock {
   #running = false;
   #cancelTimer: () => void = () => undefined;
 
-  /** @throws {Error} when two sources have one name. */
+  /**
+   * Creates a clock. Call `start` to begin polling.
+   * @throws {Error} If two sources have the same name.
+   */
   constructor(given: SynodClockOptions) {
     const { object } = is;
     const rules = {
@@ -68,7 +82,7 @@ export class SynodClock {
     this.#synchroniser = new Synchroniser([...this.#sources.keys()], all, platform.random, plan);
   }
 
-  /** Starts polling the sources. The bounds are unknown until the first round has ended. */
+  /** Starts polling the sources. The bounds of the time are unknown until the first round of polling has finished. */
   start(): void {
     if (this.#running) return;
     this.#running = true;
@@ -76,7 +90,10 @@ export class SynodClock {
     this.#wake();
   }
 
-  /** Stops polling the sources. The known bounds stay valid, and grow. Waiting callers get an error. */
+  /**
+   * Stops polling the sources. The known bounds stay valid, and widen over time. Pending calls of `waitUntilAfter`
+   * reject.
+   */
   stop(): void {
     this.#running = false;
     this.#cancelTimer();
@@ -84,25 +101,27 @@ export class SynodClock {
     this.#resumeWaiting();
   }
 
+  /** Returns the current bounds of the true time, and an estimate. */
   now(): Reading {
     this.#observe();
     return this.#synchroniser.read(this.#platform.base());
   }
 
-  /** True only if `unixMs` is certainly in the future. */
+  /** Returns true only if the current time is certainly before `unixMs`, a time in milliseconds since 1970. */
   before(unixMs: number): boolean {
     return this.now().latest < unixMs;
   }
 
-  /** True only if `unixMs` is certainly in the past. */
+  /** Returns true only if the current time is certainly after `unixMs`, a time in milliseconds since 1970. */
   after(unixMs: number): boolean {
     return this.now().earliest > unixMs;
   }
 
   /**
-   * Commit wait: resolves when `unixMs` is certainly in the past, on all machines. Use `now().latest` as the stamp of a
-   * change, wait for it, and then publish the change. Then the order of the stamps is the order of the changes.
-   * @throws {Error} when `signal` is aborted or the clock is stopped first.
+   * Resolves when `unixMs`, a time in milliseconds since 1970, is certainly in the past. To order changes across
+   * machines, use `now().latest` as a change's timestamp, wait for that time, and then publish the change. This
+   * technique is called commit wait.
+   * @throws {Error} If the clock is stopped or `signal` aborts first.
    */
   async waitUntilAfter(unixMs: number, signal?: AbortSignal): Promise<void> {
     for (;;) {

@@ -24,9 +24,10 @@ export type ClientErrorCode =
   /** The client, the lock or the registration was closed by its owner. */
   | "closed";
 
+/** The `code` of a `SynodError`: a code of the HTTP API, or a code that the library creates. */
 export type ErrorCode = ProblemCodeJson | ClientErrorCode;
 
-/** Whether a write took effect. */
+/** Says whether a failed write took effect. After `unknown`, read the data to find out. */
 export type Outcome = "applied" | "not-applied" | "unknown";
 
 export interface ErrorParts {
@@ -40,17 +41,22 @@ export interface ErrorParts {
 
 const mark = Symbol.for("synod.error");
 
+/** The error of every failed call. Only an aborted call rejects with something else: the reason of its signal. */
 export class SynodError extends Error {
+  /** The name is always `SynodError`. */
   override readonly name = "SynodError";
+  /** Identifies the kind of failure, such as `lock-held`. Compare the code in programs, and not the message. */
   readonly code: ErrorCode;
+  /** The HTTP status of the response, or 0 if the error does not come from a response. */
   readonly status: number;
   /** True if the same call may succeed later. */
   readonly retryable: boolean;
-  /** Whether the write took effect. Undefined for reads. */
+  /** Says whether the failed write took effect. The outcome of a read is usually undefined. */
   readonly outcome: Outcome | undefined;
   /** The other fields of the response, such as `modRevision`, `token`, `owner` or `compactedRevision`. */
   readonly details: Readonly<Record<string, unknown>>;
 
+  /** Creates an error, for example in a test double of the client. */
   constructor(code: ErrorCode, message: string, parts: ErrorParts = {}) {
     super(message, parts.cause === undefined ? undefined : { cause: parts.cause });
     this.code = code;
@@ -61,7 +67,9 @@ export class SynodError extends Error {
     Object.defineProperty(this, mark, { value: true });
   }
 
-  /** The key's current mod revision after `precondition-failed`. 0: the key does not exist. */
+  /**
+   * After `precondition-failed`, the revision of the key's last change. The revision is 0 if the key does not exist.
+   */
   get revision(): number | undefined {
     const { modRevision } = this.details;
     if (typeof modRevision === "number") return modRevision;
@@ -74,7 +82,11 @@ export class SynodError extends Error {
     return outcome === this.outcome ? this : errorOf(code, message, { status, retryable, outcome, details, cause });
   }
 
-  /** True for the errors of every copy of this package. @param code only errors with this code. */
+  /**
+   * Checks whether a value is a `SynodError`. Unlike `instanceof`, the check also works if a program contains two
+   * copies of the package.
+   * @param code If given, the error must also have this code.
+   */
   static is(value: unknown, code?: ErrorCode): value is SynodError {
     return Object.hasOwn(Object(value) as object, mark) && (code === undefined || (value as SynodError).code === code);
   }

@@ -5,17 +5,25 @@
  */
 import { is, knownOptions } from "./options.ts";
 
+/** A timestamp of a `HybridClock`. */
 export interface HybridStamp {
-  /** Milliseconds since 1970. */
+  /** The physical part of the timestamp, in milliseconds since 1970. */
   readonly wall: number;
-  /** Counts the stamps with the same `wall`. */
+  /** A counter that orders timestamps with the same `wall`. */
   readonly logical: number;
 }
 
+/**
+ * Compares two timestamps, for example in `sort`.
+ * @returns A negative number if `a` is earlier, a positive number if `a` is later, and 0 if both are equal.
+ */
 export const compareStamps = (a: HybridStamp, b: HybridStamp): number => a.wall - b.wall || a.logical - b.logical;
 
+/** The result of `update` for a timestamp that is more than `maxOffsetMs` ahead of this machine's clock. */
 export interface TooFarAhead {
+  /** Identifies the result as a refusal. */
   readonly refusal: "too-far-ahead";
+  /** How far the timestamp is ahead, in milliseconds. */
   readonly aheadMs: number;
 }
 
@@ -23,21 +31,30 @@ export interface TooFarAhead {
 const defaultOffsetMs = 500;
 
 export interface HybridClockOptions {
-  /** Reads the machine's clock, in ms since 1970. The clock may go back. */
+  /**
+   * A function that reads the machine's clock in milliseconds since 1970, such as `Date.now`. That clock may go
+   * backwards.
+   */
   readonly physical: () => number;
+  /** How far a received timestamp may be ahead of the machine's clock, in milliseconds. Default: 500. */
   readonly maxOffsetMs?: number;
   /**
-   * After a restart: a durably stored bound above all earlier stamps. All new stamps are greater, even if the machine's
-   * clock was set back in the meantime.
+   * A time in milliseconds since 1970 that is above all timestamps from before a restart. All new timestamps are
+   * greater, even if the machine's clock was set back. Default: 0.
    */
   readonly above?: number;
 }
 
+/**
+ * A hybrid logical clock. Its timestamps stay close to the time, and each is greater than all timestamps that the clock
+ * has created or received before.
+ */
 export class HybridClock {
   readonly #physical: () => number;
   readonly #maxOffsetMs: number;
   #last: HybridStamp;
 
+  /** Creates a hybrid logical clock, which sends no requests. */
   constructor(given: HybridClockOptions) {
     const rules = { physical: is.function, maxOffsetMs: is.number(0), above: is.number(0) };
     const {
@@ -50,15 +67,15 @@ export class HybridClock {
     this.#last = { wall: above, logical: 0 };
   }
 
-  /** The stamp of a local event, or of a message to send. */
+  /** Returns a new timestamp for a local event, or for a message that you send. */
   now(): HybridStamp {
     const wall = Math.floor(this.#physical());
     return this.#set(wall > this.#last.wall ? { wall, logical: 0 } : this.#after(this.#last));
   }
 
   /**
-   * Handles the stamp of a received message.
-   * @returns the stamp of its arrival, greater than all earlier stamps, or a refusal.
+   * Advances the clock past the timestamp of a received message.
+   * @returns The timestamp of the message's arrival, or a refusal if the received timestamp is too far ahead.
    */
   update(received: HybridStamp): HybridStamp | TooFarAhead {
     const wall = Math.floor(this.#physical());

@@ -8,9 +8,11 @@ import type { TimeJson } from "./json-types.ts";
 import { moment, type Moment } from "./limited.ts";
 import type { Request, Transport } from "./transport/transport.ts";
 
-/** In ms since 1970. */
+/** An interval that contains the true time. */
 export interface Interval {
+  /** The true time is not earlier than this time, in milliseconds since 1970. */
   readonly earliest: number;
+  /** The true time is not later than this time, in milliseconds since 1970. */
   readonly latest: number;
 }
 

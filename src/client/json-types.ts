@@ -74,13 +74,13 @@ export interface AttentionItemJson {
 }
 
 export interface BackoffJson {
-  /** Seconds after the first failure. */
+  /** The pause after the first failure, in seconds. By default `5`. */
   readonly delay?: number;
-  /** Multiplies each pause. By default `2`. */
+  /** Each pause is this many times as long as the previous pause. By default `2`. */
   readonly factor?: number;
-  /** The longest pause, in seconds. */
+  /** The longest pause, in seconds. By default `3600`. */
   readonly max?: number;
-  /** Each pause is shorter by up to this share. By default `0.5`. */
+  /** Each pause is shortened by a random fraction of up to this value, from 0 to 1. By default `0.5`. */
   readonly jitter?: number;
 }
 
@@ -1178,17 +1178,17 @@ export interface NeedJson {
 export interface NewJobJson {
   /** Any JSON. */
   readonly data?: unknown;
-  /** Only one job or run has this key at a time. */
+  /** Prevents duplicates: only one job of a queue, or one run of a workflow, has this key at a time. */
   readonly key?: string;
-  /** `replace`: the job takes its `key` from any other job, and cancels that job if it is waiting. */
+  /** Applies if another job has the `key`. With `keep`, no job is added. With `replace`, the new job takes the key, and the other job is cancelled if it is waiting. By default `"keep"`. */
   readonly onConflict?: "keep" | "replace";
-  /** Groups with ready jobs are served in turn. */
+  /** The name of a group, such as a customer. Groups with ready jobs take turns, so that no group holds up the others. */
   readonly group?: string;
-  /** The highest comes first. By default `5`. */
+  /** Jobs with a higher priority start first. The range is 0 to 9. By default `5`. */
   readonly priority?: number;
-  /** In seconds. By default `0`. */
+  /** The time in whole seconds before the job may start. By default `0`. */
   readonly delay?: number;
-  /** How often a job is tried; by default as set for its queue. */
+  /** The maximum number of attempts for a job. By default the setting of the job's queue. */
   readonly attempts?: number;
 }
 
@@ -1374,16 +1374,17 @@ export type ProblemCodeJson =
   | "token-not-set";
 
 export interface PushJson {
-  /** Gets each job as a POST. */
+  /** The URL that receives each job in a POST request. */
   readonly url: string;
+  /** Headers that Synod adds to each request. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Stored headers that stay as they are. The URL must stay, too. */
+  /** The names of stored headers to keep. Headers can be kept only if the URL is unchanged. */
   readonly headerNames?: readonly string[];
-  /** Signs each push (Standard Webhooks): `whsec_` and a key in base64. A list gives one signature for each. */
+  /** The secret that signs each request (Standard Webhooks): `whsec_` followed by a key in base64. With a list, a request has one signature for each secret. */
   readonly secret?: string | readonly string[] | null;
-  /** From `GET`: the stored secrets stay as they are. The URL must stay, too. */
+  /** The number of stored secrets, as a read of the queue shows it. Sending the number back keeps those secrets if the URL is unchanged. */
   readonly secrets?: number;
-  /** In seconds. */
+  /** The time in seconds that the URL has to respond, up to 600. By default `60`. */
   readonly timeout?: number;
 }
 
@@ -1466,29 +1467,29 @@ export interface QueuePageJson {
 }
 
 export interface QueueSettingsJson {
-  /** Seconds for which a worker may be silent. */
+  /** The time in seconds after which an attempt fails if its worker sends no renewal. By default `30`. */
   readonly lease?: number;
-  /** Seconds after which an attempt fails. */
+  /** The time in seconds after which a running attempt is told to stop, and fails. By default no limit. */
   readonly timeout?: number | null;
-  /** After so many failures a job is dead. */
+  /** The number of failed attempts after which a job is dead. By default `10`. */
   readonly attempts?: number;
-  /** The pauses between attempts. */
+  /** Sets the pauses between the attempts at a job. By default the values of its fields. */
   readonly backoff?: BackoffJson | null;
-  /** The jobs that may run at the same time. */
+  /** The maximum number of jobs that run at the same time, over all workers. By default no limit, or `6` for pushed jobs. */
   readonly concurrency?: number | null;
-  /** The same for each group. */
+  /** The maximum number of jobs of one group that run at the same time. By default no limit. */
   readonly perGroup?: number | null;
-  /** With `perGroup` 1, a job that waits for its next attempt holds its group up. */
+  /** If true and `perGroup` is 1, a job that waits for its next attempt holds up the later jobs of its group. By default `true`. */
   readonly ordered?: boolean;
-  /** The attempts that may start in any period. */
+  /** Limits how many attempts start in a period, for the whole queue. By default no limit. */
   readonly rate?: RateJson | null;
-  /** The same for each group. */
+  /** Limits how many attempts start in a period, for each group. By default no limit. */
   readonly ratePerGroup?: RateJson | null;
-  /** Seconds after which a job that never started is dead. */
+  /** The time in seconds after which a ready job that has never started is dead. By default `1209600`. */
   readonly startWithin?: number;
-  /** Synod sends the jobs to a URL. */
+  /** Makes Synod send the jobs to a URL. */
   readonly push?: PushJson | null;
-  /** No job starts. Unchanged if it is left out. */
+  /** If true, no job starts. A request without this field does not pause or resume the queue. By default `false`. */
   readonly paused?: boolean;
   /** Ignored, so that the response of `GET` can be sent back. */
   readonly queue?: unknown;
@@ -1511,8 +1512,9 @@ export interface QueueSettingsJson {
 }
 
 export interface RateJson {
+  /** The maximum number of attempts that start in any period. */
   readonly jobs: number;
-  /** In seconds. */
+  /** The length of the period, in seconds. */
   readonly per: number;
 }
 
@@ -1617,15 +1619,15 @@ export interface RegisteredJson {
 }
 
 export interface RegistrationJson {
-  /** An IP address or a host name. */
+  /** The IP address or host name of the instance. */
   readonly address: string;
-  /** The port, from 0 to 65535. Use 0 if the instance has no port. */
+  /** The port of the instance, up to 65535. Use 0 for an instance without a port. */
   readonly port: number;
-  /** By default `"tcp"`. */
+  /** The protocol of the port. By default `"tcp"`. */
   readonly protocol?: "tcp" | "udp";
-  /** Up to 64 different strings of 1 to 1,024 characters. */
+  /** Lookups can filter by these tags. An instance has up to 64 different tags of 1 to 1,024 characters. */
   readonly tags?: readonly string[];
-  /** Up to 64 strings of up to 512 characters, with names of up to 128. */
+  /** Lookups can filter by this metadata. An instance has up to 64 values of up to 512 characters, with names of up to 128 characters. */
   readonly meta?: Readonly<Record<string, string>>;
   /** The instance's weight in weighted lookups, from 0 to 65535, for each of the statuses `passing` and `warning`. By default `{"passing":1,"warning":1}`. */
   readonly weights?: {
@@ -1634,7 +1636,7 @@ export interface RegistrationJson {
   };
   /** The seconds until the instance expires without a renewal, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`. */
   readonly ttl?: number;
-  /** The instance's region. By default, an instance keeps its region, and a new instance gets the region nearest to the gateway. */
+  /** The region of the instance. By default the region of its earlier registration, or else the nearest region. */
   readonly region?: string;
   /** Up to 16 health checks. */
   readonly checks?: readonly CheckDefinitionJson[];
@@ -1896,37 +1898,40 @@ export interface SchedulePausedJson {
 }
 
 export interface ScheduleSettingsJson {
-  /** Five fields, or a name such as `@daily`. */
+  /** A cron pattern with five fields, or a name such as `@daily`. */
   readonly cron?: string;
-  /** Instead of `cron`: seconds between starts. */
+  /** The time between two starts, in seconds. Use this field instead of `cron`. */
   readonly every?: number;
-  /** Such as `Europe/Berlin` or `UTC`. A pattern needs it. */
+  /** The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`. */
   readonly zone?: string;
-  /** Which planned times are started after an outage. By default `"latest"`. */
+  /** Applies to planned times that an outage has missed. `latest` starts the newest, `all` starts each in order, and `skip` starts none that is over 60 seconds late. By default `"latest"`. */
   readonly missed?: "latest" | "skip" | "all";
-  /** What happens if the previous job or run has not ended. By default `"allow"`. */
+  /** Applies if the previous job or run has not finished. `allow` starts another, `skip` starts nothing, and `replace` cancels the previous job or run. By default `"allow"`. */
   readonly overlap?: "allow" | "skip" | "replace";
-  /** Delays all starts by a fixed part of so many seconds. By default `0`. */
+  /** Delays every start by the same offset, which is below this number of seconds and depends on the schedule's name. By default `0`. */
   readonly jitter?: number;
+  /** The job that the schedule adds at each planned time. */
   readonly job?: {
+    /** The queue of the job. */
     readonly queue: string;
-    /** Any JSON. */
+    /** The data of the job, as any JSON value. */
     readonly data?: unknown;
-    /** Groups with ready jobs are served in turn. */
+    /** The name of a group, such as a customer. Groups with ready jobs take turns, so that no group holds up the others. */
     readonly group?: string;
-    /** The highest comes first. By default `5`. */
+    /** Jobs with a higher priority start first. The range is 0 to 9. By default `5`. */
     readonly priority?: number;
-    /** How often a job is tried; by default as set for its queue. */
+    /** The maximum number of attempts for a job. By default the setting of the job's queue. */
     readonly attempts?: number;
   };
-  /** Instead of `job`. */
+  /** The run that the schedule starts at each planned time. Use this field instead of `job`. */
   readonly run?: {
+    /** The workflow of the run. */
     readonly workflow: string;
-    /** Any JSON. */
+    /** The input of the run, as any JSON value. */
     readonly input?: unknown;
-    /** Groups with ready jobs are served in turn. */
+    /** The name of a group, such as a customer. Groups with ready jobs take turns, so that no group holds up the others. */
     readonly group?: string;
-    /** The highest comes first. By default `5`. */
+    /** Jobs with a higher priority start first. The range is 0 to 9. By default `5`. */
     readonly priority?: number;
   };
 }
@@ -1986,37 +1991,37 @@ export interface StatusJson {
 }
 
 export interface StepJson {
-  /** Steps that must be done first. */
+  /** The names of the steps that must be done before this step starts. */
   readonly after?: readonly string[];
-  /** The step is a job of this queue. */
+  /** The step runs as a job in this queue. */
   readonly queue?: string;
-  /** How often a job is tried; by default as set for its queue. */
+  /** The maximum number of attempts for a job. By default the setting of the job's queue. */
   readonly attempts?: number;
-  /** One job for each element of a list, such as `input.files`. A number N stands for 0 to N - 1. */
+  /** The step runs one job for each element of the list at this path, such as `input.files`. A number N at the path stands for the list 0 to N - 1. */
   readonly each?: string;
-  /** With `each`: the elements of one job. */
+  /** With `each`, one job receives up to this many elements. */
   readonly chunk?: number;
-  /** With `each`: the jobs that may fail. */
+  /** With `each`, this many jobs may fail without failing the step. By default `0`. */
   readonly tolerate?: number;
-  /** With `each`: the jobs at the same time. */
+  /** With `each`, at most this many of the step's jobs wait or run at the same time. By default `1000`. */
   readonly concurrency?: number;
-  /** With `each`: elements with the same value of this field share a job. */
+  /** With `each`, elements that have the same value in the field of this name share one job. */
   readonly key?: string;
-  /** The step waits for this event. */
+  /** The step waits for the event of this name. */
   readonly event?: string;
-  /** With `event`: seconds until the step fails. */
+  /** With `event`, the step fails if the event has not arrived after this many seconds. */
   readonly within?: number;
-  /** The step waits for so many seconds. */
+  /** The step waits for this many seconds. */
   readonly sleep?: number;
   /** The step waits until the time at a path, such as `input.publishAt`. */
   readonly until?: string;
   /** The step is skipped if the value at this path is missing, null or false. */
   readonly if?: string;
-  /** The opposite of `if`. */
+  /** The step is skipped if the value at this path exists, and is neither null nor false. */
   readonly unless?: string;
-  /** With `if` or `unless`: the value to compare with. */
+  /** With this field, `if` and `unless` test whether the value at their path equals this JSON value. */
   readonly equals?: unknown;
-  /** The step runs only when the run fails. */
+  /** If true, the step runs only when the run fails, for example to clean up. By default `false`. */
   readonly onFailure?: boolean;
 }
 

@@ -22,13 +22,19 @@ import { isInWorker } from "./transport/runtime.ts";
 import type { Transport } from "./transport/transport.ts";
 
 export interface OnceOptions extends CallOptions {
-  /** Seconds for which the result stays fresh after the work has ended. A whole number from 1. */
+  /** How long the result stays fresh after the work has finished, in whole seconds. */
   readonly ttl: number;
-  /** Seconds until another caller takes over from one that has died. The work itself may take longer. Default: 15. */
+  /**
+   * The time in whole seconds after which another caller takes over from a caller that has crashed. The work itself may
+   * take longer. Default: 15.
+   */
   readonly lockTtl?: number | undefined;
 }
 
-/** Computes the result of `once`. `signal` aborts when the result can no longer be stored, or the caller gives up. */
+/**
+ * Computes the result of `once`. The signal aborts when the result can no longer be stored, or when the call is
+ * aborted.
+ */
 export type OnceWork<Result> = (signal: AbortSignal) => Promise<Result> | Result;
 
 /** A lock's name has at most 512 bytes, and the lock of a key adds five. */

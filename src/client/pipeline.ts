@@ -18,30 +18,42 @@ export { PipelineError } from "./pipeline/calls.ts";
 export type { PipelineAnswer } from "./pipeline/calls.ts";
 export type { PipelineSocket } from "./pipeline/connection.ts";
 
+/**
+ * How current the result of a read must be. `"linearizable"` sees every completed write, and `"local"` may be stale.
+ * `{ atLeast }` sees at least that revision. `{ maxAgeMs }` is stale by at most that many milliseconds.
+ */
 export type PipelineConsistency =
   | "linearizable"
   | "local"
   | { readonly atLeast: number }
   | { readonly maxAgeMs: number };
+/** The condition of a write: the key does not exist, the key exists, or the key was last changed at `modRevision`. */
 export type PipelineCondition = "absent" | "present" | { readonly modRevision: number };
 
 export interface PipelineOptions {
-  /** The deployment: `https://synod.example`. */
+  /** The address of Synod, such as `https://synod.example`. */
   readonly url: string;
-  /** Default: `default`. */
+  /** The namespace for all calls. Default: `"default"`. */
   readonly namespace?: string;
-  /** The bearer token, if the deployment needs one. */
+  /** The API token. A server that runs without a token needs none. */
   readonly token?: string;
-  /** Resends unanswered writes after a lost connection. Each is applied once, which costs a row at each replica. */
+  /**
+   * If true, writes without a response are sent again after a lost connection, and each write is applied once. This
+   * costs one stored row for each write at each replica. If false, such writes fail with `connection-lost`. Default:
+   * false.
+   */
   readonly resend?: boolean;
-  /** The most unanswered requests at once, 1 to 4,096. Default: 1,000. */
+  /** The maximum number of sent requests that have no response yet, from 1 to 4,096. Default: 1,000. */
   readonly window?: number;
-  /** The most calls that wait to be sent. Further ones fail. Default: 65,536. */
+  /** The maximum number of calls that wait to be sent. Further calls fail with `too-many-waiting`. Default: 65,536. */
   readonly mostWaiting?: number;
-  /** The time after which an unanswered call fails, in ms. Default: 15,000. */
+  /** The time in milliseconds after which a call without a response fails with `timed-out`. Default: 15,000. */
   readonly timeoutMs?: number;
-  /** Opens the WebSocket. Default: the platform's. */
+  /** The function that opens the WebSocket. Default: the global `WebSocket`. */
   readonly open?: (url: string, protocols: readonly string[]) => PipelineSocket;
+  /**
+   * The source of random numbers for idempotency keys and for the pauses before reconnecting. Default: `Math.random`.
+   */
   readonly random?: Random;
 }
 
@@ -63,6 +75,10 @@ const backOffMaxMs = 5_000;
 /** How often calls are checked for their timeout, in ms. */
 const timeoutCheckMs = 250;
 
+/**
+ * A client that sends many small reads and writes over one WebSocket. No call waits for the response to an earlier
+ * call. The pipeline runs in browsers, in Workers, and in Node 22 or later.
+ */
 export class Pipeline {
   readonly #options: Required<Omit<PipelineOptions, "namespace" | "token">>;
   readonly #address: string;
@@ -79,6 +95,7 @@ export class Pipeline {
   #timeoutTimer: ReturnType<typeof setInterval> | null = null;
   #closed = false;
 
+  /** Creates a pipeline. The first call opens the connection. */
   constructor(given: PipelineOptions) {
     const options = knownOptions("Pipeline", given, pipelineRules, "url");
     this.#options = {
@@ -101,34 +118,56 @@ export class Pipeline {
     return this.#connection === null ? [...this.#closing] : [...this.#closing, this.#connection];
   }
 
+  /** The number of calls that have no response yet, including the calls that wait to be sent. */
   get unanswered(): number {
     return this.#connections.reduce((sum, { unanswered }) => sum + unanswered, this.#waiting.length);
   }
 
-  /** @throws {PipelineError} */
+  /**
+   * Writes the value of a key.
+   * @throws {PipelineError} `precondition-failed` if the condition `if` does not hold.
+   */
   async put(
     key: string | Uint8Array,
     value: string | Uint8Array,
-    given: { readonly if?: PipelineCondition; readonly lease?: string } = {},
+    given: {
+      /** The key is written only if this condition holds. */
+      readonly if?: PipelineCondition;
+      /** The id of a lease. The key is deleted when that lease expires or is revoked. */
+      readonly lease?: string;
+    } = {},
   ): Promise<PipelineAnswer> {
     const more = knownOptions("put", given, { if: conditionRule, lease: is.string });
     const fields = { ...encodedAs("key", "keyEncoding", key), ...encodedAs("value", "encoding", value), ...more };
     return this.#call(`"put":${JSON.stringify(fields)}`, true);
   }
 
-  /** @throws {PipelineError} with `key-not-found` and other codes. */
+  /**
+   * Reads one key. The response has the field `value`.
+   * @param consistency How current the result must be. The default is `"linearizable"`.
+   * @throws {PipelineError} `key-not-found` if the key does not exist.
+   */
   async get(key: string | Uint8Array, consistency?: PipelineConsistency): Promise<PipelineAnswer> {
     const level = consistency === undefined ? "" : `,"consistency":${JSON.stringify(consistency)}`;
     return this.#call(`"get":${JSON.stringify(encodedAs("key", "keyEncoding", key))}${level}`, false);
   }
 
-  /** @throws {PipelineError} */
-  async delete(key: string | Uint8Array, given: { readonly if?: PipelineCondition } = {}): Promise<PipelineAnswer> {
+  /**
+   * Deletes one key.
+   * @throws {PipelineError} `precondition-failed` if the condition `if` does not hold.
+   */
+  async delete(
+    key: string | Uint8Array,
+    given: {
+      /** The key is deleted only if this condition holds. */
+      readonly if?: PipelineCondition;
+    } = {},
+  ): Promise<PipelineAnswer> {
     const more = knownOptions("delete", given, { if: conditionRule });
     return this.#call(`"delete":${JSON.stringify({ ...encodedAs("key", "keyEncoding", key), ...more })}`, true);
   }
 
-  /** Closes the connection. Unanswered calls fail. */
+  /** Closes the connection. Calls without a response fail with `closed`. */
   close(): void {
     this.#closed = true;
     if (this.#reconnectTimer !== null) clearTimeout(this.#reconnectTimer);

@@ -1,22 +1,29 @@
 /** What the client's clock needs from its platform. An interface, so that tests and the simulator can replace it. */
 import type { Random } from "../support/random.ts";
 
+/** The clocks and timers that a `SynodClock` uses. Tests can replace them. */
 export interface ClockPlatform {
-  /** A monotonic clock in ms, with any zero point. It should continue while the machine sleeps. */
+  /**
+   * Reads a monotonic clock in milliseconds, with any zero point. That clock should continue while the machine sleeps.
+   */
   readonly base: () => number;
-  /** The resolution of `base` in ms. */
+  /** The resolution of `base`, in milliseconds. */
   readonly baseTickMs: number;
-  /** The machine's clock in ms since 1970. Only compared with `base`, to detect jumps of one of them. */
+  /** Reads the machine's clock in milliseconds since 1970. It is only compared with `base`, to detect jumps. */
   readonly wall: () => number;
-  /** Calls `run` once, after `ms` or a little later. @returns a function that cancels the call. */
+  /** Calls `run` once after `ms` milliseconds, and returns a function that cancels the call. */
   readonly after: (ms: number, run: () => void) => () => void;
+  /** The source of random numbers. */
   readonly random: Random;
 }
 
 /** The longest delay that timers accept on all platforms. */
 const longestTimerMs = 2 ** 31 - 1;
 
-/** The platform of Node, browsers and Workers: `performance.now()`, `Date.now()` and `setTimeout`. */
+/**
+ * Returns the platform for Node, browsers and Workers. It uses `performance.now()`, `Date.now()` and `setTimeout`.
+ * @param baseTickMs The resolution of `performance.now()`, in milliseconds.
+ */
 export function usualPlatform(baseTickMs = 1): ClockPlatform {
   return {
     base: () => performance.now(),

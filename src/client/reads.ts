@@ -4,15 +4,17 @@ import { callRules, is, type CallOptions } from "./options.ts";
 import type { Request, Transport } from "./transport/transport.ts";
 import { warnOnce } from "./warning.ts";
 
+/** The options of reads. They choose how current the result must be. */
 export interface ReadOptions extends CallOptions {
   /**
-   * `linearizable`, the default: the newest state. `session`: a state that includes `atLeast`. `local`: the state of
-   * the nearest replica, even without a majority of regions.
+   * A `linearizable` read sees every write that has completed. A `session` read sees at least the revision `atLeast`. A
+   * `local` read returns the data of the nearest replica, which may be stale, and works even without a majority of
+   * regions. Default: `"linearizable"`.
    */
   readonly consistency?: "linearizable" | "session" | "local" | undefined;
-  /** With `session`: the lowest revision to accept. Default: the highest that this client has read or written. */
+  /** The lowest revision that a `session` read accepts. Default: the highest revision that this client has seen. */
   readonly atLeast?: number | undefined;
-  /** With `local`: how old the state may be, in seconds. Default: any age. */
+  /** How stale the result of a `local` read may be, in seconds. Default: any age. */
   readonly maxAge?: number | undefined;
 }
 

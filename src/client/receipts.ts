@@ -6,12 +6,15 @@ import { base64Of, bytesOfBase64, utf8 } from "../support/bytes.ts";
 import { chainedBytes, contradictionsIn, decodeReceipt, statementBytes } from "../time/receipt.ts";
 import type { Contradiction, Receipt } from "../time/receipt.ts";
 
-/** A public key with its fingerprint as id. */
+/** A public key that verifies time receipts. */
 export interface ReceiptKey {
+  /** The key's id, which is its fingerprint. */
   readonly kid: string;
+  /** Checks an Ed25519 signature of the bytes. */
   readonly verify: (bytes: Uint8Array<ArrayBuffer>, signature: Uint8Array<ArrayBuffer>) => Promise<boolean>;
 }
 
+/** The result of `verifyChain`. */
 export type ChainVerdict =
   | {
       readonly type: "broken";
@@ -33,14 +36,16 @@ const digestOf = async (bytes: Uint8Array): Promise<Uint8Array> =>
 const base64url = (bytes: Uint8Array): string =>
   base64Of(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 
-/** The hash that the next receipt must sign as `previous`. */
+/**
+ * Computes the hash of a signed time receipt. Pass the hash as `previous` when you request the next receipt of a chain.
+ */
 export async function receiptHash(receipt: Receipt): Promise<string> {
   return [...(await digestOf(chainedBytes(receipt)))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /**
- * Parses the answer of `GET /time/keys`.
- * @returns null when it is invalid. Keys of other types are left out. A key with a wrong fingerprint makes all invalid.
+ * Reads the public keys from the JSON of `GET /time/keys`. Keys of other types than Ed25519 are left out.
+ * @returns The keys, or null if the JSON is invalid or any key has a wrong fingerprint.
  */
 export async function receiptKeys(value: unknown): Promise<readonly ReceiptKey[] | null> {
   if (typeof value !== "object" || value === null || !("keys" in value) || !Array.isArray(value.keys)) return null;
@@ -56,7 +61,11 @@ export async function receiptKeys(value: unknown): Promise<readonly ReceiptKey[]
   return found;
 }
 
-/** @param x the 32 bytes of the key in base64url. @returns null when they are not a key. */
+/**
+ * Imports one public key that verifies time receipts.
+ * @param x The 32 bytes of the Ed25519 key, in base64url.
+ * @returns The key, or null if the bytes are not a key.
+ */
 export async function receiptKey(x: string): Promise<ReceiptKey | null> {
   const raw = bytesOfBase64(`${x.replaceAll("-", "+").replaceAll("_", "/")}=`);
   if (raw?.length !== 32) return null;
@@ -71,7 +80,11 @@ export async function receiptKey(x: string): Promise<ReceiptKey | null> {
   }
 }
 
-/** @param chain the receipts in the order in which they were requested. */
+/**
+ * Verifies a chain of signed time receipts. It checks each signature and each link to the previous receipt, and finds
+ * receipts whose times contradict their order.
+ * @param chain The receipts, in the order in which they were requested.
+ */
 export async function verifyChain(chain: readonly unknown[], keys: readonly ReceiptKey[]): Promise<ChainVerdict> {
   const receipts: Receipt[] = [];
   let previous: string | null = null;

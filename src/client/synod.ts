@@ -36,58 +36,72 @@ import { deploymentOf } from "./transport/binding.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
 
-/** A service binding of a Worker, or anything else with its `fetch`. */
+/** A service binding of a Worker, the result of `local(env, ctx)`, or any other object with a `fetch` method. */
 export interface Binding {
+  /** Sends one HTTP request to Synod. */
   readonly fetch: Fetch;
 }
 
 export interface SynodOptions {
-  /** The bearer token of the deployment. */
+  /** The API token, which the client sends as a bearer token. A server that runs without a token needs none. */
   readonly token?: string | undefined;
-  /** Default: `default`. */
+  /**
+   * The namespace for all calls. A namespace is a separate set of keys, locks, services and queues. Default:
+   * `"default"`.
+   */
   readonly namespace?: string | undefined;
-  /** Seconds until a call fails, with all its retries. Default: 15. */
+  /**
+   * The time in seconds after which a call fails, including all of its retries. The time of an option `wait` is added
+   * to the timeout. Default: 15.
+   */
   readonly timeout?: number | undefined;
-  /** Replaces the platform's `fetch`. */
+  /** The function that sends the HTTP requests. Default: the global `fetch`. */
   readonly fetch?: Fetch | undefined;
-  /** Sent with every request, for example for a proxy. */
+  /** Headers that the client adds to every request, for example for a proxy. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /**
-   * Whether concurrent calls of `get`, `put`, `add`, `delete`, `enqueue` and `limit` share requests. Default: true without
-   * `fetch`.
+   * If true, concurrent calls of `get`, `put`, `add`, `delete`, `enqueue` and `limit` are combined into shared HTTP
+   * requests. Default: true, but false with the option `fetch`.
    */
   readonly share?: boolean | undefined;
 }
 
-/** The address and the options in one object, for `new Synod({ url, token })`. */
+/** The address together with the options of the constructor, for `new Synod({ url, token })`. */
 export interface SynodSettings extends SynodOptions {
   /** The address of the deployment, such as `https://synod.example`. */
   readonly url: string | URL;
 }
 
 export interface LeaseOptions extends CallOptions {
-  /** Seconds until the lease expires without a renewal. Default: 15. */
+  /**
+   * The time to live of the lease, in whole seconds. The lease expires if it is not renewed for this long. Default: 15.
+   */
   readonly ttl?: number | undefined;
 }
 
 export interface StatusOptions extends CallOptions {
-  /** Adds a hash of each replica's contents. Computing it reads all data. */
+  /**
+   * If true, the result includes a hash of each replica's contents. Computing the hash reads all data. Default: false.
+   */
   readonly digest?: boolean | undefined;
-  /** Adds the state of the objects that run health checks. */
+  /** If true, the result includes the state of the Durable Objects that run health checks. Default: false. */
   readonly checkers?: boolean | undefined;
 }
 
+/** The result of `decide`. It also has the members of `Value`. */
 export interface Decision extends Value {
-  /** The value as text. */
+  /** The chosen value as text. */
   readonly value: string;
-  /** True if this call's proposal was chosen. */
+  /** True if the value of this call was chosen. */
   readonly yours: boolean;
 }
 
 /** The host name for requests to a binding, which has no address. */
 const bindingUrl = "http://synod";
 
-/** `new Synod<typeof handlers>(...)` makes the compiler check the queue and the data in `enqueue`. */
+/**
+ * The client of Synod. With `new Synod<typeof handlers>(...)`, the compiler checks the queue and the data in `enqueue`.
+ */
 export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   static {
     traceMethods(this.prototype);
@@ -98,8 +112,10 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   #limiter: Limiter | undefined;
 
   /**
-   * @param target the address of a deployment, a binding, or the address with the options as `{ url, token }`.
-   * @throws {SynodError} that names the wrong option.
+   * Creates a client. The constructor sends no request. With `new Synod<typeof handlers>(...)`, the compiler checks the
+   * queue's name and the job's data in `enqueue`.
+   * @param target The address of Synod, a binding in a Worker, or the address and the options in one object.
+   * @throws {SynodError} `invalid-argument` if the address or an option is invalid.
    */
   constructor(target: string | URL | Binding | SynodSettings, options: SynodOptions = {}) {
     const transport = isSettings(target)
@@ -111,91 +127,124 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Takes a lock. Without `wait` it fails with `lock-held` if another client holds it. The lock is renewed until you
-   * call `release`, so a script that never releases it does not end. `await using` releases it at the end of the block.
+   * Takes a lock, which only one client can hold at a time. The library renews the lock until you call `release`, so a
+   * script that never releases its lock does not exit. `await using` releases the lock at the end of the block.
+   * @throws {SynodError} `lock-held` if another client still holds the lock after `wait` seconds.
    */
   async lock(name: string, options: LockOptions = {}): Promise<Lock<Jobs>> {
     return takeLock(this.#transport, name, options) as Promise<Lock<Jobs>>;
   }
 
   /**
-   * Returns the result that is stored under `key` while it is fresh. Otherwise one caller in all regions runs `work`, and
-   * the others wait for its result. If that caller fails or dies, another one takes over. To discard a result, delete
-   * the key.
-   * @returns the result after a round trip through JSON. It may be `undefined`.
-   * @throws what `work` has thrown in this call, or a {@link SynodError}: `lock-lost` if another caller has taken over,
-   * `invalid-value` if the result is not JSON or is too large, or if the key has a value that `once` has not stored.
+   * Computes a result once, and shares it with all callers. If a fresh result is stored under `key`, the call returns
+   * that result. Otherwise one caller in all regions runs `work`, and the other callers wait for the result. If that
+   * caller fails or crashes, another caller takes over. To discard a result, delete the key.
+   * @returns The result of `work` after a round trip through JSON. The result may be `undefined`.
+   * @throws The error of `work`, if `work` has thrown in this call.
+   * @throws {SynodError} `lock-lost` if another caller has taken over.
+   * @throws {SynodError} `invalid-value` if the result is not JSON or is too large, or if the key has a value that
+   * `once` did not store.
    */
   async once<Result>(key: string, options: OnceOptions, work: OnceWork<Result>): Promise<Result> {
     return this.#once.call(key, options, work);
   }
 
-  /** Stands for an election, and resolves when elected. Without `wait` it waits for ever. */
+  /**
+   * Makes this client a candidate in an election, and resolves when this client has become the leader. The library
+   * renews the leadership until you call `release`.
+   * @throws {SynodError} `not-elected` if another client still leads after `wait` seconds.
+   */
   async stand(name: string, options: StandOptions): Promise<Seat<Jobs>> {
     return stand(this.#transport, name, options) as Promise<Seat<Jobs>>;
   }
 
-  /** Yields the current leader of an election, and then each new one. Yields null while there is no leader. */
+  /**
+   * Follows an election. The stream yields the current leader, and then each new leader. It yields null when the
+   * election has no leader.
+   */
   leader(name: string, given: CallOptions = {}): Stream<Leader | null> {
     const options = knownOptions("leader", given, callRules);
     const path = `${waitListPath("election", name)}/observe`;
     return new Stream(this.#transport.lifetime, options.signal, (own) => leadersOf(this.#transport, path, own));
   }
 
-  /** Who holds a lock, and who waits for it. */
+  /** Reads who holds a lock, and who waits for the lock. */
   async lockInfo(name: string, options: ReadOptions = {}): Promise<LockInfo> {
     return lockInfo(this.#transport, name, options);
   }
 
-  /** Who leads, and who waits. */
+  /** Reads the leader of an election, and the candidates that wait. */
   async electionInfo(name: string, options: ReadOptions = {}): Promise<ElectionInfo> {
     return electionInfo(this.#transport, name, options, true);
   }
 
   /**
-   * Takes a lock from its holder. The holder's fenced writes fail at once, but the holder's signal aborts only at its
-   * next request.
-   * @returns the fencing token of the removed holder or waiter, or null if there was none.
+   * Takes a lock away from its holder. The holder's writes through the lock fail at once. The holder's `signal` aborts
+   * only at the holder's next request.
+   * @returns The fencing token of the removed holder or waiter, or null if nobody was removed.
    */
   async breakLock(name: string, options: BreakOptions = {}): Promise<number | null> {
     return removeEntry(this.#transport, "lock", name, options);
   }
 
-  /** Takes the leadership of an election from its leader, as `breakLock` takes a lock from its holder. */
+  /**
+   * Takes the leadership of an election away from the leader, as `breakLock` takes a lock from its holder.
+   * @returns The fencing token of the removed leader or candidate, or null if nobody was removed.
+   */
   async breakElection(name: string, options: BreakOptions = {}): Promise<number | null> {
     return removeEntry(this.#transport, "election", name, options);
   }
 
-  /** Creates a lease, and renews it in the background until it is released. */
+  /**
+   * Creates a lease, and renews the lease in the background until you call `release`. Keys that you write with the
+   * option `lease` are deleted when the lease is released or expires.
+   */
   async lease(given: LeaseOptions = {}): Promise<Lease> {
     const options = knownOptions("lease", given, { ...callRules, ttl: ttlRule });
     return holdLease(this.#transport, options.ttl ?? defaultTtl, options.signal);
   }
 
-  /** Creates a lease that the caller must renew. `id`: a decimal number, by default a new one. */
-  async grantLease(given: LeaseOptions & { readonly id?: string | undefined } = {}): Promise<LeaseGrantedJson> {
+  /** Creates a lease that the library does not renew. Call `renewLease` within each `ttl` to keep the lease. */
+  async grantLease(
+    given: LeaseOptions & {
+      /** The id of the lease, as a decimal number. Default: a new id. */
+      readonly id?: string | undefined;
+    } = {},
+  ): Promise<LeaseGrantedJson> {
     const options = knownOptions("grantLease", given, { ...callRules, ttl: ttlRule, id: is.string });
     const { ttl = defaultTtl, id } = options;
     return resourceAt(this.#transport, "/leases")("POST", "", options, { ttl, id });
   }
 
-  /** @throws {SynodError} `lease-not-found` */
+  /**
+   * Renews a lease, so that its time to live starts again.
+   * @throws {SynodError} `lease-not-found` if the lease has expired or was revoked.
+   */
   async renewLease(id: string, given: CallOptions = {}): Promise<LeaseGrantedJson> {
     const options = knownOptions("renewLease", given, callRules);
     const limits = { repeatable: "same-effect", signal: options.signal } as const;
     return (await exchange(this.#transport, "PUT", leasePath(id), undefined, limits)).json as LeaseGrantedJson;
   }
 
-  /** Ends a lease and deletes its keys. @throws {SynodError} `lease-not-found` */
+  /**
+   * Revokes a lease, and deletes the keys that are attached to the lease.
+   * @throws {SynodError} `lease-not-found` if the lease has expired or was revoked.
+   */
   async revokeLease(id: string, given: CallOptions = {}): Promise<LeaseRevokedJson> {
     const options = knownOptions("revokeLease", given, callRules);
     return resource(this.#transport, "lease", id)("DELETE", "", options);
   }
 
-  /** The remaining time of a lease, and with `keys` its keys. Null if it has ended. */
+  /**
+   * Reads the remaining time of a lease.
+   * @returns The lease, or null if the lease has expired or was revoked.
+   */
   async leaseInfo(
     id: string,
-    given: ReadOptions & { readonly keys?: boolean | undefined } = {},
+    given: ReadOptions & {
+      /** If true, the result lists the keys that are attached to the lease. Default: false. */
+      readonly keys?: boolean | undefined;
+    } = {},
   ): Promise<LeaseJson | null> {
     const options = knownOptions("leaseInfo", given, { ...readRules, keys: is.boolean });
     return read<LeaseJson>(this.#transport, leasePath(id), options, { keys: options.keys }).catch(
@@ -203,36 +252,41 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     );
   }
 
-  /** All leases, except those of locks, elections and services. */
+  /** Lists all leases, except the leases that Synod keeps for locks, elections and services. */
   async *leases(given: ReadOptions = {}): AsyncGenerator<LeasePageJson["leases"][number], void> {
     const options = knownOptions("leases", given, readRules);
     for await (const page of readPages<LeasePageJson>(this.#transport, "/leases", options)) yield* page.leases;
   }
 
   /**
-   * Takes permits of a rate limit, if enough are left. No interval of `per` seconds has more than `limit` permits, over
-   * all clients and regions. A name needs no setup, and says who is limited, as in `login/ada`.
+   * Takes permits from a rate limit, if enough permits are left. Synod grants at most `limit` permits in any interval
+   * of `per` seconds, counted over all clients and regions. A refusal does not throw: check `allowed` in the result.
+   * @param name Says who or what is limited, such as `login/ada`. A name needs no setup.
    */
   async limit(name: string, options: LimitOptions): Promise<LimitResult> {
     return this.#limits.take(name, options);
   }
 
-  /** Tells whether `limit` would allow a call now, without taking permits. Always asks Synod. */
+  /** Checks whether `limit` would allow a call now, without taking permits. Each call sends a request to Synod. */
   async peekLimit(name: string, options: PeekLimitOptions & ReadOptions): Promise<LimitResult> {
     return this.#limits.peek(name, options);
   }
 
   /**
-   * Makes all permits of a rate limit available again. Other clients may repeat an earlier refusal for up to 2 minutes.
-   * @returns false if the name was idle.
+   * Makes all permits of a rate limit available again. Other clients remember refusals, so they may refuse calls for up
+   * to 2 minutes more.
+   * @returns False if the rate limit was not in use.
    */
   async resetLimit(name: string, options: CallOptions = {}): Promise<boolean> {
     return this.#limits.reset(name, options);
   }
 
-  /** The rate limits that are in use, by name. `prefix`: only names that begin with it. */
+  /** Lists the rate limits that are in use, sorted by name. */
   async *limits(
-    given: ReadOptions & { readonly prefix?: string | undefined } = {},
+    given: ReadOptions & {
+      /** Only rate limits whose names begin with this prefix are listed. */
+      readonly prefix?: string | undefined;
+    } = {},
   ): AsyncGenerator<LimitPageJson["limits"][number], void> {
     const options = knownOptions("limits", given, { ...readRules, prefix: is.string });
     const query = { prefix: options.prefix ? encodeURIComponent(options.prefix.toWellFormed()) : undefined };
@@ -243,7 +297,11 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     return (this.#limiter ??= new Limiter(this.#transport));
   }
 
-  /** Deletes the history before a revision. @returns where the history now begins. */
+  /**
+   * Deletes the history of all keys before a revision. Reads and watches of older revisions then fail with
+   * `revision-compacted`.
+   * @returns The revision at which the history now begins.
+   */
   async compact(revision: number, given: CallOptions = {}): Promise<number> {
     checkArgument("compact: the revision", revision, is.integer(1));
     const options = knownOptions("compact", given, callRules);
@@ -251,14 +309,20 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     return (await call<{ readonly compactedRevision: number }>("POST", "", options, { revision })).compactedRevision;
   }
 
-  /** Registers an instance of a service, and renews it until it is released. */
+  /**
+   * Registers an instance of a service. The library renews the registration until you call `release`. If the instance
+   * expires during an outage or is removed, the library registers the instance again.
+   */
   async register(service: string, options: RegisterOptions): Promise<Registration> {
     return register(this.#transport, service, options);
   }
 
-  /** The services that have instances. */
+  /** Lists the services that have instances. */
   async *services(
-    given: ReadOptions & { readonly prefix?: string | undefined } = {},
+    given: ReadOptions & {
+      /** Only services whose names begin with this prefix are listed. */
+      readonly prefix?: string | undefined;
+    } = {},
   ): AsyncGenerator<ServicePageJson["services"][number], void> {
     const options = knownOptions("services", given, { ...readRules, prefix: is.string });
     const query = { prefix: options.prefix ? segment(options.prefix, "the prefix") : undefined };
@@ -266,11 +330,19 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
       yield* page.services;
   }
 
+  /**
+   * Returns an object that looks up the instances of a service. This call sends no request. Keep the object, because it
+   * caches the instances.
+   */
   service(name: string, options: ServiceOptions = {}): Service {
     return new Service(this.#transport, name, options);
   }
 
-  /** Proposes a value for a decision. @returns the value that was chosen, which never changes. */
+  /**
+   * Proposes a value for a decision. Synod chooses one of the proposed values for each `id`, and that value never
+   * changes.
+   * @returns The chosen value, which may be the proposal of another client.
+   */
   async decide(id: string, value: Bytes, given: CallOptions = {}): Promise<Decision> {
     const { signal } = knownOptions("decide", given, callRules);
     const body = bytesFrom(value, "the value");
@@ -279,36 +351,57 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     return decisionOf(json as DecisionJson);
   }
 
-  /** Reads a decision. @returns null if no value was chosen yet. */
+  /**
+   * Reads a decision without proposing a value.
+   * @returns The chosen value, or null if no value has been chosen yet.
+   */
   async decision(id: string, given: CallOptions = {}): Promise<Value | null> {
     const options = knownOptions("decision", given, callRules);
     const path = `/decisions/${segment(id, "the decision's id")}`;
     return read<DecisionJson>(this.#transport, path, options).then(decisionOf, nullIf("decision-not-found"));
   }
 
-  /** Works on the jobs of a queue until it is stopped. @param handler see `Handler`. */
+  /**
+   * Starts a worker, which runs `handler` for each job of a queue until you stop the worker. The value that the handler
+   * returns becomes the job's result, and must be JSON.
+   *
+   * If the handler throws, Synod retries the job. An error with the property `retry: false` prevents the retry. An
+   * error with the property `after` delays the retry by that many seconds.
+   */
   work<Data = unknown>(queue: string, options: WorkOptions, handler: (job: RunningJob<Data>) => unknown): Work {
     return new Work(this.#transport, queue, handler as Handler, options);
   }
 
-  /** The bounds of the true time. */
+  /**
+   * Reads the time from Synod.
+   * @returns An interval that contains the true time.
+   */
   async now(given: CallOptions = {}): Promise<Interval> {
     const options = knownOptions("now", given, callRules);
     return timeOf(this.#transport, options.signal);
   }
 
-  /** The state of replicas, acceptors and clocks, as `GET /status` shows it. */
+  /**
+   * Reads the state of Synod's replicas, acceptors and clocks.
+   * @returns The JSON of `GET /status`.
+   */
   async status(given: StatusOptions = {}): Promise<Readonly<Record<string, unknown>>> {
     const options = knownOptions("status", given, { ...callRules, digest: is.boolean, checkers: is.boolean });
     return read(this.#transport, "/status", options, { digest: options.digest, checkers: options.checkers });
   }
 
-  /** Ends all calls and loops. Locks, leases and registrations end after their ttl: release them first. */
+  /**
+   * Closes the client. Pending calls fail with `closed`, and watches, workers and renewals stop. Release locks, leases
+   * and registrations first, because they otherwise remain until their `ttl` has passed.
+   */
   close(): void {
     this.#transport.lifetime.close("the client was closed");
   }
 
-  /** Like `close`, but also waits until this client's pending requests for locks and elections are withdrawn. */
+  /**
+   * Closes the client at the end of an `await using` block. It also waits until the client has left the wait lists of
+   * locks and elections.
+   */
   async [asyncDispose](): Promise<void> {
     this.close();
     await this.#transport.idle();

@@ -9,18 +9,24 @@ import { leapUnsynchronised } from "../time/leap.ts";
 import { routeAt } from "./transport/address.ts";
 import { is, knownOptions } from "./options.ts";
 
+/** The result of one request to a time source: its timestamps, or the reason for the failure. */
 export type PollResult = { readonly type: "answer"; readonly answer: Answer } | TimeFailure;
 
-/** The name of `PollResult` in version 0.1.0. */
+/** Another name for `PollResult`. */
 export type Asked = PollResult;
 
+/** A server from which a `SynodClock` reads the time. */
 export interface TimeSource {
+  /** The name of the source, which must be unique among the sources of a clock. */
   readonly name: string;
-  /** Never rejects. @param base the monotonic clock that stamps the request (t1) and the response (t4). */
+  /**
+   * Requests the time once, and never rejects. `base` is the monotonic clock for the timestamps of the request and the
+   * response.
+   */
   readonly ask: (base: () => number, signal: AbortSignal) => Promise<PollResult>;
 }
 
-/** The parts of `fetch` that are used. */
+/** The parts of the global `fetch` that a time source uses. */
 export type Fetch = (
   url: string,
   options: { readonly signal: AbortSignal },
@@ -49,14 +55,17 @@ const malformed: TimeFailure = { type: "refused", reason: "malformed" };
 const unsynchronised: TimeFailure = { type: "refused", reason: "unsynchronised" };
 
 export interface HttpTimeSourceOptions {
-  /** The deployment: `https://synod.example`. */
+  /** The address of Synod, such as `https://synod.example`. */
   readonly url: string;
-  /** The region whose clock is asked. Default: the clock of whichever server answers, which may vary by request. */
+  /** The region whose clock the source reads. Default: the clock of whichever server receives the request. */
   readonly region?: string;
+  /** The function that sends the requests. Pass the global `fetch`. */
   readonly fetch: Fetch;
+  /** The source of random numbers for the nonce of each request. Pass `usualPlatform().random`. */
   readonly random: Random;
 }
 
+/** Creates a time source for a `SynodClock`. The source reads one of Synod's clocks with `GET /time`. */
 export function httpTimeSource(given: HttpTimeSourceOptions): TimeSource {
   const rules = { url: is.string, region: is.string, fetch: is.function, random: is.object };
   const { url, region, fetch, random } = knownOptions("httpTimeSource", given, rules, "url", "fetch", "random");
@@ -110,7 +119,10 @@ async function failureOf(response: Awaited<ReturnType<Fetch>>): Promise<TimeFail
   }
 }
 
-/** The regions whose clocks can be asked. @throws {Error} when the answer is invalid. */
+/**
+ * Lists the regions whose clocks a time source can read.
+ * @throws {Error} If the response is not a list of regions.
+ */
 export async function regionsAt(url: string, fetch: Fetch, signal: AbortSignal): Promise<readonly string[]> {
   const response = await fetch(routeAt(url, "/time/regions").href, { signal });
   const reply = v.safeParse(regionsSchema, await response.json());

@@ -1,7 +1,4 @@
-/**
- * Randomness as an input. The core uses only the generator that its caller passes in: the platform's in production, a
- * seeded one in tests, so that a run can be repeated.
- */
+/** A source of random numbers. Tests can pass a seeded source, so that a run can be repeated. */
 export interface Random {
   /** A number in [0, 1). */
   next(): number;

@@ -1,5 +1,6 @@
 /** Plans: when a clock synchronises. Pure. */
 
+/** Decides when a `SynodClock` polls its sources. */
 export type SyncPlan =
   /** One round only. The clock's error bounds then widen until they expire. */
   | { readonly type: "once" }

@@ -4,9 +4,14 @@ import type { NewJobJson } from "../json-types.ts";
 import type { Operation } from "../keys/operation.ts";
 import { is, knownOptions } from "../options.ts";
 
+/** The writes and follow-up jobs that `job.withResult` takes. */
 export interface Effects {
-  /** Writes to keys: results of `op.add`, of `op.put` and `op.delete` without `if`, or operations in the JSON of `POST /txn`. */
+  /**
+   * Writes to keys. Create them with `op.put`, `op.add` or `op.delete`, without the option `if`. Operations in the JSON
+   * format of `POST /txn` also work.
+   */
   readonly writes?: readonly object[] | undefined;
+  /** The jobs to add. Each job has a `queue`, its `data`, and any options of `enqueue`. */
   readonly jobs?: readonly (NewJobJson & { readonly queue: string })[] | undefined;
 }
 

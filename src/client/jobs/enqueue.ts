@@ -10,8 +10,9 @@ import { Sharing } from "../transport/sharing.ts";
 import { segment, type Fence, type Transport } from "../transport/transport.ts";
 import type { EnqueueOptions } from "./job-queue.ts";
 
+/** The result of `enqueue`. */
 export interface Added extends JobAddedJson {
-  /** False: the queue already had this job. */
+  /** False if the queue already had this job under the same `key`. */
   readonly created: boolean;
 }
 

@@ -2,24 +2,37 @@
 import type { ClaimedJobJson } from "../json-types.ts";
 import type { HandlerOutcome } from "./attempt.ts";
 
-/** A failed attempt at a job. */
+/** A failed attempt at a job, as `onFailure` receives it. */
 export interface JobFailure {
-  /** What the handler has thrown. If it has returned, why the attempt failed all the same, such as a timeout. */
+  /**
+   * The value that the handler has thrown. If the handler has returned, this is the reason why the attempt failed
+   * anyway, such as a timeout.
+   */
   readonly error: unknown;
   /** The job's id. */
   readonly id: string;
+  /** The name of the job's queue. */
   readonly queue: string;
   /** The job's data. */
   readonly data: unknown;
   /** The number of this attempt, starting at 1. */
   readonly attempt: number;
-  /** How many attempts the job may have. Undefined if Synod has not told, as during an outage or before 0.4.0. */
+  /**
+   * The maximum number of attempts for the job. Undefined if Synod has not reported the number, for example during an
+   * outage.
+   */
   readonly attemptLimit: number | undefined;
-  /** `retry`: the job gets another attempt. `dead`: it gets none. `unknown`: Synod has not told. */
+  /**
+   * With `retry` the job gets another attempt, and with `dead` it gets none. `unknown` means that Synod has not
+   * reported what follows.
+   */
   readonly next: "retry" | "dead" | "unknown";
 }
 
-/** Replaces the log of failed attempts. If it throws or rejects, the failure and the hook's error are logged. */
+/**
+ * A function that replaces the logging of failed attempts. If the function throws or rejects, the library logs both the
+ * failure and that error.
+ */
 export type FailureHook = (failure: JobFailure) => unknown;
 
 /** @param outcome what was reported to Synod. Undefined if no report was accepted. */

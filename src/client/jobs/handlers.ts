@@ -7,8 +7,11 @@ import type { Unchecked } from "./typed-queues.ts";
 import type { RunningJob } from "./work.ts";
 
 /**
- * Runs one attempt at a pushed job, as a `Handler` of `synod.work` does. Annotate `job` as `RunningJob<Data>` to give
- * the queue's data a type. Writes through `synod` are not fenced: use `job.store` or `job.withResult` for those.
+ * Runs one attempt at a job for `serve` or `jobs`. Results and errors have the same effect as in the handler of
+ * `synod.work`. Annotate `job` as `RunningJob<Data>` to give the job's data a type.
+ *
+ * Writes through the argument `synod` still succeed after the attempt has been lost. Use `job.store` or
+ * `job.withResult` to prevent such writes.
  */
 export type JobHandler<Data = Unchecked, Env = Unchecked> = (
   job: RunningJob<Data>,
@@ -17,12 +20,13 @@ export type JobHandler<Data = Unchecked, Env = Unchecked> = (
   // The compiler does not compare a result with `any`. So a handler may use a client that has the handlers' own type.
 ) => Unchecked;
 
-/** A handler together with settings of its queue. */
+/** A handler together with the settings of its queue. It accepts all `QueueSettings` except `push` and `paused`. */
 export interface QueueHandler<Data = Unchecked, Env = Unchecked> extends Omit<QueueSettings, "push" | "paused"> {
+  /** The function that runs the jobs of the queue. */
   readonly handler: JobHandler<Data, Env>;
 }
 
-/** The handlers by the names of their queues. */
+/** An object with one member for each queue. The member's name is the queue's name. */
 export type JobHandlers<Env = Unchecked> = Readonly<
   Record<string, JobHandler<Unchecked, Env> | QueueHandler<Unchecked, Env>>
 >;

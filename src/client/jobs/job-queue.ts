@@ -18,52 +18,74 @@ import { elementsOf, keyQuery, orderQuery, orderRules, plainMethods, type OrderO
 
 export interface EnqueueOptions extends Options<Omit<NewJobJson, "data">> {}
 
+/** The settings of a queue. A queue needs no setup, and has these defaults until you change them. */
 export interface QueueSettings extends Omit<
   QueueSettingsJson,
   "queue" | "jobs" | "bytes" | "pending" | "oldestReadyAt" | "pushBackoff" | "handler" | "waiting" | "revision"
 > {}
 
+/** The settings of a queue, and the number of its jobs in each state. */
 export interface QueueShown extends QueueSettings, Released<Omit<QueueJson, keyof QueueSettings>, "jobs"> {
-  /** The settings for pushing jobs to a URL. A response has the names of their headers, but not the values. */
+  /** The settings for pushing jobs to a URL. They include the names of the headers, but not the values. */
   readonly push?: (PushJson & Partial<QueueJson["push"]>) | null;
 }
 
-/** Why a job, a queue, a run or a step waits: the member `waiting` of each. */
+/** Says why a job, a queue, a run or a step is waiting. */
 export interface Waiting extends WaitingJson {}
 
+/** The result of `queue.add` for one job. */
 export interface AddResult extends AddResultJson {}
 
 type State = keyof QueueJson["jobs"];
 type WithData<Data> = undefined extends Data ? { readonly data?: Data } : { readonly data: Data };
 type ListedJob = JobPageJson["jobs"][number];
 
-/** The type for a test double of a queue: only `get`, `put` and `add` are required. See also `QueueClient`. */
+/** The type for a test double of a `QueueClient`. Only `get`, `put` and `add` are required. */
 export type JobQueue = Buildable<QueueClient, "get" | "put" | "add">;
 
-/** What `synod.queue(name)` returns. */
+/** The methods of one queue, as `synod.queue(name)` returns them. */
 export interface QueueClient<Data = unknown> {
+  /** Reads the queue's settings, and the number of its jobs in each state. */
   get(options?: CallOptions): Promise<QueueShown>;
-  /** Replaces all settings. Omitted fields get their defaults, so a call without `push` ends push delivery. */
+  /**
+   * Replaces all settings of the queue. Omitted settings return to their defaults, except `paused`. So a call without
+   * `push` turns push delivery off.
+   */
   put(settings: QueueSettings, options?: CallOptions): Promise<QueueSettings>;
-  /** Changes these settings, and keeps the others. */
+  /** Changes the given settings of the queue, and keeps the other settings. */
   update(settings: QueueSettings, options?: CallOptions): Promise<QueueSettings>;
-  /** Pauses the queue: no further job starts. Running jobs continue. */
+  /** Pauses the queue, so that no further job starts. Running jobs continue. */
   pause(options?: CallOptions): Promise<QueueSettings>;
+  /** Lets the jobs of a paused queue start again. */
   resume(options?: CallOptions): Promise<QueueSettings>;
-  /** Adds up to 1,000 jobs with one request. */
+  /**
+   * Adds up to 1,000 jobs in one request. Each job is an object with its `data` and any options of `enqueue`.
+   * @returns One result for each job, in the same order. A job whose `key` belongs to a different job has the `status`
+   * 422, and is not added.
+   */
   add(jobs: readonly (EnqueueOptions & WithData<Data>)[], options?: CallOptions): Promise<readonly AddResult[]>;
-  /** The job that has this key, in any state. Null if there is none. */
+  /**
+   * Finds the job that has this `key`, in any state.
+   * @returns The job, or null if no job has the key.
+   */
   find(key: string, options?: CallOptions): Promise<ListedJob | null>;
-  /** The jobs in one state. A waiting job says in `waiting` why it waits. */
+  /** Lists the queue's jobs in one state. The field `waiting` of a waiting job says why the job waits. */
   jobs(state: State, options?: OrderOptions): AsyncGenerator<ListedJob, void>;
   /**
-   * Runs all jobs of a state again. Like `clear` and `delete`, it waits up to `wait` seconds (default: 30) for the end
-   * of the change. If the result is not `finished`, Synod continues the change in the background.
+   * Runs all dead jobs or all cancelled jobs of the queue again, except the jobs of workflow runs. If the result has
+   * `finished: false`, Synod continues this bulk change in the background.
+   * @param state The state of the jobs to retry. The default is `"dead"`.
    */
   retry(state?: "dead" | "cancelled", options?: WaitOptions): Promise<BulkChangeJson>;
-  /** Deletes all jobs of a state. */
+  /**
+   * Deletes all jobs of the queue that are in one state. If the result has `finished: false`, Synod continues this bulk
+   * change in the background.
+   */
   clear(state: State, options?: WaitOptions): Promise<BulkChangeJson>;
-  /** Deletes the settings and all jobs. */
+  /**
+   * Deletes the queue's settings and all of its jobs. If the result has `finished: false`, Synod continues this bulk
+   * change in the background.
+   */
   delete(options?: WaitOptions): Promise<BulkChangeJson>;
 }
 

@@ -18,6 +18,7 @@ import type { Fence, Transport } from "../transport/transport.ts";
 
 export type { Added };
 
+/** A job with its state and, once the job is done, its result. */
 export interface JobShown extends Released<JobJson, "id" | "state" | "attempts"> {}
 
 const enqueueRules = {
@@ -56,7 +57,14 @@ export class JobsClient<Jobs = Unchecked> extends Store {
     return this.#transport;
   }
 
-  /** Adds a job to a queue. @returns its id, also if the queue already has this job under the same `key`. */
+  /**
+   * Adds a job to a queue. The queue needs no setup.
+   * @param data Any JSON value of up to 64 KiB. The handler receives it as `job.data`.
+   * @returns The job's id. If the queue already has the same job under this `key`, the id is that of the existing job.
+   * @throws {SynodError} `job-key-reused` if a job with other `data`, another `group` or another `priority` has the
+   * `key`.
+   * @throws {SynodError} `queue-full` if the queue has reached its limit of jobs or bytes.
+   */
   async enqueue<Queue extends QueueName<Jobs>>(
     queue: Queue,
     data: JobData<Jobs, Queue>,
@@ -65,52 +73,64 @@ export class JobsClient<Jobs = Unchecked> extends Store {
     return this.#enqueue(queue, data, knownOptions("enqueue", given, enqueueRules));
   }
 
-  /** A job with its `state` and `result`. */
+  /**
+   * Reads a job with its `state` and `result`. With `wait`, the call waits for the job to finish.
+   * @throws {SynodError} `job-not-found` if the job does not exist, or is no longer kept.
+   */
   async job(id: string, given?: WaitOptions): Promise<JobShown> {
     const options = knownOptions("job", given, { ...callRules, wait: orDigits(is.integer(0, 60)) });
     return this.#resource("job", id)("GET", "", options);
   }
 
-  /**
-   * Cancels a job. If the job is running, its signal aborts at the worker's next renewal. With `force`, the job ends at
-   * once, without waiting for the worker.
-   */
-  async cancelJob(id: string, given?: CallOptions & { readonly force?: boolean | undefined }): Promise<JobChangedJson> {
+  /** Cancels a job. If the job is running, its `signal` aborts when the worker next renews the job's lease. */
+  async cancelJob(
+    id: string,
+    given?: CallOptions & {
+      /** If true, a running job is cancelled at once, although its handler may still be running. Default: false. */
+      readonly force?: boolean | undefined;
+    },
+  ): Promise<JobChangedJson> {
     const options = knownOptions("cancelJob", given, { ...callRules, force: is.boolean });
     return this.#resource("job", id)("DELETE", options?.force === true ? "?force=true" : "", options);
   }
 
-  /** Runs a dead or cancelled job again. */
+  /** Runs a dead or cancelled job again. A job that is waiting for its next attempt becomes ready at once. */
   async retryJob(id: string, given?: CallOptions): Promise<JobChangedJson> {
     const options = knownOptions("retryJob", given, callRules);
     return this.#resource("job", id)("POST", "/retry", options);
   }
 
+  /** Returns the methods of one queue. This call sends no request. */
   queue<Queue extends QueueName<Jobs>>(name: Queue, _index?: CallbackIndex): QueueClient<JobData<Jobs, Queue>> {
     return jobQueue(this.#resource("queue", name)) as QueueClient<JobData<Jobs, Queue>>;
   }
 
+  /** Lists all queues with their settings and the numbers of their jobs. */
   queues(options?: CallOptions): AsyncGenerator<QueuePageJson["queues"][number], void> {
     return elementsOf(resourceAt(this.#transport, "/queues"), "?", "queues", options);
   }
 
+  /** Lists all schedules. */
   schedules(options?: CallOptions): AsyncGenerator<SchedulePageJson["schedules"][number], void> {
     return elementsOf(resourceAt(this.#transport, "/schedules"), "?", "schedules", options);
   }
 
+  /** Lists the names of all workflows with their current versions. */
   workflows(options?: CallOptions): AsyncGenerator<WorkflowVersionJson, void> {
     return elementsOf(resourceAt(this.#transport, "/workflows"), "?", "workflows", options);
   }
 
+  /** Returns the methods of one schedule. This call sends no request. */
   schedule(name: string, _index?: CallbackIndex): ScheduleClient {
     return schedule(this.#resource("schedule", name));
   }
 
+  /** Returns the methods of one workflow. This call sends no request. */
   workflow(name: string, _index?: CallbackIndex): WorkflowClient {
     return workflow(this.#resource("workflow", name), (id) => this.run(id));
   }
 
-  /** A run of a workflow that has been started. */
+  /** Returns the methods of a workflow run that was started earlier. This call sends no request. */
   run(id: string, _index?: CallbackIndex): Run {
     return run(this.#resource("run", id), id);
   }

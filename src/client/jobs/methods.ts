@@ -13,7 +13,10 @@ export const plainMethods =
   };
 
 export interface OrderOptions extends CallOptions {
-  /** `newest` lists the newest first. Default: `oldest`, which lists waiting jobs in the order of their queue. */
+  /**
+   * With `newest`, the list begins with the newest entry. With `oldest`, waiting jobs are listed in the order of their
+   * queue. Default: `"oldest"`.
+   */
   readonly order?: "oldest" | "newest" | undefined;
 }
 

@@ -14,28 +14,46 @@ type WithoutTimes = Omit<ScheduleSettingsJson, "cron" | "job" | "run"> &
     | { readonly run: Pick<Target<"run">, "workflow"> & Options<Target<"run">> }
   );
 
+/** The settings of a schedule. Give either `cron` with `zone`, or `every`. Give either `job` or `run`. */
 export type ScheduleSettings = WithoutTimes & { readonly cron: string; readonly zone: string };
 
+/** The settings of a schedule, with its last start and its next planned times. */
 export type ScheduleShown = ScheduleSettings &
   Released<Omit<ScheduleJson, keyof ScheduleSettingsJson>, "started" | "skipped" | "next">;
 
-/** The type for a test double of a schedule: only `get`, `put` and `delete` are required. See also `ScheduleClient`. */
+/** The type for a test double of a `ScheduleClient`. Only `get`, `put` and `delete` are required. */
 export type Schedule = Buildable<ScheduleClient, "get" | "put" | "delete">;
 
-/** What `synod.schedule(name)` returns. */
+/** The methods of one schedule, as `synod.schedule(name)` returns them. */
 export interface ScheduleClient {
-  /** Creates or replaces the schedule. Takes `cron` and `zone`, or `every` in seconds, or a result of `get`. */
+  /**
+   * Creates the schedule, or replaces all of its settings. A paused schedule stays paused. You can also pass a result
+   * of `get` as the settings.
+   */
   put(
     settings: ScheduleSettings | (WithoutTimes & { readonly every: number }),
     options?: CallOptions,
   ): Promise<ScheduleShown>;
-  /** Reads the schedule. `next`: how many upcoming times to list. @throws {SynodError} `schedule-not-found`. */
-  get(options?: CallOptions & { readonly next?: number | undefined }): Promise<ScheduleShown>;
+  /**
+   * Reads the schedule with its next planned times.
+   * @throws {SynodError} `schedule-not-found` if the schedule does not exist.
+   */
+  get(
+    options?: CallOptions & {
+      /** The number of planned times to list, up to 100. Default: 5. */
+      readonly next?: number | undefined;
+    },
+  ): Promise<ScheduleShown>;
+  /** Deletes the schedule. Jobs and runs that the schedule has started continue. */
   delete(options?: CallOptions): Promise<unknown>;
-  /** Pauses the schedule: it starts nothing at its planned times until `resume` is called. */
+  /** Pauses the schedule, so that it starts nothing at its planned times. */
   pause(options?: CallOptions): Promise<SchedulePausedJson>;
+  /** Resumes a paused schedule. The times that were planned during the pause start nothing. */
   resume(options?: CallOptions): Promise<SchedulePausedJson>;
-  /** Starts the job or run now. @throws {SynodError} `schedule-overlap`. */
+  /**
+   * Starts the schedule's job or run now, even if the schedule is paused.
+   * @throws {SynodError} `schedule-overlap` if `overlap` is `skip`, and the previous job or run has not finished.
+   */
   start(options?: CallOptions): Promise<ScheduleStartedJson>;
 }
 

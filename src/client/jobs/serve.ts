@@ -10,25 +10,39 @@ import { invalid } from "../error.ts";
 import type { Synod } from "../synod.ts";
 
 export interface ServeOptions {
-  /** The queues' `push.secret`. During a rotation: a list with the old and the new one. At least one must be set. */
+  /** The `push.secret` of the queues. While you rotate the secret, pass a list with the old and the new secret. */
   readonly secret: Secrets;
-  /** The client for progress, writes and follow-up jobs, or a function that returns it for the job's namespace. */
+  /**
+   * The client that sends progress, writes and follow-up jobs. You can also pass a function that returns the client for
+   * a job's namespace.
+   */
   readonly synod: Synod | ((namespace: string | undefined) => Synod);
-  /** Called after each failed attempt, and awaited before the response. Default: logs it with `console.error`. */
+  /**
+   * The library calls this function after each failed attempt, and awaits it before responding. Default: the failure is
+   * logged with `console.error`.
+   */
   readonly onFailure?: FailureHook | undefined;
 }
 
-/** What `serve` returns: a `fetch` handler. It passes `env` on to the handlers of the jobs. */
+/**
+ * The result of `serve`: a function `(request, env) => Promise<Response>`. It passes `env` on to the handlers of the
+ * jobs.
+ */
 export interface Served<Env, Handlers> extends HasHandlers<Handlers> {
   // The package has all declarations in one file, where `Request` alone would mean the type of the transport.
   (request: globalThis.Request, ...env: undefined extends Env ? [env?: Env] : [env: Env]): Promise<Response>;
-  /** The settings that were given with the handlers, by queue. Pass them to `queue.update` together with `push`. */
+  /**
+   * The settings that you have given with the handlers, by the name of the queue. Pass them to `queue.update` together
+   * with `push`.
+   */
   readonly queues: ReadonlyMap<keyof Handlers & string, QueueSettings>;
 }
 
 /**
- * Creates a `fetch` handler that runs the jobs which Synod pushes to its URL.
- * @param options a function is called for each request, for platforms that pass their secrets in `env`.
+ * Creates a `fetch` handler that runs the jobs which Synod pushes to your URL. The handler runs only requests that are
+ * signed with the secret.
+ * @param options The options, or a function that returns them for each request. Use the function on platforms that pass
+ * secrets in `env`.
  * @throws {SynodError} `invalid-argument` if a handler, the secret or the client is missing.
  */
 export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(

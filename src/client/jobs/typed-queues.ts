@@ -4,8 +4,9 @@
 // oxlint-disable-next-line typescript/no-explicit-any -- see above
 export type Unchecked = any;
 
-/** The results of `serve` and `jobs` have this member, so that their types can stand for the handlers. */
+/** The results of `serve` and `jobs` have this member, so that you can pass their types to `new Synod<...>`. */
 export interface HasHandlers<Handlers> {
+  /** The handlers by the names of their queues. */
   readonly handlers: Handlers;
 }
 
@@ -23,10 +24,10 @@ type DataOf<Entry> = (Entry extends { readonly handler: infer Handler } ? Handle
     : unknown
   : unknown;
 
-/** The names of the queues in `Jobs`, which is the type of the handlers, or of a result of `serve` or `jobs`. */
+/** The name of a queue. With `new Synod<typeof handlers>`, only the names of the handlers are allowed. */
 export type QueueName<Jobs> = unknown extends Jobs ? string : keyof HandlersOf<Jobs> & string;
 
-/** The data that the handler of a queue expects. */
+/** The data of a job. With `new Synod<typeof handlers>`, this is the type that the queue's handler expects. */
 export type JobData<Jobs, Queue> = unknown extends Jobs
   ? unknown
   : DataOf<HandlersOf<Jobs>[Queue & keyof HandlersOf<Jobs>]>;

@@ -18,63 +18,102 @@ import { backOff, type Transport } from "../transport/transport.ts";
 import { warnOfFailure } from "../warning.ts";
 import { WorkerRequests, type Claimant } from "./worker-requests.ts";
 
-/** What `work` passes to its handler. `Data` is what the caller expects. It is not validated. */
+/**
+ * The job that a handler receives. `Data` is the type that you expect of the job's data. The library does not validate
+ * the data.
+ */
 export interface RunningJob<Data = unknown> {
-  /** The job's id. It is the same in all attempts: pass it to other systems as an idempotency key. */
+  /** The job's id, which is the same in all attempts. Pass the id to other systems as an idempotency key. */
   readonly id: string;
+  /** The data that was passed to `enqueue`. The job of a workflow's step has a `StepData`. */
   readonly data: Data;
-  /** The `key` that was passed to `enqueue`. For a scheduled job: the schedule's name and the planned time. */
+  /**
+   * The `key` that was passed to `enqueue`. The key of a scheduled job consists of the schedule's name and the planned
+   * time.
+   */
   readonly key?: string;
   /** The number of this attempt, starting at 1. */
   readonly attempt: number;
   /** The checkpoint that an earlier attempt has passed to `progress`. */
   readonly checkpoint: unknown;
-  /** Grows with each attempt: a fencing token for other systems. */
+  /**
+   * The fencing token: a number that grows with each attempt. Other systems can use it to refuse writes from an earlier
+   * attempt.
+   */
   readonly token: number;
   /**
-   * Aborts when the attempt loses its lease or reaches its timeout, the job is cancelled, or the worker is aborted.
-   * After that, the handler's result is reported only if the handler calls `keepResult`.
+   * Aborts when the attempt loses its lease or reaches its timeout, when the job is cancelled, or when the worker is
+   * aborted. After an abort, the handler's result is reported only if the handler calls `keepResult`.
    */
   readonly signal: AbortSignal;
-  /** When `signal` aborts at the latest, by `Date.now()`. Each renewal extends this, up to the queue's timeout. */
+  /**
+   * The latest time at which `signal` aborts, in milliseconds since 1970 by this machine's clock. Each renewal of the
+   * lease extends the deadline, up to the queue's `timeout`.
+   */
   readonly deadline: number;
-  /** The lease of this attempt, in seconds. */
+  /** The length of this attempt's lease, in seconds. The library renews the lease while the handler runs. */
   readonly lease: number;
-  /** Access to Synod's keys. Writes fail with `attempt-lost` after the timeout, or once another attempt can begin. */
+  /**
+   * The methods for keys, such as `get` and `put`. Writes through the store fail with `attempt-lost` after the queue's
+   * `timeout`, or once another attempt can begin.
+   */
   readonly store: Store;
-  /** Reports how far the job is, from 0 to 1, and what the next attempt should know. Sent with the next renewal. */
+  /**
+   * Reports the job's progress as a number from 0 to 1. The optional checkpoint is a JSON value for the next attempt.
+   * The library sends both with the next renewal of the lease.
+   */
   readonly progress: (share: number, checkpoint?: unknown) => void;
-  /** Adds writes and follow-up jobs that are applied exactly once, with the result. May be called several times. */
+  /**
+   * Adds writes and follow-up jobs, which Synod applies exactly once, together with the job's result. You can call the
+   * function several times before the handler returns.
+   */
   readonly withResult: (effects: Effects) => void;
-  /** Makes the handler's return value count even if `signal` aborts. Call it when the work has taken effect. */
+  /**
+   * Makes the library report the handler's result even if `signal` aborts. Call the function as soon as the work has
+   * taken effect.
+   */
   readonly keepResult: () => void;
 }
 
-/** The type for a test double of a `RunningJob`: `deadline`, `lease`, `withResult` and `keepResult` are optional. */
+/**
+ * The type for a test double of a `RunningJob`. The members `deadline`, `lease`, `withResult` and `keepResult` are
+ * optional.
+ */
 export type Job<Data = unknown> = Buildable<
   RunningJob<Data>,
   "id" | "data" | "key" | "attempt" | "checkpoint" | "token" | "signal" | "store" | "progress"
 >;
 
 /**
- * Runs one attempt at a job. If the handler throws, the job is retried. An error with `retry: false` prevents the
- * retry, and an error with `after` delays the retry by that many seconds.
- * @returns the job's result: any JSON value.
+ * Runs one attempt at a job, and returns the job's result as any JSON value. If the handler throws, Synod retries the
+ * job. An error with the property `retry: false` prevents the retry. An error with the property `after` delays the
+ * retry by that many seconds.
  */
 export type Handler<Data = unknown> = (job: Job<Data>) => unknown;
 
 export interface WorkOptions {
-  /** How many jobs run at the same time. Default: 1. */
+  /** The maximum number of jobs that this worker runs at the same time. Default: 1. */
   readonly concurrency?: number | undefined;
-  /** A name for this worker, which a job shows with its attempts. Default: `HOST:PID`. */
+  /**
+   * A name for this worker, which appears in the history of each job's attempts. Default: the host name and process id.
+   */
   readonly worker?: string | undefined;
-  /** Ends the work: running jobs are aborted, and returned to the queue. */
+  /** Aborts the worker. Its running jobs are aborted and return to the queue. */
   readonly signal?: AbortSignal | undefined;
-  /** By default the first SIGTERM calls `stop` instead of ending the process. False: signals are left alone. */
+  /**
+   * If true, the first SIGTERM calls `stop` instead of terminating the process. If false, the worker does not listen
+   * for SIGTERM. Default: true.
+   */
   readonly sigterm?: boolean | undefined;
-  /** Called with each request error that does not stop the worker. Default: logs one line a minute. */
+  /**
+   * The worker calls this function with each request error after which it continues. Default: at most one line a minute
+   * is logged.
+   */
   readonly onError?: ((error: unknown) => void) | undefined;
-  /** Called after each failed attempt, as when the handler throws. Default: logs it with `console.error`. */
+  /**
+   * The worker calls this function after each failed attempt, for example when the handler has thrown. Default: the
+   * failure is logged with `console.error`.
+   */
   readonly onFailure?: FailureHook | undefined;
 }
 
@@ -116,6 +155,7 @@ export function runningJob(transport: Transport, job: ClaimedJobJson, attempt: A
   };
 }
 
+/** A running worker, as `synod.work` returns it. */
 export class Work {
   readonly #transport: Transport;
   readonly #handler: (job: RunningJob) => unknown;
@@ -135,7 +175,10 @@ export class Work {
   /** The next round of renewals. `at` is by `performance.now()`. */
   #renewal: { readonly at: number; readonly cancel: () => void } | undefined;
   #wake: () => void = () => undefined;
-  /** Resolves once the worker has stopped and all its jobs have ended. Rejects if Synod refuses the worker's claims. */
+  /**
+   * Resolves when the worker has stopped and all of its jobs have finished. Rejects if Synod refuses the worker's
+   * requests for jobs, for example because of a wrong API token.
+   */
   readonly finished: Promise<void>;
 
   /** @internal */
@@ -172,7 +215,7 @@ export class Work {
     });
   }
 
-  /** Claims no further jobs. @returns when the running ones have ended. */
+  /** Stops taking new jobs, and resolves when the running jobs have finished. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     return this.finished;

@@ -12,75 +12,135 @@ import { segment } from "../transport/transport.ts";
 type StepWith<Kind extends keyof StepJson, Others extends keyof StepJson = never> = Required<Pick<StepJson, Kind>> &
   Pick<StepJson, Others | "after" | "if" | "unless" | "equals" | "onFailure">;
 
-/** One step of a workflow: it runs a job, waits for an event, or waits for a time. Durations are in seconds. */
+/**
+ * One step of a workflow. A step has exactly one of the fields `queue`, `event`, `sleep` and `until`. A path, such as
+ * `input.files`, begins with `input` or the name of a step, and selects a field of that input or result.
+ */
 export type Step =
   | StepWith<"queue", "attempts" | "each" | "chunk" | "tolerate" | "concurrency" | "key">
   | StepWith<"event", "within">
   | StepWith<"sleep">
   | StepWith<"until">;
 
-/** The `data` of a step's job. `index` and `item` exist with `each`, and `items` replaces `item` with `chunk`. */
+/** The `data` of a job that belongs to a step of a workflow. */
 export interface StepData<Input = unknown, Item = unknown, Results = Readonly<Record<string, unknown>>> {
+  /** The id of the run. */
   readonly run: string;
+  /** The name of the step. */
   readonly step: string;
+  /** The input that was passed to `start`. */
   readonly input: Input;
-  /** The results of the steps in `after`. A step with `each` has a list of results, in the order of its elements. */
+  /**
+   * The results of the steps in `after`, by the name of the step. The result of a step with `each` is a list, in the
+   * order of its elements.
+   */
   readonly results: Results;
+  /** The failures that steps in `after` have tolerated, by the name of the step. */
   readonly errors?: Readonly<Record<string, readonly { readonly index: number; readonly message: string }[]>>;
-  /** Steps whose results are too large for a job. `Run.parts` reads them. */
+  /** The steps whose results are too large for the data of a job. Read those results with `run.parts`. */
   readonly omitted?: readonly string[];
-  /** Only in a step with `onFailure`: why the run failed. `step` is null if the run's deadline has passed. */
+  /**
+   * Says why the run has failed, in a step with `onFailure`. `failure.step` is null if the run's deadline has passed.
+   */
   readonly failure?: { readonly step: string | null; readonly message: string };
-  /** Only in a step with `onFailure`: the completed jobs of each step that failed or was interrupted by the failure. */
+  /** In a step with `onFailure`, this field has the completed jobs of each step that failed or was interrupted. */
   readonly finished?: Readonly<Record<string, readonly { readonly index: number; readonly result: unknown }[]>>;
+  /** The position of this job in a step with `each`, starting at 0. */
   readonly index: number;
+  /** The list element for this job, in a step with `each` and without `chunk`. */
   readonly item: Item;
+  /** The list elements for this job, in a step with `each` and `chunk`. */
   readonly items: readonly Item[];
 }
 
+/** A run of a workflow, with the state and the result of each step. */
 export interface RunShown extends Released<RunJson, "id" | "state" | "version" | "steps"> {}
 
+/** One job of a step with `each`. */
 export interface Part extends Omit<PartJson, "state"> {
   readonly state?: string;
 }
 
 interface DeadlineOptions extends CallOptions {
-  /** Seconds until a run that has not ended fails. */
+  /**
+   * The time in whole seconds after which an unfinished run fails. A deadline that you pass to `start` replaces the
+   * deadline of the workflow.
+   */
   readonly deadline?: number | undefined;
 }
 
 type RunListed = RunPageJson["runs"][number];
 type Steps = Readonly<Record<string, Step>>;
 
-/** The type for a test double of a workflow: `find` and `runs` are optional. See also `WorkflowClient`. */
+/** The type for a test double of a `WorkflowClient`. The methods `find` and `runs` are optional. */
 export type Workflow = Buildable<WorkflowClient, "get" | "put" | "delete" | "start">;
 
-/** What `synod.workflow(name)` returns. */
+/** The methods of one workflow, as `synod.workflow(name)` returns them. */
 export interface WorkflowClient {
-  /** Stores a new version. Runs keep the version that they started with. */
+  /**
+   * Stores the workflow's steps as a new version. Storing the same definition again changes nothing. Runs keep the
+   * version with which they started.
+   * @param steps An object with one `Step` for each name of a step.
+   */
   put(steps: Steps, options?: DeadlineOptions): Promise<{ readonly version: number }>;
+  /**
+   * Reads the current version of the workflow. Its `deadline` is in seconds.
+   * @throws {SynodError} `workflow-not-found` if the workflow does not exist.
+   */
   get(options?: CallOptions): Promise<{ readonly version: number; readonly steps: Steps; readonly deadline?: number }>;
+  /** Deletes the workflow. Runs that have started continue. */
   delete(options?: CallOptions): Promise<unknown>;
-  /** Starts a run, or returns the one that has this `key`. */
+  /**
+   * Starts a run of the workflow. If the same run already exists under this `key`, the call returns that run. The
+   * options `group` and `priority` apply to all jobs of the run.
+   * @param input Any JSON value of up to 64 KiB. Each handler receives it as `job.data.input`.
+   * @throws {SynodError} `workflow-not-found` if the workflow does not exist.
+   */
   start(input?: unknown, options?: DeadlineOptions & Pick<EnqueueOptions, "key" | "group" | "priority">): Promise<Run>;
-  /** The run that has this key, in any state. Null if there is none. */
+  /**
+   * Finds the run that has this `key`, in any state.
+   * @returns The run, or null if no run has the key.
+   */
   find(key: string, options?: CallOptions): Promise<RunListed | null>;
-  /** The runs in one state, by default `running`. A running one says in `waiting` what it waits for. */
-  runs(options?: OrderOptions & { readonly state?: RunJson["state"] | undefined }): AsyncGenerator<RunListed, void>;
+  /** Lists the workflow's runs in one state. The field `waiting` of a running run says what the run waits for. */
+  runs(
+    options?: OrderOptions & {
+      /** The state of the runs to list. Default: `"running"`. */
+      readonly state?: RunJson["state"] | undefined;
+    },
+  ): AsyncGenerator<RunListed, void>;
 }
 
+/** The methods of one run of a workflow, as `workflow.start` and `synod.run(id)` return them. */
 export interface Run {
+  /** The id of the run. */
   readonly id: string;
+  /**
+   * Reads the run with the state of each step. With `wait`, the call waits for the run to finish.
+   * @throws {SynodError} `run-not-found` if the run does not exist, or is no longer kept.
+   */
   get(options?: WaitOptions): Promise<RunShown>;
-  /** Waits until the run is done, failed or cancelled. */
+  /**
+   * Waits without a time limit until the run is done, failed or cancelled. A failed run does not throw, so check
+   * `state` in the result.
+   */
   ended(options?: CallOptions): Promise<RunShown>;
-  /** Lists the jobs ("parts") of a step with `each`, in the order of their elements. */
+  /** Lists the jobs of a step with `each`, in the order of their elements. */
   parts(step: string, options?: CallOptions): AsyncGenerator<Part, void>;
-  /** Sends the event that a step waits for. */
+  /**
+   * Sends an event to the run. `data` becomes the result of the step that waits for the event. You can send the event
+   * before that step begins to wait.
+   */
   send(event: string, data?: unknown, options?: CallOptions): Promise<RunChangedJson>;
+  /** Cancels the run and its jobs. Steps with `onFailure` do not run. */
   cancel(options?: CallOptions): Promise<RunChangedJson>;
-  /** Runs again what has failed, or everything from the step `from` on. */
-  retry(options?: CallOptions & { readonly from?: string | undefined }): Promise<RunChangedJson>;
+  /** Continues a failed or cancelled run, and keeps the results of the steps that are done. */
+  retry(
+    options?: CallOptions & {
+      /** The name of a step. Synod repeats this step and all steps that depend on it, even if the run is done. */
+      readonly from?: string | undefined;
+    },
+  ): Promise<RunChangedJson>;
 }
 
 const deadlineRules = { ...callRules, deadline: is.integer(1) };

@@ -13,8 +13,8 @@ import type { CallOptions } from "../options.ts";
 
 export interface WriteOptions extends CallOptions {
   /**
-   * False: the write has no idempotency key, which saves a row at each replica. If its response is lost, the call fails
-   * with the outcome `unknown` instead of trying again.
+   * If true, the write has an idempotency key, so the library can retry it safely. False saves one stored row at each
+   * replica, but a lost response then fails the call with the outcome `unknown`. Default: true.
    */
   readonly once?: boolean | undefined;
 }

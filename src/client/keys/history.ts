@@ -7,9 +7,12 @@ import { changesFrom, checkedRange, currentRevision } from "./watch.ts";
 import type { DeleteChange, PutChange, Watched } from "./watch.ts";
 
 export interface HistoryOptions extends CallOptions {
-  /** Begins after this revision, or throws `revision-compacted`. Default: with the oldest change that is stored. */
+  /**
+   * The history begins after this revision. If those changes have been deleted, the stream throws `revision-compacted`.
+   * Default: the oldest stored change.
+   */
   readonly after?: number | undefined;
-  /** Adds the previous entry to each change. */
+  /** If true, each change includes the key's previous entry. Default: false. */
   readonly previous?: boolean | undefined;
 }
 

@@ -7,19 +7,26 @@ import type { Transport } from "../transport/transport.ts";
 import { sendTxn } from "./txn.ts";
 import { bytesFrom, Entry, percent, type Bytes } from "./value.ts";
 
+/** The keys that `list` has read, or one page of `pages`. */
 export interface Listing {
+  /** The keys with their values, sorted by the bytes of the keys. */
   readonly entries: readonly Entry[];
-  /** The revision at which the keys were read. A watch from `{ after: revision }` continues without a gap. */
+  /**
+   * The revision at which the keys were read. A watch with `{ after: revision }` continues from there without a gap.
+   */
   readonly revision: number;
 }
 
 export interface GetOptions extends ReadOptions {
-  /** Reads the state at this revision. Cannot be combined with `consistency`. */
+  /**
+   * Reads the data as it was at this revision. This option cannot be combined with `consistency`. Default: the current
+   * revision.
+   */
   readonly revision?: number | undefined;
 }
 
 export interface PageOptions extends GetOptions {
-  /** The most keys in one page. Default: 1,000, which is the limit. */
+  /** The maximum number of keys in one page, from 1 to 1,000. Default: 1,000. */
   readonly limit?: number | undefined;
 }
 

@@ -4,45 +4,54 @@ import type { BatchResultJson } from "../json-types.ts";
 import { callRules, checkArgument, is, knownOptions, type CallbackIndex, type Rule } from "../options.ts";
 import { Entry, keyFields, valueFields, type Bytes } from "./value.ts";
 
-/** The condition of a write: the key is `absent`, is `present`, or was last changed at this revision. */
+/**
+ * The condition of a write. `"absent"` requires that the key does not exist, and `"present"` requires that it exists.
+ * `{ revision }` requires that the key was last changed at that revision. An `Entry` can serve as `{ revision }`.
+ */
 export type Condition = "absent" | "present" | { readonly revision: number };
 
+/** The result of `put`. */
 export interface Written {
+  /** The revision of this write. */
   readonly revision: number;
+  /** The number of writes since the key was created, including this write. */
   readonly version: number;
 }
+/** The result of `delete`. */
 export interface Deleted {
-  /** False: the key did not exist. */
+  /** False if the key did not exist. */
   readonly deleted: boolean;
+  /** The revision of the namespace after the call. */
   readonly revision: number;
 }
 
 export interface PutOptions {
-  /** Writes only if this holds. Otherwise the call fails with `precondition-failed`. */
+  /** The key is written only if this condition holds. */
   readonly if?: Condition | undefined;
-  /** The id of a lease. The key is deleted when the lease ends. */
+  /** The id of a lease. The key is deleted when that lease expires or is released. */
   readonly lease?: string | undefined;
 }
 export interface DeleteOptions {
+  /** The key is deleted only if this condition holds. */
   readonly if?: Condition | undefined;
 }
 
 export interface AddOptions {
-  /** The lowest sum that is allowed. A lower sum changes nothing. Default: no bound. */
+  /** The lowest value that the counter may reach. An addition whose sum would be lower changes nothing. */
   readonly min?: number | undefined;
-  /** The highest sum that is allowed. A higher sum changes nothing. Default: no bound. */
+  /** The highest value that the counter may reach. An addition whose sum would be higher changes nothing. */
   readonly max?: number | undefined;
-  /** The id of a lease. The key is deleted when the lease ends. Default: the key keeps the lease that it has. */
+  /** The id of a lease. The key is deleted when that lease expires or is released. Default: the key keeps its lease. */
   readonly lease?: string | undefined;
 }
 
-/** The options of an add without a bound, whose result is never null. */
+/** The options of an `add` without `min` and `max`. Such an `add` never returns null. */
 export interface Unbounded {
   readonly min?: undefined;
   readonly max?: undefined;
 }
 
-/** An operation for `batch`, made by `op`. */
+/** An operation for `batch` or `job.withResult`. The functions of `op` create operations. */
 export interface Operation<Result> {
   readonly isWrite: boolean;
   /** The operation as JSON for `POST /batch`. */
@@ -96,8 +105,12 @@ export function addOperation(key: Bytes, by: number, { min, max, lease }: AddOpt
   return { isWrite: true, body: { add: { ...keyFields(key), by, min, max, lease } }, resultOf: sumIn };
 }
 
+/** Creates the operations for `batch` and `job.withResult`. These functions send no request. */
 export const op = {
-  /** Reads one key. To choose a consistency, pass that option to `batch`. */
+  /**
+   * Creates an operation that reads one key. Its result is null if the key does not exist. To choose a consistency,
+   * pass that option to `batch`.
+   */
   get: (key: Bytes, _index?: CallbackIndex): Operation<Entry | null> => {
     return {
       isWrite: false,
@@ -106,11 +119,16 @@ export const op = {
       resultOf: (json) => ("problem" in json && json.problem.code === "key-not-found" ? null : entryIn(json)),
     };
   },
+  /** Creates an operation that writes one key. */
   put: (key: Bytes, value: Bytes, given?: PutOptions): Operation<Written> =>
     putOperation(key, value, knownOptions("op.put", given, putRules)),
-  /** Adds to a counter. In a batch, its result is the new value, or null if the sum would pass `min` or `max`. */
+  /**
+   * Creates an operation that adds `by` to a counter. Its result is the new value, or null if the sum would be outside
+   * `min` and `max`.
+   */
   add: (key: Bytes, by: number, given?: AddOptions): Operation<number | null> =>
     addOperation(key, by, knownOptions("op.add", given, addRules)),
+  /** Creates an operation that deletes one key. */
   delete: (key: Bytes, given?: DeleteOptions): Operation<Deleted> => {
     const options = knownOptions("op.delete", given, deleteRules);
     return {

@@ -27,21 +27,27 @@ export type { CallOptions, WriteOptions };
 
 /** With this option, a write whose condition does not hold returns null instead of throwing. */
 export interface OrNull {
+  /** With `"null"`, the call returns null instead of throwing if the condition `if` does not hold. */
   readonly orElse: "null";
 }
 
 export interface Expiring {
-  /** Seconds after which the key is deleted, unless it is written again. Ignored if `lease` is given. */
+  /**
+   * The time in whole seconds after which the key is deleted, unless the key is written again. The option is ignored if
+   * `lease` is given. Default: the key does not expire.
+   */
   readonly ttl?: number | undefined;
 }
 
+/** The result of `deletePrefix`. */
 export interface PrefixDeleted {
-  /** The number of keys. */
+  /** The number of deleted keys. */
   readonly deleted: number;
+  /** The revision of the namespace after the call. */
   readonly revision: number;
 }
 
-/** The results of a batch, in its order. */
+/** The results of a batch, in the order of its operations. Each element is the operation's result or a `SynodError`. */
 export type Results<Operations extends readonly Operation<unknown>[]> = {
   [At in keyof Operations]: Operations[At] extends Operation<infer Result> ? Result | SynodError : never;
 };
@@ -53,6 +59,9 @@ const singleDeleteRules = { ...deleteRules, ...singleRules };
 const singleAddRules = { ...addRules, ...writeRules };
 const operationRule: Rule = ["made by op", (value) => "resultOf" in Object(value)];
 
+/**
+ * The methods for keys, such as `get`, `put`, `transact` and `watch`. A client, a lock and `job.store` all have them.
+ */
 export class Store {
   static {
     traceMethods(this.prototype);
@@ -69,16 +78,23 @@ export class Store {
     this.#single = new SingleOperations(transport, fence);
   }
 
-  /** @returns null if the key does not exist. */
+  /**
+   * Reads one key.
+   * @returns The key with its value, or null if the key does not exist.
+   */
   async get(key: Bytes, given?: GetOptions): Promise<Entry | null> {
     const options = knownOptions("get", given, getRules);
     if (options.revision === undefined) return this.#single.send(op.get(key), options);
     return (await readRange(this.#transport, { key }, options)).entries[0] ?? null;
   }
 
-  /** @throws {SynodError} `precondition-failed` with the key's current `revision`. */
+  /**
+   * Writes the value of a key, and creates the key if necessary. To store an object, pass `json(object)` as the value.
+   * @throws {SynodError} `precondition-failed` if the condition `if` does not hold. The error's `revision` is the key's
+   * current revision.
+   */
   put(key: Bytes, value: Bytes, options: PutOptions & Expiring & WriteOptions & OrNull): Promise<Written | null>;
-  /** Takes a job as the options, to use the job's `signal`. The job's `lease` is not taken for the option `lease`. */
+  /** You can pass a running job as the options, so that the job's `signal` aborts the write. */
   put(key: Bytes, value: Bytes, job: CallOptions & { readonly attempt: number } & Untyped<"lease">): Promise<Written>;
   put(key: Bytes, value: Bytes, options?: PutOptions & Expiring & WriteOptions): Promise<Written>;
   async put(key: Bytes, value: Bytes, given?: object) {
@@ -95,21 +111,26 @@ export class Store {
   }
 
   /**
-   * Adds `by` to the integer of a key, in one request that never conflicts. A missing key counts as 0.
-   * @returns the new value.
-   * @throws {SynodError} `not-an-integer`, or `counter-overflow` beyond `Number.MAX_SAFE_INTEGER` in either direction.
+   * Adds the integer `by` to a counter, which is a key whose value is an integer. A missing key counts as 0. Concurrent
+   * additions never conflict.
+   * @returns The new value, or null if the sum would be outside `min` and `max`. Test with `=== null`, because 0 is a
+   * valid value.
+   * @throws {SynodError} `not-an-integer` if the key has another kind of value.
+   * @throws {SynodError} `counter-overflow` if the sum would be beyond `Number.MAX_SAFE_INTEGER` in either direction.
    */
   add(key: Bytes, by: number, options?: AddOptions & Unbounded & WriteOptions): Promise<number>;
-  /** @returns the new value, or null if the sum would pass `min` or `max`. Test with `=== null`, because 0 is a value. */
   add(key: Bytes, by: number, options: AddOptions & WriteOptions): Promise<number | null>;
-  /** Takes a job as the options, to use the job's `signal`. */
+  /** You can pass a running job as the options, so that the job's `signal` aborts the write. */
   add(key: Bytes, by: number, job: CallOptions & Unbounded & { readonly attempt: number }): Promise<number>;
   async add(key: Bytes, by: number, given?: AddOptions & WriteOptions) {
     const options = knownOptions("add", given, singleAddRules);
     return this.#single.send(addOperation(key, by, options), options);
   }
 
-  /** Succeeds also if the key does not exist. @throws {SynodError} `precondition-failed` as `put` does. */
+  /**
+   * Deletes one key. Without a condition, the call also succeeds if the key does not exist.
+   * @throws {SynodError} `precondition-failed` if the condition `if` does not hold.
+   */
   delete(key: Bytes, options: DeleteOptions & WriteOptions & OrNull): Promise<Deleted | null>;
   delete(key: Bytes, options?: DeleteOptions & WriteOptions): Promise<Deleted>;
   async delete(key: Bytes, given?: DeleteOptions & WriteOptions & Partial<OrNull>) {
@@ -117,7 +138,10 @@ export class Store {
     return orNull(this.#single.send(op.delete(key, { if: options.if }), options), options);
   }
 
-  /** Deletes all keys with a prefix at one revision. @throws {SynodError} `too-many-keys` above 10,000. */
+  /**
+   * Deletes all keys that begin with a prefix, in one atomic write.
+   * @throws {SynodError} `too-many-keys` if more than 10,000 keys have the prefix.
+   */
   async deletePrefix(prefix: Bytes, given: CallOptions = {}): Promise<PrefixDeleted> {
     const options = knownOptions("deletePrefix", given, callRules);
     // oxlint-disable-next-line unicorn/no-thenable -- a list, not a function
@@ -126,25 +150,38 @@ export class Store {
     return { deleted: result !== undefined && "delete" in result ? result.delete.deleted : 0, revision };
   }
 
-  /** All keys with a prefix, in byte order, at one revision. */
+  /**
+   * Reads all keys that begin with a prefix, with their values. All keys are read at the same revision. The prefix `""`
+   * selects every key.
+   */
   async list(prefix: Bytes, given: GetOptions = {}): Promise<Listing> {
     const options = knownOptions("list", given, getRules);
     return readRange(this.#transport, { prefix }, options);
   }
 
-  /** Like `list`, but reads each page when the loop asks for it. There is at least one page. */
+  /**
+   * Reads the same keys as `list`, but one page for each iteration of your loop. All pages are read at the same
+   * revision. The stream yields at least one page, which may be empty.
+   */
   pages(prefix: Bytes, given: PageOptions = {}): Stream<Listing> {
     const options = knownOptions("pages", given, { ...getRules, limit: is.integer(1, pageLimit) });
     const pages = (signal: AbortSignal) => listPages(this.#transport, prefix, { ...options, signal });
     return new Stream(this.#transport.lifetime, options.signal, pages, true);
   }
 
-  /** The stored changes of a key, a prefix or a range, from the oldest to the newest. */
+  /**
+   * Lists the stored changes of a key, a prefix or a range, from the oldest to the newest. Unlike a watch, the stream
+   * finishes at the current revision.
+   */
   history(watched: Watched, options: HistoryOptions = {}): Stream<PutChange | DeleteChange> {
     return history(this.#transport, watched, options);
   }
 
-  /** Independent operations in one request: up to 1,000. Each has a result or an error. */
+  /**
+   * Sends up to 1,000 independent operations in one request. Create the operations with `op`. A batch is not a
+   * transaction: each operation succeeds or fails by itself.
+   * @returns One element for each operation: its result, or a `SynodError` if the operation has failed.
+   */
   async batch<const Operations extends readonly Operation<unknown>[]>(
     operations: Operations,
     given: WriteOptions & ReadOptions = {},
@@ -155,8 +192,11 @@ export class Store {
   }
 
   /**
-   * Runs `work`, and commits its writes if nothing that it read has changed. After a conflict it runs again, so it must
-   * have no other effects. @throws {SynodError} `conflict` if the deadline passes first.
+   * Runs `work` as a transaction. Synod commits the writes together, and only if no key that `work` read has changed.
+   * After a conflict the library runs `work` again, so `work` must have no other side effects. A transaction can read
+   * up to 128 keys and write up to 128 keys.
+   * @returns The value that `work` has returned.
+   * @throws {SynodError} `conflict` if the transaction still has conflicts at the client's `timeout`.
    */
   async transact<Result>(
     work: (transaction: Transaction) => Promise<Result> | Result,
@@ -167,7 +207,10 @@ export class Store {
     return transact(this.#transport, this.#fence, work, options.signal);
   }
 
-  /** One transaction in the JSON of `POST /txn`. `consistency` is allowed only if the transaction has no writes. */
+  /**
+   * Sends one transaction in the JSON format of `POST /txn`. Most programs use `transact` instead. The option
+   * `consistency` is allowed only if the transaction has no writes.
+   */
   async txn(transaction: object, given: ReadOptions = {}): Promise<TxnResult> {
     checkArgument("txn: the transaction", transaction, is.object);
     const options = knownOptions("txn", given, readRules);
@@ -176,8 +219,13 @@ export class Store {
   }
 
   /**
-   * Follows a key, a prefix or a range. Resumes after every interruption. Ends when the loop does, or when the
-   * client is closed.
+   * Follows the changes of a key, a prefix or a range. The watch yields each change once and in order, and reconnects
+   * after every interruption. The watch stops when you leave the loop or close the client.
+   *
+   * The watch connects when your loop first waits for a change. Without `initial`, `after` or `place`, it yields only
+   * the changes from then on.
+   * @throws {SynodError} `revision-compacted` or `reset` in the loop, if changes may have been missed and `relist` is
+   * not set.
    */
   watch(watched: Watched, options: WatchOptions & CallOptions = {}): Watch {
     return new Watch(this.#transport, watched, options);

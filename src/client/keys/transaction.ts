@@ -24,6 +24,10 @@ interface Read {
   readonly revision: number;
 }
 
+/**
+ * The argument of the function that you pass to `transact`. All reads see the same revision. The writes are sent
+ * together after the function has returned.
+ */
 export class Transaction {
   static {
     traceMethods(this.prototype, "commit");
@@ -42,11 +46,16 @@ export class Transaction {
     this.#signal = signal;
   }
 
-  /** Aborts when the deadline of the transaction passes, or with the signal of the call. */
+  /** Aborts at the client's `timeout`, or when the `signal` of the call aborts. */
   get signal(): AbortSignal {
     return this.#signal;
   }
 
+  /**
+   * Reads one key.
+   * @returns The key with its value, or null if the key does not exist.
+   * @throws {SynodError} `invalid-argument` if this transaction has already written the key.
+   */
   async get(key: Bytes, _index?: CallbackIndex): Promise<Entry | null> {
     const selected = keyFields(key);
     const name = nameOf(key);
@@ -56,7 +65,10 @@ export class Transaction {
     return found === undefined ? null : new Entry(found);
   }
 
-  /** All keys with a prefix, in byte order. */
+  /**
+   * Reads all keys that begin with a prefix, sorted by their bytes.
+   * @throws {SynodError} `invalid-argument` if this transaction has already written a key with the prefix.
+   */
   async list(prefix: Bytes, _index?: CallbackIndex): Promise<readonly Entry[]> {
     const selected = prefixFields(prefix);
     const name = nameOf(prefix);
@@ -74,21 +86,31 @@ export class Transaction {
     return entries;
   }
 
-  put(key: Bytes, value: Bytes, given: { readonly lease?: string | undefined } = {}): void {
+  /** Writes a key when the transaction commits. */
+  put(
+    key: Bytes,
+    value: Bytes,
+    given: {
+      /** The id of a lease. The key is deleted when that lease expires or is released. */
+      readonly lease?: string | undefined;
+    } = {},
+  ): void {
     const { lease } = knownOptions("transaction.put", given, { ...callRules, lease: is.string });
     const leased = lease === undefined ? {} : { lease };
     this.#write(key, { put: { ...keyFields(key), ...valueFields(value), ...leased } });
   }
 
   /**
-   * Adds to a counter at the commit. The key is not read, so the add causes no conflict. If the sum would pass `min` or
-   * `max`, nothing is committed, and `transact` fails with `out-of-bounds`.
+   * Adds `by` to a counter when the transaction commits. The key is not read, so the addition causes no conflict. If
+   * the sum would be outside `min` and `max`, nothing is committed, and `transact` throws `out-of-bounds`. The
+   * transaction cannot write the same key a second time.
    */
   add(key: Bytes, by: number, given?: AddOptions): void {
     const { body } = addOperation(key, by, knownOptions("transaction.add", given, addRules));
     this.#write(key, body);
   }
 
+  /** Deletes a key when the transaction commits. */
   delete(key: Bytes, _index?: CallbackIndex): void {
     this.#write(key, { delete: keyFields(key) });
   }

@@ -4,8 +4,12 @@ import type { TxnResponseJson } from "../json-types.ts";
 import { jsonBody } from "../transport/request.ts";
 import type { Request, Transport } from "../transport/transport.ts";
 
+/** The result of `txn`. */
 export interface TxnResult extends Omit<TxnResponseJson, "results"> {
-  /** Null: the transaction was applied, its first response was lost, and Synod does not store results of this size. */
+  /**
+   * The result of each operation. Null if the transaction was applied, its first response was lost, and the results
+   * were too large for Synod to keep.
+   */
   readonly results: TxnResponseJson["results"] | null;
 }
 

@@ -8,6 +8,7 @@ import type { EntryJson } from "../json-types.ts";
 import { warnOfLostContent } from "../mistakes.ts";
 import { checkArgument, is } from "../options.ts";
 
+/** A key or a value. A string is stored as UTF-8. */
 export type Bytes = string | Uint8Array;
 
 /** A schema of any library that follows https://standardschema.dev, such as Zod, Valibot or ArkType. */
@@ -23,7 +24,10 @@ export type SchemaResult<Output> =
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
 
-/** A value for writes: `put("config", json({ colour: "blue" }))`. */
+/**
+ * Converts a value to JSON text for a write, as in `synod.put("config", json({ colour: "blue" }))`.
+ * @throws {SynodError} `invalid-argument` if the value is `undefined`, a function or a symbol.
+ */
 export function json(value: unknown): string {
   const text = JSON.stringify(value) as string | undefined;
   if (text === "{}" && !("toJSON" in Object(value))) warnOfLostContent(value);
@@ -31,19 +35,25 @@ export function json(value: unknown): string {
   return text;
 }
 
+/** A stored value, which you can read as bytes, as text or as JSON. */
 export class Value {
+  /** The bytes of the value. */
   readonly bytes: Uint8Array;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
   }
 
-  /** The bytes as UTF-8. */
+  /** Returns the value as text, decoded as UTF-8. */
   text(): string {
     return decoder.decode(this.bytes);
   }
 
-  /** @throws {SynodError} `invalid-value` if the bytes are not JSON, or do not fit the schema. */
+  /**
+   * Parses the value as JSON.
+   * @param schema Validates the result and gives it a type. The schema must be synchronous.
+   * @throws {SynodError} `invalid-value` if the value is not JSON, or does not match the schema.
+   */
   json<Output = unknown>(schema?: Schema<Output>): Output {
     const what = (): string => ("key" in this ? `the value of the key ${JSON.stringify(this.key)}` : "the value");
     let value: unknown;
@@ -63,12 +73,13 @@ export class Value {
   }
 }
 
-/** A key with its value. */
+/** A key with its value. An entry also has the members of `Value`: `bytes`, `text()` and `json()`. */
 export class Entry extends Value {
-  /** The key as text. Bytes that are not UTF-8 are replaced: see `keyBytes`. */
+  /** The key as text. Bytes that are not valid UTF-8 appear as replacement characters. */
   readonly key: string;
+  /** The exact bytes of the key. */
   readonly keyBytes: Uint8Array;
-  /** The revision of the last change. */
+  /** The revision of the key's last change. */
   readonly revision: number;
   /** The number of writes since the key was created. */
   readonly version: number;

@@ -22,66 +22,97 @@ import { warnOnce } from "../warning.ts";
 import { encodedRange, readRange, type Range } from "./listing.ts";
 import { Entry, percent, type Bytes } from "./value.ts";
 
-/** One key, all keys with a prefix (`""`: all keys), or the keys from `from` up to but not including `to`. */
+/**
+ * Selects one key, all keys with a prefix, or the keys from `from` up to but not including `to`. The prefix `""`
+ * selects every key.
+ */
 export type Watched =
   | { readonly key: Bytes }
   | { readonly prefix: Bytes }
   | ({ readonly from: Bytes; readonly to?: Bytes | undefined } & Untyped<"key" | "prefix">);
 
 export interface WatchOptions {
-  /** Begins with the existing keys, as changes of the type `put`. */
+  /**
+   * If true, the watch first yields the existing keys as changes of the type `put`. The option is ignored with `after`
+   * or `place`. Default: false.
+   */
   readonly initial?: boolean | undefined;
-  /** Begins after this revision, for example that of a listing or a write. */
+  /** The watch begins after this revision, for example the revision of a listing or of a write. */
   readonly after?: number | undefined;
-  /** Resumes at this position, which is the `place` of an earlier change. */
+  /** The watch resumes at this position. Pass the `place` of the last change that you have handled. */
   readonly place?: string | undefined;
-  /** Adds the previous entry to each change. */
+  /** If true, each change includes the key's previous entry. Default: false. */
   readonly previous?: boolean | undefined;
-  /** If changes may have been missed: yields `reset` and the existing keys, instead of throwing an error. */
+  /**
+   * If true, a watch that may have missed changes does not throw. It yields a change of the type `reset`, and then the
+   * existing keys. Default: false.
+   */
   readonly relist?: boolean | undefined;
-  /** Only changes of this type. Existing keys are still listed. */
+  /**
+   * The watch yields only changes of this type. The existing keys of `initial` and `relist` are still listed. Default:
+   * both types.
+   */
   readonly only?: "put" | "delete" | undefined;
   /**
-   * Called with each new `place` (a position to resume from) once your loop has handled all earlier changes. Also
-   * called if only unwatched keys have changed. A returned promise is awaited, and an error ends the watch.
+   * The watch calls this function with a position to resume from, after your loop has handled all earlier changes. The
+   * position also advances when only unwatched keys change. A returned promise is awaited, and an error stops the
+   * watch.
    */
   readonly onProgress?: ((place: string) => unknown) | undefined;
-  /** Called when `connected` or `caughtUp` changes. Without this option, a long outage is logged. */
+  /** The watch calls this function when `connected` or `caughtUp` changes. Default: a long outage is logged. */
   readonly onState?: ((state: WatchState) => void) | undefined;
 }
 
-/** The state of a watch. It changes only while your loop waits for the next change, and when the watch ends. */
+/** The state of a watch. The state changes only while your loop waits for the next change, and when the watch stops. */
 export interface WatchState {
+  /** True while the watch has a connection to Synod. */
   readonly connected: boolean;
-  /** The loop has handled all changes that the replica had when the current connection began. */
+  /** True once your loop has handled all changes that existed when the current connection began. */
   readonly caughtUp: boolean;
 }
 
 interface Changed {
+  /** The changed key as text. */
   readonly key: string;
+  /** The exact bytes of the key. */
   readonly keyBytes: Uint8Array;
+  /** The revision of the change. */
   readonly revision: number;
-  /** The id of the API token that made the change. Undefined for root, for Synod itself, and for listed keys. */
+  /**
+   * The id of the API token that made the change. Undefined for the root token, for changes by Synod itself, and for
+   * existing keys that the watch lists.
+   */
   readonly author?: string | undefined;
-  /** When the change was made, in ms since 1970. Only in `history`, and only from servers of 0.4.0 or later. */
+  /** When the change was made, in milliseconds since 1970. Only `history` sets this field. */
   readonly at?: number;
-  /** Null if the key did not exist. Undefined without the option `previous`. */
+  /** The entry before the change, or null if the key did not exist. Undefined without the option `previous`. */
   readonly previous: Entry | null | undefined;
-  /** Where a new watch continues after this change. Null while the existing keys are listed. */
+  /** The position from which a new watch can resume after this change. Null while the watch lists the existing keys. */
   readonly place: string | null;
 }
+/** A key was created or written. */
 export interface PutChange extends Changed {
+  /** Identifies the kind of change. */
   readonly type: "put";
+  /** The key with its new value. */
   readonly entry: Entry;
 }
+/** A key was deleted. The change has the same fields as a `PutChange`, except `entry`. */
 export interface DeleteChange extends Changed {
+  /** Identifies the kind of change. */
   readonly type: "delete";
 }
-/** Changes may have been missed: discard all keys that you know. The existing keys follow as `put` changes. */
+/**
+ * The watch may have missed changes, so discard all keys that you know. The existing keys follow as `put` changes. Only
+ * a watch with `relist` yields this change.
+ */
 export interface ResetChange {
+  /** Identifies the kind of change. */
   readonly type: "reset";
+  /** A watch cannot resume from a reset. */
   readonly place: null;
 }
+/** What a watch yields. Check `type` to tell the kinds apart. */
 export type Change = PutChange | DeleteChange | ResetChange;
 
 /** The data of any event of a watch. */
@@ -116,6 +147,7 @@ export function checkedRange(method: string, watched: Watched): Range {
   return knownOptions<object>(method, watched, rules) as Range;
 }
 
+/** The result of `watch`: a `Stream` of changes, which you read with `for await`. */
 export class Watch extends Stream<Change> implements WatchState {
   #state: WatchState = { connected: false, caughtUp: false };
 
@@ -134,10 +166,12 @@ export class Watch extends Stream<Change> implements WatchState {
     });
   }
 
+  /** True while the watch has a connection to Synod. */
   get connected(): boolean {
     return this.#state.connected;
   }
 
+  /** True once your loop has handled all changes that existed when the current connection began. */
   get caughtUp(): boolean {
     return this.#state.caughtUp;
   }

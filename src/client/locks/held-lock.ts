@@ -20,8 +20,12 @@ export interface Held {
 }
 
 class HeldLock<Jobs> extends JobsClient<Jobs> {
+  /** The name of the lock or the election. */
   readonly name: string;
-  /** The fencing token. It grows from one holder to the next, so other systems can refuse writes with a lower one. */
+  /**
+   * The fencing token: a number that grows from one holder to the next. Other systems can use it to refuse writes from
+   * an earlier holder.
+   */
   readonly token: number;
   readonly #hold: Hold;
 
@@ -34,30 +38,40 @@ class HeldLock<Jobs> extends JobsClient<Jobs> {
     setOrigin(this, `${kind === "lock" ? "lock" : "stand"}(${JSON.stringify(name)})`);
   }
 
-  /** Aborts when the lock is lost or released. Pass it to all work that needs the lock. */
+  /** Aborts when the lock is lost or released. Pass the signal to all work that needs the lock. */
   get signal(): AbortSignal {
     return this.#hold.signal;
   }
 
-  /** When `signal` aborts at the latest unless a renewal succeeds, in ms since 1970 by this machine's clock. */
+  /**
+   * The time at which `signal` aborts unless a renewal succeeds, in milliseconds since 1970 by this machine's clock.
+   */
   get deadline(): number {
     return this.#hold.deadline;
   }
 
-  /** Releases the lock. Never rejects. @returns whether Synod confirmed that the lock was still held. */
+  /**
+   * Releases the lock or the leadership. The call never rejects.
+   * @returns True if Synod has confirmed that this client was still the holder.
+   */
   async release(): Promise<boolean> {
     return this.#hold.release();
   }
 
+  /** Calls `release` at the end of an `await using` block. */
   async [asyncDispose](): Promise<void> {
     await this.release();
   }
 }
 
-/** A lock that this client holds. */
+/**
+ * A lock that this client holds. A lock also has the client's methods for keys, jobs, queues, schedules and workflows,
+ * such as `lock.put` and `lock.enqueue`. Synod refuses a write through these methods with `lock-lost` once the lock is
+ * lost.
+ */
 export class Lock<Jobs = Unchecked> extends HeldLock<Jobs> {}
 
-/** A leadership of this client. */
+/** The leadership that this client has won in an election. A seat has all members of a `Lock`. */
 export class Seat<Jobs = Unchecked> extends HeldLock<Jobs> {
   static {
     traceMethods(this.prototype);
@@ -73,7 +87,10 @@ export class Seat<Jobs = Unchecked> extends HeldLock<Jobs> {
     this.#timeoutMs = transport.timeoutMs;
   }
 
-  /** Replaces the value that other clients read as the leader's. @throws {SynodError} `lock-lost` */
+  /**
+   * Replaces the value that this leader publishes to other clients.
+   * @throws {SynodError} `lock-lost` if this client is no longer the leader.
+   */
   async proclaim(value: Bytes, given: CallOptions = {}): Promise<void> {
     const options = knownOptions("proclaim", given, callRules);
     const timeoutMs = this.#timeoutMs;

@@ -10,27 +10,37 @@ import type { Transport } from "../transport/transport.ts";
 import type { Kind } from "./held-lock.ts";
 import { waitListPath } from "./wait-list.ts";
 
+/** The holder of a lock, and the clients that wait for the lock. */
 export interface LockInfo extends LockJson {}
 
-/** A candidate and the value that it publishes. */
+/**
+ * The leader of an election, or a waiting candidate. Read the published value with the members of `Value`, such as
+ * `text()`.
+ */
 export interface Leader extends Value {
+  /** The candidate's fencing token, which grows from one leader to the next. */
   readonly token: number;
-  /** The candidate's name, by default `HOST:PID`. Only in `electionInfo`, like `since` and `remaining`. */
+  /** The name that the candidate has passed as `owner`. Only `electionInfo` sets this field. */
   readonly owner?: string;
-  /** When the leader was elected, or a waiting candidate began to wait, in ms since 1970. */
+  /**
+   * When the leader was elected, or when the candidate began to wait, in milliseconds since 1970. Only `electionInfo`
+   * sets this field.
+   */
   readonly since?: number;
-  /** Seconds until the candidate's entry expires without a renewal. */
+  /** The time in seconds until the candidate expires without a renewal. Only `electionInfo` sets this field. */
   readonly remaining?: number;
 }
 
+/** The result of `electionInfo`. */
 export interface ElectionInfo {
+  /** The current leader, or null if the election has no leader. */
   readonly leader: Leader | null;
-  /** The waiting candidates, in order. Null if the server has version 0.2.0, which does not report them. */
+  /** The waiting candidates, in the order in which they will lead. Null if the server is too old to report them. */
   readonly waiting: readonly Leader[] | null;
 }
 
 export interface BreakOptions extends CallOptions {
-  /** The fencing token of the holder or waiter to remove. Default: the current holder. */
+  /** The fencing token of the holder or the waiter to remove. Default: the current holder. */
   readonly token?: number | undefined;
 }
 

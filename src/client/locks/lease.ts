@@ -5,15 +5,22 @@ import { exchange } from "../transport/resource.ts";
 import type { Transport } from "../transport/transport.ts";
 import { Hold, refreshed, type Grant } from "./hold.ts";
 
+/** A lease that the library renews in the background. */
 export interface Lease {
-  /** For `put(key, value, { lease: lease.id })`. */
+  /** The id of the lease. Attach a key with `put(key, value, { lease: lease.id })`. */
   readonly id: string;
-  /** Aborts before the lease can end, or when it is released. */
+  /** Aborts before the lease can expire, and when the lease is released. */
   readonly signal: AbortSignal;
-  /** When `signal` aborts at the latest unless a renewal succeeds, in ms since 1970. */
+  /**
+   * The time at which `signal` aborts unless a renewal succeeds, in milliseconds since 1970 by this machine's clock.
+   */
   readonly deadline: number;
-  /** Ends the lease and deletes its keys. Never rejects. @returns whether Synod confirmed that it still existed. */
+  /**
+   * Revokes the lease, and deletes the keys that are attached to the lease. The call never rejects.
+   * @returns True if Synod has confirmed that the lease still existed.
+   */
   release(): Promise<boolean>;
+  /** Calls `release` at the end of an `await using` block. */
   [asyncDispose](): Promise<void>;
 }
 

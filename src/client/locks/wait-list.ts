@@ -17,20 +17,30 @@ import { Lock, Seat, type Held, type Kind } from "./held-lock.ts";
 import { Hold, refreshed, releaseMs } from "./hold.ts";
 
 export interface HoldOptions {
-  /** Seconds until the lock or leadership expires without a renewal, as after the holder's crash. Default: 15. */
+  /**
+   * The time in whole seconds after which the lock or the leadership expires without a renewal, for example after a
+   * crash. Default: 15.
+   */
   readonly ttl?: number | undefined;
-  /** Seconds to wait in the wait list. `Infinity`: until the signal aborts. */
+  /**
+   * How long the call waits for the lock or the leadership, in seconds. `Infinity` waits without a limit. Default: 0
+   * for `lock`, and `Infinity` for `stand`.
+   */
   readonly wait?: number | undefined;
+  /** Aborts the wait. The signal has no effect after the call has returned. */
   readonly signal?: AbortSignal | undefined;
 }
 export interface LockOptions extends HoldOptions {
-  /** A name for the holder, which other clients see in `lockInfo`, followed by a random id. Default: `HOST:PID`. */
+  /**
+   * A name for the holder. Other clients see the name in `lockInfo`, followed by a random id. Default: the host name
+   * and process id.
+   */
   readonly owner?: string | undefined;
 }
 export interface StandOptions extends HoldOptions {
-  /** What other clients read as the leader, such as an address. */
+  /** The value that this client publishes while it leads, such as its address. */
   readonly value: Bytes;
-  /** A name for the candidate, which other clients see in `electionInfo`. Default: `HOST:PID`. */
+  /** A name for the candidate, which other clients see in `electionInfo`. Default: the host name and process id. */
   readonly owner?: string | undefined;
 }
 

@@ -3,21 +3,30 @@
  * was sent but not answered never fails with `not-applied`, because it may have been applied (SPEC U1).
  */
 
-/** An answer with the fields of the HTTP API for one key. `status` is 200 or 201. */
+/** The response to a call of a pipeline. It also has the other fields that the HTTP API returns for one key. */
 export interface PipelineAnswer {
+  /** The HTTP status, which is 200 or 201. */
   readonly status: number;
+  /** The key that was read or written. */
   readonly key: string;
   readonly [field: string]: unknown;
 }
 
+/** The error of a failed call of a pipeline. */
 export class PipelineError extends Error {
+  /** The name is always `PipelineError`. */
   override readonly name = "PipelineError";
-  /** The server's error code, or `connection-lost`, `timed-out`, `closed`, `too-large` or `too-many-waiting`. */
+  /**
+   * The code is an error code of the HTTP API, or `connection-lost`, `timed-out`, `closed`, `too-large` or
+   * `too-many-waiting`.
+   */
   readonly code: string;
+  /** The HTTP status of the response, or 0 if no response arrived. */
   readonly status: number;
-  /** Whether a write may have been applied. */
+  /** The outcome is `unknown` if a write may have been applied. */
   readonly outcome: "not-applied" | "unknown";
 
+  /** Creates an error, for example in a test double of a pipeline. */
   constructor(code: string, detail: string, status: number, outcome: PipelineError["outcome"]) {
     super(detail);
     this.code = code;

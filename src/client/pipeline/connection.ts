@@ -6,7 +6,7 @@
 import { requestLimits } from "../../support/limits/requests.ts";
 import { settle, type PipelineCall, type PipelineAnswer, type Problem } from "./calls.ts";
 
-/** The fields of `WebSocket` that are used. */
+/** The members of a `WebSocket` that a pipeline uses. */
 export interface PipelineSocket {
   send(text: string): void;
   close(code?: number): void;

@@ -7,38 +7,50 @@ import { callRules, checkArgument, is, orDigits, type CallOptions } from "../opt
 
 /** A rate limit, and what a call needs of it. */
 export interface PeekLimitOptions extends CallOptions {
-  /** The most permits in any interval of `per` seconds. */
+  /** The maximum number of permits in any interval of `per` seconds. */
   readonly limit: number;
-  /** The length of the interval, in seconds: from 0.001 to 366 days. */
+  /** The length of the interval in seconds, from 0.001 seconds to 366 days. */
   readonly per: number;
-  /** The permits that this call needs, at most `limit`. Default: 1. */
+  /** The number of permits that this call needs. The cost cannot exceed `limit`. Default: 1. */
   readonly cost?: number | undefined;
 }
 
 /** The options of `limit`. */
 export interface LimitOptions extends PeekLimitOptions {
   /**
-   * Takes up to this many permits in one request, and gives them to later calls without a request. Unused ones expire
-   * after a tenth of `per` (0.5 to 60 s) and are lost, so the limit may be reached early. Default: no reserve.
+   * The client takes up to this many permits in one request, and gives them to later calls without a request. Unused
+   * permits are lost after a tenth of `per` (at least 0.5 and at most 60 seconds), so the limit may be reached early.
    */
   readonly reserve?: number | undefined;
-  /** What the call does if Synod does not answer within `timeout`. Default: `throw`. */
+  /**
+   * Decides whether the call throws, is allowed or is refused if Synod does not respond within `timeout`. Default:
+   * `"throw"`.
+   */
   readonly ifUnreachable?: "throw" | "allow" | "refuse" | undefined;
-  /** Seconds until the call gives up. It cannot exceed the client's `timeout`, which is the default. */
+  /**
+   * The time in seconds after which the call gives up. A value above the client's `timeout` has no effect. Default: the
+   * client's `timeout`.
+   */
   readonly timeout?: number | undefined;
 }
 
-/** Whether a call of a rate limit may go ahead. */
+/** The result of `limit` and `peekLimit`. */
 export interface LimitResult {
-  /** True if the permits were taken. From `peekLimit`: true if they are available. */
+  /** True if `limit` has taken the permits, or if `peekLimit` has found them available. */
   readonly allowed: boolean;
-  /** The permits that are left. An estimate if the result comes from a reserve or a remembered refusal. */
+  /**
+   * The number of permits that are left. The number is an estimate if the result comes from a reserve or a remembered
+   * refusal.
+   */
   readonly remaining: number;
-  /** Seconds until enough permits are available, rounded up as `Retry-After` needs it. 0 if the call is allowed. */
+  /**
+   * The time until enough permits are available, rounded up to whole seconds for a `Retry-After` header. The time is 0
+   * if the call is allowed.
+   */
   readonly retryAfter: number;
-  /** The same time in ms. */
+  /** The time until enough permits are available, in milliseconds. */
   readonly retryAfterMs: number;
-  /** Present if Synod was not reached, and `ifUnreachable` has decided. */
+  /** The error of the request, if Synod was unreachable and `ifUnreachable` has decided the result. */
   readonly error?: SynodError;
 }
 

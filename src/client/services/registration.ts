@@ -22,18 +22,20 @@ export interface RegisterOptions
     Options<Omit<RegistrationJson, "address" | "port" | "ttl" | "checks">> {
   /** The instance's id, which must be unique in the namespace. */
   readonly instance: string;
-  /** Seconds until the instance ends without a renewal. Default: 30. */
+  /** The time in seconds after which the instance expires without a renewal, from 1 to 86,400. Default: 30. */
   readonly ttl?: number | undefined;
-  /** Health checks, as the HTTP API takes them. */
+  /** Up to 16 health checks, in the JSON format of the HTTP API. */
   readonly checks?: readonly object[] | undefined;
   /**
-   * Called with `lost` when the instance could not be renewed within its ttl. Called with `registered` when it was
-   * registered again, after a loss or after another client removed it. Without this option, a loss is logged.
+   * The library calls this function with `lost` when it could not renew the instance within `ttl`. It calls the
+   * function with `registered` when the instance is registered again. Default: a loss is logged.
    */
   readonly onState?: ((state: RegistrationState) => void) | undefined;
+  /** Aborts the call of `register`. The signal has no effect after the call has returned. */
   readonly signal?: AbortSignal | undefined;
 }
 
+/** Says whether the library has renewed a registration within its `ttl`. */
 export type RegistrationState = "registered" | "lost";
 
 const defaultTtl = 30;
@@ -68,8 +70,11 @@ export async function register(transport: Transport, service: string, given: Reg
   return new Registration(transport, service, options, put, await put(signal));
 }
 
+/** The registration of one instance, which the library renews in the background. */
 export class Registration {
+  /** The name of the service. */
   readonly service: string;
+  /** The id of the instance. */
   readonly instance: string;
   readonly #transport: Transport;
   readonly #put: (signal: AbortSignal) => Promise<Moment>;
@@ -106,12 +111,18 @@ export class Registration {
     });
   }
 
-  /** `lost`: the last renewal is older than the ttl, so lookups may not find the instance. */
+  /**
+   * The state is `lost` after `release`, and while the last renewal is older than `ttl`. Lookups may then not find the
+   * instance.
+   */
   get state(): RegistrationState {
     return !this.#renewal.signal.aborted && this.#renewal.leftMs > 0 ? "registered" : "lost";
   }
 
-  /** Removes the instance. Never rejects. @returns false if the server did not confirm it: then the ttl ends it. */
+  /**
+   * Removes the instance from the service, and stops the renewals. The call never rejects.
+   * @returns False if Synod has not confirmed the removal. The instance then expires after its `ttl`.
+   */
   async release(): Promise<boolean> {
     if (this.#renewal.signal.aborted) return false;
     this.#renewal.end(new SynodError("closed", `the registration of ${this.instance} was released`));
@@ -125,6 +136,7 @@ export class Registration {
     );
   }
 
+  /** Calls `release` at the end of an `await using` block. */
   async [asyncDispose](): Promise<void> {
     await this.release();
   }

@@ -15,40 +15,53 @@ import { backOff, segment, type Transport } from "../transport/transport.ts";
 import { warnOfFailure } from "../warning.ts";
 import { instancePath } from "./registration.ts";
 
+/** One registered instance of a service. */
 export interface Instance extends Released<
   InstanceJson,
   "instance" | "address" | "port" | "protocol" | "tags" | "meta" | "weights" | "region" | "status" | "suspect"
 > {}
 
 export interface ServiceOptions {
-  /** Only instances with all of these tags. */
+  /** Lookups return only instances that have all of these tags. */
   readonly tags?: readonly string[] | undefined;
-  /** Only instances with none of these tags. */
+  /** Lookups return only instances that have none of these tags. */
   readonly notTags?: readonly string[] | undefined;
-  /** Only instances with this metadata. */
+  /** Lookups return only instances whose metadata has all of these values. */
   readonly meta?: Readonly<Record<string, string>> | undefined;
-  /** Only instances in one of these regions. */
+  /** Lookups return only instances in one of these regions. */
   readonly regions?: readonly string[] | undefined;
-  /** Only instances of the nearest region. If it has none, those of the first region in this list that has any. */
+  /**
+   * Lookups return only the instances of the nearest region. If that region has none, they return the instances of the
+   * first region in this list that has any.
+   */
   readonly failover?: readonly string[] | undefined;
-  /** Default: `healthy`, which is passing or warning. */
+  /**
+   * Selects instances by the status of their health checks. `healthy` includes the statuses `passing` and `warning`.
+   * Default: `"healthy"`.
+   */
   readonly health?: "passing" | "healthy" | "any" | undefined;
-  /** With `local`, lookups work even without a majority of regions, but may be stale. Default: `linearizable`. */
+  /**
+   * With `local`, lookups work even without a majority of regions, but their results may be stale. Default:
+   * `"linearizable"`.
+   */
   readonly consistency?: "linearizable" | "local" | undefined;
-  /** The region to sort by. Default: the nearest to this client. */
+  /** Instances are sorted by their distance from this region. Default: the region nearest to this client. */
   readonly near?: string | undefined;
-  /** How old known instances may be before a lookup asks again, in seconds. Default: 2. */
+  /** How long the cached instances are used before a lookup sends a new request, in seconds. Default: 2. */
   readonly maxAge?: number | undefined;
 }
 
 export interface PickOptions {
-  /** An instance, or several, to avoid: for example one that did not answer. */
+  /** One or several instances that must not be picked, such as an instance that has just failed to respond. */
   readonly not?: Pick<Instance, "instance"> | readonly Pick<Instance, "instance">[] | undefined;
+  /** Aborts the call, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface CheckReport extends CallOptions {
+  /** The new status of the health check. */
   readonly status: CheckStatusJson;
+  /** A text that explains the status to people. */
   readonly output?: string | undefined;
 }
 
@@ -72,11 +85,16 @@ const refreshMs = 1_000;
 /** How long the server waits for a change, in seconds. */
 const waitSeconds = 30;
 
+/**
+ * Looks up the instances of one service, and caches them. The options of `synod.service` apply to `instances`, `pick`
+ * and `changes`.
+ */
 export class Service {
   static {
     traceMethods(this.prototype);
   }
 
+  /** The name of the service. */
   readonly name: string;
   readonly #transport: Transport;
   readonly #path: string;
@@ -117,7 +135,10 @@ export class Service {
     this.#maxAgeMs = maxAge * 1000;
   }
 
-  /** The healthy instances, nearest first. While Synod cannot be reached, returns the last known instances. */
+  /**
+   * Returns the healthy instances, the nearest first. While Synod is unreachable, the call returns the last known
+   * instances.
+   */
   async instances(given: CallOptions = {}): Promise<readonly Instance[]> {
     const { signal } = knownOptions("instances", given, callRules);
     const known = this.#known;
@@ -133,8 +154,9 @@ export class Service {
   }
 
   /**
-   * One healthy instance of the nearest region that has some, at random by weight.
-   * @throws {SynodError} `instance-not-found` if there is none.
+   * Picks one healthy instance from the nearest region that has any. The choice is random, in proportion to the
+   * instances' weights.
+   * @throws {SynodError} `instance-not-found` if the service has no healthy instance.
    */
   async pick(given: PickOptions = {}): Promise<Instance> {
     const { not = [], signal } = knownOptions("pick", given, {
@@ -152,13 +174,16 @@ export class Service {
     throw new SynodError("instance-not-found", `the service ${this.name} has no healthy instance`, { retryable: true });
   }
 
-  /** The healthy instances now, and after each change. */
+  /** Follows the service. The stream yields the list of healthy instances at once, and again after each change. */
   changes(given: CallOptions = {}): Stream<readonly Instance[]> {
     const options = knownOptions("changes", given, callRules);
     return new Stream(this.#transport.lifetime, options.signal, (own) => this.#changes(own));
   }
 
-  /** One instance, whatever its health. Null if it is not registered. */
+  /**
+   * Reads one instance, whatever its health.
+   * @returns The instance, or null if it is not registered.
+   */
   async instance(instance: string, given: ReadOptions = {}): Promise<Instance | null> {
     const options = knownOptions("instance", given, readRules);
     return read<Instance>(this.#transport, instancePath(this.name, instance), options).catch(
@@ -166,20 +191,29 @@ export class Service {
     );
   }
 
-  /** Removes an instance. An owner that is still running registers it again. @returns whether the instance existed. */
+  /**
+   * Removes an instance. If the process that registered the instance is still running, it registers the instance again.
+   * @returns True if the instance existed.
+   */
   async deregister(instance: string, given: CallOptions = {}): Promise<boolean> {
     const options = knownOptions("deregister", given, callRules);
     return ((await this.#write(instance, "", options)) as { readonly deleted: boolean }).deleted;
   }
 
-  /** Takes an instance out of the lookups. @param reason null ends the maintenance. */
+  /**
+   * Puts an instance into maintenance, so that lookups of healthy instances leave it out.
+   * @param reason A text for people. Pass null to take the instance out of maintenance.
+   */
   async maintenance(instance: string, reason: string | null, given: CallOptions = {}): Promise<void> {
     checkArgument("maintenance: the reason", reason, is.either(is.string, is.oneOf(null)));
     const options = knownOptions("maintenance", given, callRules);
     await this.#write(instance, "/maintenance", options, reason === null ? undefined : { reason });
   }
 
-  /** Sets the status of a check of the kind `ttl` or `plain`. */
+  /**
+   * Sets the status of an instance's health check. The check must be of the kind `ttl` or `plain`.
+   * @param check The id of the health check.
+   */
   async report(instance: string, check: string, given: CheckReport): Promise<void> {
     const rules = { ...callRules, status: is.oneOf("passing", "warning", "critical"), output: is.string };
     const options = knownOptions("report", given, rules, "status");

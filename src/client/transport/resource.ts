@@ -6,7 +6,10 @@ import { jsonBody } from "./request.ts";
 import { segment, type Fence, type ReceivedResponse, type Request, type Transport } from "./transport.ts";
 
 export interface WaitOptions extends CallOptions {
-  /** Seconds to wait for the job, run or bulk change to end, at most 60. */
+  /**
+   * How long the call waits for the job, the run or the bulk change to finish, in whole seconds up to 60. After that
+   * time the call returns the current state. Default: 0 for a job or a run, and 30 for a bulk change.
+   */
   readonly wait?: number | undefined;
 }
 

@@ -9,6 +9,11 @@ import { onEnd, type Lifetime } from "../limited.ts";
 
 type Generate<Item> = (signal: AbortSignal) => AsyncGenerator<Item, void>;
 
+/**
+ * A sequence that you read with `for await`. The stream sends its first request when the loop starts, and leaving the
+ * loop closes the connection. Closing the client finishes an endless stream, such as a watch, without an error. A
+ * finite stream, such as `pages`, throws `closed` instead.
+ */
 export class Stream<Item> implements AsyncIterableIterator<Item> {
   readonly #lifetime: Lifetime;
   readonly #signal: AbortSignal | undefined;
@@ -29,10 +34,12 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
     this.#generate = generate;
   }
 
+  /** Returns the stream itself, so that `for await` can read the stream. */
   [Symbol.asyncIterator](): this {
     return this;
   }
 
+  /** Waits for the next item. `for await` calls this method for you. */
   async next(): Promise<IteratorResult<Item, undefined>> {
     if (this.#isClosed) return { done: true, value: undefined };
     try {
@@ -49,12 +56,13 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
     return { done: true, value: undefined };
   }
 
-  /** Ends the sequence. `for await` calls it when the loop is left. */
+  /** Stops the stream. `for await` calls this method when you leave the loop. */
   async return(): Promise<IteratorResult<Item, undefined>> {
     this.#finish();
     return { done: true, value: undefined };
   }
 
+  /** Stops the stream at the end of an `await using` block. */
   async [asyncDispose](): Promise<void> {
     this.#finish();
   }

@@ -15,6 +15,7 @@ import type { ReceivedResponse, Request } from "./request.ts";
 export { backOff } from "./attempts.ts";
 export type { Fence, ReceivedResponse, Request } from "./request.ts";
 
+/** A function that sends an HTTP request, like the global `fetch`. */
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 export interface TransportOptions {

@@ -19,19 +19,34 @@ import { VirtualClock, type Correction } from "../virtual-clock.ts";
 
 export type Status = "synchronised" | "free-running" | "unknown";
 
+/** The bounds of the true time, and an estimate of the time. */
 export interface Reading {
-  /** Unix time in ms: the true time is not earlier. Minus infinity while unknown. */
+  /**
+   * The true time is not earlier than this time, in milliseconds since 1970. The value is `-Infinity` while the bounds
+   * are unknown.
+   */
   readonly earliest: number;
-  /** Unix time in ms: the true time is not later. Infinity while unknown. */
+  /**
+   * The true time is not later than this time, in milliseconds since 1970. The value is `Infinity` while the bounds are
+   * unknown.
+   */
   readonly latest: number;
   /**
-   * The estimated Unix time in ms, or null before the sources first agree. Never goes back. Lies within known bounds.
+   * The estimated time in milliseconds since 1970, or null before the sources first agree. The estimate never goes
+   * backwards, and lies within the known bounds.
    */
   readonly estimate: number | null;
+  /**
+   * The bounds are valid with `synchronised` and `free-running`. With `free-running`, the sources have not agreed
+   * recently.
+   */
   readonly status: Status;
-  /** The estimated Unix time in ms from which the bounds are unknown, unless a majority of the sources agrees again. */
+  /**
+   * The time from which the bounds are unknown unless a majority of the sources agrees again, in milliseconds since
+   * 1970.
+   */
   readonly voidAfter: number;
-  /** Why the status is not `synchronised`. */
+  /** Says why the status is not `synchronised`. */
   readonly reason: StatusReason | null;
 }
 

@@ -13,11 +13,14 @@ export const jobFields = {
   data: about("Any JSON", v.optional(v.unknown(), null)),
   key: keySchema,
   onConflict: about(
-    "`replace`: the job takes its `key` from any other job, and cancels that job if it is waiting",
+    'Applies if another job has the `key`. With `keep`, no job is added. With `replace`, the new job takes the key, and the other job is cancelled if it is waiting. By default `"keep"`',
     v.optional(v.picklist(["keep", "replace"], 'must be "keep" or "replace"')),
   ),
   ...orderSchemas,
-  delay: about("In seconds", v.optional(wholeSchema(0, limits.jobs.jobDelaySecondsMax), 0)),
+  delay: about(
+    "The time in whole seconds before the job may start",
+    v.optional(wholeSchema(0, limits.jobs.jobDelaySecondsMax), 0),
+  ),
   attempts: attemptsSchema,
 };
 export const jobSchema = named("NewJob", v.strictObject(jobFields));

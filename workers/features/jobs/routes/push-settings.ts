@@ -29,18 +29,24 @@ const secretSchema = v.union(
 export const pushSchema = named(
   "Push",
   v.strictObject({
-    url: about("Gets each job as a POST", v.string()),
-    headers: v.optional(recordSchema(headerName, headerValue)),
-    headerNames: about("Stored headers that stay as they are. The URL must stay, too", v.optional(v.array(v.string()))),
+    url: about("The URL that receives each job in a POST request", v.string()),
+    headers: about("Headers that Synod adds to each request", v.optional(recordSchema(headerName, headerValue))),
+    headerNames: about(
+      "The names of stored headers to keep. Headers can be kept only if the URL is unchanged",
+      v.optional(v.array(v.string())),
+    ),
     secret: about(
-      "Signs each push (Standard Webhooks): `whsec_` and a key in base64. A list gives one signature for each",
+      "The secret that signs each request (Standard Webhooks): `whsec_` followed by a key in base64. With a list, a request has one signature for each secret",
       v.optional(v.nullable(secretSchema)),
     ),
     secrets: about(
-      "From `GET`: the stored secrets stay as they are. The URL must stay, too",
+      "The number of stored secrets, as a read of the queue shows it. Sending the number back keeps those secrets if the URL is unchanged",
       v.optional(wholeSchema(0)),
     ),
-    timeout: about("In seconds", v.optional(wholeSchema(1, limits.jobs.pushSecondsMax))),
+    timeout: about(
+      `The time in seconds that the URL has to respond, up to ${limits.jobs.pushSecondsMax}. By default \`${limits.jobs.pushSeconds}\``,
+      v.optional(wholeSchema(1, limits.jobs.pushSecondsMax)),
+    ),
   }),
 );
 

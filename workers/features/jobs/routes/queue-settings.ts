@@ -9,7 +9,13 @@ import { pushResponseSchema, pushSchema, pushToJson } from "./push-settings.ts";
 
 const durationSchema = (least: number) => wholeSchema(least, limits.jobs.jobDelaySecondsMax);
 
-const rateSchema = named("Rate", v.strictObject({ jobs: wholeSchema(1), per: about("In seconds", durationSchema(1)) }));
+const rateSchema = named(
+  "Rate",
+  v.strictObject({
+    jobs: about("The maximum number of attempts that start in any period", wholeSchema(1)),
+    per: about("The length of the period, in seconds", durationSchema(1)),
+  }),
+);
 
 const numberSchema = (low: number, high: number) => {
   const message = `must be a number from ${low} to ${high}`;
@@ -20,10 +26,19 @@ const { backoff: usual } = defaultSettings;
 const backoffSchema = named(
   "Backoff",
   v.strictObject({
-    delay: about("Seconds after the first failure", v.optional(durationSchema(0))),
-    factor: about("Multiplies each pause", v.optional(numberSchema(1, limits.jobs.backoffFactorMax), usual.factor)),
-    max: about("The longest pause, in seconds", v.optional(durationSchema(0))),
-    jitter: about("Each pause is shorter by up to this share", v.optional(numberSchema(0, 1), usual.jitter)),
+    delay: about(
+      `The pause after the first failure, in seconds. By default \`${usual.delayMs / 1000}\``,
+      v.optional(durationSchema(0)),
+    ),
+    factor: about(
+      "Each pause is this many times as long as the previous pause",
+      v.optional(numberSchema(1, limits.jobs.backoffFactorMax), usual.factor),
+    ),
+    max: about(`The longest pause, in seconds. By default \`${usual.maxMs / 1000}\``, v.optional(durationSchema(0))),
+    jitter: about(
+      "Each pause is shortened by a random fraction of up to this value, from 0 to 1",
+      v.optional(numberSchema(0, 1), usual.jitter),
+    ),
   }),
 );
 
@@ -33,23 +48,50 @@ export const settingsSchema = named(
   "QueueSettings",
   v.strictObject({
     lease: about(
-      "Seconds for which a worker may be silent",
+      `The time in seconds after which an attempt fails if its worker sends no renewal. By default \`${limits.jobs.jobLeaseSeconds}\``,
       v.optional(wholeSchema(limits.jobs.jobLeaseSecondsMin, limits.jobs.jobLeaseSecondsMax)),
     ),
-    timeout: about("Seconds after which an attempt fails", v.optional(v.nullable(durationSchema(1)))),
-    attempts: about("After so many failures a job is dead", v.optional(wholeSchema(1, limits.jobs.jobAttemptsMax))),
-    backoff: about("The pauses between attempts", v.optional(v.nullable(backoffSchema))),
-    concurrency: about("The jobs that may run at the same time", v.optional(v.nullable(wholeSchema(0)))),
-    perGroup: about("The same for each group", v.optional(v.nullable(wholeSchema(1)))),
+    timeout: about(
+      "The time in seconds after which a running attempt is told to stop, and fails. By default no limit",
+      v.optional(v.nullable(durationSchema(1))),
+    ),
+    attempts: about(
+      `The number of failed attempts after which a job is dead. By default \`${limits.jobs.jobAttempts}\``,
+      v.optional(wholeSchema(1, limits.jobs.jobAttemptsMax)),
+    ),
+    backoff: about(
+      "Sets the pauses between the attempts at a job. By default the values of its fields",
+      v.optional(v.nullable(backoffSchema)),
+    ),
+    concurrency: about(
+      `The maximum number of jobs that run at the same time, over all workers. By default no limit, or \`${limits.jobs.pushConcurrency}\` for pushed jobs`,
+      v.optional(v.nullable(wholeSchema(0))),
+    ),
+    perGroup: about(
+      "The maximum number of jobs of one group that run at the same time. By default no limit",
+      v.optional(v.nullable(wholeSchema(1))),
+    ),
     ordered: about(
-      "With `perGroup` 1, a job that waits for its next attempt holds its group up",
+      "If true and `perGroup` is 1, a job that waits for its next attempt holds up the later jobs of its group. By default `true`",
       v.optional(v.boolean()),
     ),
-    rate: about("The attempts that may start in any period", v.optional(v.nullable(rateSchema))),
-    ratePerGroup: about("The same for each group", v.optional(v.nullable(rateSchema))),
-    startWithin: about("Seconds after which a job that never started is dead", v.optional(durationSchema(1))),
-    push: about("Synod sends the jobs to a URL", v.optional(v.nullable(pushSchema))),
-    paused: about("No job starts. Unchanged if it is left out", v.optional(v.boolean())),
+    rate: about(
+      "Limits how many attempts start in a period, for the whole queue. By default no limit",
+      v.optional(v.nullable(rateSchema)),
+    ),
+    ratePerGroup: about(
+      "Limits how many attempts start in a period, for each group. By default no limit",
+      v.optional(v.nullable(rateSchema)),
+    ),
+    startWithin: about(
+      `The time in seconds after which a ready job that has never started is dead. By default \`${limits.jobs.startWithinSeconds}\``,
+      v.optional(durationSchema(1)),
+    ),
+    push: about("Makes Synod send the jobs to a URL", v.optional(v.nullable(pushSchema))),
+    paused: about(
+      "If true, no job starts. A request without this field does not pause or resume the queue. By default `false`",
+      v.optional(v.boolean()),
+    ),
     ...{ queue: ignored, jobs: ignored, bytes: ignored, pending: ignored, waiting: ignored },
     ...{ oldestReadyAt: ignored, pushBackoff: ignored, handler: ignored, revision: ignored },
   }),

@@ -41,22 +41,22 @@ export const shortText = (what: string, bytes: number): v.GenericSchema<string> 
   );
 
 export const keySchema = about(
-  "Only one job or run has this key at a time",
+  "Prevents duplicates: only one job of a queue, or one run of a workflow, has this key at a time",
   v.optional(shortText("a key", limits.jobs.jobKeyBytes)),
 );
 export const attemptsSchema = about(
-  "How often a job is tried; by default as set for its queue",
+  "The maximum number of attempts for a job. By default the setting of the job's queue",
   v.optional(wholeSchema(1, limits.jobs.jobAttemptsMax)),
 );
 
 /** The fields that decide in which order ready jobs are claimed. */
 export const orderSchemas = {
   group: about(
-    "Groups with ready jobs are served in turn",
+    "The name of a group, such as a customer. Groups with ready jobs take turns, so that no group holds up the others",
     v.optional(shortText("a group", limits.jobs.jobGroupBytes)),
   ),
   priority: about(
-    "The highest comes first",
+    `Jobs with a higher priority start first. The range is 0 to ${limits.jobs.jobPriorityMax}`,
     v.optional(wholeSchema(0, limits.jobs.jobPriorityMax), limits.jobs.jobPriority),
   ),
 };

@@ -17,28 +17,50 @@ const dataSchema = v.optional(anyJson, null);
 export const scheduleSchema = named(
   "ScheduleSettings",
   v.strictObject({
-    cron: about("Five fields, or a name such as `@daily`", v.optional(shortText("a pattern", limits.jobs.cronBytes))),
+    cron: about(
+      "A cron pattern with five fields, or a name such as `@daily`",
+      v.optional(shortText("a pattern", limits.jobs.cronBytes)),
+    ),
     every: about(
-      "Instead of `cron`: seconds between starts",
+      "The time between two starts, in seconds. Use this field instead of `cron`",
       v.optional(wholeSchema(1, limits.jobs.jobDelaySecondsMax)),
     ),
     zone: about(
-      "Such as `Europe/Berlin` or `UTC`. A pattern needs it",
+      "The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`",
       v.optional(shortText("a time zone", limits.jobs.cronBytes)),
     ),
-    missed: about("Which planned times are started after an outage", v.optional(v.picklist(missedPolicies), "latest")),
+    missed: about(
+      `Applies to planned times that an outage has missed. \`latest\` starts the newest, \`all\` starts each in order, and \`skip\` starts none that is over ${limits.jobs.missedAfterMs / 1000} seconds late`,
+      v.optional(v.picklist(missedPolicies), "latest"),
+    ),
     overlap: about(
-      "What happens if the previous job or run has not ended",
+      "Applies if the previous job or run has not finished. `allow` starts another, `skip` starts nothing, and `replace` cancels the previous job or run",
       v.optional(v.picklist(overlapPolicies), "allow"),
     ),
     jitter: about(
-      "Delays all starts by a fixed part of so many seconds",
+      "Delays every start by the same offset, which is below this number of seconds and depends on the schedule's name",
       v.optional(wholeSchema(0, limits.jobs.jitterSecondsMax), 0),
     ),
-    job: v.optional(v.strictObject({ queue: nameSchema, data: dataSchema, ...orderSchemas, attempts: attemptsSchema })),
+    job: about(
+      "The job that the schedule adds at each planned time",
+      v.optional(
+        v.strictObject({
+          queue: about("The queue of the job", nameSchema),
+          data: about("The data of the job, as any JSON value", dataSchema),
+          ...orderSchemas,
+          attempts: attemptsSchema,
+        }),
+      ),
+    ),
     run: about(
-      "Instead of `job`",
-      v.optional(v.strictObject({ workflow: nameSchema, input: dataSchema, ...orderSchemas })),
+      "The run that the schedule starts at each planned time. Use this field instead of `job`",
+      v.optional(
+        v.strictObject({
+          workflow: about("The workflow of the run", nameSchema),
+          input: about("The input of the run, as any JSON value", dataSchema),
+          ...orderSchemas,
+        }),
+      ),
     ),
   }),
 );

@@ -31,28 +31,52 @@ const secondsSchema = wholeSchema(1, limits.jobs.jobDelaySecondsMax);
 export const stepSchema = named(
   "Step",
   v.strictObject({
-    after: about("Steps that must be done first", v.optional(v.array(stepNameSchema), [])),
-    queue: about("The step is a job of this queue", v.optional(nameSchema)),
+    after: about(
+      "The names of the steps that must be done before this step starts",
+      v.optional(v.array(stepNameSchema), []),
+    ),
+    queue: about("The step runs as a job in this queue", v.optional(nameSchema)),
     attempts: attemptsSchema,
     each: about(
-      "One job for each element of a list, such as `input.files`. A number N stands for 0 to N - 1",
+      "The step runs one job for each element of the list at this path, such as `input.files`. A number N at the path stands for the list 0 to N - 1",
       v.optional(pathSchema),
     ),
-    chunk: about("With `each`: the elements of one job", v.optional(wholeSchema(1, limits.jobs.chunkElements))),
-    tolerate: about("With `each`: the jobs that may fail", v.optional(wholeSchema(0, limits.jobs.stepParts))),
-    concurrency: about("With `each`: the jobs at the same time", v.optional(wholeSchema(1, limits.jobs.openParts))),
+    chunk: about(
+      "With `each`, one job receives up to this many elements",
+      v.optional(wholeSchema(1, limits.jobs.chunkElements)),
+    ),
+    tolerate: about(
+      "With `each`, this many jobs may fail without failing the step. By default `0`",
+      v.optional(wholeSchema(0, limits.jobs.stepParts)),
+    ),
+    concurrency: about(
+      `With \`each\`, at most this many of the step's jobs wait or run at the same time. By default \`${limits.jobs.openParts}\``,
+      v.optional(wholeSchema(1, limits.jobs.openParts)),
+    ),
     key: about(
-      "With `each`: elements with the same value of this field share a job",
+      "With `each`, elements that have the same value in the field of this name share one job",
       v.optional(shortText("a field's name", limits.jobs.jobKeyBytes)),
     ),
-    event: about("The step waits for this event", v.optional(nameSchema)),
-    within: about("With `event`: seconds until the step fails", v.optional(secondsSchema)),
-    sleep: about("The step waits for so many seconds", v.optional(secondsSchema)),
+    event: about("The step waits for the event of this name", v.optional(nameSchema)),
+    within: about(
+      "With `event`, the step fails if the event has not arrived after this many seconds",
+      v.optional(secondsSchema),
+    ),
+    sleep: about("The step waits for this many seconds", v.optional(secondsSchema)),
     until: about("The step waits until the time at a path, such as `input.publishAt`", v.optional(pathSchema)),
     if: about("The step is skipped if the value at this path is missing, null or false", v.optional(pathSchema)),
-    unless: about("The opposite of `if`", v.optional(pathSchema)),
-    equals: about("With `if` or `unless`: the value to compare with", v.optional(anyJson)),
-    onFailure: about("The step runs only when the run fails", v.optional(v.boolean())),
+    unless: about(
+      "The step is skipped if the value at this path exists, and is neither null nor false",
+      v.optional(pathSchema),
+    ),
+    equals: about(
+      "With this field, `if` and `unless` test whether the value at their path equals this JSON value",
+      v.optional(anyJson),
+    ),
+    onFailure: about(
+      "If true, the step runs only when the run fails, for example to clean up. By default `false`",
+      v.optional(v.boolean()),
+    ),
   }),
 );
 type SentStep = v.InferOutput<typeof stepSchema>;

@@ -129,11 +129,20 @@ const checkSchema = named(
 type CheckBody = v.InferOutput<typeof checkSchema>;
 
 export const instanceFields = {
-  address: about("An IP address or a host name", textField),
-  port: about("The port, from 0 to 65535. Use 0 if the instance has no port", v.number()),
-  protocol: v.optional(checkedLater({ type: "string", enum: ["tcp", "udp"] }), "tcp"),
-  tags: about("Up to 64 different strings of 1 to 1,024 characters", v.optional(v.array(v.string()), [])),
-  meta: about("Up to 64 strings of up to 512 characters, with names of up to 128", v.optional(textsField, {})),
+  address: about("The IP address or host name of the instance", textField),
+  port: about("The port of the instance, up to 65535. Use 0 for an instance without a port", v.number()),
+  protocol: about(
+    "The protocol of the port",
+    v.optional(checkedLater({ type: "string", enum: ["tcp", "udp"] }), "tcp"),
+  ),
+  tags: about(
+    "Lookups can filter by these tags. An instance has up to 64 different tags of 1 to 1,024 characters",
+    v.optional(v.array(v.string()), []),
+  ),
+  meta: about(
+    "Lookups can filter by this metadata. An instance has up to 64 values of up to 512 characters, with names of up to 128 characters",
+    v.optional(textsField, {}),
+  ),
   weights: about(
     "The instance's weight in weighted lookups, from 0 to 65535, for each of the statuses `passing` and `warning`",
     v.optional(v.strictObject({ passing: v.number(), warning: v.number() }), { passing: 1, warning: 1 }),
@@ -143,7 +152,7 @@ export const instanceFields = {
     v.optional(v.number()),
   ),
   region: about(
-    "The instance's region. By default, an instance keeps its region, and a new instance gets the region nearest to the gateway",
+    "The region of the instance. By default the region of its earlier registration, or else the nearest region",
     v.optional(textField),
   ),
   checks: about("Up to 16 health checks", v.optional(v.array(checkSchema), [])),

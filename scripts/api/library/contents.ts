@@ -1,0 +1,226 @@
+/** The order of docs/reference/library.md. Types that are only mentioned here or there are added at the page's end. */
+
+export interface Entry {
+  /** A declaration of the section's module, or a method of the client as `synod.get`. */
+  readonly name: string;
+  /** The variable on which the page calls the methods. By default the name in lower case. */
+  readonly as?: string;
+  /** Leaves out the members of this type, which has its own entry. */
+  readonly without?: string;
+  /** Shows the members of this generated type instead, because the declaration derives them in a complex way. */
+  readonly membersFrom?: string;
+  /** The user writes objects of this type, so the members have defaults. */
+  readonly isInput?: boolean;
+}
+
+export interface Section {
+  readonly title: string;
+  readonly module: keyof typeof modulePaths;
+  readonly introduction: string;
+  readonly entries: readonly (string | Entry)[];
+}
+
+/** Relative to the repository. */
+export const modulePaths = {
+  synod: "src/client/index.ts",
+  "synod/worker": "scripts/package/worker.d.ts",
+  "synod/pipeline": "src/client/pipeline.ts",
+  "synod/time": "src/client/time.ts",
+} as const;
+
+/** The tables of methods link to these options instead of repeating them. */
+export const commonOptions: readonly string[] = ["CallOptions", "ReadOptions"];
+
+/** The headings to which the page links for declarations that have no entry of their own. */
+export const shownAs: Readonly<Record<string, string>> = {
+  Store: "Keys",
+  NewJobJson: "synod.enqueue",
+  QueueJson: "QueueShown",
+  RunJson: "RunShown",
+  StepJson: "Step",
+  Target: "ScheduleSettings",
+  WithoutTimes: "ScheduleSettings",
+  WaitingJson: "Waiting",
+};
+
+export const head = `# Library reference
+
+<!-- Do not edit: \`npm run api\` generates this page from the types and comments in src/client. -->
+
+This page lists every method and option of the package \`synod\`. Your editor shows the same descriptions.
+To install the package and run a first program, see [Getting started](../guides/getting-started.md).
+
+Durations are in seconds, unless their name ends in \`Ms\`. Points in time are in milliseconds since 1970, like \`Date.now()\`.
+Any call of the client can fail with a [\`SynodError\`](#synoderror). Each method lists only the error codes that are particular to it.`;
+
+const client = (names: string): readonly string[] => names.split(" ").map((name) => `synod.${name}`);
+
+export const sections: readonly Section[] = [
+  {
+    title: "The client",
+    module: "synod",
+    introduction:
+      'Import the client with `import { Synod } from "synod"`. On this page, `synod` is a client. See also the [guide to the client](../guides/client.md).',
+    entries: [
+      ...client("constructor close [Symbol.asyncDispose] status"),
+      { name: "CallOptions", isInput: true },
+      { name: "ReadOptions", isInput: true },
+      "Stream",
+    ],
+  },
+  {
+    title: "Errors",
+    module: "synod",
+    introduction: "The [reference of the HTTP API](api.md) explains the server's error codes.",
+    entries: [{ name: "SynodError", as: "error" }, "ErrorCode", "ClientErrorCode", "Outcome"],
+  },
+  {
+    title: "Keys",
+    module: "synod",
+    introduction:
+      "Keys and values are strings or bytes. A revision is a number that identifies a state of the namespace, and grows with each write. Locks and `job.store` also have the methods for keys, transactions and watches.",
+    entries: [
+      ...client("get put delete add list pages deletePrefix"),
+      ...["json", "Value", { name: "Entry", without: "Value" }, "Condition", "Listing", "Written", "Deleted"],
+    ],
+  },
+  {
+    title: "Transactions and batches",
+    module: "synod",
+    introduction: "A transaction applies all of its writes or none. A batch only saves requests.",
+    entries: [...client("transact"), "Transaction", ...client("batch"), "op", ...client("txn")],
+  },
+  {
+    title: "Watches and history",
+    module: "synod",
+    introduction: "See also the [guide to watches](../guides/watch.md).",
+    entries: [
+      ...client("watch history"),
+      ...["Watched", { name: "Watch", without: "Stream" }, "Change", "PutChange"],
+      ...[{ name: "DeleteChange", without: "PutChange" }, "ResetChange"],
+    ],
+  },
+  {
+    title: "Compaction",
+    module: "synod",
+    introduction: "Compaction frees the storage that old changes use.",
+    entries: client("compact"),
+  },
+  {
+    title: "Locks and elections",
+    module: "synod",
+    introduction:
+      "A lock has one holder at a time. An election is a lock whose holder, the leader, publishes a value to other clients.",
+    entries: [
+      ...[...client("lock"), { name: "Lock", without: "JobsClient" }, ...client("lockInfo breakLock stand")],
+      ...[{ name: "Seat", without: "Lock" }, ...client("leader electionInfo breakElection")],
+      { name: "Leader", without: "Value" },
+    ],
+  },
+  {
+    title: "Leases",
+    module: "synod",
+    introduction: "A lease expires unless it is renewed. Synod then deletes the keys that are attached to the lease.",
+    entries: [...client("lease"), "Lease", ...client("grantLease renewLease revokeLease leaseInfo leases")],
+  },
+  {
+    title: "Work that runs once, and decisions",
+    module: "synod",
+    introduction: "See also the [guide to `once`](../guides/once.md).",
+    entries: [...client("once decide decision"), { name: "Decision", without: "Value" }],
+  },
+  {
+    title: "Rate limits",
+    module: "synod",
+    introduction: "See also the [guide to rate limits](../guides/rate-limits.md).",
+    entries: [...client("limit peekLimit resetLimit limits"), "LimitResult"],
+  },
+  {
+    title: "Adding and reading jobs",
+    module: "synod",
+    introduction:
+      "An attempt is one execution of a job's handler. A job is dead when it has failed and gets no further attempt. See also the [guide to jobs](../guides/jobs.md).",
+    entries: [...client("enqueue job cancelJob retryJob"), "JobShown"],
+  },
+  {
+    title: "Running jobs",
+    module: "synod",
+    introduction:
+      "A worker holds a lease on each job that it runs. If the worker stops renewing the lease, Synod retries the job. See also the guides to [workers](../guides/job-workers.md) and to [push delivery](../guides/push.md).",
+    entries: [
+      ...[...client("work"), "Work", "RunningJob", { name: "Effects", isInput: true }, "JobFailure"],
+      ...["serve", "JobHandler", { name: "QueueHandler", without: "QueueSettings" }],
+    ],
+  },
+  {
+    title: "Queues",
+    module: "synod",
+    introduction: "These methods change the settings of a queue, and list, retry or delete many jobs at once.",
+    entries: [
+      ...client("queue queues"),
+      { name: "QueueClient", as: "queue" },
+      { name: "QueueSettings", isInput: true },
+    ],
+  },
+  {
+    title: "Workflows",
+    module: "synod",
+    introduction:
+      "A workflow is a set of steps, and a run is one execution of those steps. See also the [guide to workflows](../guides/workflows.md).",
+    entries: [
+      ...[...client("workflow workflows"), { name: "WorkflowClient", as: "workflow" }],
+      ...[{ name: "Step", membersFrom: "StepJson", isInput: true }, "StepData", ...client("run"), "Run"],
+    ],
+  },
+  {
+    title: "Schedules",
+    module: "synod",
+    introduction:
+      "A schedule adds a job or starts a run at planned times. See also the [guide to schedules](../guides/schedules.md).",
+    entries: [
+      ...[...client("schedule schedules"), { name: "ScheduleClient", as: "schedule" }],
+      { name: "ScheduleSettings", membersFrom: "ScheduleSettingsJson", isInput: true },
+      { name: "ScheduleShown", membersFrom: "ScheduleJson" },
+    ],
+  },
+  {
+    title: "Services",
+    module: "synod",
+    introduction:
+      "A process registers as an instance of a service, and other processes look up its address. See also the [guide to services](../guides/services.md).",
+    entries: [...client("register"), "Registration", ...client("service services"), "Service", "Instance"],
+  },
+  {
+    title: "Time",
+    module: "synod",
+    introduction: "For frequent readings or narrower bounds, use a [`SynodClock`](#synodclock).",
+    entries: [...client("now"), "Interval"],
+  },
+  {
+    title: "The module `synod/worker`",
+    module: "synod/worker",
+    introduction:
+      "This module runs Synod and the handlers of jobs in a Cloudflare Worker. See also the [guide to Workers](../guides/worker.md).",
+    entries: [
+      ...["local", "under", "jobs", "scheduled", "handler", "Acceptor", "Replica", "Clock", "Checker"],
+      { name: "SynodBindings", isInput: true },
+    ],
+  },
+  {
+    title: "The module `synod/pipeline`",
+    module: "synod/pipeline",
+    introduction: 'Import the class with `import { Pipeline } from "synod/pipeline"`.',
+    entries: ["Pipeline", "PipelineAnswer", "PipelineConsistency", "PipelineCondition", "PipelineError"],
+  },
+  {
+    title: "The module `synod/time`",
+    module: "synod/time",
+    introduction:
+      "This module has clocks for your program, and verifies time receipts, which are signed statements of the time. See also the [guide to time](../guides/time.md).",
+    entries: [
+      ...[{ name: "SynodClock", as: "clock" }, "Reading", "httpTimeSource", "regionsAt", "usualPlatform"],
+      ...[{ name: "HybridClock", as: "hybridClock" }, "HybridStamp", "compareStamps"],
+      ...["verifyChain", "receiptKeys", "receiptKey", "receiptHash"],
+    ],
+  },
+];

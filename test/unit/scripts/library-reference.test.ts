@@ -1,0 +1,31 @@
+/** The generator of docs/reference/library.md, on changed copies of the library's modules. */
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { expect, it } from "vitest";
+import { libraryPage } from "../../../scripts/api/library/page.ts";
+
+const root = resolve(import.meta.dirname, "../../..");
+const path = "src/client/synod.ts";
+const source = readFileSync(join(root, path), "utf8");
+
+const pageWith = (after: string, added: string): string =>
+  libraryPage(root, { [path]: source.replace(after, `${after}\n${added}`) });
+
+it("shows an option with its type, default and meaning", () => {
+  const added = '/** The colour. Default: `"red"`. */\nreadonly colour?: "red" | "blue" | undefined;';
+  expect(pageWith("interface SynodOptions {", added)).toContain(
+    '| `colour` | `"red" \\| "blue"` | `"red"` | The colour. |',
+  );
+});
+
+it("names the place of an option without a comment", () => {
+  expect(() => pageWith("interface SynodOptions {", "readonly colour?: string;")).toThrow(
+    /synod\.ts:\d+: colour is public, and needs a comment/,
+  );
+});
+
+it("names a method of the client that is in no section", () => {
+  expect(() => pageWith("readonly #once: Once;", "/** Paints. */\npaint(): void {}")).toThrow(
+    /synod\.ts:\d+: add synod\.paint to/,
+  );
+});
