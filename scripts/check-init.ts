@@ -110,6 +110,19 @@ async function driveApp(project: string): Promise<void> {
   console.log("the lock, the job, the workflow and the schedule work before and after a restart");
 }
 
+/** The README offers its Worker as a replacement for the project's `src/index.ts`. */
+async function driveWorkerOfReadme(project: string): Promise<void> {
+  const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
+  const [, worker] = /^```ts\n(\/\/ src\/index\.ts:[^]*?)^```$/m.exec(readme) ?? [];
+  assert.ok(worker !== undefined, "the README has no Worker");
+  writeFileSync(join(project, "src/index.ts"), worker);
+  run(project, env, "npm", "run", "typecheck");
+  await whileServing(project, env, async (url) => {
+    const { id } = await post<{ readonly id: string }>(`${url}/signup/ada`);
+    assert.ok(id);
+  });
+}
+
 const { tarball } = await pack(scratch);
 const first = join(scratch, "first");
 mkdirSync(first);
@@ -121,6 +134,7 @@ for (const path of [first, tarball, join(scratch, "source")]) rmSync(path, { rec
 const app = join(scratch, "My App");
 checkCommands(app);
 await driveApp(app);
+await driveWorkerOfReadme(app);
 
 run(app, env, command, "init", "../synod", "--standalone");
 const standalone = join(scratch, "synod");
