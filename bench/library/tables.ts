@@ -1,5 +1,6 @@
 /** Writes the library's results as the tables of the performance page. Pure. */
 import { median } from "../../test/support/measuring/report.ts";
+import { loads } from "../compare/loads.ts";
 import type { Series, Trial } from "../compare/measure.ts";
 import { whole, type Table } from "../compare/summary.ts";
 import { ratios, spread } from "../compare/table.ts";
@@ -16,6 +17,7 @@ const latency = (series: Series | undefined): string =>
     ? ""
     : `${whole(middle(series, ({ p50Ms }) => p50Ms))}; ${whole(middle(series, ({ p99Ms }) => p99Ms))}`;
 
+const loneLoads: ReadonlySet<string> = new Set([loads.putOne, loads.limit, loads.limitReserve]);
 const lone: readonly ((turn: Trial) => number)[] = [
   ({ p50Ms }) => p50Ms,
   ({ perSecond }) => 1e3 / perSecond,
@@ -60,7 +62,7 @@ export function libraryTables(series: readonly Series[], burst: Burst | undefine
     [
       ["One caller", "Median, ms", "Mean, ms", "99th percentile, ms"],
       ...of(names.shared)
-        .filter(({ load, connections }) => connections === 1 && ["putOne", "limit", "limitReserve"].includes(load))
+        .filter(({ load, connections }) => connections === 1 && loneLoads.has(load))
         .map((own) => [own.load, ...lone.map((figure) => middle(own, figure).toFixed(3))]),
     ],
     [

@@ -117,7 +117,7 @@ export function versionsFinding({ version, replicas }: ReportedStatus, hasJobs: 
   if (version === undefined) {
     return warning(
       `the gateway runs ${hasJobs ? "0.2.0" : "0.1.0"}, which does not report the versions of replicas`,
-      "Upgrade, so that every check can run. Read CHANGELOG.md first.",
+      "Upgrade, so that every check can run. Read docs/operating/upgrading.md first.",
     );
   }
   const answered = replicas.filter(({ reachable }) => reachable);
