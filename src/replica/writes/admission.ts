@@ -17,7 +17,7 @@ import { positionOf, sourceOf } from "../views.ts";
 import type { HeldClaims } from "../jobs/held-claims.ts";
 import type { KnownOutcomes } from "./known-outcomes.ts";
 import { commandKey, decodeCommands, type PendingCommands } from "./pending-commands.ts";
-import { clockCommand, overQuota } from "./quota.ts";
+import { clockCommand, overQuota, withinQuota } from "./quota.ts";
 import { waitsUntil } from "./renewal-wait.ts";
 import type { VersionGate } from "./version-gate.ts";
 
@@ -56,8 +56,9 @@ export class Admission {
     if (known !== null) return step.reply(handle, outcomeReply(known, this.#store.revision));
     const held = { handle, request, from };
     const source = sourceOf(this.#store, this.#leadership.leading);
-    const command = this.#versionGate.encodeForCluster(step, held, requested, earlier !== null, source);
-    if (command === null) return;
+    const supported = this.#versionGate.encodeForCluster(step, held, requested, earlier !== null, source);
+    if (supported === null) return;
+    const command = withinQuota(this.#store, supported);
     const cost = this.#store.costOf(command.operation);
     if (cost === "too-large") {
       const detail =

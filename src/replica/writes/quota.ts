@@ -5,6 +5,7 @@
  */
 import { leaseId, logTime, requestId } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
+import { withoutStacks } from "../../store/jobs/queues/job-commands.ts";
 import type { Command } from "../../store/shared/command.ts";
 import { logSemantics } from "../../store/shared/semantics.ts";
 import { usageText } from "../../store/settings/usage.ts";
@@ -36,6 +37,20 @@ function exceeds({ usage: { usedBytes, quotaBytes } }: Store, growth: Growth): b
 const hasQuota = (store: Store): boolean => store.provenSemantics >= logSemantics.administration && !store.loading;
 
 export const isOutOfReserve = (store: Store): boolean => hasQuota(store) && exceeds(store, "progress");
+
+/**
+ * J60: beyond the quota, a worker's report loses its stacks. Reports of failures are never refused, so their stacks would
+ * otherwise fill the reserve, and then the database. @returns the same command if it has nothing to lose.
+ */
+export function withinQuota(store: Store, command: Command): Command {
+  const { operation } = command;
+  if (operation.type !== "jobs") return command;
+  const jobs = operation.command;
+  const sent = jobs.type === "exchange" ? jobs.report : jobs;
+  const report = sent?.type === "report" ? withoutStacks(sent) : null;
+  if (report === null || !hasQuota(store) || !exceeds(store, "data")) return command;
+  return { ...command, operation: { type: "jobs", command: jobs.type === "exchange" ? { ...jobs, report } : report } };
+}
 
 /** @returns null if the command may be proposed. */
 export function overQuota(store: Store, command: Command, characters: number): OverQuota | null {

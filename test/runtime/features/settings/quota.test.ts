@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import type { ClaimJson, JobJson } from "../../../../src/client/json-types.ts";
 import { expectProblem, freshNamespace, get, jsonIn, postJson, put, putJson, send, until } from "../../api.ts";
 import { consul, consulError, newSession, putText } from "../../compat/consul/client.ts";
 import { b64, etcdError, post } from "../../compat/etcd/client.ts";
@@ -95,6 +96,26 @@ it("[O5] jobs count, and deleting them frees their space", async () => {
   await fill(async () => postJson(`${ns}/queues/q/jobs`, { jobs: [{ data: "x".repeat(50_000) }] }));
   expect((await send("DELETE", `${ns}/queues/q`)).status).toBe(200);
   await compactUntilWritable(ns);
+});
+
+it("[J60] stacks count, and beyond the quota a failure is stored without its stack", async () => {
+  const ns = await limited();
+  await putJson(`${ns}/queues/q`, { lease: 600 });
+  await postJson(`${ns}/queues/q/jobs`, { jobs: Array(300).fill({}) });
+  const jobs: ClaimJson["jobs"][number][] = [];
+  while (jobs.length < 300)
+    jobs.push(...(await (await postJson(`${ns}/queues/q/claims`, { max: 100 })).json<ClaimJson>()).jobs);
+  const failed = { message: "no", stack: "x".repeat(4000), retry: false };
+  const fail = async (some: ClaimJson["jobs"], more: object = {}): Promise<unknown> => {
+    const attempts = some.map(({ id, token }) => ({ id, token, failed }));
+    expect((await postJson(`${ns}/attempts`, { attempts, ...more })).status).toBe(200);
+    return (await (await get(`${ns}/jobs/${some[0]?.id}`)).json<JobJson>()).history?.map((one) => one.stack?.length);
+  };
+  expect(await storageOf(ns)).toMatchObject({ state: "ok" });
+  expect(await fail(jobs.slice(0, 200))).toEqual([4000]);
+  expect(await storageOf(ns)).toMatchObject({ state: "exceeded" });
+  expect(await fail(jobs.slice(200, 250))).toEqual([undefined]);
+  expect(await fail(jobs.slice(250), { claim: { queue: "q" } })).toEqual([undefined]);
 });
 
 it("a higher quota takes effect at once, and a tiny one is refused", async () => {
