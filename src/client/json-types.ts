@@ -2042,7 +2042,7 @@ export interface StoredBackupsJson {
 }
 
 export interface ThroughputJson {
-  /** These only grow, until the queue is deleted. */
+  /** These only grow, until the queue is deleted, or is empty and unused for 7 days. */
   readonly total: {
     readonly added: number;
     readonly done: number;

@@ -170,7 +170,10 @@ function end(work: JobWork, queue: OpenQueue, job: JobName, after: JobRecord): v
   if (after.replacedBy !== null) readyReplacement(work, after.replacedBy);
   if (after.voidedBy !== "deletion") return;
   work.forget(queue, job, ended);
-  if (work.stored(settingsKey(queue.name)) === null) forgetQueueIfEmpty(work, queue);
+  if (work.stored(settingsKey(queue.name)) !== null) return;
+  forgetQueueIfEmpty(work, queue);
+  // The timer of the attempt's deadline would keep a deleted queue in the list of queues.
+  if (queue.state.running === 0) tendBy(work, queue, work.now);
 }
 
 /** J39: ends the delay of the job that a schedule had added to replace the stopped job. */

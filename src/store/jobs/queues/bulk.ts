@@ -66,7 +66,7 @@ export function continueBulk(work: JobWork, queue: OpenQueue): void {
     queue.state = { ...queue.state, bulkRetries };
   }
   if (!isFinished || change.state !== "all") return;
-  // J61: only the deletion of the whole queue resets its counters.
+  // J61: the deletion of the whole queue resets its counters.
   queue.counted = noCounts;
   queue.state = { ...queue.state, throughput: null };
   forgetQueueIfEmpty(work, queue);

@@ -4,7 +4,7 @@
  */
 import { limits } from "../../../support/limits.ts";
 import { passDeadlines } from "./attempts.ts";
-import { continueBulk } from "./bulk.ts";
+import { continueBulk, countIn } from "./bulk.ts";
 import { forgetIdleGroups, releaseHeldGroups } from "./groups.ts";
 import { restsUntil } from "./next-start.ts";
 import { wholeNamespace } from "../storage/order.ts";
@@ -26,8 +26,15 @@ export function tendQueue(work: JobWork, queue: OpenQueue): void {
   if (!work.isSpent) releaseHeldGroups(work, queue);
   if (!work.isSpent) work.forgetOld(queue, limits.jobs.jobsMovedPerClaim);
   if (!work.isSpent) forgetIdleGroups(work, queue);
+  if (countersExpireAt(queue) <= work.now) queue.state = { ...queue.state, throughput: null };
   // The timer is never set into the past, so a queue with work left goes behind the other queues that are due.
   setTimer(work, queue, Math.max(work.now, nextTime(work, queue)));
+}
+
+/** J61: an empty queue loses its counters, so that they do not pile up if a program uses ever new names. */
+function countersExpireAt({ state }: OpenQueue): number {
+  const [period = Infinity] = state.throughput?.periods.at(-1) ?? [];
+  return countIn(state, "all") > 0 ? Infinity : period * limits.jobs.throughputPeriodMs + limits.jobs.endedJobsMs;
 }
 
 function nextTime({ order, now }: JobWork, queue: OpenQueue): number {
@@ -37,6 +44,6 @@ function nextTime({ order, now }: JobWork, queue: OpenQueue): number {
   return Math.min(
     order.first(queue.name, "deadlines")?.rank ?? Infinity,
     idle === null ? Infinity : restsUntil(queue, idle.rank) + limits.jobs.cleanUpDelayMs,
-    Math.min(...expiries) + limits.jobs.retentionDelayMs,
+    Math.min(...expiries, countersExpireAt(queue)) + limits.jobs.retentionDelayMs,
   );
 }

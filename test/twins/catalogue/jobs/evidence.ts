@@ -27,4 +27,15 @@ export const evidence: readonly Twin[] = [
     check,
     expected: /\[J61\] stay when the deletion of running jobs/,
   },
+  {
+    name: "keeps-the-counters-of-an-unused-queue",
+    area,
+    rule: "J61",
+    wrong: "Each queue name that a program has ever used keeps its counters.",
+    file: "src/store/jobs/queues/tend.ts",
+    find: 'return countIn(state, "all") > 0 ? Infinity',
+    replace: 'return countIn(state, "all") >= 0 ? Infinity',
+    check,
+    expected: /\[J61\] of an empty queue are deleted/,
+  },
 ];

@@ -13,7 +13,7 @@ const counts = { added: integer, done: integer, dead: integer, failed: about("Fa
 export const throughputSchema = named(
   "Throughput",
   fields({
-    total: about("These only grow, until the queue is deleted", fields(counts)),
+    total: about("These only grow, until the queue is deleted, or is empty and unused for 7 days", fields(counts)),
     period: about("The length of each period of `recent`, in seconds", integer),
     recent: about("The last hour, oldest first. `at` is the start", v.array(fields({ at: timestamp, ...counts }))),
   }),

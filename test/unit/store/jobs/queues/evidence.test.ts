@@ -114,6 +114,16 @@ describe("the counters of a queue", () => {
     expect(queueText(jobs.state)).toBe("{}");
   });
 
+  it("[J61] leave no row of a deleted queue once its last worker has stopped", () => {
+    const jobs = new Jobs();
+    const [job = ""] = jobs.add({});
+    const { token } = jobs.claim();
+    jobs.bulk("delete", "all");
+    jobs.report(job, token, released);
+    jobs.tend();
+    expect(queueText(jobs.state)).toBe("{}");
+  });
+
   it("[J61] stay when the deletion of running jobs empties the queue", () => {
     const jobs = new Jobs();
     const [job = ""] = jobs.add({});
@@ -121,6 +131,29 @@ describe("the counters of a queue", () => {
     jobs.bulk("delete", "running");
     jobs.report(job, token, released);
     expect(jobs.state).toMatchObject({ running: 0, throughput: { total: { added: 1, failed: 0 } } });
+  });
+
+  it("[J61] of an empty queue are deleted a week after their last change, so an unused name keeps none", () => {
+    const leftBy = (jobs: Jobs, end: "claimed" | "deleted"): string => {
+      jobs.add({});
+      if (end === "claimed") attempt(jobs, done());
+      else jobs.bulk("delete", "waiting");
+      jobs.now += limits.jobs.endedJobsMs - 2 * throughputPeriodMs;
+      jobs.bulk("delete", "dead");
+      expect(jobs.state.throughput?.total.added ?? 0).toBe(jobs.semantics < logSemantics.jobRulesOf040 ? 0 : 1);
+      jobs.now += 2 * limits.jobs.retentionDelayMs;
+      jobs.tend();
+      return queueText(jobs.state);
+    };
+    for (const end of ["claimed", "deleted"] as const) expect(leftBy(new Jobs(), end)).toBe(leftBy(before040(), end));
+  });
+
+  it("[J61] count a dead job once, also when a later job takes its key", () => {
+    const jobs = new Jobs();
+    jobs.add({ key: "k" });
+    attempt(jobs, failed({ retry: false }));
+    jobs.add({ key: "k", replaces: true });
+    expect(jobs.state.throughput?.total).toEqual({ added: 2, done: 0, dead: 1, failed: 1 });
   });
 
   it("[J61] are in snapshots and backups", () => {
