@@ -2,6 +2,8 @@
 import { expect, it } from "vitest";
 import type { ClaimJson, JobJson, QueueJson } from "../../../../src/client/json-types.ts";
 import { limits } from "../../../../src/support/limits.ts";
+import { failureMediaType } from "../../../../src/wire/failed-push.ts";
+import { reportOf } from "../../../../workers/features/jobs/push.ts";
 import { freshNamespace, get, jsonIn, postJson, send } from "../../api.ts";
 
 const read = async <Json>(path: string): Promise<Json> => (await jsonIn(await get(path))) as Json;
@@ -57,6 +59,21 @@ it("[J60] the history has ten failures, a running or cancelled attempt, and no e
   await postJson(`${ns}/queues/other/jobs`, { key: "k", onConflict: "replace" });
   const replaced = await read<JobJson>(`${ns}/jobs/${String(id)}`);
   expect([replaced.errors?.length, replaced.history]).toEqual([1, undefined]);
+});
+
+it("[J60] a job that is cancelled between attempts shows no further attempt", async () => {
+  const ns = freshNamespace();
+  await postJson(`${ns}/queues/q/jobs`, {});
+  const path = `${ns}/jobs/${await attempt(ns, "a", { failed: {} })}`;
+  await send("DELETE", path);
+  expect(await read<JobJson>(path)).toMatchObject({ state: "cancelled", history: [{ state: "failed" }] });
+});
+
+it("[J60] the stack of a handler behind a URL is shortened, because the log refuses a longer one", async () => {
+  const body = JSON.stringify({ message: "no", stack: "x".repeat(20_000) });
+  const update = await reportOf(new Response(body, { status: 500, headers: { "content-type": failureMediaType } }));
+  expect(update.type === "failed" && update.stack?.length).toBeLessThanOrEqual(limits.jobs.jobStackCharacters);
+  expect(update).toMatchObject({ message: "push: HTTP 500 no", stack: expect.stringContaining("shortened") as string });
 });
 
 it("[J61] the counters of a queue are in /metrics and in its throughput, also after its jobs are deleted", async () => {

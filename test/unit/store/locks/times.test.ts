@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { entryKey } from "../../../../src/store/locks/wait-list.ts";
 import { revision } from "../../../../src/support/brand.ts";
-import { Driver, enqueue, put, queue } from "../../../support/store/driver.ts";
+import { Driver, enqueue, put, queue, revoke } from "../../../support/store/driver.ts";
 
 test("an empty store knows no times", () => {
   const { store } = new Driver();
@@ -20,4 +20,15 @@ test("only a revision that a batch has made has a time, and only the first entry
   expect([1, 2, 4, 5].map((at) => store.timeOf(revision(at)))).toEqual([null, first, store.logTime, null]);
   const keys = [2, 3, 4].map((token) => entryKey(queue("q"), revision(token)));
   expect(store.entryTimes(keys, 0)).toMatchObject([{ firstAt: first }, { firstAt: null }, null]);
+});
+
+test("the holder of a free lock counts from its own request, and an overdue entry has no time left", () => {
+  const driver = new Driver();
+  const { store } = driver;
+  driver.one(enqueue("q", "one"));
+  driver.one(revoke("one"));
+  driver.now += 500;
+  driver.one(enqueue("q", "two"));
+  const times = store.entryTimes([entryKey(queue("q"), store.revision)], driver.now + 60_000);
+  expect(times).toEqual([{ firstAt: driver.now, remainingMs: 0 }]);
 });
