@@ -1273,7 +1273,7 @@ export interface ProblemJson {
   readonly succeeded?: boolean;
   /** `prefix-moved`: the namespace that has the keys now. */
   readonly to?: string;
-  /** `out-of-bounds`, `not-an-integer`, `counter-overflow`: the key of the refused add. */
+  /** `out-of-bounds`, `not-an-integer`, `counter-overflow`: the key of the counter that could not be changed. */
   readonly key?: string;
   /** Present if `key` is base64 instead of text. */
   readonly keyEncoding?: "base64";
@@ -1904,7 +1904,7 @@ export interface ScheduleSettingsJson {
   readonly every?: number;
   /** The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`. */
   readonly zone?: string;
-  /** Applies to planned times that an outage has missed. `latest` starts the newest, `all` starts each in order, and `skip` starts none that is over 60 seconds late. By default `"latest"`. */
+  /** What the schedule does about the planned times that it missed during an outage. `latest` starts the newest, `all` starts each in order, and `skip` starts none that is over 60 seconds late. By default `"latest"`. */
   readonly missed?: "latest" | "skip" | "all";
   /** Applies if the previous job or run has not finished. `allow` starts another, `skip` starts nothing, and `replace` cancels the previous job or run. By default `"allow"`. */
   readonly overlap?: "allow" | "skip" | "replace";

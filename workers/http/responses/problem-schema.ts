@@ -50,7 +50,7 @@ export const problemSchema = named(
     succeeded: about("`result-forgotten`: whether the comparisons held", v.optional(v.boolean())),
     to: about("`prefix-moved`: the namespace that has the keys now", v.optional(v.string())),
     key: about(
-      "`out-of-bounds`, `not-an-integer`, `counter-overflow`: the key of the refused add",
+      "`out-of-bounds`, `not-an-integer`, `counter-overflow`: the key of the counter that could not be changed",
       v.optional(v.string()),
     ),
     keyEncoding: base64Mark("key"),

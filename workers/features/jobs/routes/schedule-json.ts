@@ -30,7 +30,7 @@ export const scheduleSchema = named(
       v.optional(shortText("a time zone", limits.jobs.cronBytes)),
     ),
     missed: about(
-      `Applies to planned times that an outage has missed. \`latest\` starts the newest, \`all\` starts each in order, and \`skip\` starts none that is over ${limits.jobs.missedAfterMs / 1000} seconds late`,
+      `What the schedule does about the planned times that it missed during an outage. \`latest\` starts the newest, \`all\` starts each in order, and \`skip\` starts none that is over ${limits.jobs.missedAfterMs / 1000} seconds late`,
       v.optional(v.picklist(missedPolicies), "latest"),
     ),
     overlap: about(
