@@ -48,7 +48,7 @@ export interface ScheduleClient {
   delete(options?: CallOptions): Promise<unknown>;
   /** Pauses the schedule, so that it starts nothing at its planned times. */
   pause(options?: CallOptions): Promise<SchedulePausedJson>;
-  /** Resumes a paused schedule. The times that were planned during the pause start nothing. */
+  /** Resumes a paused schedule. The schedule starts no job or run for the times that fell within the pause. */
   resume(options?: CallOptions): Promise<SchedulePausedJson>;
   /**
    * Starts the schedule's job or run now, even if the schedule is paused.
