@@ -49,7 +49,7 @@ const withMigration = (from: OlderFormat): StepsByName => ({
 
 /** The release has the current storage format, so it opens the data of the current version. */
 const withoutMigration = (from: Release): StepsByName => ({
-  // The log has newer semantics by now, so the release may stop. It must damage nothing.
+  // The log has newer semantics by now, so the release refuses the store or stops. It must damage nothing.
   async rollback(operator) {
     await operator.deploy("current", ...regions);
     const [leader, second, third] = await operator.leaderFirst();

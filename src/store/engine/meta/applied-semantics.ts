@@ -3,8 +3,15 @@
  * semantics only after every replica has reported that it knows them (SPEC L4). So every replica supports what was
  * applied once, and a replica that has just started need not ask. The row is written only when the value grows.
  */
+import { recordFormat } from "../../../support/formats.ts";
 import { textIn, type Sql } from "../../../support/sql.ts";
-import { oldestSemantics } from "../../shared/semantics.ts";
+import { logSemantics, oldestSemantics } from "../../shared/semantics.ts";
+
+/**
+ * L15: the format of a store whose log has the semantics of 0.4.0. Its tables are those of format 7. The number keeps
+ * version 0.3.0 away, which would apply the same job commands by its own rules.
+ */
+export const upgradedStoreKind = { name: "store", format: 8 } as const;
 
 export class AppliedSemantics {
   readonly #sql: Sql;
@@ -24,5 +31,6 @@ export class AppliedSemantics {
     if (semantics <= this.#newest) return;
     this.#newest = semantics;
     this.#sql.all("INSERT OR REPLACE INTO store_meta (name, value) VALUES ('semantics', ?)", String(semantics));
+    if (semantics >= logSemantics.jobRulesOf040) recordFormat(this.#sql, upgradedStoreKind);
   }
 }

@@ -38,4 +38,15 @@ export const evidence: readonly Twin[] = [
     check,
     expected: /\[J61\] of an empty queue are deleted/,
   },
+  {
+    name: "lets-0.3.0-open-an-upgraded-store",
+    area,
+    rule: "L15",
+    wrong: "After a rollback, version 0.3.0 applies job commands by its own rules, so its rows differ.",
+    file: "src/store/engine/meta/applied-semantics.ts",
+    find: "recordFormat(this.#sql, upgradedStoreKind);",
+    replace: "void [recordFormat, upgradedStoreKind];",
+    check,
+    expected: /\[L15\] keep version 0.3.0 away/,
+  },
 ];

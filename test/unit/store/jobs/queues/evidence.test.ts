@@ -1,11 +1,13 @@
 /** What a job keeps of its attempts, and what a queue counts. */
 import { describe, expect, it } from "vitest";
+import { createTables, markIncomplete, prepareTables, setTablesAside } from "../../../../../src/store/engine/schema.ts";
 import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
 import { withoutStacks, type AttemptUpdate } from "../../../../../src/store/jobs/queues/job-commands.ts";
 import { recentCounts } from "../../../../../src/store/jobs/queues/throughput.ts";
 import { stackKey } from "../../../../../src/store/jobs/storage/large-fields.ts";
 import { jobText, queueText, storedText } from "../../../../../src/store/jobs/storage/record.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
+import { NewerFormat, readableFormat } from "../../../../../src/support/formats.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { done, failed, Jobs, released } from "../../../../support/store/job-driver.ts";
 import { backUp, newStore, restore } from "../../restore/driver.ts";
@@ -178,6 +180,22 @@ describe("the counters of a queue", () => {
   it("[J61] cost no row", () => {
     const [now, before] = [new Jobs().upgrade(), before040()].map((jobs) => jobs.rowsWritten(() => busy(jobs)));
     expect(now).toBe(before);
+  });
+
+  it("[L15] keep version 0.3.0 away from the store, because it would not count", () => {
+    const openAs030 = ({ sql }: Jobs) => readableFormat(sql, { name: "store", format: 7 });
+    const jobs = busy(before040());
+    expect([openAs030(jobs), openAs030(copyOf(jobs))]).toEqual([7, 7]);
+    jobs.upgrade();
+    for (const one of [jobs, copyOf(jobs)]) {
+      expect(() => openAs030(one)).toThrow(NewerFormat);
+      // A snapshot that is begun and abandoned does not lower the number.
+      setTablesAside(one.sql);
+      createTables(one.sql);
+      markIncomplete(one.sql);
+      expect(prepareTables(one.sql)).toBe(true);
+      expect(() => openAs030(one)).toThrow(NewerFormat);
+    }
   });
 
   it("[L3] and the evidence of attempts begin with the semantics of 0.4.0", () => {
