@@ -70,7 +70,12 @@ test("[J13] a follower finishes the bulk change of a leader that has failed, and
   const batches = leader.store.batchesFrom(slot(1), 1_000_000, 10);
   harness.learn(...(batches === "gone" ? [] : batches.map(({ value }) => value)));
   expect(waiting(harness)).toBe(9);
-  expect([runAlone(harness, harness.now + 60_000, true), waiting(harness)]).toEqual([null, 0]);
+  // J61: one timer is left, which deletes the counters of the empty queue after a week.
+  const weekLater = harness.now + limits.jobs.endedJobsMs;
+  const alarmAt = runAlone(harness, harness.now + 60_000, true) ?? 0;
+  expect([alarmAt > weekLater, waiting(harness)]).toEqual([true, 0]);
+  harness.now = alarmAt;
+  expect(runAlone(harness, alarmAt + 60_000, true)).toBeNull();
 });
 
 test("a plain put and get read no timer", () => {
