@@ -39,8 +39,8 @@ export interface HybridClockOptions {
   /** How far a received timestamp may be ahead of the machine's clock, in milliseconds. Default: 500. */
   readonly maxOffsetMs?: number;
   /**
-   * A time in milliseconds since 1970 that is above all timestamps from before a restart. All new timestamps are
-   * greater, even if the machine's clock was set back. Default: 0.
+   * All new timestamps are greater than this time, in milliseconds since 1970. After a restart, pass a time above all
+   * earlier timestamps, so that their order holds even if the machine's clock was set back. Default: 0.
    */
   readonly above?: number;
 }

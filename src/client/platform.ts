@@ -9,7 +9,10 @@ export interface ClockPlatform {
   readonly base: () => number;
   /** The resolution of `base`, in milliseconds. */
   readonly baseTickMs: number;
-  /** Reads the machine's clock in milliseconds since 1970. It is only compared with `base`, to detect jumps. */
+  /**
+   * Reads the machine's clock in milliseconds since 1970. A `SynodClock` only compares it with `base` to detect jumps,
+   * so it need not show the right time.
+   */
   readonly wall: () => number;
   /** Calls `run` once after `ms` milliseconds, and returns a function that cancels the call. */
   readonly after: (ms: number, run: () => void) => () => void;

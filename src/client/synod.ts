@@ -51,8 +51,8 @@ export interface SynodOptions {
    */
   readonly namespace?: string | undefined;
   /**
-   * The time in seconds after which a call fails, including all of its retries. The time of an option `wait` is added
-   * to the timeout. Default: 15.
+   * The time in seconds after which a call fails, including all of its retries. A call with the option `wait` gets
+   * `wait` seconds more. Default: 15.
    */
   readonly timeout?: number | undefined;
   /** The function that sends the HTTP requests. Default: the global `fetch`. */
@@ -137,9 +137,10 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
   /**
    * Computes a result once, and shares it with all callers. If a fresh result is stored under `key`, the call returns
-   * that result. Otherwise one caller in all regions runs `work`, and the other callers wait for the result. If that
-   * caller fails or crashes, another caller takes over. To discard a result, delete the key.
-   * @returns The result of `work` after a round trip through JSON. The result may be `undefined`.
+   * that result. Otherwise only one caller runs `work`, and the other callers in all regions wait for the result. If
+   * `work` throws or its caller crashes, another caller takes over. To discard a result, delete the key.
+   * @returns The result of `work`, converted to JSON and back, so a `Date` becomes a string. The result may be
+   * `undefined`.
    * @throws The error of `work`, if `work` has thrown in this call.
    * @throws {SynodError} `lock-lost` if another caller has taken over.
    * @throws {SynodError} `invalid-value` if the result is not JSON or is too large, or if the key has a value that
@@ -180,7 +181,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
   /**
    * Takes a lock away from its holder. The holder's writes through the lock fail at once. The holder's `signal` aborts
-   * only at the holder's next request.
+   * only at the next renewal or other request through the lock, so the holder may keep working until then.
    * @returns The fencing token of the removed holder or waiter, or null if nobody was removed.
    */
   async breakLock(name: string, options: BreakOptions = {}): Promise<number | null> {
@@ -273,8 +274,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Makes all permits of a rate limit available again. Other clients remember refusals, so they may refuse calls for up
-   * to 2 minutes more.
+   * Makes all permits of a rate limit available again. Another client that was recently refused may repeat that refusal
+   * for up to 2 minutes, without asking Synod.
    * @returns False if the rate limit was not in use.
    */
   async resetLimit(name: string, options: CallOptions = {}): Promise<boolean> {
@@ -399,8 +400,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Closes the client at the end of an `await using` block. It also waits until the client has left the wait lists of
-   * locks and elections.
+   * Closes the client at the end of an `await using` block. It also waits until pending calls of `lock` and `stand`
+   * have left their wait lists, so that they do not hold up other clients.
    */
   async [asyncDispose](): Promise<void> {
     this.close();

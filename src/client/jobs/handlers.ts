@@ -10,8 +10,8 @@ import type { RunningJob } from "./work.ts";
  * Runs one attempt at a job for `serve` or `jobs`. Results and errors have the same effect as in the handler of
  * `synod.work`. Annotate `job` as `RunningJob<Data>` to give the job's data a type.
  *
- * Writes through the argument `synod` still succeed after the attempt has been lost. Use `job.store` or
- * `job.withResult` to prevent such writes.
+ * Writes through the argument `synod` succeed even after this attempt has lost its lease, so they can overwrite the
+ * writes of a later attempt. To prevent that, write with `job.store` or `job.withResult`.
  */
 export type JobHandler<Data = Unchecked, Env = Unchecked> = (
   job: RunningJob<Data>,

@@ -60,8 +60,8 @@ export interface QueueClient<Data = unknown> {
   resume(options?: CallOptions): Promise<QueueSettings>;
   /**
    * Adds up to 1,000 jobs in one request. Each job is an object with its `data` and any options of `enqueue`.
-   * @returns One result for each job, in the same order. A job whose `key` belongs to a different job has the `status`
-   * 422, and is not added.
+   * @returns One result for each job, in the same order. If a job with other `data`, another `group` or another
+   * `priority` has the `key`, the result has the `status` 422, and the new job is not added.
    */
   add(jobs: readonly (EnqueueOptions & WithData<Data>)[], options?: CallOptions): Promise<readonly AddResult[]>;
   /**

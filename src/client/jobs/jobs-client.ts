@@ -60,7 +60,8 @@ export class JobsClient<Jobs = Unchecked> extends Store {
   /**
    * Adds a job to a queue. The queue needs no setup.
    * @param data Any JSON value of up to 64 KiB. The handler receives it as `job.data`.
-   * @returns The job's id. If the queue already has the same job under this `key`, the id is that of the existing job.
+   * @returns The job's id. If a job with the same `key`, `data`, `group` and `priority` exists, the id is that of the
+   * existing job.
    * @throws {SynodError} `job-key-reused` if a job with other `data`, another `group` or another `priority` has the
    * `key`.
    * @throws {SynodError} `queue-full` if the queue has reached its limit of jobs or bytes.

@@ -14,8 +14,9 @@ export const plainMethods =
 
 export interface OrderOptions extends CallOptions {
   /**
-   * With `newest`, the list begins with the newest entry. With `oldest`, waiting jobs are listed in the order of their
-   * queue. Default: `"oldest"`.
+   * Says whether the list begins with the oldest or the newest entry. Waiting jobs are an exception: `oldest` lists the
+   * ready jobs by group and priority, and then the delayed jobs by the time at which they become ready. Default:
+   * `"oldest"`.
    */
   readonly order?: "oldest" | "newest" | undefined;
 }

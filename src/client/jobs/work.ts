@@ -43,7 +43,7 @@ export interface RunningJob<Data = unknown> {
   readonly token: number;
   /**
    * Aborts when the attempt loses its lease or reaches its timeout, when the job is cancelled, or when the worker is
-   * aborted. After an abort, the handler's result is reported only if the handler calls `keepResult`.
+   * aborted. After an abort, the library discards the handler's result, unless the handler has called `keepResult`.
    */
   readonly signal: AbortSignal;
   /**
@@ -69,8 +69,8 @@ export interface RunningJob<Data = unknown> {
    */
   readonly withResult: (effects: Effects) => void;
   /**
-   * Makes the library report the handler's result even if `signal` aborts. Call the function as soon as the work has
-   * taken effect.
+   * Makes the library send the handler's result to Synod even if `signal` aborts. Call the function as soon as the work
+   * has taken effect, for example after a payment.
    */
   readonly keepResult: () => void;
 }
@@ -106,8 +106,8 @@ export interface WorkOptions {
    */
   readonly sigterm?: boolean | undefined;
   /**
-   * The worker calls this function with each request error after which it continues. Default: at most one line a minute
-   * is logged.
+   * The worker calls this function when a request to Synod fails and the worker keeps running, for example during an
+   * outage. Default: at most one line a minute is logged.
    */
   readonly onError?: ((error: unknown) => void) | undefined;
   /**

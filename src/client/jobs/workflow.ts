@@ -91,8 +91,9 @@ export interface WorkflowClient {
   /** Deletes the workflow. Runs that have started continue. */
   delete(options?: CallOptions): Promise<unknown>;
   /**
-   * Starts a run of the workflow. If the same run already exists under this `key`, the call returns that run. The
-   * options `group` and `priority` apply to all jobs of the run.
+   * Starts a run of the workflow. If a run already has this `key`, the call returns that run, or throws
+   * `run-key-reused` if that run was started differently, for example with another input. The options `group` and
+   * `priority` apply to all jobs of the run.
    * @param input Any JSON value of up to 64 KiB. Each handler receives it as `job.data.input`.
    * @throws {SynodError} `workflow-not-found` if the workflow does not exist.
    */

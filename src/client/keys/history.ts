@@ -8,8 +8,8 @@ import type { DeleteChange, PutChange, Watched } from "./watch.ts";
 
 export interface HistoryOptions extends CallOptions {
   /**
-   * The history begins after this revision. If those changes have been deleted, the stream throws `revision-compacted`.
-   * Default: the oldest stored change.
+   * The history begins after this revision. If compaction has deleted changes after this revision, the stream throws
+   * `revision-compacted`. Default: the oldest stored change.
    */
   readonly after?: number | undefined;
   /** If true, each change includes the key's previous entry. Default: false. */

@@ -49,14 +49,14 @@ export interface WatchOptions {
    */
   readonly relist?: boolean | undefined;
   /**
-   * The watch yields only changes of this type. The existing keys of `initial` and `relist` are still listed. Default:
-   * both types.
+   * The watch yields only changes of this type. Even with `"delete"`, the options `initial` and `relist` yield the
+   * existing keys as `put` changes. Default: both types.
    */
   readonly only?: "put" | "delete" | undefined;
   /**
    * The watch calls this function with a position to resume from, after your loop has handled all earlier changes. The
-   * position also advances when only unwatched keys change. A returned promise is awaited, and an error stops the
-   * watch.
+   * position also advances when only unwatched keys change, so a stored position stays recent even if your keys rarely
+   * change. A returned promise is awaited, and an error stops the watch.
    */
   readonly onProgress?: ((place: string) => unknown) | undefined;
   /** The watch calls this function when `connected` or `caughtUp` changes. Default: a long outage is logged. */

@@ -9,7 +9,7 @@ import { Hold, refreshed, type Grant } from "./hold.ts";
 export interface Lease {
   /** The id of the lease. Attach a key with `put(key, value, { lease: lease.id })`. */
   readonly id: string;
-  /** Aborts before the lease can expire, and when the lease is released. */
+  /** Aborts when the lease is lost or released. If renewals fail, the signal aborts before the lease can expire. */
   readonly signal: AbortSignal;
   /**
    * The time at which `signal` aborts unless a renewal succeeds, in milliseconds since 1970 by this machine's clock.

@@ -19,7 +19,8 @@ export interface PeekLimitOptions extends CallOptions {
 export interface LimitOptions extends PeekLimitOptions {
   /**
    * The client takes up to this many permits in one request, and gives them to later calls without a request. Unused
-   * permits are lost after a tenth of `per` (at least 0.5 and at most 60 seconds), so the limit may be reached early.
+   * permits expire after a tenth of `per` (at least 0.5 and at most 60 seconds). They still count as taken, so fewer
+   * calls than `limit` may be allowed.
    */
   readonly reserve?: number | undefined;
   /**
@@ -39,8 +40,8 @@ export interface LimitResult {
   /** True if `limit` has taken the permits, or if `peekLimit` has found them available. */
   readonly allowed: boolean;
   /**
-   * The number of permits that are left. The number is an estimate if the result comes from a reserve or a remembered
-   * refusal.
+   * The number of permits that are left. The number is an estimate if the client answered without asking Synod, by
+   * using permits from `reserve` or by repeating a recent refusal.
    */
   readonly remaining: number;
   /**
