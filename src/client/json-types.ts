@@ -1378,7 +1378,7 @@ export interface PushJson {
   readonly url: string;
   /** Headers that Synod adds to each request. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** The names of stored headers to keep. Headers can be kept only if the URL is unchanged. */
+  /** The names of stored headers that keep their values in this update. If you change the URL, send the headers again. */
   readonly headerNames?: readonly string[];
   /** The secret that signs each request (Standard Webhooks): `whsec_` followed by a key in base64. With a list, a request has one signature for each secret. */
   readonly secret?: string | readonly string[] | null;

@@ -32,7 +32,7 @@ export const pushSchema = named(
     url: about("The URL that receives each job in a POST request", v.string()),
     headers: about("Headers that Synod adds to each request", v.optional(recordSchema(headerName, headerValue))),
     headerNames: about(
-      "The names of stored headers to keep. Headers can be kept only if the URL is unchanged",
+      "The names of stored headers that keep their values in this update. If you change the URL, send the headers again",
       v.optional(v.array(v.string())),
     ),
     secret: about(
