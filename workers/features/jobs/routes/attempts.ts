@@ -30,33 +30,62 @@ import { needsOfJobCommand } from "../../../replica-client/permissions/message-n
 import type { AttemptUpdate, AttemptReport, ReportStatus } from "../../../../src/store/jobs/queues/job-commands.ts";
 
 const failedSchema = v.strictObject({
-  message: v.optional(v.string(), ""),
+  message: about(
+    `The error message. Synod stores its first ${limits.jobs.jobErrorCharacters} characters`,
+    v.optional(v.string(), ""),
+  ),
   stack: about(
-    `Stored with the attempt. Above ${limits.jobs.jobStackCharacters} characters, its middle is left out`,
+    "The stack trace of the error, which Synod stores in the job's history. Synod removes the middle of a stack " +
+      `trace that is longer than ${limits.jobs.jobStackCharacters} characters`,
     v.optional(v.nullable(v.string())),
   ),
-  retry: about("False: the job is dead at once", v.optional(v.boolean(), true)),
-  after: about("Seconds until the next attempt", v.optional(wholeSchema(0, limits.jobs.jobDelaySecondsMax))),
+  retry: about("With `false`, the job gets no further attempt, and is dead at once", v.optional(v.boolean(), true)),
+  after: about(
+    "The pause before the next attempt, in seconds. Without this field, the queue's setting `backoff` determines " +
+      "the pause",
+    v.optional(wholeSchema(0, limits.jobs.jobDelaySecondsMax)),
+  ),
 });
-const followUpSchema = named("FollowUpJob", v.strictObject({ queue: nameSchema, ...newJobFields }));
+const followUpSchema = named(
+  "FollowUpJob",
+  v.strictObject({ queue: about("The queue to which Synod adds the job", nameSchema), ...newJobFields }),
+);
 const attemptSchema = named(
   "AttemptReport",
   v.strictObject({
-    id: v.string(),
-    token: about("From the claim", wholeSchema(1)),
-    progress: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(1))),
-    checkpoint: about("Any JSON for the next attempt", v.optional(v.unknown())),
-    done: about("The result, any JSON", v.optional(v.unknown())),
+    id: about("The job's id, from the response to the claim", v.string()),
+    token: about(
+      "The attempt's `token`, from the response to the claim. A report with only `id` and `token` renews the lease",
+      wholeSchema(1),
+    ),
+    progress: about(
+      "How much of the job is done, from 0 to 1",
+      v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(1))),
+    ),
+    checkpoint: about(
+      "Any JSON value. If this attempt does not finish the job, the next attempt gets the value, and can " +
+        "continue from there",
+      v.optional(v.unknown()),
+    ),
+    done: about(
+      "Reports that the job is done. The value is the job's result, as any JSON value",
+      v.optional(v.unknown()),
+    ),
     writes: about(
-      "With `done`: applied exactly once, together with the result",
+      "Operations on keys, in the format of `POST /txn`. Synod applies them exactly once, together with the " +
+        "result. A report with this field must have `done`, and must be the only report in its request",
       v.optional(v.pipe(v.array(operationSchema), v.minLength(1))),
     ),
     jobs: about(
-      "With `done`: follow-up jobs, added exactly once, together with the result",
+      "Follow-up jobs, which Synod adds exactly once, together with the result. A report with this field must " +
+        "have `done`, and must be the only report in its request",
       v.optional(v.pipe(v.array(followUpSchema), v.minLength(1), v.maxLength(limits.jobs.jobsPerRequest))),
     ),
-    failed: v.optional(failedSchema),
-    released: about("Gives the job back. The attempt does not count", v.optional(v.literal(true))),
+    failed: about("Reports that the attempt has failed", v.optional(failedSchema)),
+    released: about(
+      "Returns the unfinished job to the queue. The attempt does not count as a failure",
+      v.optional(v.literal(true)),
+    ),
   }),
 );
 type Attempt = v.InferOutput<typeof attemptSchema>;
@@ -64,10 +93,13 @@ const most = `one request reports 1 to ${limits.jobs.reportedAttempts} attempts`
 const bodySchema = named(
   "ReportRequest",
   v.strictObject({
-    attempts: v.pipe(v.array(attemptSchema), v.minLength(1, most), v.maxLength(limits.jobs.reportedAttempts, most)),
+    attempts: about(
+      "The reports, at most one for each job",
+      v.pipe(v.array(attemptSchema), v.minLength(1, most), v.maxLength(limits.jobs.reportedAttempts, most)),
+    ),
     claim: about(
-      "Claims the next jobs with the same command",
-      v.optional(v.strictObject({ queue: nameSchema, ...claimFields })),
+      "Claims the worker's next jobs, which saves a separate request to `POST /queues/{queue}/claims`",
+      v.optional(v.strictObject({ queue: about("The queue from which to claim jobs", nameSchema), ...claimFields })),
     ),
   }),
 );
@@ -75,27 +107,51 @@ const bodySchema = named(
 const reportedSchema = named(
   "Reported",
   fields({
-    id: v.string(),
-    status: about("412: the attempt is not valid any more", v.picklist([200, 412])),
-    code: about("With 412, and with `cancel` after a timeout or a deletion", v.optional(v.literal("attempt-lost"))),
-    error: about("With 412: what is wrong with this report. Its attempt has failed", v.optional(v.string())),
+    id: about("The id of the job that the report was about", v.string()),
+    status: about(
+      "200 means that Synod accepted the report. 412 means that Synod refused it, for example because the lease " +
+        "has expired. After 412, stop working on the job",
+      v.picklist([200, 412]),
+    ),
+    code: about(
+      "Present if Synod will accept no result from this attempt. This is the case with the status 412, and when " +
+        "`cancel` is true because the attempt has timed out or the job was deleted",
+      v.optional(v.literal("attempt-lost")),
+    ),
+    error: about(
+      "Present if the report was invalid, for example because its result is too large. The text says what is " +
+        "wrong. The status is then 412, and the attempt has failed",
+      v.optional(v.string()),
+    ),
     cancel: about(
-      "The job was cancelled or deleted, or has timed out. Stop, and then report the end",
+      "Present if the worker must stop, because the job was cancelled or deleted, or the attempt has timed out. " +
+        "Stop the work first, and then report that the attempt has ended",
       v.optional(v.literal(true)),
     ),
     attemptLimit: about(
-      "With `Synod-Attempt-Limit`, after a failure: how many attempts the job may have",
+      "The number of attempts that the job may have in total. Present only if the report has `failed`, and the " +
+        "request has the header `Synod-Attempt-Limit: true`",
       v.optional(integer),
     ),
-    jobs: about("The follow-up jobs. Absent if the report is a repetition", v.optional(v.array(addResultSchema))),
+    jobs: about(
+      "The result of adding each follow-up job, in the order of the report's `jobs`. Absent if you sent the same " +
+        "report before, and Synod has already applied it",
+      v.optional(v.array(addResultSchema)),
+    ),
   }),
 );
 const resultsSchema = named(
   "ReportResults",
   fields({
-    results: v.array(reportedSchema),
-    jobs: about("With `claim`: the claimed jobs", v.optional(claimsSchema.entries.jobs)),
-    lease: v.optional(claimsSchema.entries.lease),
+    results: about("The result of each report, in the order of the request", v.array(reportedSchema)),
+    jobs: about(
+      "The newly claimed jobs. Present only if the request has `claim`",
+      v.optional(claimsSchema.entries.jobs),
+    ),
+    lease: about(
+      "The length of the lease of the newly claimed jobs, in seconds. Present only if the request has `claim`",
+      v.optional(claimsSchema.entries.lease),
+    ),
   }),
 );
 
@@ -104,7 +160,9 @@ const reportRoute = route(
     id: "reportAttempts",
     method: "POST",
     path: "/attempts",
-    about: "report on claimed jobs: still working, done, failed or released; and claim the next ones",
+    about:
+      "report that claimed jobs are still running, are done, have failed, or should return to the queue. The " +
+      "same request can claim further jobs",
     permission: also(needs("body", "jobs:work"), {
       writes: needs("body", "keys:read", "keys:write"),
       jobs: needs("body", "jobs:add"),
@@ -114,7 +172,8 @@ const reportRoute = route(
     body: withoutRounding(reportsBody(bodySchema, attemptSchema)),
     responses: {
       200: {
-        about: "For each attempt 200, or 412 if it is not valid any more",
+        about:
+          "The result of each report. Check the `status` of each result, which is 412 if Synod refused that report",
         json: resultsSchema,
         headers: writeResponseHeaders,
       },

@@ -16,9 +16,18 @@ import { claimsSchema } from "./queue-schemas.ts";
 import { resourceSegment, shortText } from "./requests.ts";
 
 export const claimFields = {
-  max: about("The most jobs to claim", v.optional(wholeSchema(1, limits.jobs.claimedJobs), 1)),
-  wait: about("Seconds to wait for the first job", v.optional(wholeSchema(0, limits.jobs.claimWaitSeconds), 0)),
-  worker: v.optional(shortText("a worker's name", limits.store.ownerCharacters)),
+  max: about(
+    "The maximum number of jobs that the worker wants to get",
+    v.optional(wholeSchema(1, limits.jobs.claimedJobs), 1),
+  ),
+  wait: about(
+    "If no job can start, the request waits up to this many seconds for a job",
+    v.optional(wholeSchema(0, limits.jobs.claimWaitSeconds), 0),
+  ),
+  worker: about(
+    "A name for the worker, which appears in the job and in the history of its attempts",
+    v.optional(shortText("a worker's name", limits.store.ownerCharacters)),
+  ),
 };
 const claimSchema = named("ClaimRequest", v.strictObject(claimFields));
 
@@ -27,13 +36,13 @@ const claimRoute = route({
   method: "POST",
   path: "/queues/{queue}/claims",
   segments: { queue: resourceSegment("a queue") },
-  about: "claim jobs for a worker, or wait for them",
+  about: "claim jobs, which assigns them to the calling worker. The request can wait until a job is ready",
   permission: needs("path", "jobs:work"),
   headers: ["Synod-Claim-Key"],
   body: jsonBody(claimSchema),
   responses: {
     200: {
-      about: "The jobs with their tokens, or none after the wait",
+      about: "The claimed jobs. The list is empty if no job could start within `wait` seconds",
       json: claimsSchema,
       headers: [...writeResponseHeaders, "Synod-Stack-Limit"],
     },

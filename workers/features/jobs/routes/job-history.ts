@@ -12,19 +12,32 @@ import type { FoundJob } from "../jobs.ts";
 const attemptSchema = named(
   "JobAttempt",
   fields({
-    attempt: about("Counts from 1, and from 1 again after a retry of the ended job", integer),
-    state: v.picklist(["running", "done", "failed", "cancelled"]),
-    worker: about("The name that the worker gave in its claim", v.optional(v.string())),
-    startedAt: about("Absent if the attempt began before version 0.4.0", v.optional(timestamp)),
-    endedAt: v.optional(timestamp),
-    message: about("Why the attempt has failed", v.optional(v.string())),
-    stack: v.optional(v.string()),
+    attempt: about(
+      "The number of the attempt, counted from 1. The numbers start at 1 again when you retry a dead or cancelled job",
+      integer,
+    ),
+    state: about(
+      "The state of the attempt. It is `cancelled` if the job was cancelled with `force` during this attempt",
+      v.picklist(["running", "done", "failed", "cancelled"]),
+    ),
+    worker: about(
+      "The name of the worker that ran the attempt. Absent if the worker gave no name",
+      v.optional(v.string()),
+    ),
+    startedAt: about("When the attempt started, in milliseconds since 1970", v.optional(timestamp)),
+    endedAt: about(
+      "When the attempt ended, in milliseconds since 1970. Absent while the attempt is running",
+      v.optional(timestamp),
+    ),
+    message: about("The error message of a failed attempt", v.optional(v.string())),
+    stack: about("The stack trace of a failed attempt, if the worker sent one", v.optional(v.string())),
   }),
 );
 type AttemptJson = Json<typeof attemptSchema>;
 
 export const historyField = about(
-  `The last ${limits.jobs.jobFailures} failed attempts, oldest first, and then the one that runs or has ended the job`,
+  `The job's last ${limits.jobs.jobFailures} failed attempts, oldest first. They are followed by the attempt ` +
+    "that is running or has ended the job, if there is one",
   v.optional(v.array(attemptSchema)),
 );
 

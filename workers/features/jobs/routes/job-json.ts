@@ -43,31 +43,75 @@ export function jobIn(id: string): { readonly queue: string; readonly job: JobNa
 
 export const jobStateSchema = named(
   "JobState",
-  v.picklist(["waiting", "running", "cancelling", "done", "dead", "cancelled"]),
+  about(
+    "The state of a job. A `cancelling` job was cancelled, but its worker has not stopped yet. A `dead` job has " +
+      "failed, and gets no further attempt",
+    v.picklist(["waiting", "running", "cancelling", "done", "dead", "cancelled"]),
+  ),
 );
 
 export const jobFields = {
-  id: v.string(),
-  queue: v.string(),
-  state: jobStateSchema,
+  id: about("The job's id, such as `encode:812-0`", v.string()),
+  queue: about("The name of the job's queue", v.string()),
+  state: about("The current state of the job", jobStateSchema),
   waiting: waitingField,
-  key: v.optional(v.string()),
-  group: v.optional(v.string()),
-  run: about("The run that added the job", v.optional(v.string())),
-  step: v.optional(v.string()),
-  index: v.optional(integer),
-  priority: integer,
-  attempts: about("The attempts that have begun", integer),
-  token: about("While it runs: the fencing token of the attempt", v.optional(integer)),
-  worker: v.optional(v.nullable(v.string())),
-  data: anyJson,
-  progress: v.optional(v.number()),
-  checkpoint: v.optional(anyJson),
-  result: v.optional(anyJson),
-  errors: v.optional(v.array(fields({ attempt: integer, at: timestamp, message: v.string() }))),
-  createdAt: timestamp,
-  readyAt: v.optional(timestamp),
-  endedAt: v.optional(timestamp),
+  key: about(
+    "The `key` with which the job was added. Absent if the job has no key, or if a later job has taken the key",
+    v.optional(v.string()),
+  ),
+  group: about("The `group` with which the job was added", v.optional(v.string())),
+  run: about("If the job belongs to a run of a workflow, the id of that run", v.optional(v.string())),
+  step: about(
+    "If the job belongs to a run of a workflow, the name of the step that added the job",
+    v.optional(v.string()),
+  ),
+  index: about(
+    "If the job belongs to a run of a workflow, the job's number within its step, counted from 0",
+    v.optional(integer),
+  ),
+  priority: about("The job's priority, from 0 to 9. Jobs with a higher priority start first", integer),
+  attempts: about(
+    "The number of attempts that have started, including a running attempt. An attempt does not count if its " +
+      "worker returns the job to the queue. Retrying a dead or cancelled job resets the number to 0",
+    integer,
+  ),
+  token: about(
+    "A number that identifies the running attempt, and grows with each attempt (a fencing token). Present only " +
+      "while a worker has the job",
+    v.optional(integer),
+  ),
+  worker: about(
+    "The name of the worker that has the job, or null if that worker gave no name. Present only while a worker " +
+      "has the job",
+    v.optional(v.nullable(v.string())),
+  ),
+  data: about("The data with which the job was added", anyJson),
+  progress: about("The progress that a worker last reported for the job, from 0 to 1", v.optional(v.number())),
+  checkpoint: about(
+    "The JSON value that a worker last saved with its progress. The next attempt gets this value, so that it can " +
+      "continue from there",
+    v.optional(anyJson),
+  ),
+  result: about("The result that the worker reported when it finished the job", v.optional(anyJson)),
+  errors: about(
+    `The job's last ${limits.jobs.jobErrors} errors, oldest first. Each error has the number of its \`attempt\`, ` +
+      "a `message`, and the time `at` in milliseconds since 1970",
+    v.optional(v.array(fields({ attempt: integer, at: timestamp, message: v.string() }))),
+  ),
+  createdAt: about(
+    "When the job was added, in milliseconds since 1970. Retrying a dead or cancelled job sets this field to the " +
+      "time of the retry",
+    timestamp,
+  ),
+  readyAt: about(
+    "The earliest time at which the job may start, in milliseconds since 1970. Present if the job was added with " +
+      "a `delay`, or had to pause after a failed attempt",
+    v.optional(timestamp),
+  ),
+  endedAt: about(
+    "When the job became `done`, `dead` or `cancelled`, in milliseconds since 1970",
+    v.optional(timestamp),
+  ),
 };
 
 export function jobToJson({ queue, job, record, data }: FoundJob): FieldsJson<typeof jobFields> {

@@ -27,9 +27,13 @@ const jobSchema = named("Job", fields({ ...jobFields, history: historyField, rev
 const changedSchema = named(
   "JobChanged",
   fields({
-    id: v.string(),
-    state: jobStateSchema,
-    readyAt: about("After a retry: the job keeps the delay that it was added with until then", v.optional(timestamp)),
+    id: about("The job's id", v.string()),
+    state: about("The state of the job after the request", jobStateSchema),
+    readyAt: about(
+      "When the job's `delay` ends, in milliseconds since 1970. Present only if you retry a job that is still " +
+        "waiting for its `delay`, because a retry does not shorten that delay",
+      v.optional(timestamp),
+    ),
   }),
 );
 
@@ -43,15 +47,23 @@ const segments = {
     resource: ({ queue }: ReturnType<typeof jobNamedBy>) => queue,
   },
 };
-const waitParameter = wholeParameter("wait", "Seconds to wait for the end of the job", 0, limits.jobs.claimWaitSeconds);
-const forceParameter = flagParameter("force", "Ends a running job at once, without waiting for its worker");
+const waitParameter = wholeParameter(
+  "wait",
+  "Delays the response until the job is `done`, `dead` or `cancelled`, for at most this many seconds",
+  0,
+  limits.jobs.claimWaitSeconds,
+);
+const forceParameter = flagParameter(
+  "force",
+  "With `true`, a running job becomes `cancelled` at once, although its worker may still be working on it",
+);
 
 const getRoute = route({
   id: "getJob",
   method: "GET",
   path,
   segments,
-  about: "one job with its state and its result",
+  about: "read one job with its state and its result",
   permission: needs("path", "jobs:read"),
   parameters: [waitParameter, ...consistencyParameters],
   responses: { 200: { about: "The job", json: jobSchema, headers: readResponseHeaders } },
@@ -79,11 +91,13 @@ const cancelRoute = route({
   method: "DELETE",
   path,
   segments,
-  about: "cancel a job; its worker learns it at the next report",
+  about: "cancel a job. If the job is running, Synod tells its worker to stop when the worker next renews its lease",
   permission: needs("path", "jobs:manage"),
   parameters: [forceParameter],
   headers: writeHeaders,
-  responses: { 200: { about: "The state of the job after this", json: changedSchema, headers: writeResponseHeaders } },
+  responses: {
+    200: { about: "The state of the job after the request", json: changedSchema, headers: writeResponseHeaders },
+  },
   problems: [...writeCodes, "job-not-found"],
   example: {
     after: ["addJobs"],
@@ -98,11 +112,13 @@ const retryRoute = route({
   method: "POST",
   path: `${path}/retry`,
   segments,
-  about: "run a dead or cancelled job again, or end the backoff of a failed one",
+  about: "run a dead or cancelled job again. If the job is pausing after a failed attempt, end that pause",
   permission: needs("path", "jobs:manage"),
   headers: writeHeaders,
   body: noBody,
-  responses: { 200: { about: "The state of the job after this", json: changedSchema, headers: writeResponseHeaders } },
+  responses: {
+    200: { about: "The state of the job after the request", json: changedSchema, headers: writeResponseHeaders },
+  },
   problems: [...writeCodes, "job-not-found", "job-key-reused", "run-conflict"],
   example: {
     after: ["addJobs", "cancelJob"],

@@ -10,10 +10,15 @@ import { attemptsSchema, keySchema, orderSchemas } from "./requests.ts";
 import type { AddedJob, NewJob } from "../../../../src/store/jobs/queues/job-commands.ts";
 
 export const jobFields = {
-  data: about("Any JSON", v.optional(v.unknown(), null)),
+  data: about(
+    "The data that the worker gets with the job, as any JSON value of up to 64 KiB",
+    v.optional(v.unknown(), null),
+  ),
   key: keySchema,
   onConflict: about(
-    'Applies if another job has the `key`. With `keep`, no job is added. With `replace`, the new job takes the key, and the other job is cancelled if it is waiting. By default `"keep"`',
+    "What happens if another job already has the `key`. With `keep`, Synod adds no job. With `replace`, Synod " +
+      "adds the new job and gives it the key. `replace` also cancels the other job if that job is waiting. By " +
+      'default `"keep"`',
     v.optional(v.picklist(["keep", "replace"], 'must be "keep" or "replace"')),
   ),
   ...orderSchemas,

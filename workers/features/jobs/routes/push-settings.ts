@@ -32,19 +32,24 @@ export const pushSchema = named(
     url: about("The URL that receives each job in a POST request", v.string()),
     headers: about("Headers that Synod adds to each request", v.optional(recordSchema(headerName, headerValue))),
     headerNames: about(
-      "The names of stored headers that keep their values in this update. If you change the URL, send the headers again",
+      "The names of the stored headers that you want to keep without sending their values again. Reading the " +
+        "queue returns this list. If you change the URL, Synod keeps no stored header, so send `headers` instead",
       v.optional(v.array(v.string())),
     ),
     secret: about(
-      "The secret that signs each request (Standard Webhooks): `whsec_` followed by a key in base64. With a list, a request has one signature for each secret",
+      "The secret with which Synod signs each request, in the format of Standard Webhooks. A secret is `whsec_` " +
+        "followed by 24 to 64 random bytes in base64. With a list of secrets, each request has one signature for " +
+        "each secret. With null, Synod stops signing",
       v.optional(v.nullable(secretSchema)),
     ),
     secrets: about(
-      "The number of stored secrets, as a read of the queue shows it. Sending the number back keeps those secrets if the URL is unchanged",
+      "The number of stored secrets. Reading the queue returns this number instead of `secret`. Send the number " +
+        "back to keep the stored secrets. If you change the URL, send `secret` instead",
       v.optional(wholeSchema(0)),
     ),
     timeout: about(
-      `The time in seconds that the URL has to respond, up to ${limits.jobs.pushSecondsMax}. By default \`${limits.jobs.pushSeconds}\``,
+      `The time in seconds that the URL has to respond, up to ${limits.jobs.pushSecondsMax}. By default ` +
+        `\`${limits.jobs.pushSeconds}\``,
       v.optional(wholeSchema(1, limits.jobs.pushSecondsMax)),
     ),
   }),
@@ -110,10 +115,16 @@ function secretsIn(
 }
 
 export const pushResponseSchema = fields({
-  url: v.string(),
-  headerNames: v.array(v.string()),
-  timeout: seconds,
-  secrets: about("How many secrets sign each push. Absent: none", v.optional(integer)),
+  url: about("The URL that receives each job in a POST request", v.string()),
+  headerNames: about(
+    "The names of the headers that Synod adds to each request. Synod never shows their values",
+    v.array(v.string()),
+  ),
+  timeout: about("The time in seconds that the URL has to respond", seconds),
+  secrets: about(
+    "The number of secrets with which Synod signs each request. Absent if Synod does not sign the requests",
+    v.optional(integer),
+  ),
 });
 
 /** The push settings for a response. They show no secret, and no value of a header, which is often a secret. */

@@ -16,23 +16,36 @@ import { resourceSegment, requestPartsOf } from "./requests.ts";
 const bulkSchema = named(
   "BulkChange",
   fields({
-    queue: v.string(),
+    queue: about("The name of the queue", v.string()),
     jobs: about(
-      "The jobs that were in the state when the request arrived. A finished retry counts those that it has retried",
+      "The number of jobs that you asked to retry or delete, counted when the request arrived. After a finished " +
+        "retry, this is instead the number of jobs that Synod has actually retried",
       integer,
     ),
-    finished: about("False: the change is listed under `pending` of the queue until it is finished", v.boolean()),
+    finished: about(
+      "True if Synod has finished retrying or deleting the jobs. If false, Synod continues in the background, " +
+        "and the queue's field `pending` lists the request until it is finished",
+      v.boolean(),
+    ),
   }),
 );
 
 const waitParameter = wholeParameter(
   "wait",
-  `Seconds to wait for the end of the change; by default ${limits.jobs.bulkWaitSeconds}`,
+  "Delays the response until Synod has retried or deleted all of the jobs, for at most this many seconds. By " +
+    `default ${limits.jobs.bulkWaitSeconds}`,
   0,
   limits.jobs.claimWaitSeconds,
 );
-const retriedParameter = choiceParameter("state", "The jobs to run again; `dead` by default", ["dead", "cancelled"]);
-const deletedParameter = choiceParameter("state", "The jobs to delete. Required", jobStates);
+const retriedParameter = choiceParameter("state", "The state of the jobs to run again. By default `dead`", [
+  "dead",
+  "cancelled",
+]);
+const deletedParameter = choiceParameter(
+  "state",
+  "The state of the jobs to delete. This parameter is required",
+  jobStates,
+);
 
 const bulkParts = {
   segments: { queue: resourceSegment("a queue") },
@@ -40,8 +53,12 @@ const bulkParts = {
   headers: writeHeaders,
   body: noBody,
   responses: {
-    200: { about: "The change is finished", json: bulkSchema, headers: writeResponseHeaders },
-    202: { about: "Synod continues the change by itself", json: bulkSchema, headers: writeResponseHeaders },
+    200: { about: "Synod has finished retrying or deleting the jobs", json: bulkSchema, headers: writeResponseHeaders },
+    202: {
+      about: "Synod has not finished within `wait` seconds, and continues in the background",
+      json: bulkSchema,
+      headers: writeResponseHeaders,
+    },
   },
   problems: writeCodes,
 } as const;
@@ -53,7 +70,7 @@ const retryRoute = route({
   id: "retryJobs",
   method: "POST",
   path: "/queues/{queue}/retry",
-  about: "run all dead or all cancelled jobs again",
+  about: "run all dead or all cancelled jobs of a queue again",
   parameters: [retriedParameter, waitParameter],
   example: { after: ["addJobs", "cancelJob"], url: "/queues/encode/retry?state=cancelled", status: 200, response },
 });
@@ -63,7 +80,7 @@ const deleteJobsRoute = route({
   id: "deleteJobs",
   method: "DELETE",
   path: "/queues/{queue}/jobs",
-  about: "delete all jobs of a state",
+  about: "delete all jobs of a queue that are in one state",
   parameters: [deletedParameter, waitParameter],
   example: { after: ["addJobs"], url: "/queues/encode/jobs?state=waiting", status: 200, response },
 });
@@ -73,7 +90,7 @@ const deleteQueueRoute = route({
   id: "deleteQueue",
   method: "DELETE",
   path: "/queues/{queue}",
-  about: "delete a job queue with its settings and all its jobs",
+  about: "delete a queue with its settings and all its jobs",
   parameters: [waitParameter],
   example: { after: ["addJobs"], url: "/queues/encode", status: 200, response },
 });

@@ -47,7 +47,7 @@ const addSchema = named(
   v.strictObject({
     ...jobFields,
     jobs: about(
-      "Several jobs, instead of the other fields",
+      "A list of jobs to add in one request. With this field, the body must have no other field",
       v.optional(v.pipe(v.array(jobSchema), v.minLength(1, most), v.maxLength(limits.jobs.jobsPerRequest, most))),
     ),
   }),
@@ -55,10 +55,14 @@ const addSchema = named(
 
 const stateParameter = choiceParameter(
   "state",
-  "Only jobs in this state; without `key`, `waiting` by default",
+  "Lists only the jobs in this state. If you give neither `state` nor `key`, Synod lists the waiting jobs",
   jobStates,
 );
-const keyParameter = textParameter("key", "Only the job that has this key, with its data", limits.jobs.jobKeyBytes);
+const keyParameter = textParameter(
+  "key",
+  "Returns only the job that has this key. The job includes its `data`, however large",
+  limits.jobs.jobKeyBytes,
+);
 
 const addRoute = route(
   {
@@ -66,13 +70,15 @@ const addRoute = route(
     method: "POST",
     path,
     segments,
-    about: "add one job, or up to 1,000 under `jobs`",
+    about: "add one job, or a list of up to 1,000 jobs in the field `jobs`",
     permission: also(needs("path", "jobs:add"), { onConflict: needs("path", "jobs:manage") }),
     headers: writeHeaders,
     body: withoutRounding(jsonBody(addSchema, limits.requests.operationsBodyBytes)),
     responses: {
       200: {
-        about: "The queue already had this job, or the result of each job",
+        about:
+          "For a single job, 200 means that the queue already had the same job under this `key`. For a list of " +
+          "jobs, `results` has the result for each job",
         json: v.union([addedSchema, addResultsSchema]),
         headers: writeResponseHeaders,
       },
@@ -97,11 +103,15 @@ const listRoute = route({
   method: "GET",
   path,
   segments,
-  about: "the jobs of a queue by state, page by page, or the job with a key",
+  about: "list the jobs of a queue that are in one state, or find a job by its key",
   permission: needs("path", "jobs:read"),
   parameters: [stateParameter, keyParameter, orderParameter, ...pageParameters, ...consistencyParameters],
   responses: {
-    200: { about: "A page of jobs, and the cursor of the next one", json: jobPageSchema, headers: readResponseHeaders },
+    200: {
+      about: "A page of jobs, and the cursor for the next page",
+      json: jobPageSchema,
+      headers: readResponseHeaders,
+    },
   },
   problems: [...readCodes, "invalid-cursor"],
   example: {

@@ -12,8 +12,8 @@ const durationSchema = (least: number) => wholeSchema(least, limits.jobs.jobDela
 const rateSchema = named(
   "Rate",
   v.strictObject({
-    jobs: about("The maximum number of attempts that start in any period", wholeSchema(1)),
-    per: about("The length of the period, in seconds", durationSchema(1)),
+    jobs: about("The maximum number of attempts that may start in any period of `per` seconds", wholeSchema(1)),
+    per: about("The length of the period in which at most `jobs` attempts may start, in seconds", durationSchema(1)),
   }),
 );
 
@@ -27,44 +27,56 @@ const backoffSchema = named(
   "Backoff",
   v.strictObject({
     delay: about(
-      `The pause after the first failure, in seconds. By default \`${usual.delayMs / 1000}\``,
+      `The pause after a job's first failed attempt, in seconds. By default \`${usual.delayMs / 1000}\``,
       v.optional(durationSchema(0)),
     ),
     factor: about(
-      "Each pause is this many times as long as the previous pause",
+      "After each further failed attempt, the pause is this many times as long as the previous pause",
       v.optional(numberSchema(1, limits.jobs.backoffFactorMax), usual.factor),
     ),
-    max: about(`The longest pause, in seconds. By default \`${usual.maxMs / 1000}\``, v.optional(durationSchema(0))),
+    max: about(
+      `The longest pause between two attempts, in seconds. By default \`${usual.maxMs / 1000}\``,
+      v.optional(durationSchema(0)),
+    ),
     jitter: about(
-      "Each pause is shortened by a random fraction of up to this value, from 0 to 1",
+      "A number from 0 to 1 that shortens each pause at random, so that jobs which failed together do not retry " +
+        "together. With 0.5, a pause of 10 seconds lasts between 5 and 10 seconds",
       v.optional(numberSchema(0, 1), usual.jitter),
     ),
   }),
 );
 
-const ignored = about("Ignored, so that the response of `GET` can be sent back", v.optional(v.unknown()));
+const ignored = about(
+  "Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body",
+  v.optional(v.unknown()),
+);
 
 export const settingsSchema = named(
   "QueueSettings",
   v.strictObject({
     lease: about(
-      `The time in seconds after which an attempt fails if its worker sends no renewal. By default \`${limits.jobs.jobLeaseSeconds}\``,
+      "An attempt fails if its worker does not renew its lease for this many seconds, for example after a crash. " +
+        `By default \`${limits.jobs.jobLeaseSeconds}\``,
       v.optional(wholeSchema(limits.jobs.jobLeaseSecondsMin, limits.jobs.jobLeaseSecondsMax)),
     ),
     timeout: about(
-      "The time in seconds after which a running attempt is told to stop, and fails. By default no limit",
+      "The longest time that one attempt may run, in seconds. After this time, Synod tells the worker to stop, " +
+        "and the attempt fails. By default no limit",
       v.optional(v.nullable(durationSchema(1))),
     ),
     attempts: about(
-      `The number of failed attempts after which a job is dead. By default \`${limits.jobs.jobAttempts}\``,
+      "The number of failed attempts after which a job is dead, and is not tried again. By default " +
+        `\`${limits.jobs.jobAttempts}\``,
       v.optional(wholeSchema(1, limits.jobs.jobAttemptsMax)),
     ),
     backoff: about(
-      "Sets the pauses between the attempts at a job. By default the values of its fields",
+      "How long a job pauses after a failed attempt, before its next attempt may start. " +
+        "By default up to 5 seconds at first, doubling after each failure to at most 1 hour",
       v.optional(v.nullable(backoffSchema)),
     ),
     concurrency: about(
-      `The maximum number of jobs that run at the same time, over all workers. By default no limit, or \`${limits.jobs.pushConcurrency}\` for pushed jobs`,
+      "The maximum number of jobs that run at the same time, over all workers. By default no limit, or " +
+        `\`${limits.jobs.pushConcurrency}\` for pushed jobs`,
       v.optional(v.nullable(wholeSchema(0))),
     ),
     perGroup: about(
@@ -72,7 +84,8 @@ export const settingsSchema = named(
       v.optional(v.nullable(wholeSchema(1))),
     ),
     ordered: about(
-      "If true and `perGroup` is 1, a job that waits for its next attempt holds up the later jobs of its group. By default `true`",
+      "If true, the later jobs of a group wait while an earlier job of that group pauses after a failed attempt. " +
+        "This setting has an effect only if `perGroup` is 1. By default `true`",
       v.optional(v.boolean()),
     ),
     rate: about(
@@ -84,12 +97,17 @@ export const settingsSchema = named(
       v.optional(v.nullable(rateSchema)),
     ),
     startWithin: about(
-      `The time in seconds after which a ready job that has never started is dead. By default \`${limits.jobs.startWithinSeconds}\``,
+      "A job becomes `dead` if its first attempt has not started this many seconds after the job became ready to " +
+        `start. By default \`${limits.jobs.startWithinSeconds}\` (14 days)`,
       v.optional(durationSchema(1)),
     ),
-    push: about("Makes Synod send the jobs to a URL", v.optional(v.nullable(pushSchema))),
+    push: about(
+      "Makes Synod send each job to a URL, so that no worker has to request jobs",
+      v.optional(v.nullable(pushSchema)),
+    ),
     paused: about(
-      "If true, no job starts. A request without this field does not pause or resume the queue. By default `false`",
+      "If true, no further job starts, but running jobs continue. If you leave this field out, a paused queue " +
+        "stays paused. By default `false`",
       v.optional(v.boolean()),
     ),
     ...{ queue: ignored, jobs: ignored, bytes: ignored, pending: ignored, waiting: ignored },
@@ -132,18 +150,47 @@ function backoffIn({ delay, factor, max, jitter }: v.InferOutput<typeof backoffS
 const rateField = v.nullable(fields({ jobs: integer, per: seconds }));
 
 export const settingsFields = {
-  lease: seconds,
-  timeout: v.nullable(seconds),
-  attempts: integer,
-  backoff: fields({ delay: seconds, factor: v.number(), max: seconds, jitter: v.number() }),
-  concurrency: v.nullable(integer),
-  perGroup: v.nullable(integer),
-  ordered: about("Absent before version 0.4.0", v.optional(v.boolean())),
-  rate: rateField,
-  ratePerGroup: rateField,
-  startWithin: seconds,
-  push: v.optional(pushResponseSchema),
-  paused: v.boolean(),
+  lease: about("An attempt fails if its worker does not renew its lease for this many seconds", seconds),
+  timeout: about("The longest time that one attempt may run, in seconds. Null means no limit", v.nullable(seconds)),
+  attempts: about("The number of failed attempts after which a job is dead, and is not tried again", integer),
+  backoff: about(
+    "How long a job pauses after a failed attempt. The first pause is `delay` seconds. Each further pause is " +
+      "`factor` times as long, up to `max` seconds. Synod shortens each pause by a random fraction between 0 and " +
+      "`jitter`",
+    fields({ delay: seconds, factor: v.number(), max: seconds, jitter: v.number() }),
+  ),
+  concurrency: about(
+    "The maximum number of jobs that run at the same time, over all workers. Null means no limit",
+    v.nullable(integer),
+  ),
+  perGroup: about(
+    "The maximum number of jobs of one group that run at the same time. Null means no limit",
+    v.nullable(integer),
+  ),
+  ordered: about(
+    "If true, the later jobs of a group wait while an earlier job of that group pauses after a failed attempt. " +
+      "This setting has an effect only if `perGroup` is 1",
+    v.optional(v.boolean()),
+  ),
+  rate: about(
+    "In the whole queue, at most `jobs` attempts start in any period of `per` seconds. Null means no limit",
+    rateField,
+  ),
+  ratePerGroup: about(
+    "In each group, at most `jobs` attempts start in any period of `per` seconds. Null means no limit",
+    rateField,
+  ),
+  startWithin: about(
+    "A job becomes `dead` if its first attempt has not started this many seconds after the job became ready to start",
+    seconds,
+  ),
+  push: about(
+    "Present if Synod sends the queue's jobs to a URL. `timeout` is the time in seconds that the URL has to " +
+      "respond. Synod hides secret values, so `headerNames` has only the names of the headers, and `secrets` has " +
+      "only the number of signing secrets",
+    v.optional(pushResponseSchema),
+  ),
+  paused: about("True if the queue is paused, so that no further job starts", v.boolean()),
 };
 
 const rateToJson = (rate: StartRate | null) => (rate === null ? null : { jobs: rate.jobs, per: rate.perMs / 1000 });

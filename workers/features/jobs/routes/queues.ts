@@ -42,19 +42,23 @@ const counted = {
   pending: [],
 };
 
-const agesParameter = flagParameter("ages", "`true`: add `oldestReadyAt` to each queue");
+const agesParameter = flagParameter(
+  "ages",
+  "With `true`, each queue has the field `oldestReadyAt`, which says when its longest-waiting job became ready " +
+    "to start",
+);
 
 const listRoute = route(
   {
     id: "listQueues",
     method: "GET",
     path: "/queues",
-    about: "the job queues with their settings and counts, page by page",
+    about: "list the queues, each with its settings and its number of jobs in each state",
     permission: needs("visible", "jobs:read"),
     parameters: [agesParameter, throughputParameter, ...pageParameters, ...consistencyParameters],
     responses: {
       200: {
-        about: "A page of queues, and the cursor of the next one",
+        about: "A page of queues, and the cursor for the next page",
         json: queuePageSchema,
         headers: readResponseHeaders,
       },
@@ -75,12 +79,14 @@ const showRoute = route({
   method: "GET",
   path,
   segments,
-  about: "the settings of a job queue, and its jobs by state",
+  about: "read the settings of a queue, and its number of jobs in each state",
   permission: needs("path", "jobs:read"),
   parameters: [throughputParameter, ...consistencyParameters],
   responses: {
     200: {
-      about: "Settings and counts; a queue without jobs has the default settings",
+      about:
+        "The queue's settings, and its number of jobs in each state. A queue that was never used has the default " +
+        "settings",
       json: queueSchema,
       headers: readResponseHeaders,
     },
@@ -98,7 +104,9 @@ const settingParts = {
   segments,
   permission: needs("path", "jobs:manage"),
   headers: writeHeaders,
-  responses: { 200: { about: "All settings after this", json: configuredSchema, headers: writeResponseHeaders } },
+  responses: {
+    200: { about: "All settings of the queue after the change", json: configuredSchema, headers: writeResponseHeaders },
+  },
   problems: [...readCodes, ...writeCodes],
 } as const;
 
@@ -122,7 +130,9 @@ const setRoute = route(
     permission: withPush,
     method: "PUT",
     path,
-    about: "set all settings of a job queue; those that are left out get their defaults",
+    about:
+      "replace the settings of a queue. Each setting that you leave out gets its default, except that a paused " +
+      "queue stays paused",
     body: jsonBody(settingsSchema),
     example: changeExample({ lease: 60, concurrency: 4 }),
   },
@@ -136,7 +146,7 @@ const updateRoute = route(
     permission: withPush,
     method: "PATCH",
     path,
-    about: "change some settings of a job queue, and keep the others",
+    about: "change some settings of a queue, and keep the others",
     body: jsonBody(settingsSchema),
     example: changeExample({ rate: { jobs: 10, per: 60 } }),
   },
@@ -148,7 +158,7 @@ const pauseRoute = route({
   id: "pauseQueue",
   method: "POST",
   path: `${path}/pause`,
-  about: "start no further jobs; running ones go on",
+  about: "pause a queue, so that no further job starts. Running jobs continue",
   body: noBody,
   example: { url: "/queues/encode/pause", status: 200, response: { ...example, paused: true, revision: 2 } },
 });
@@ -158,7 +168,7 @@ const resumeRoute = route({
   id: "resumeQueue",
   method: "POST",
   path: `${path}/resume`,
-  about: "start jobs again after a pause",
+  about: "resume a paused queue, so that its jobs start again",
   body: noBody,
   example: { after: ["pauseQueue"], url: "/queues/encode/resume", status: 200, response: { ...example, revision: 3 } },
 });

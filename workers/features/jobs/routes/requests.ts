@@ -18,7 +18,9 @@ const nameRule = `1 to ${limits.jobs.queueNameCharacters} letters, digits, and i
 
 /** @param what for example "a queue". */
 export const nameSegment = (what: string): Segment<string> => ({
-  about: `The name of ${what}: ${nameRule}`,
+  about:
+    `The name of ${what}. It has 1 to ${limits.jobs.queueNameCharacters} letters, digits, dots, underscores and ` +
+    "hyphens, and begins with a letter or a digit",
   read(name) {
     if (isQueueName(name)) return name;
     throw new Problem("invalid-name", `${what}'s name has ${nameRule}`);
@@ -41,18 +43,21 @@ export const shortText = (what: string, bytes: number): v.GenericSchema<string> 
   );
 
 export const keySchema = about(
-  "Prevents duplicates: only one job of a queue, or one run of a workflow, has this key at a time",
+  "A name that prevents duplicates, such as `invoice-7`. Only one job of a queue, or one run of a workflow, can " +
+    "have the same key at a time",
   v.optional(shortText("a key", limits.jobs.jobKeyBytes)),
 );
 export const attemptsSchema = about(
-  "The maximum number of attempts for a job. By default the setting of the job's queue",
+  "The number of failed attempts after which the job is dead, and is not tried again. By default the queue's " +
+    "setting `attempts`",
   v.optional(wholeSchema(1, limits.jobs.jobAttemptsMax)),
 );
 
 /** The fields that decide in which order ready jobs are claimed. */
 export const orderSchemas = {
   group: about(
-    "The name of a group, such as a customer. Groups with ready jobs take turns, so that no group holds up the others",
+    "A name for a set of jobs, such as the jobs of one customer. The groups of a queue take turns to start a " +
+      "job, so a group with many jobs does not hold up the others",
     v.optional(shortText("a group", limits.jobs.jobGroupBytes)),
   ),
   priority: about(
@@ -85,14 +90,20 @@ export const requestPartsOf = (method: string, path: string, body: Uint8Array = 
   body,
 });
 
-const limitParameter = wholeParameter("limit", "Entries in one page; by default 100", 1, limits.requests.pageKeys);
+const limitParameter = wholeParameter(
+  "limit",
+  "The maximum number of entries in one page. By default 100",
+  1,
+  limits.requests.pageKeys,
+);
 
 export const pageParameters = [limitParameter, cursorParameter];
 
-export const orderParameter = choiceParameter("order", "`newest`: the newest first; `oldest` by default", [
-  "oldest",
-  "newest",
-]);
+export const orderParameter = choiceParameter(
+  "order",
+  "The order of the list. With `newest`, the newest entry comes first. By default `oldest`",
+  ["oldest", "newest"],
+);
 
 /** The order of a list of jobs or runs. The default is left out, because replicas before 0.4.0 do not know the field. */
 export const orderIn = (query: Query): { readonly newest?: true } =>

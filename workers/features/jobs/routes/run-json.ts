@@ -12,42 +12,97 @@ import { waitingField } from "./waiting-json.ts";
 const runStateSchema = named("RunState", v.picklist(runStates));
 
 export const runFields = {
-  id: v.string(),
-  workflow: v.string(),
-  version: integer,
-  state: runStateSchema,
+  id: about("The run's id, such as `video:812-0`", v.string()),
+  workflow: about("The name of the run's workflow", v.string()),
+  version: about(
+    "The version of the workflow with which the run started. Later changes of the workflow do not affect the run",
+    integer,
+  ),
+  state: about(
+    "The current state of the run. A run is also `running` while it waits for an event or a time",
+    runStateSchema,
+  ),
   waiting: waitingField,
-  error: v.optional(v.string()),
-  key: v.optional(v.string()),
-  group: v.optional(v.string()),
-  priority: integer,
-  createdAt: timestamp,
-  deadlineAt: v.optional(timestamp),
-  endedAt: v.optional(timestamp),
+  error: about(
+    "Why the run has failed. The field is already present while the steps with `onFailure` are running",
+    v.optional(v.string()),
+  ),
+  key: about(
+    "The `key` with which the run was started. Absent if the run has no key, or if a later run has taken the key",
+    v.optional(v.string()),
+  ),
+  group: about(
+    "The `group` with which the run was started. All jobs of the run are in this group",
+    v.optional(v.string()),
+  ),
+  priority: about("The priority of all jobs of the run, from 0 to 9. Jobs with a higher priority start first", integer),
+  createdAt: about("When the run was started, in milliseconds since 1970", timestamp),
+  deadlineAt: about(
+    "The run's deadline, in milliseconds since 1970. The run fails if it has not ended by then",
+    v.optional(timestamp),
+  ),
+  endedAt: about(
+    "When the run became `done`, `failed` or `cancelled`, in milliseconds since 1970",
+    v.optional(timestamp),
+  ),
 };
 
-export const runChangedSchema = named("RunChanged", fields({ id: v.string(), state: runStateSchema }));
+export const runChangedSchema = named(
+  "RunChanged",
+  fields({
+    id: about("The run's id, such as `video:812-0`", v.string()),
+    state: about("The state of the run after the request", runStateSchema),
+  }),
+);
 
 export const stepFields = {
-  state: v.picklist(["pending", ...runStates]),
+  state: about("The state of the step. A `pending` step has not started yet", v.picklist(["pending", ...runStates])),
   waiting: waitingField,
-  skipped: about("The step is done without having run", v.optional(v.literal(true))),
-  jobs: v.optional(fields({ open: integer, done: integer, failed: integer })),
-  until: about("The end of its wait, in ms since 1970", v.optional(integer)),
-  error: v.optional(v.string()),
-  result: v.optional(anyJson),
-  omitted: about("Instead of a result that is too large", v.optional(v.literal(true))),
+  skipped: about(
+    "Present if the step was skipped, for example because of its `if`. A skipped step has the state `done` and " +
+      "the result `null`",
+    v.optional(v.literal(true)),
+  ),
+  jobs: about(
+    "For a step with `queue`, how many of its jobs are `open` (waiting or running), are `done`, or have `failed`",
+    v.optional(fields({ open: integer, done: integer, failed: integer })),
+  ),
+  until: about(
+    "When the step stops waiting, in milliseconds since 1970. A step with `sleep` or `until` is then done. A " +
+      "step with `event` then fails, unless the event has arrived",
+    v.optional(integer),
+  ),
+  error: about("Why the step has failed. Present only in the state `failed`", v.optional(v.string())),
+  result: about(
+    "The result of the step, once it is done. For a step with `each`, this is the list of its jobs' results",
+    v.optional(anyJson),
+  ),
+  omitted: about(
+    "Present if the step is done, but its `result` is too large for this response. Read the results of the " +
+      "step's jobs with `run.parts(step)` or `GET /runs/{id}/steps/{step}`",
+    v.optional(v.literal(true)),
+  ),
 };
 
 export const partSchema = named(
   "Part",
   fields({
-    index: integer,
-    state: v.optional(v.picklist(["open", "done", "failed", "cancelled"])),
-    job: v.optional(v.string()),
-    result: v.optional(anyJson),
-    error: v.optional(v.string()),
-    sameAs: about("Instead of the other fields: the earlier part with the same key", v.optional(integer)),
+    index: about("The number of this entry in the step's list of jobs, counted from 0", integer),
+    state: about(
+      "The state of the job. `open` means waiting or running. `failed` means that the job is dead, or that you " +
+        "cancelled or deleted it. `cancelled` means that Synod cancelled the job because its run failed or was " +
+        "cancelled",
+      v.optional(v.picklist(["open", "done", "failed", "cancelled"])),
+    ),
+    job: about("The job's id", v.optional(v.string())),
+    result: about("The job's result. Present only in the state `done`", v.optional(anyJson)),
+    error: about("Why the job has failed", v.optional(v.string())),
+    sameAs: about(
+      "Present if this element has no job of its own, because an earlier element has the same value in the field " +
+        "that the step's `key` names. `sameAs` is the `index` of that earlier element, whose entry has the state " +
+        "and the result",
+      v.optional(integer),
+    ),
   }),
 );
 

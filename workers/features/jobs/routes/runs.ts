@@ -44,23 +44,51 @@ const idAsSent = {
   read: (text: string): string => text,
   resource: (text: string) => runIn(text).workflow,
 };
-const waitParameter = wholeParameter("wait", "Seconds to wait for the end of the run", 0, limits.jobs.claimWaitSeconds);
-const definitionParameter = flagParameter("definition", "`true`: add the steps as the run's version defines them");
-const stateAfter = { about: "The state of the run after this", json: runChangedSchema, headers: writeResponseHeaders };
+const waitParameter = wholeParameter(
+  "wait",
+  "Delays the response until the run is `done`, `failed` or `cancelled`, for at most this many seconds",
+  0,
+  limits.jobs.claimWaitSeconds,
+);
+const definitionParameter = flagParameter(
+  "definition",
+  "With `true`, the response has the field `definition`, with the workflow's steps as they were defined when the " +
+    "run started",
+);
+const stateAfter = {
+  about: "The state of the run after the request",
+  json: runChangedSchema,
+  headers: writeResponseHeaders,
+};
 
 const runSchema = named(
   "Run",
   fields({
     ...runFields,
-    input: anyJson,
-    steps: v.record(v.string(), named("RunStep", fields(stepFields))),
-    definition: about("With `definition=true`", v.optional(v.record(v.string(), stepSchema))),
+    input: about("The input with which the run was started", anyJson),
+    steps: about(
+      "The state and the result of each step, by the step's name",
+      v.record(v.string(), named("RunStep", fields(stepFields))),
+    ),
+    definition: about(
+      "The workflow's steps as they were defined when the run started. Present only if the HTTP request has " +
+        "`definition=true`",
+      v.optional(v.record(v.string(), stepSchema)),
+    ),
     revision: revisionField,
   }),
 );
 const partsSchema = named(
   "PartPage",
-  fields({ ...stepFields, parts: v.array(partSchema), cursor: cursorField, revision: revisionField }),
+  fields({
+    ...stepFields,
+    parts: about(
+      "The step's jobs. For a step with `each`, they are in the order of the list's elements",
+      v.array(partSchema),
+    ),
+    cursor: cursorField,
+    revision: revisionField,
+  }),
 );
 
 const showRoute = route({
@@ -68,7 +96,7 @@ const showRoute = route({
   method: "GET",
   path,
   segments: { id: idAsSent },
-  about: "one run with the states and results of its steps",
+  about: "read one run with the states and results of its steps",
   permission: needs("path", "jobs:read"),
   parameters: [waitParameter, definitionParameter, ...consistencyParameters],
   responses: { 200: { about: "The run", json: runSchema, headers: readResponseHeaders } },
@@ -96,12 +124,12 @@ const stepRoute = route({
   method: "GET",
   path: `${path}/steps/{step}`,
   segments: { step: nameSegment("a step"), id: idAsSent },
-  about: "the jobs and results of one step in the order of its list, page by page",
+  about: "list the jobs of one step of a run, with their results",
   permission: needs("path", "jobs:read"),
   parameters: [...pageParameters, ...consistencyParameters],
   responses: {
     200: {
-      about: "The step, a page of parts, and the cursor of the next one",
+      about: "The state of the step, a page of its jobs in `parts`, and the cursor for the next page",
       json: partsSchema,
       headers: readResponseHeaders,
     },
@@ -145,11 +173,16 @@ const retryRoute = route(
     method: "POST",
     path: `${path}/retry`,
     segments,
-    about: "continue a failed or cancelled run, or repeat a run from a step",
+    about: "continue a failed or cancelled run. With `from`, repeat a step and all steps that depend on it",
     permission: also(needs("path", "jobs:manage"), { steps: needs("body", "jobs:add") }),
     headers: writeHeaders,
     body: jsonOrDefaults(
-      v.strictObject({ from: about("Repeats this step and all that depend on it", v.optional(nameSchema)) }),
+      v.strictObject({
+        from: about(
+          "The name of a step. Synod repeats this step and all steps that depend on it, even if they are done",
+          v.optional(nameSchema),
+        ),
+      }),
     ),
     responses: { 200: stateAfter },
     problems: [...writeCodes, "run-not-found", "step-not-found", "run-conflict", "run-key-reused"],
@@ -169,14 +202,26 @@ const eventRoute = route({
   method: "POST",
   path: `${path}/events/{event}`,
   segments: { ...segments, event: nameSegment("an event") },
-  about: "send an event to a run",
+  about: "send an event to a run, for a step that waits for that event",
   permission: needs("path", "jobs:work"),
   headers: writeHeaders,
   body: withoutRounding(
-    jsonOrDefaults(v.strictObject({ data: v.optional(anyJson, null) }), limits.requests.operationsBodyBytes),
+    jsonOrDefaults(
+      v.strictObject({
+        data: about(
+          "Any JSON value of up to 64 KiB. It becomes the result of the step that waits for the event",
+          v.optional(anyJson, null),
+        ),
+      }),
+      limits.requests.operationsBodyBytes,
+    ),
   ),
   responses: {
-    200: { about: "The run already had this event", json: runChangedSchema, headers: writeResponseHeaders },
+    200: {
+      about: "The run had already received this event with the same data, so nothing has changed",
+      json: runChangedSchema,
+      headers: writeResponseHeaders,
+    },
     201: { ...stateAfter, about: "The event was stored" },
   },
   problems: [...writeCodes, "run-not-found", "step-not-found", "run-conflict"],

@@ -14,31 +14,36 @@ import { timingIn } from "./schedule-timing.ts";
 
 const dataSchema = v.optional(anyJson, null);
 
+const missedMeaning =
+  "What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for " +
+  "the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing for a time that " +
+  `is more than ${limits.jobs.missedAfterMs / 1000} seconds ago`;
+const overlapMeaning =
+  "What happens at a planned time if the schedule's previous job or run has not ended. `allow` starts the new " +
+  "job or run anyway. `skip` starts nothing. `replace` cancels the previous job or run, and starts the new one";
+
 export const scheduleSchema = named(
   "ScheduleSettings",
   v.strictObject({
     cron: about(
-      "A cron pattern with five fields, or a name such as `@daily`",
+      "The planned times at which the schedule starts its job or run. Give a cron pattern with five fields, such " +
+        "as `30 2 * * *`, or a name such as `@daily`",
       v.optional(shortText("a pattern", limits.jobs.cronBytes)),
     ),
     every: about(
-      "The time between two starts, in seconds. Use this field instead of `cron`",
+      "The time between two planned times, in seconds. The intervals count from 1970, so 3600 means each full " +
+        "hour in UTC. Use this field instead of `cron`",
       v.optional(wholeSchema(1, limits.jobs.jobDelaySecondsMax)),
     ),
     zone: about(
       "The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`",
       v.optional(shortText("a time zone", limits.jobs.cronBytes)),
     ),
-    missed: about(
-      `What the schedule does about the planned times that it missed during an outage. \`latest\` starts the newest, \`all\` starts each in order, and \`skip\` starts none that is over ${limits.jobs.missedAfterMs / 1000} seconds late`,
-      v.optional(v.picklist(missedPolicies), "latest"),
-    ),
-    overlap: about(
-      "Applies if the previous job or run has not finished. `allow` starts another, `skip` starts nothing, and `replace` cancels the previous job or run",
-      v.optional(v.picklist(overlapPolicies), "allow"),
-    ),
+    missed: about(missedMeaning, v.optional(v.picklist(missedPolicies), "latest")),
+    overlap: about(overlapMeaning, v.optional(v.picklist(overlapPolicies), "allow")),
     jitter: about(
-      "Delays every start by the same offset, which is below this number of seconds and depends on the schedule's name",
+      "Keeps many schedules from starting at the same moment. Synod derives a fixed delay from the schedule's " +
+        "name, and adds it to every planned time. The delay is less than this many seconds",
       v.optional(wholeSchema(0, limits.jobs.jitterSecondsMax), 0),
     ),
     job: about(
@@ -90,20 +95,41 @@ function targetIn({ job, run }: Sent): ScheduleTarget {
 const orderFields = { group: v.optional(v.string()), priority: integer };
 
 const targetFields = {
-  job: v.optional(fields({ queue: v.string(), data: anyJson, ...orderFields, attempts: v.optional(integer) })),
-  run: v.optional(fields({ workflow: v.string(), input: anyJson, ...orderFields })),
+  job: about(
+    "The job that the schedule adds at each planned time. A schedule has either `job` or `run`",
+    v.optional(fields({ queue: v.string(), data: anyJson, ...orderFields, attempts: v.optional(integer) })),
+  ),
+  run: about(
+    "The run that the schedule starts at each planned time. A schedule has either `job` or `run`",
+    v.optional(fields({ workflow: v.string(), input: anyJson, ...orderFields })),
+  ),
 };
 
 export const settingsFields = {
-  schedule: v.string(),
-  cron: about("With `every`: such as `@every 90s`", v.string()),
-  every: v.optional(seconds),
-  zone: v.string(),
-  missed: v.picklist(missedPolicies),
-  overlap: v.picklist(overlapPolicies),
-  jitter: seconds,
-  offset: about("The part of `jitter` by which each start is later", v.optional(v.number())),
-  paused: v.boolean(),
+  schedule: about("The name of the schedule", v.string()),
+  cron: about(
+    "The cron pattern of the planned times. If you set `every` instead, the pattern shows that interval, as in " +
+      "`@every 90s`",
+    v.string(),
+  ),
+  every: about(
+    "The time between two planned times, in seconds. Present only if the schedule uses an interval",
+    v.optional(seconds),
+  ),
+  zone: about("The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`", v.string()),
+  missed: about(missedMeaning, v.picklist(missedPolicies)),
+  overlap: about(overlapMeaning, v.picklist(overlapPolicies)),
+  jitter: about(
+    "The upper limit, in seconds, of the fixed delay that Synod adds to every planned time. `offset` shows the " +
+      "actual delay",
+    seconds,
+  ),
+  offset: about(
+    "The delay that Synod adds to every planned time, in seconds. Synod derives it from `jitter` and the " +
+      "schedule's name. Absent if `jitter` is 0",
+    v.optional(v.number()),
+  ),
+  paused: about("True if the schedule is paused, so that it starts nothing at its planned times", v.boolean()),
   ...targetFields,
 };
 
@@ -111,18 +137,36 @@ const reasonSchema = v.picklist(["missed", "overlap", "queue-full", "workflow-no
 
 export const scheduleFields = {
   ...settingsFields,
-  started: integer,
-  skipped: integer,
-  last: about("The last job or run", v.optional(fields({ at: v.string(), id: v.string() }))),
-  lastSkipped: v.optional(fields({ at: v.string(), reason: reasonSchema })),
+  started: about("The number of jobs or runs that the schedule has started", integer),
+  skipped: about(
+    "The number of planned times at which the schedule started nothing, for example because of `overlap`. Times " +
+      "that passed during an outage or a pause do not count",
+    integer,
+  ),
+  last: about(
+    "The last job or run that the schedule started. `at` is its planned time in UTC, such as " +
+      "`2027-01-01T01:30:00Z`. If you started it by hand, `at` is the time of that request",
+    v.optional(fields({ at: v.string(), id: v.string() })),
+  ),
+  lastSkipped: about(
+    "The last time that the schedule skipped a job or run. `at` is the planned time in UTC, and `reason` says " +
+      "why nothing started",
+    v.optional(fields({ at: v.string(), reason: reasonSchema })),
+  ),
 };
 
 export const previewFields = {
   next: about(
-    "The next planned times, in UTC and in the schedule's zone",
+    "The next planned times. `at` is the time in UTC, and `local` is the same time in the schedule's zone. " +
+      "`note` is present if daylight saving time skips or repeats the local time. The list is empty while the " +
+      "schedule is paused",
     v.array(fields({ at: v.string(), local: v.string(), note: v.optional(v.string()) })),
   ),
-  warning: v.optional(v.string()),
+  warning: about(
+    "Present if the cron pattern may not do what you expect, for example because daylight saving time skips one " +
+      "of its times",
+    v.optional(v.string()),
+  ),
 };
 
 export function settingsToJson(

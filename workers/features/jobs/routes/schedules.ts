@@ -5,7 +5,7 @@ import { previewOf } from "../../../../src/planning/preview.ts";
 import type { ScheduleCommand } from "../../../../src/store/jobs/schedules/commands.ts";
 import { scheduleCodec, scheduleKey, schedulesPrefix } from "../../../../src/store/jobs/schedules/record.ts";
 import { jsonBody, jsonOrDefaults } from "../../../http/bodies/bodies.ts";
-import { about, cursorField, fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
+import { about, cursorField, fields, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { wholeParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
@@ -43,7 +43,7 @@ const segments = { schedule: resourceSegment("a schedule") };
 const previewedTimes = 5;
 const nextParameter = wholeParameter(
   "next",
-  `Planned times to show; by default ${previewedTimes}`,
+  `How many of the next planned times the response lists. By default ${previewedTimes}`,
   0,
   limits.jobs.plannedAtOnce,
 );
@@ -55,7 +55,12 @@ const pageSchema = named(
 const detailsSchema = named("Schedule", fields({ ...scheduleFields, ...previewFields, revision: revisionField }));
 const storedSchema = named(
   "ScheduleStored",
-  fields({ ...settingsFields, started: v.optional(integer), skipped: v.optional(integer), ...previewFields }),
+  fields({
+    ...settingsFields,
+    started: v.optional(scheduleFields.started),
+    skipped: v.optional(scheduleFields.skipped),
+    ...previewFields,
+  }),
 );
 
 /** The permission of the routes that make a schedule start jobs or runs. */
@@ -66,12 +71,12 @@ const listRoute = route(
     id: "listSchedules",
     method: "GET",
     path: "/schedules",
-    about: "the schedules, page by page",
+    about: "list the schedules",
     permission: needs("visible", "jobs:read"),
     parameters: [...pageParameters, ...consistencyParameters],
     responses: {
       200: {
-        about: "A page of schedules, and the cursor of the next one",
+        about: "A page of schedules, and the cursor for the next page",
         json: pageSchema,
         headers: readResponseHeaders,
       },
@@ -109,7 +114,7 @@ const showRoute = route({
   method: "GET",
   path,
   segments,
-  about: "one schedule with its last job and its next planned times",
+  about: "read one schedule, with the last job or run that it started, and its next planned times",
   permission: needs("path", "jobs:read"),
   parameters: [nextParameter, ...consistencyParameters],
   responses: { 200: { about: "The schedule", json: detailsSchema, headers: readResponseHeaders } },
@@ -141,13 +146,19 @@ const setRoute = route(
     method: "PUT",
     path,
     segments,
-    about: "start a job or a run at the times of a cron pattern, or at an interval",
+    about:
+      "create or replace a schedule, which starts a job or a run at the times of a cron pattern, or at a fixed " +
+      "interval",
     permission: starting,
     headers: writeHeaders,
     body: withoutRounding(jsonBody(scheduleSchema, limits.requests.operationsBodyBytes)),
     responses: {
-      200: { about: "The schedule existed", json: storedSchema, headers: writeResponseHeaders },
-      201: { about: "The schedule is new", json: storedSchema, headers: writeResponseHeaders },
+      200: {
+        about: "The schedule already existed, and now has these settings",
+        json: storedSchema,
+        headers: writeResponseHeaders,
+      },
+      201: { about: "The schedule was created", json: storedSchema, headers: writeResponseHeaders },
     },
     problems: [...writeCodes, "workflow-not-found"],
     example: {
@@ -180,7 +191,7 @@ const deleteRoute = route({
   method: "DELETE",
   path,
   segments,
-  about: "delete a schedule; jobs that it has started go on",
+  about: "delete a schedule. Jobs and runs that it has already started continue",
   permission: needs("path", "jobs:manage"),
   headers: writeHeaders,
   responses: {
@@ -200,7 +211,13 @@ const deleteRoute = route({
 });
 
 const noFields = jsonOrDefaults(v.strictObject({}));
-const pausedSchema = named("SchedulePaused", fields({ schedule: v.string(), paused: v.boolean() }));
+const pausedSchema = named(
+  "SchedulePaused",
+  fields({
+    schedule: about("The name of the schedule", v.string()),
+    paused: about("True if the schedule is now paused", v.boolean()),
+  }),
+);
 
 const pausingRoute = (verb: "pause" | "resume", purpose: string) =>
   route(
@@ -228,12 +245,19 @@ const pausingRoute = (verb: "pause" | "resume", purpose: string) =>
     verb === "resume" ? () => needsOfTarget : undefined,
   );
 
-const pauseRoute = pausingRoute("pause", "let planned times pass without a start");
-const resumeRoute = pausingRoute("resume", "continue a paused schedule with its next planned time");
+const pauseRoute = pausingRoute("pause", "pause a schedule, so that it starts nothing at its planned times");
+const resumeRoute = pausingRoute(
+  "resume",
+  "resume a paused schedule. Synod starts nothing for the planned times that passed during the pause",
+);
 
 const startedSchema = named(
   "ScheduleStarted",
-  fields({ schedule: v.string(), kind: v.picklist(["job", "run"]), id: about("Of the job or run", v.string()) }),
+  fields({
+    schedule: about("The name of the schedule", v.string()),
+    kind: about("Whether the schedule has added a job, or has started a run of a workflow", v.picklist(["job", "run"])),
+    id: about("The id of the new job or run", v.string()),
+  }),
 );
 
 const startRoute = route(
@@ -242,7 +266,7 @@ const startRoute = route(
     method: "POST",
     path: `${path}/start`,
     segments,
-    about: "start the job or run of a schedule now, also while it is paused",
+    about: "start the job or run of a schedule now, even if the schedule is paused",
     permission: starting,
     headers: writeHeaders,
     body: noFields,

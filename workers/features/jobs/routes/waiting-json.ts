@@ -8,18 +8,40 @@ const optionalText = (meaning: string) => about(meaning, v.optional(v.string()))
 const waitingSchema = named(
   "Waiting",
   fields({
-    reason: about("The kind of cause. Later versions may add kinds", v.picklist(waitReasons)),
-    message: about("The cause in words, for people", v.string()),
-    stalled: about("The wait will not end until a person acts", v.optional(v.literal(true))),
-    since: about("No worker has asked for a job since then, in ms since 1970", v.optional(integer)),
-    until: about("When this wait ends, in ms since 1970", v.optional(integer)),
-    queue: optionalText("The queue in which the job waits"),
-    job: optionalText("The id of the job that is waited for"),
-    step: optionalText("The step of the run that waits"),
-    event: optionalText("The event that the step waits for"),
-    group: optionalText("The group that is at a limit"),
-    error: optionalText("The first line of the last error, up to 200 characters"),
+    reason: about(
+      "The reason for the wait, as a code for programs. Later versions of Synod may add further codes",
+      v.picklist(waitReasons),
+    ),
+    message: about(
+      "The reason for the wait, as a sentence for people. The wording may change between versions of Synod",
+      v.string(),
+    ),
+    stalled: about(
+      "Present if the wait will not end until a person acts, for example by resuming the queue or starting a worker",
+      v.optional(v.literal(true)),
+    ),
+    since: about(
+      "A time in milliseconds since 1970. No worker has requested a job from the queue after this time",
+      v.optional(integer),
+    ),
+    until: about(
+      "When the wait ends, in milliseconds since 1970. If a step waits for an event, the step fails at this time " +
+        "unless the event has arrived",
+      v.optional(integer),
+    ),
+    queue: optionalText("The name of the queue in which the job waits"),
+    job: optionalText("The id of the job that causes the wait, such as a job that is pausing after a failed attempt"),
+    step: optionalText("The name of the waiting step, if a run or one of its steps waits"),
+    event: optionalText("The name of the event that the step waits for"),
+    group: optionalText("With the reason `group`, the name of the group whose jobs have to wait"),
+    error: optionalText(
+      "The last error of the job, or of the queue's push URL. Only the first line is shown, shortened to 200 " +
+        "characters",
+    ),
   }),
 );
 
-export const waitingField = about("Why it waits", v.optional(waitingSchema));
+export const waitingField = about(
+  "The reason why this job, queue, run or step is waiting. Absent if nothing is waiting",
+  v.optional(waitingSchema),
+);

@@ -38,7 +38,8 @@ export const stepSchema = named(
     queue: about("The step runs as a job in this queue", v.optional(nameSchema)),
     attempts: attemptsSchema,
     each: about(
-      "The step runs one job for each element of the list at this path, such as `input.files`. A number N at the path stands for the list 0 to N - 1",
+      "The step runs one job for each element of the list at this path, such as `input.files`. If the value at " +
+        "the path is a number, such as 3, the step uses the list `[0, 1, 2]`",
       v.optional(pathSchema),
     ),
     chunk: about(
@@ -46,31 +47,41 @@ export const stepSchema = named(
       v.optional(wholeSchema(1, limits.jobs.chunkElements)),
     ),
     tolerate: about(
-      "With `each`, this many jobs may fail without failing the step. By default `0`",
+      "With `each`, up to this many jobs may end as `dead` or `cancelled` without failing the step. By default `0`",
       v.optional(wholeSchema(0, limits.jobs.stepParts)),
     ),
     concurrency: about(
-      `With \`each\`, at most this many of the step's jobs wait or run at the same time. By default \`${limits.jobs.openParts}\``,
+      "With `each`, at most this many of the step's jobs wait or run at the same time. By default " +
+        `\`${limits.jobs.openParts}\``,
       v.optional(wholeSchema(1, limits.jobs.openParts)),
     ),
     key: about(
-      "With `each`, elements that have the same value in the field of this name share one job",
+      "With `each`, the name of a field of the elements, such as `url`. Elements that have the same value in " +
+        "that field share one job",
       v.optional(shortText("a field's name", limits.jobs.jobKeyBytes)),
     ),
-    event: about("The step waits for the event of this name", v.optional(nameSchema)),
+    event: about("The step waits until you send the run an event with this name", v.optional(nameSchema)),
     within: about(
       "With `event`, the step fails if the event has not arrived after this many seconds",
       v.optional(secondsSchema),
     ),
     sleep: about("The step waits for this many seconds", v.optional(secondsSchema)),
-    until: about("The step waits until the time at a path, such as `input.publishAt`", v.optional(pathSchema)),
-    if: about("The step is skipped if the value at this path is missing, null or false", v.optional(pathSchema)),
+    until: about(
+      "The step waits until the time at this path, such as `input.publishAt`. The time must include its offset " +
+        "from UTC, as in `2027-03-28T09:00:00+02:00`",
+      v.optional(pathSchema),
+    ),
+    if: about(
+      "A path, such as `review.approved`. The step is skipped if the value at this path is missing, null or false",
+      v.optional(pathSchema),
+    ),
     unless: about(
-      "The step is skipped if the value at this path exists, and is neither null nor false",
+      "The opposite of `if`. The step runs only if the value at this path is missing, null or false",
       v.optional(pathSchema),
     ),
     equals: about(
-      "With this field, `if` and `unless` test whether the value at their path equals this JSON value",
+      "A JSON value to compare with the value at the path in `if` or `unless`. With `if`, the step then runs " +
+        "only if the two values are equal. With `unless`, it runs only if they differ",
       v.optional(anyJson),
     ),
     onFailure: about(
@@ -81,10 +92,14 @@ export const stepSchema = named(
 );
 type SentStep = v.InferOutput<typeof stepSchema>;
 
-export const deadlineSchema = about("Seconds until a run that has not ended fails", v.optional(secondsSchema));
+export const deadlineSchema = about(
+  "A run fails if it has not ended this many seconds after its start. A deadline that you give when you start a " +
+    "run replaces the deadline of the workflow",
+  v.optional(secondsSchema),
+);
 
 export const workflowSchema = v.strictObject({
-  steps: recordSchema(stepNameSchema, stepSchema),
+  steps: about("The definition of each step, by the step's name", recordSchema(stepNameSchema, stepSchema)),
   deadline: deadlineSchema,
 });
 

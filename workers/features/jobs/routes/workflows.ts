@@ -6,7 +6,7 @@ import { readWorkflow } from "../../../../src/store/jobs/workflows/definition.ts
 import { runCountsKey, runId, workflowKey, workflowsPrefix } from "../../../../src/store/jobs/workflows/keys.ts";
 import { countsForm, runStates } from "../../../../src/store/jobs/workflows/record.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
-import { anyJson, cursorField, fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
+import { about, anyJson, cursorField, fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { foreignCursor } from "../../../http/routing/cursors.ts";
 import { choiceParameter, invalidQuery, textParameter } from "../../../http/routing/parameters.ts";
@@ -50,12 +50,18 @@ const path = "/workflows/{workflow}";
 const segments = { workflow: resourceSegment("a workflow") };
 const stateParameter = choiceParameter(
   "state",
-  "Only runs in this state; without `key`, `running` by default",
+  "Lists only the runs in this state. If you give neither `state` nor `key`, Synod lists the runs that are `running`",
   runStates,
 );
-const keyParameter = textParameter("key", "Only the run that has this key", limits.jobs.jobKeyBytes);
+const keyParameter = textParameter("key", "Returns only the run that has this key", limits.jobs.jobKeyBytes);
 
-const versionFields = { workflow: v.string(), version: integer };
+const versionFields = {
+  workflow: about("The name of the workflow", v.string()),
+  version: about(
+    "The current version of the workflow. It starts at 1, and grows by 1 each time you store a changed definition",
+    integer,
+  ),
+};
 const versionSchema = named("WorkflowVersion", fields(versionFields));
 const pageSchema = named(
   "WorkflowPage",
@@ -65,9 +71,12 @@ const responseSchema = named(
   "Workflow",
   fields({
     ...versionFields,
-    steps: v.record(v.string(), stepSchema),
+    steps: about("The definition of each step, by the step's name", v.record(v.string(), stepSchema)),
     deadline: deadlineSchema,
-    runs: fields({ running: integer, done: integer, failed: integer, cancelled: integer }),
+    runs: about(
+      "The number of the workflow's runs in each state",
+      fields({ running: integer, done: integer, failed: integer, cancelled: integer }),
+    ),
     revision: revisionField,
   }),
 );
@@ -77,7 +86,15 @@ const runsSchema = named(
 );
 const startSchema = named(
   "RunRequest",
-  v.strictObject({ input: v.optional(anyJson, null), key: keySchema, ...orderSchemas, deadline: deadlineSchema }),
+  v.strictObject({
+    input: about(
+      "The input of the run, as any JSON value of up to 64 KiB. The jobs of the run get it as `data.input`",
+      v.optional(anyJson, null),
+    ),
+    key: keySchema,
+    ...orderSchemas,
+    deadline: deadlineSchema,
+  }),
 );
 
 const listRoute = route(
@@ -85,12 +102,12 @@ const listRoute = route(
     id: "listWorkflows",
     method: "GET",
     path: "/workflows",
-    about: "the workflows with their versions, page by page",
+    about: "list the workflows with their current versions",
     permission: needs("visible", "jobs:read"),
     parameters: [...pageParameters, ...consistencyParameters],
     responses: {
       200: {
-        about: "A page of workflows, and the cursor of the next one",
+        about: "A page of workflows, and the cursor for the next page",
         json: pageSchema,
         headers: readResponseHeaders,
       },
@@ -111,10 +128,12 @@ const showRoute = route({
   method: "GET",
   path,
   segments,
-  about: "the steps of a workflow, and its runs by state",
+  about: "read the steps of a workflow, and its number of runs in each state",
   permission: needs("path", "jobs:read"),
   parameters: consistencyParameters,
-  responses: { 200: { about: "The newest version", json: responseSchema, headers: readResponseHeaders } },
+  responses: {
+    200: { about: "The current version of the workflow", json: responseSchema, headers: readResponseHeaders },
+  },
   problems: [...readCodes, "workflow-not-found"],
   example: {
     after: ["setWorkflow"],
@@ -136,17 +155,21 @@ const setRoute = route(
     method: "PUT",
     path,
     segments,
-    about: "define a workflow; runs that have started keep their version",
+    about: "create or change a workflow. Runs that have already started keep the old definition",
     permission: also(needs("path", "jobs:manage"), { steps: needs("body", "jobs:add", "jobs:read") }),
     headers: writeHeaders,
     body: withoutRounding(jsonBody(workflowSchema)),
     responses: {
       200: {
-        about: "The workflow existed. Other steps make a new version",
+        about: "The workflow already existed. If the definition has changed, the workflow now has a new version",
         json: versionSchema,
         headers: writeResponseHeaders,
       },
-      201: { about: "The first version", json: versionSchema, headers: writeResponseHeaders },
+      201: {
+        about: "The workflow was created, and has the version 1",
+        json: versionSchema,
+        headers: writeResponseHeaders,
+      },
     },
     problems: writeCodes,
     example: {
@@ -166,7 +189,7 @@ const deleteRoute = route({
   method: "DELETE",
   path,
   segments,
-  about: "delete a workflow; runs that have started go on",
+  about: "delete a workflow. Runs that have already started continue",
   permission: needs("path", "jobs:manage"),
   headers: writeHeaders,
   responses: {
@@ -196,7 +219,11 @@ const startRoute = route(
     headers: writeHeaders,
     body: withoutRounding(jsonBody(startSchema, limits.requests.operationsBodyBytes)),
     responses: {
-      200: { about: "The workflow already had this run", json: runChangedSchema, headers: writeResponseHeaders },
+      200: {
+        about: "Synod started no run, because the workflow already had the same run under this `key`",
+        json: runChangedSchema,
+        headers: writeResponseHeaders,
+      },
       201: { about: "The run was started", json: runChangedSchema, headers: writeResponseHeaders },
     },
     problems: [...writeCodes, "workflow-not-found", "run-key-reused", "queue-full"],
@@ -216,11 +243,11 @@ const runsRoute = route({
   method: "GET",
   path: `${path}/runs`,
   segments,
-  about: "the runs of a workflow by state, page by page, or the run with a key",
+  about: "list the runs of a workflow that are in one state, or find a run by its key",
   permission: needs("path", "jobs:read"),
   parameters: [stateParameter, keyParameter, orderParameter, ...pageParameters, ...consistencyParameters],
   responses: {
-    200: { about: "A page of runs, and the cursor of the next one", json: runsSchema, headers: readResponseHeaders },
+    200: { about: "A page of runs, and the cursor for the next page", json: runsSchema, headers: readResponseHeaders },
   },
   problems: [...readCodes, "invalid-cursor"],
   example: {

@@ -22,11 +22,11 @@ const { nameBytes, permits, perSeconds } = limits.rateLimits;
 const path = "/limits/{+name}";
 const segments = { name: nameSegment };
 
-const limitParameter = wholeParameter("limit", `${meanings.limit}; required`, 1, permits);
+const limitParameter = wholeParameter("limit", `${meanings.limit}. This parameter is required`, 1, permits);
 const costParameter = wholeParameter("cost", meanings.cost, 1, permits);
 const perParameter: Parameter<number> = {
   name: "per",
-  about: `${meanings.per}; required`,
+  about: `${meanings.per}. This parameter is required`,
   schema: { type: "number", minimum: 0.001, maximum: perSeconds },
   read(bytes) {
     const per = Number(textOf(bytes));
@@ -40,11 +40,15 @@ const peekRoute = route({
   method: "GET",
   path,
   segments,
-  about: "whether a call would be allowed, without taking permits",
+  about: "check whether a call would be allowed, without taking permits",
   permission: needs("path", "limits:read"),
   parameters: [limitParameter, perParameter, costParameter, ...consistencyParameters],
   responses: {
-    200: { about: "The permits", json: named("LimitStanding", fields(standingFields)), headers: readResponseHeaders },
+    200: {
+      about: "Whether a call would be allowed, and how many permits are left",
+      json: named("LimitStanding", fields(standingFields)),
+      headers: readResponseHeaders,
+    },
   },
   problems: readCodes,
   example: {
@@ -64,8 +68,10 @@ const resetRoute = route({
   headers: writeHeaders,
   responses: {
     200: {
-      about: "The name is idle",
-      json: fields({ reset: about("False if the name was idle already", v.boolean()) }),
+      about: "All permits of the rate limit are available",
+      json: fields({
+        reset: about("False if all permits were already available, so that there was nothing to reset", v.boolean()),
+      }),
       headers: writeResponseHeaders,
     },
   },
@@ -73,19 +79,31 @@ const resetRoute = route({
   example: { after: ["takeLimit"], url: "/limits/login/ada", status: 200, response: { reset: true } },
 });
 
-const prefixParameter = textParameter("prefix", "Names that begin with this text; by default all", nameBytes);
+const prefixParameter = textParameter(
+  "prefix",
+  "Lists only the rate limits whose names begin with this text",
+  nameBytes,
+);
 const pageParameter = wholeParameter(
   "limit",
-  "The most names in one page; by default 100",
+  "The maximum number of rate limits in one page. By default 100",
   1,
   limits.requests.pageKeys,
 );
 const cursorParameter = nameCursorParameter((after) => (after.length > nameBytes ? null : textOf(bytesOf(after))));
 const listedSchema = fields({
-  name: v.string(),
-  limit: about("That of the last allowed call, like `per`", integer),
-  per: seconds,
+  name: about("The name of the rate limit", v.string()),
+  limit: about(
+    "The maximum number of permits in any interval of `per` seconds, as the last allowed call specified it",
+    integer,
+  ),
+  per: about("The length of the interval in seconds, as the last allowed call specified it", seconds),
   ...standingFields,
+  allowed: about("True if at least one permit is available", standingFields.allowed),
+  retryAfter: about(
+    "The time in seconds until a permit is available, rounded up. It is 0 if one is available now",
+    integer,
+  ),
 });
 
 const listRoute = route(
@@ -93,12 +111,12 @@ const listRoute = route(
     id: "listLimits",
     method: "GET",
     path: "/limits",
-    about: "the names of rate limits that are in use",
+    about: "list the rate limits that have permits in use",
     permission: needs("query", "limits:read"),
     parameters: [prefixParameter, pageParameter, cursorParameter, ...consistencyParameters],
     responses: {
       200: {
-        about: "One page, by name. It may be empty and still have a cursor",
+        about: "A page of rate limits, sorted by name. Even an empty page may have a cursor for a further page",
         json: named("LimitPage", fields({ limits: v.array(listedSchema), cursor: cursorField })),
         headers: readResponseHeaders,
       },

@@ -15,7 +15,9 @@ const { nameBytes, permits, perSeconds } = limits.rateLimits;
 export const nameRule = `is text of 1 to ${nameBytes} bytes, none of them zero`;
 
 export const nameSegment = {
-  about: `The limit's name, such as \`login/ada\`. It ${nameRule}`,
+  about:
+    `The name of the rate limit, such as \`login/ada\`. It is any text of 1 to ${nameBytes} bytes without a zero ` +
+    "byte",
   read(rest: string): string {
     const name = textOf(pathBytes(rest));
     if (isLimitName(name)) return name;
@@ -25,9 +27,11 @@ export const nameSegment = {
 };
 
 export const meanings = {
-  limit: "The most permits in any interval of `per` seconds",
-  per: "The length of the interval, in seconds",
-  cost: "The permits that this call needs; by default 1",
+  limit:
+    "The maximum number of permits that calls may take in any interval of `per` seconds. A permit is the right " +
+    "to do the limited action once",
+  per: "The length of the interval in which calls may take at most `limit` permits, in seconds",
+  cost: "The number of permits that this call needs. By default 1",
 };
 
 export const perRule = `must be a number of seconds from 0.001 to ${perSeconds}`;
@@ -38,7 +42,8 @@ export const takeFields = {
   per: about(meanings.per, perSchema),
   cost: about(meanings.cost, v.optional(wholeSchema(1, permits))),
   reserve: about(
-    "Takes up to this many permits in all, so that the caller can hand out the rest",
+    "Makes the call take up to this many permits, including its `cost`. Your client can use the extra permits " +
+      "for later calls, without further requests to Synod",
     v.optional(wholeSchema(1, permits)),
   ),
 };
@@ -58,17 +63,36 @@ export function takeOf(name: string, json: TakeJson, key: string | null): Take {
 }
 
 export const standingFields = {
-  allowed: v.boolean(),
-  remaining: about("The permits that are left", integer),
-  retryAfter: about("Seconds until `cost` permits are available, rounded up. 0 if the call is allowed", integer),
-  retryAfterMs: about("The same time in ms", integer),
-  resetAfterMs: about("The ms until all permits are available", integer),
+  allowed: about(
+    "True if as many permits as the call's `cost` were available. A `POST` request has then taken them. A `GET` " +
+      "request takes no permits",
+    v.boolean(),
+  ),
+  remaining: about("The number of permits that are still available", integer),
+  retryAfter: about(
+    "The time in seconds until as many permits as the call's `cost` are available, rounded up. It is 0 if the " +
+      "call is allowed",
+    integer,
+  ),
+  retryAfterMs: about("The same time as `retryAfter`, but in milliseconds", integer),
+  resetAfterMs: about(
+    "The time in milliseconds until all permits are available again, if no further call takes any",
+    integer,
+  ),
 };
 
 export const takenFields = {
   ...standingFields,
-  reserved: about("With `reserve`: the permits that were taken besides `cost`", v.optional(integer)),
-  reservedMs: about("They may be handed out for this many ms after the request was first sent", v.optional(integer)),
+  reserved: about(
+    "The number of extra permits that the call took besides its `cost`. Present only if the request has " +
+      "`reserve`, and got at least one extra permit",
+    v.optional(integer),
+  ),
+  reservedMs: about(
+    "How long your client may use the permits in `reserved`, in milliseconds. Count from the moment at which the " +
+      "client first sent the request",
+    v.optional(integer),
+  ),
 };
 
 export const standingToJson = ({ remaining, retryAfterMs, resetAfterMs }: Standing) => ({

@@ -23,12 +23,17 @@ const takeRoute = route({
   method: "POST",
   path: "/limits/{+name}",
   segments: { name: nameSegment },
-  about: "take permits of a rate limit, if enough are left",
+  about: "take permits from a rate limit, if enough are left. A permit is the right to do the limited action once",
   permission: needs("path", "limits:write"),
   headers: ["Idempotency-Key"],
   precheck: idempotencyKey,
   body: jsonBody(named("LimitRequest", v.strictObject(takeFields))),
-  responses: { 200: { about: "Whether the call is allowed", json: named("LimitTaken", fields(takenFields)) } },
+  responses: {
+    200: {
+      about: "The field `allowed` says whether the call got its permits. A refused call also gets the status 200",
+      json: named("LimitTaken", fields(takenFields)),
+    },
+  },
   problems: writeCodes,
   example: { url: "/limits/login/ada", body: { limit: 5, per: 60 }, status: 200, response: allowed },
 });
@@ -41,7 +46,8 @@ const callSchema = v.strictObject({
   ),
   ...takeFields,
   idempotencyKey: about(
-    "Like the header `Idempotency-Key`, for this call",
+    "A unique text for this call, like the header `Idempotency-Key`. If you retry the call with the same text " +
+      "within 15 seconds, the retry gets the first result, and takes no further permits",
     v.optional(v.pipe(v.string(), v.check(isKeyText, `must have ${keyText}`))),
   ),
 });
@@ -60,7 +66,7 @@ const takeManyRoute = route(
     id: "takeLimits",
     method: "POST",
     path: "/limits",
-    about: "up to 1,000 independent calls of rate limits in one request",
+    about: "take permits for up to 1,000 calls in one request. Synod allows or refuses each call separately",
     permission: needs("body", "limits:write"),
     body: jsonBody(v.strictObject({ calls: callsSchema }), limits.requests.keysBodyBytes),
     responses: {
