@@ -11,12 +11,19 @@ const code = (text: unknown): string => `\`${String(text)}\``;
 const sentences = (...parts: readonly (string | undefined)[]): string =>
   parts.filter((one) => (one ?? "") !== "").join(". ");
 
+/** Such as "a, b or c". */
+const listed = (items: readonly string[], type: Intl.ListFormatType): string =>
+  new Intl.ListFormat("en-GB", { type }).format(items);
+
+const choiceOf = (choices: readonly unknown[]): string => `The value is ${listed(choices.map(code), "disjunction")}`;
+
 /** The values of a field or parameter, unless only their type is known. */
-function valuesOf({ enum: choices, minimum, maximum = Number.MAX_SAFE_INTEGER, items }: JsonSchema): string {
+function valuesOf({ type, enum: choices, minimum, maximum = Number.MAX_SAFE_INTEGER, items }: JsonSchema): string {
   if (items !== undefined) return valuesOf(items);
-  if (choices !== undefined) return choices.map(code).join(", ");
+  if (choices !== undefined) return choiceOf(choices);
   if (minimum === undefined || maximum === Number.MAX_SAFE_INTEGER) return "";
-  return `${minimum.toLocaleString("en")} to ${maximum.toLocaleString("en")}`;
+  const kind = type === "integer" ? "An integer" : "A number";
+  return `${kind} from ${minimum.toLocaleString("en")} to ${maximum.toLocaleString("en")}`;
 }
 
 /** The summary, and the conflicts that are particular to the route. The page states the usual responses once. */
@@ -24,7 +31,9 @@ function purposeOf({ summary, responses }: Operation): string {
   const conflicts = [responses["409"], responses["422"]]
     .flatMap((response) => response?.description.split(", ") ?? [])
     .filter((one) => !/out-of-order|idempotency-key-reused/.test(one));
-  return conflicts.length === 0 ? summary : `${summary} (${conflicts.join(", ")})`;
+  if (conflicts.length === 0) return summary;
+  const start = conflicts.length === 1 ? "One possible error is" : "Possible errors include";
+  return `${summary}. (${start} ${listed(conflicts, "conjunction")}.)`;
 }
 
 /** Rows of a name and its meaning. Names with the same meaning share a row. */
@@ -50,11 +59,22 @@ function queryTable(document: ApiDocument, [id]: readonly string[]): Table {
     return [
       [
         code(one.name),
-        sentences(valuesOf(one.schema), one.description, one.schema.type === "array" ? "Repeatable" : ""),
+        sentences(
+          valuesOf(one.schema),
+          one.description,
+          one.schema.type === "array" ? "You can repeat this parameter" : "",
+        ),
       ],
     ];
   });
   return [["Parameter", "Meaning"], ...rows];
+}
+
+/** Says which kinds have a field, and whether they require it. @param kinds empty if all kinds have the field. */
+function presenceOf(kinds: readonly unknown[], isRequired: boolean): string {
+  if (kinds.length === 0) return isRequired ? "Required" : "";
+  const only = `Only for the ${kinds.length === 1 ? "kind" : "kinds"} ${listed(kinds.map(code), "conjunction")}`;
+  return isRequired ? `${only}, where it is required` : only;
 }
 
 /** The fields of a schema. For a schema with several kinds, the table states the kinds that have each field. */
@@ -62,18 +82,16 @@ function fieldsTable({ components }: ApiDocument, [name = ""]: readonly string[]
   const schema = components.schemas[name] ?? {};
   const kinds = schema.oneOf ?? [schema];
   const names = new Set(kinds.flatMap(({ properties = {} }) => Object.keys(properties)));
-  const kindOf = ({ properties }: JsonSchema): string => code(properties?.["kind"]?.const);
+  const kindOf = ({ properties }: JsonSchema): unknown => properties?.["kind"]?.const;
   const isRequest = kinds[0]?.additionalProperties === false;
   const rows = [...names].map((field) => {
     const owners = kinds.filter(({ properties = {} }) => field in properties);
     const { properties = {}, required = [] } = owners[0] ?? {};
     const found = properties[field] ?? {};
-    const values = field === "kind" ? kinds.map(kindOf).join(", ") : valuesOf(found);
-    const limited = owners.length < kinds.length ? `For ${owners.map(kindOf).join(", ")}` : "";
-    return [
-      code(field),
-      sentences(isRequest && required.includes(field) ? "Required" : "", limited, values, found.description),
-    ];
+    const values = field === "kind" ? choiceOf(kinds.map(kindOf)) : valuesOf(found);
+    const limitedTo = owners.length < kinds.length ? owners.map(kindOf) : [];
+    const presence = presenceOf(limitedTo, isRequest && required.includes(field));
+    return [code(field), sentences(presence, values, found.description)];
   });
   return [["Field", "Meaning"], ...merged(rows)];
 }

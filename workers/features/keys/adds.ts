@@ -11,10 +11,22 @@ export const addSchema = named(
   v.strictObject({
     key: v.string(),
     keyEncoding: encodingSchema,
-    by: about("Added to the key's integer. A missing key counts as 0", counterSchema),
-    min: about("A lower sum is refused with `out-of-bounds`", v.optional(counterSchema)),
-    max: about("A higher sum is refused with `out-of-bounds`", v.optional(counterSchema)),
-    lease: about("Ties the key to this lease. Default: the key keeps its lease", v.optional(v.string())),
+    by: about(
+      "The integer to add to the key's value. It can be negative. A key that does not exist counts as 0",
+      counterSchema,
+    ),
+    min: about(
+      "The lowest result that is allowed. If the result would be lower, the `add` fails with `out-of-bounds`",
+      v.optional(counterSchema),
+    ),
+    max: about(
+      "The highest result that is allowed. If the result would be higher, the `add` fails with `out-of-bounds`",
+      v.optional(counterSchema),
+    ),
+    lease: about(
+      "The id of a lease to which the key is attached. Without this field, the key keeps its current lease",
+      v.optional(v.string()),
+    ),
   }),
 );
 

@@ -11,13 +11,16 @@ export const keyFields = { key: v.string(), keyEncoding: base64Mark("key") };
 
 export const entryFields = {
   ...keyFields,
-  value: about("Missing with `keysOnly`", v.optional(v.string())),
+  value: about("The key's value. It is absent if the request has `keysOnly`", v.optional(v.string())),
   encoding: base64Mark("value"),
-  size: about("Of the value in bytes, in `GET /kv` with `keysOnly`", v.optional(integer)),
-  createRevision: integer,
+  size: about(
+    "The size of the value in bytes. It is present only in the response to `GET /kv` with `keysOnly=true`",
+    v.optional(integer),
+  ),
+  createRevision: about("The revision that created the key", integer),
   modRevision: about("The revision that last changed the key", integer),
-  version: about("The number of writes since the key was created", integer),
-  lease: v.optional(v.string()),
+  version: about("The number of writes to the key, counting the write that created it", integer),
+  lease: about("The id of the lease to which the key is attached, if it has one", v.optional(v.string())),
 };
 export const entrySchema = named("Entry", fields(entryFields));
 
@@ -25,11 +28,11 @@ export const putFields = {
   ...keyFields,
   revision: revisionField,
   version: entryFields.version,
-  createRevision: integer,
+  createRevision: entryFields.createRevision,
 };
 export const deletionFields = {
   ...keyFields,
-  deleted: about("Whether the key existed", v.boolean()),
+  deleted: about("True if the request deleted the key, and false if the key did not exist", v.boolean()),
   revision: revisionField,
 };
 

@@ -33,9 +33,9 @@ import { Problem } from "../../http/responses/problems.ts";
 /** The keys of an operation: one key, a prefix, or a range from `from` (included) to `to` (not included). */
 const rangeFields = {
   key: v.optional(v.string()),
-  prefix: about("All keys that begin with this", v.optional(v.string())),
-  from: v.optional(v.string()),
-  to: about("The first key after the range that begins at `from`", v.optional(v.string())),
+  prefix: about("Selects all keys that begin with this prefix", v.optional(v.string())),
+  from: about("Selects a range of keys, which begins with this key", v.optional(v.string())),
+  to: about("The end of the selected range of keys. This key itself is not in the range", v.optional(v.string())),
   keyEncoding: encodingSchema,
 };
 
@@ -271,14 +271,32 @@ function rangeFrom({ key, prefix, from, to, keyEncoding }: RangeBody, at: string
   throw invalid(at, "the end of a range must be after its beginning");
 }
 
-const putResult = fields({ put: fields({ previous: v.optional(v.nullable(entrySchema)) }) });
-const deleteResult = fields({ delete: fields({ deleted: integer, previous: v.optional(v.array(entrySchema)) }) });
+const putResult = fields({
+  put: fields({
+    previous: about(
+      "The key's entry before the write, or null if the key is new. It is present only if the `put` has `previous`",
+      v.optional(v.nullable(entrySchema)),
+    ),
+  }),
+});
+const deleteResult = fields({
+  delete: fields({
+    deleted: about("The number of deleted keys", integer),
+    previous: about(
+      "The entries of the deleted keys. They are present only if the `delete` has `previous`",
+      v.optional(v.array(entrySchema)),
+    ),
+  }),
+});
 const addResult = fields({ add: fields({ value: sumField }) });
 const getResult = fields({
   get: fields({
-    keys: about("Missing with `countOnly`", v.optional(v.array(entrySchema))),
-    count: about("Not limited by `limit`", integer),
-    more: v.optional(v.boolean()),
+    keys: about(
+      "The entries of the selected keys. They are absent if the `get` has `countOnly`",
+      v.optional(v.array(entrySchema)),
+    ),
+    count: about("The number of all selected keys, including those that `limit` has cut from `keys`", integer),
+    more: about("True if `limit` has cut the list in `keys` short", v.optional(v.boolean())),
   }),
 });
 
@@ -287,8 +305,14 @@ type TxnResult =
   | { readonly txn: { readonly succeeded: boolean; readonly results: readonly TxnResult[] } };
 
 export const branchFields = {
-  succeeded: about("True: all comparisons held, and `then` was applied. False: `else`", v.boolean()),
-  results: v.array(v.lazy((): v.GenericSchema<unknown, TxnResult> => resultSchema)),
+  succeeded: about(
+    "True if all comparisons held, so that Synod executed the operations in `then`. False if Synod executed the operations in `else`",
+    v.boolean(),
+  ),
+  results: about(
+    "The result of each executed operation, in the order of the request",
+    v.array(v.lazy((): v.GenericSchema<unknown, TxnResult> => resultSchema)),
+  ),
 };
 const resultSchema: v.GenericSchema<unknown, TxnResult> = named(
   "TxnResult",

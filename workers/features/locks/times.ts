@@ -8,10 +8,13 @@ import type { WaitListEntry } from "./wait-list.ts";
 
 export const timeFields = {
   since: about(
-    "When the holder or leader became the first, or a waiter began to wait, in ms since 1970",
+    "The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time",
     v.optional(integer),
   ),
-  remaining: about("Seconds until the entry expires without a renewal", v.optional(v.number())),
+  remaining: about(
+    "The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time",
+    v.optional(v.number()),
+  ),
 };
 
 interface Times {

@@ -20,7 +20,7 @@ export const wholeSchema = (low: number, high: number = Number.MAX_SAFE_INTEGER)
 };
 
 export const ttlSchema = about(
-  "The time to live: the seconds from the last renewal until the expiry",
+  "The time to live in seconds. The lease, lock or leadership expires if you do not renew it within this time",
   wholeSchema(limits.store.leaseSecondsMin, limits.store.leaseSecondsMax),
 );
 

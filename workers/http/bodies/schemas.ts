@@ -36,12 +36,18 @@ export const fields = <const Entries extends v.ObjectEntries>(entries: Entries) 
   v.strictObject(entries, responseMark);
 
 export const integer = v.pipe(v.number(), v.integer());
-export const seconds = about("In seconds", v.number());
-export const timestamp = about("In ms since 1970", integer);
-export const anyJson = about("Any JSON", v.unknown());
-export const revisionField = about("The revision that was read or written", integer);
-export const cursorField = about("Continues the list. Null on the last page", v.nullable(v.string()));
+export const seconds = about("A duration in seconds", v.number());
+export const timestamp = about("A time in milliseconds since 1970", integer);
+export const anyJson = about("Any JSON value", v.unknown());
+export const revisionField = about("The revision at which Synod read the data or applied the write", integer);
+export const cursorField = about(
+  "To get the next page, send this value as `cursor`. It is null on the last page",
+  v.nullable(v.string()),
+);
 
 /** The schema of the field which says that `field` is base64, because its bytes are not UTF-8 (`bytesField`). */
 export const base64Mark = (field: string) =>
-  about(`Present if \`${field}\` is base64 instead of text`, v.optional(v.literal("base64")));
+  about(
+    `Present if \`${field}\` is encoded in base64. Otherwise \`${field}\` is plain text`,
+    v.optional(v.literal("base64")),
+  );

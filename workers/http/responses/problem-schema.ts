@@ -7,55 +7,112 @@ import { problemCodes } from "./problems.ts";
 export const needSchema = named(
   "Need",
   fields({
-    ns: about("The namespace", v.string()),
-    on: about("The kind of resource, or `leases`, `namespace` or `everything`", v.string()),
-    may: about("The verb, or for those three `own`, `use` or `root`", v.string()),
-    name: about("One resource. Without `name`, `prefix`, `from` and `anyName`: all", v.optional(v.string())),
-    prefix: about("All names with this prefix", v.optional(v.string())),
-    from: about("The first name of a range", v.optional(v.string())),
-    until: about("The first name after that range, if there is one", v.optional(v.string())),
-    anyName: about("A rule for any name is enough", v.optional(v.boolean())),
+    ns: about("The namespace in which the permission is needed", v.string()),
+    on: about(
+      "The kind of resource, as in a rule of an API token, such as `keys` or `locks`. The field can also have the special values `leases`, `namespace` and `everything`, which the description of `may` explains",
+      v.string(),
+    ),
+    may: about(
+      "The action that must be allowed, such as `read` or `write`. There are three special values. `own` (on `leases`) means that the API token must own the lease in `name`. `use` (on `namespace`) means that the token needs at least one rule for the namespace. `root` (on `everything`) means that only the root token is allowed",
+      v.string(),
+    ),
+    name: about(
+      "The name of the one resource for which the permission is needed, such as a key. If `name`, `prefix`, `from` and `anyName` are all absent, the permission is needed for all resources of the kind in `on`",
+      v.optional(v.string()),
+    ),
+    prefix: about("The permission is needed for all names that begin with this prefix", v.optional(v.string())),
+    from: about("The permission is needed for a range of names, which begins with this name", v.optional(v.string())),
+    until: about(
+      "The end of the range that begins at `from`. This name itself is not in the range. The field is absent if the range has no end",
+      v.optional(v.string()),
+    ),
+    anyName: about(
+      "True if the API token needs the permission for at least one name, no matter which",
+      v.optional(v.boolean()),
+    ),
   }),
 );
 
 export const problemSchema = named(
   "Problem",
   fields({
-    type: about("`urn:synod:problem:` and the code", v.string()),
-    title: about("The same for all problems with this code", v.string()),
-    status: about("The HTTP status", integer),
-    detail: about("Text for people, which can change", v.string()),
-    code: about("What programs should look at", named("ProblemCode", v.picklist(problemCodes))),
-    retryable: about("The same request can succeed later", v.boolean()),
-    outcome: about("Whether a write took effect", v.optional(v.picklist(["not-applied", "applied", "unknown"]))),
-    missing: about("`forbidden`: the permission that the API token lacks", v.optional(needSchema)),
-    maxBytes: about("`body-too-large`: the limit of the API token, if that was exceeded", v.optional(integer)),
-    modRevision: about("`precondition-failed`: that of the key, if it exists", v.optional(v.nullable(integer))),
-    compactedRevision: about("`revision-compacted`: where the history begins", v.optional(integer)),
-    expected: about("`out-of-order`: the next sequence number", v.optional(integer)),
-    token: about("`lock-held`, `not-elected`: the holder's fencing token", v.optional(integer)),
-    owner: about("`lock-held`: the holder's name", v.optional(v.nullable(v.string()))),
+    type: about("The error's `code` as a URI, such as `urn:synod:problem:lock-held`", v.string()),
+    title: about("A short description of the error. All errors with the same `code` have the same title", v.string()),
+    status: about("The HTTP status of the error", integer),
+    detail: about(
+      "An explanation of this particular error for people. Its wording can change between releases",
+      v.string(),
+    ),
+    code: about(
+      "The name of the error, such as `lock-held`. Programs should test this field",
+      named("ProblemCode", v.picklist(problemCodes)),
+    ),
+    retryable: about("True if the same request can succeed when you retry it later", v.boolean()),
+    outcome: about(
+      "Whether the write took effect despite the error. `unknown` means that it may have taken effect, or may still do so",
+      v.optional(v.picklist(["not-applied", "applied", "unknown"])),
+    ),
+    missing: about("For the error `forbidden`, the permission that the API token lacks", v.optional(needSchema)),
+    maxBytes: about(
+      "For the error `body-too-large`, the largest body that the API token may send, in bytes. The field is present only if the body exceeded this limit of the token",
+      v.optional(integer),
+    ),
+    modRevision: about(
+      "For the error `precondition-failed`, the revision that last changed the key or other resource. The field is absent or null if the resource does not exist",
+      v.optional(v.nullable(integer)),
+    ),
+    compactedRevision: about(
+      "For the error `revision-compacted`, the oldest revision that you can still read",
+      v.optional(integer),
+    ),
+    expected: about(
+      "For the error `out-of-order`, the number that Synod expects in the header `Synod-Sequence` of the session's next write",
+      v.optional(integer),
+    ),
+    token: about(
+      "For the errors `lock-held` and `not-elected`, the fencing token of the current holder or leader",
+      v.optional(integer),
+    ),
+    owner: about(
+      "For the error `lock-held`, the name of the current holder. The field is null if the holder gave no name, or if your API token may not read the lock",
+      v.optional(v.nullable(v.string())),
+    ),
     removed: about(
-      "`lock-lost` of a waiter with an idempotency key: true if its entry was removed, false if it may have expired",
+      "For the error `lock-lost`, why a waiting request lost its entry in the wait list. True means that a client deleted the entry. False means that the entry may have expired. The field is present only if the request had an `Idempotency-Key`",
       v.optional(v.boolean()),
     ),
-    value: about("`not-elected`: the leader's value", v.optional(v.string())),
-    encoding: base64Mark("value"),
-    id: about(
-      "`job-key-reused`, `run-key-reused`: the job or run that has the key. `schedule-overlap`: the one that has not ended",
+    value: about(
+      "For the error `not-elected`, the value that the current leader has published. The field is absent if your API token may not read the election",
       v.optional(v.string()),
     ),
-    state: about("`run-conflict`: the state of the run", v.optional(v.string())),
-    revision: about("The revision that was read or written", v.optional(integer)),
-    succeeded: about("`result-forgotten`: whether the comparisons held", v.optional(v.boolean())),
-    to: about("`prefix-moved`: the namespace that has the keys now", v.optional(v.string())),
+    encoding: base64Mark("value"),
+    id: about(
+      "For the errors `job-key-reused` and `run-key-reused`, the id of the job or run that already has the key. For the error `schedule-overlap`, the id of the schedule's previous job or run, which has not ended yet",
+      v.optional(v.string()),
+    ),
+    state: about("For the error `run-conflict`, the current state of the workflow's run", v.optional(v.string())),
+    revision: about(
+      "For the error `result-forgotten`, the revision of the transaction. For an error such as `instance-not-found`, the revision at which Synod looked for the resource",
+      v.optional(integer),
+    ),
+    succeeded: about(
+      "For the error `result-forgotten`, true if the transaction executed its `then` operations, and false if it executed its `else` operations",
+      v.optional(v.boolean()),
+    ),
+    to: about("For the error `prefix-moved`, the namespace to which the keys have moved", v.optional(v.string())),
     key: about(
-      "`out-of-bounds`, `not-an-integer`, `counter-overflow`: the key of the counter that could not be changed",
+      "For the errors `out-of-bounds`, `not-an-integer` and `counter-overflow`, the key of the counter that could not be changed",
       v.optional(v.string()),
     ),
     keyEncoding: base64Mark("key"),
-    current: about("`out-of-bounds`, `counter-overflow`: the counter's unchanged value", v.optional(integer)),
-    leap: about("`clock-unsynchronised`: 3, as in NTP", v.optional(integer)),
+    current: about(
+      "For the errors `out-of-bounds` and `counter-overflow`, the current value of the counter, which the request has not changed",
+      v.optional(integer),
+    ),
+    leap: about(
+      "For the error `clock-unsynchronised`, this field is always 3. That is the leap indicator with which an NTP server says that its clock is not synchronised",
+      v.optional(integer),
+    ),
   }),
 );
 

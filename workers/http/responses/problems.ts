@@ -21,7 +21,7 @@ const kinds = {
   "invalid-path": {
     status: 400,
     title: "The path is invalid",
-    cause: "The path has an invalid percent-escape, an unescaped character, or a segment `.` or `..`",
+    cause: "The path has an invalid percent-escape, a character that must be percent-encoded, or a segment `.` or `..`",
   },
   "invalid-namespace": { status: 400, title: "The namespace is invalid", cause: badName },
   "invalid-key": { status: 400, title: "The key is invalid", cause: badName },
@@ -44,26 +44,34 @@ const kinds = {
   "invalid-cursor": {
     status: 400,
     title: "The cursor is invalid",
-    cause: "The cursor is malformed, or belongs to another list",
+    cause: "The `cursor` is malformed, or comes from a different list, such as a list with another `prefix`",
   },
   "invalid-body": {
     status: 400,
     title: "The body is invalid",
     cause: "The body is incomplete or is not valid JSON, or a field is unknown, repeated or out of range",
   },
-  "duplicate-key": { status: 400, title: "A transaction may change each key only once" },
+  "duplicate-key": {
+    status: 400,
+    title: "A transaction may change each key only once",
+    cause: "The transaction could change the same key twice, for example with a `put` and a `delete`",
+  },
   "unknown-region": {
     status: 400,
     title: "The region does not exist",
     cause:
-      "The region in `near` or in a request to `/regions` does not exist, or the region in a request to `/time` is not part of the deployment",
+      "The request names a region that does not exist, for example in the parameter `near`. A request to `/time` also gets this error for a region that the deployment does not use",
   },
-  "revision-in-future": { status: 400, title: "The revision does not exist yet" },
+  "revision-in-future": {
+    status: 400,
+    title: "The revision does not exist yet",
+    cause: "The request names a revision that the namespace has not reached yet",
+  },
   unauthorized: {
     status: 401,
     title: "A valid token is required",
     cause:
-      "The API token is missing or wrong. A server without tokens sends this error for a request from a web page or to a host name that it does not allow",
+      "The API token is missing, wrong, expired or revoked. A local server that requires no token sends this error in two cases: the request comes from a web page that the server does not allow, or its `Host` header has a name that the server does not allow",
   },
   forbidden: {
     status: 403,
@@ -75,7 +83,7 @@ const kinds = {
   "backup-not-found": {
     status: 404,
     title: "The backup does not exist",
-    cause: "The backup bucket has no such file, or the replica that should be backed up has no data",
+    cause: "The requested file of a scheduled backup does not exist, or the deployment has no bucket for backups",
   },
   "decision-not-found": { status: 404, title: "The decision does not exist", cause: missing },
   "lease-not-found": {
@@ -92,14 +100,14 @@ const kinds = {
   "instance-not-found": {
     status: 404,
     title: "The instance does not exist",
-    cause: "The instance is not registered, or not under that service",
+    cause: "The instance is not registered, or is registered under another service than the request names",
   },
   "check-not-found": { status: 404, title: "The check does not exist", cause: missing },
   "token-not-found": {
     status: 404,
     title: "The API token does not exist",
     cause:
-      "The API token does not exist, was revoked, or has rules in a namespace whose tokens the caller may not manage",
+      "The requested API token does not exist, or was revoked. You also get this error if that token has rules for a namespace in which you may not manage tokens",
   },
   "no-leader": { status: 404, title: "The election has no leader" },
   "method-not-allowed": {
@@ -110,29 +118,36 @@ const kinds = {
   "out-of-order": {
     status: 409,
     title: "The sequence is not the next one of its session",
-    cause: "`Synod-Sequence` is not the next number of its session",
+    cause:
+      "The number in `Synod-Sequence` is not the next number of the session. The field `expected` has the next number",
   },
   "check-not-settable": {
     status: 409,
     title: "The status of this check cannot be set",
-    cause: "A client can set the status only of `ttl` and `plain` checks",
+    cause:
+      "The request sets the status of a health check whose kind is neither `ttl` nor `plain`. Clients can set the status of only those two kinds",
   },
-  "instance-elsewhere": { status: 409, title: "The instance is registered under another service" },
+  "instance-elsewhere": {
+    status: 409,
+    title: "The instance is registered under another service",
+    cause: "An instance with this name is already registered under another service",
+  },
   "backup-gone": {
     status: 409,
     title: "The replica no longer has the state of this backup",
     cause:
-      "The backup cannot continue after a restart of the replica, a long pause between two pages, a compaction or a restore. Begin the backup again without a cursor",
+      "Synod cannot send the next page of this backup. This happens after a long pause between two pages, a restart of the replica, a compaction or a restore. Start the backup again without a cursor",
   },
   "namespace-not-empty": {
     status: 409,
     title: "The namespace is not empty",
-    cause: "The namespace has data, and the restore was requested without `replace`",
+    cause: "The restore would overwrite data in the namespace, and the request does not allow that with `replace`",
   },
   "restore-conflict": {
     status: 409,
     title: "The request does not continue the restore",
-    cause: "The restore has ended, another one has begun, or a page is missing",
+    cause:
+      "The request belongs to a restore that has ended or was replaced by a newer restore, or an earlier page of the restore has not arrived",
   },
   "lease-exists": {
     status: 409,
@@ -143,48 +158,66 @@ const kinds = {
   "rotation-conflict": {
     status: 409,
     title: "The API token cannot get another secret",
-    cause: "The API token has two secrets already",
+    cause:
+      "The API token cannot get a third secret, and the old secret from its previous rotation is still valid. Wait until that secret expires, or rotate with an `overlap` of 0, which ends both existing secrets",
   },
   "lock-held": { status: 409, title: "Another client holds the lock", retryable: true },
-  "not-elected": { status: 409, title: "Another candidate leads", retryable: true },
-  "result-forgotten": { status: 409, title: "The request was applied, but its response was too large to store" },
+  "not-elected": {
+    status: 409,
+    title: "Another candidate leads",
+    cause: "Another candidate is the leader of the election",
+    retryable: true,
+  },
+  "result-forgotten": {
+    status: 409,
+    title: "The request was applied, but its response was too large to store",
+    cause:
+      "You retried a transaction that has already been applied. Synod cannot repeat its results, because they were too large to store. Read the keys again",
+  },
   "out-of-bounds": {
     status: 409,
     title: "The sum would pass a bound of the add",
     cause:
-      "The sum of an `add` is below its `min` or above its `max`. `key` and `current` name the counter and its value",
+      "An `add` would make a counter lower than its `min` or higher than its `max`. The field `key` names the counter, and `current` has its unchanged value",
   },
-  "not-an-integer": { status: 409, title: "The key of an add has a value that is not an integer" },
+  "not-an-integer": {
+    status: 409,
+    title: "The key of an add has a value that is not an integer",
+    cause: "An `add` names a key whose stored value is not an integer",
+  },
   "counter-overflow": {
     status: 409,
     title: "The counter would leave the range of integers",
-    cause: "The value or the sum of an `add` is beyond ±9,007,199,254,740,991",
+    cause: "The stored value of a counter, or the result of an `add`, is beyond ±9,007,199,254,740,991",
   },
   "revision-compacted": {
     status: 410,
     title: "The revision was compacted",
-    cause: "The requested revision is no longer in the history",
+    cause:
+      "The requested revision is no longer in the [history](#history). The field `compactedRevision` has the oldest revision that you can still read",
   },
   "prefix-moved": {
     status: 410,
     title: "The keys have moved to another namespace",
-    cause: "The write includes a prefix that has moved. `to` names the namespace",
+    cause: "The write affects keys that have moved to another namespace. The field `to` names that namespace",
   },
   "move-conflict": {
     status: 409,
     title: "The moves of the namespace do not allow this",
-    cause: "The prefix overlaps another move, there are too many moves, or the prefix has not moved yet",
+    cause:
+      "A new move overlaps the prefix of another move, or the namespace already has 64 moves. `DELETE /moves/keys` gets this error if the prefix has no move in the state `moved`",
   },
   "regions-refused": {
     status: 409,
     title: "The namespace cannot move to these regions",
     cause:
-      "A region does not respond or runs an old version, two acceptors would share a data centre, or the namespace has never been written",
+      "Synod has not changed the namespace's regions, and `detail` says why. For example, a new region does not respond or runs an older version of Synod, two new regions share a data centre, or nothing was ever written to the namespace",
   },
   "regions-changed": {
     status: 409,
     title: "The namespace has another set of regions than the request replaces",
-    cause: "The namespace's current regions are not the regions that the request expects to replace",
+    cause:
+      "You asked to change the namespace's regions, but another request has changed them in the meantime. `detail` names the current regions",
   },
   "job-not-found": { status: 404, title: "The job does not exist", cause: missing },
   "workflow-not-found": { status: 404, title: "The workflow does not exist", cause: missing },
@@ -193,20 +226,31 @@ const kinds = {
   "step-not-found": {
     status: 404,
     title: "The run has no such step",
-    cause: "The run has no step with this name, or no step that waits for this event",
+    cause:
+      "The workflow's run has no step with the requested name. If you sent an event, the run has no step that waits for an event of that name",
   },
-  "schedule-overlap": { status: 409, title: "The last job or run of the schedule has not ended" },
+  "schedule-overlap": {
+    status: 409,
+    title: "The last job or run of the schedule has not ended",
+    cause: "The schedule cannot start a job or run now, because its previous job or run has not ended",
+  },
   "run-conflict": {
     status: 409,
     title: "The state of the run does not allow this",
-    cause: "The request is not possible in the current state of the workflow's run",
+    cause:
+      "The current state of the workflow's run does not allow the request. For example, the run has already received the same event with other data. You also get this error if you retry a single job of a run",
   },
-  "run-key-reused": { status: 422, title: "The workflow has another run with this key" },
+  "run-key-reused": {
+    status: 422,
+    title: "The workflow has another run with this key",
+    cause:
+      "Another run of the workflow has this `key`, and was started differently, for example with another input. The field `id` names that run",
+  },
   "precondition-failed": {
     status: 412,
     title: "The condition does not hold",
     cause:
-      "The condition of the write does not hold. If the key exists, `ETag` has the revision of the key's last change",
+      "The condition of the write, such as `If-Match`, does not hold. If the key exists, the header `ETag` has the revision of the key's last change",
   },
   "lock-lost": {
     status: 412,
@@ -214,118 +258,210 @@ const kinds = {
     cause:
       "The fencing token does not belong to the current holder of the lock, or to the current leader of the election",
   },
-  "job-key-reused": { status: 422, title: "The queue has another job with this key" },
+  "job-key-reused": {
+    status: 422,
+    title: "The queue has another job with this key",
+    cause:
+      "Another job of the queue has this `key`, but has different `data`, a different `group` or a different `priority`. You also get this error if you retry a job whose key a newer job has taken",
+  },
   "attempt-lost": {
     status: 412,
     title: "The attempt is not valid any more",
-    cause: "The attempt at the job has ended, or another one has begun",
+    cause:
+      "The worker's attempt at the job is no longer running, for example because it timed out. Another worker may be running the job now",
   },
   "body-too-large": {
     status: 413,
     title: "The body is too large",
     cause:
-      "The body is too large. Synod still reads a body of up to 64 MiB to its end, so that the client gets this response instead of a broken connection",
+      "The request's body, or a value in it, is too large. Synod still reads a body of up to 64 MiB to its end, so that the client gets this response instead of a broken connection",
   },
   "too-large": {
     status: 413,
     title: "The request or its response is too large for one message",
     cause:
-      "The write is too large for one entry of the replicated log, or the response is too large for one message between Synod's objects",
+      "The request exceeds one of the [limits](limits.md) on the data that Synod handles in one step, such as 3.5 MiB for one encoded write. Split the request into smaller ones",
   },
-  "result-too-large": { status: 413, title: "The response is too large" },
-  "too-many-keys": { status: 413, title: "The range has too many keys for one request" },
-  "unsupported-media-type": { status: 415, title: "The body must be JSON" },
-  "unsupported-encoding": { status: 415, title: "The body must not be compressed" },
-  "upgrade-required": { status: 426, title: "This path requires a WebSocket" },
-  "idempotency-key-reused": { status: 422, title: "This idempotency key was used for another request" },
+  "result-too-large": {
+    status: 413,
+    title: "The response is too large",
+    cause:
+      "The results of a transaction would exceed 4 MiB, or a stream of service events would follow more than 20,000 instances",
+  },
+  "too-many-keys": {
+    status: 413,
+    title: "The range has too many keys for one request",
+    cause:
+      "The request would have to examine or delete more keys than the [limits](limits.md#work) allow. Use a longer prefix or a smaller range",
+  },
+  "unsupported-media-type": {
+    status: 415,
+    title: "The body must be JSON",
+    cause: "The route needs a JSON body, but the `Content-Type` is not `application/json`",
+  },
+  "unsupported-encoding": {
+    status: 415,
+    title: "The body must not be compressed",
+    cause: "The body is compressed. Send it uncompressed",
+  },
+  "upgrade-required": {
+    status: 426,
+    title: "This path requires a WebSocket",
+    cause: "The route works only as a WebSocket, but got an ordinary HTTP request",
+  },
+  "idempotency-key-reused": {
+    status: 422,
+    title: "This idempotency key was used for another request",
+    cause:
+      "An earlier request had the same `Idempotency-Key`, but another method, path, condition or body. Use a new key for each write",
+  },
   "rate-limited": {
     status: 429,
     title: "Too many requests",
     cause:
-      "The API token has exceeded its `rate`, or one IP address has sent too many wrong tokens or too many requests to `/time`",
+      "The API token has made more requests per second than its `rate` allows. An IP address also gets this error after too many wrong tokens, or too many requests to `/time`",
     retryable: true,
   },
-  internal: { status: 500, title: "Internal error", cause: "Synod has a bug. The outcome of a write is `unknown`" },
-  misconfigured: { status: 500, title: "The deployment is misconfigured" },
+  internal: {
+    status: 500,
+    title: "Internal error",
+    cause:
+      "Synod has hit an unexpected error, which is probably a bug. The server's log has the details. A write may or may not have taken effect",
+  },
+  misconfigured: {
+    status: 500,
+    title: "The deployment is misconfigured",
+    cause: "A setting or a binding of the Worker is missing or invalid. `detail` says which one",
+  },
   "checker-unavailable": {
     status: 503,
     title: "The Checker is unavailable",
-    cause: "The object that runs the instance's checks did not respond. Nothing was registered",
+    cause:
+      "Synod has not registered the instance, because the Durable Object that would run its health checks did not respond",
     retryable: true,
   },
   "no-quorum": {
     status: 503,
     title: "No majority of acceptors responded in time",
     cause:
-      "No majority of acceptors, or no replica, responded in time. If most regions have lost their data, run `synod recover`",
+      "Synod could not reach a majority of the acceptors, or any replica, in time. If a majority of the regions has lost its data for good, run `synod recover`",
     retryable: true,
   },
-  overloaded: { status: 503, title: "Too many requests are waiting", retryable: true },
-  "too-many-watches": { status: 503, title: "Too many watches are open", retryable: true },
+  overloaded: {
+    status: 503,
+    title: "Too many requests are waiting",
+    cause:
+      "Synod is handling too many requests, or too much data, at the moment. Retry after the seconds in the header `Retry-After`",
+    retryable: true,
+  },
+  "too-many-watches": {
+    status: 503,
+    title: "Too many watches are open",
+    cause:
+      "Synod has reached its limit of open watches, or of other requests that wait, such as workers' requests for jobs",
+    retryable: true,
+  },
   "queue-full": {
     status: 503,
     title: "The queue is full",
-    cause: "Too many clients wait for the lock or election, or too many jobs wait in the queue",
+    cause:
+      "The lock or election already has 1,000 clients in its wait list, or the job queue has reached its limit of jobs or bytes",
     retryable: true,
   },
   "prefix-frozen": {
     status: 503,
     title: "The keys are being moved to another namespace",
-    cause: "The write affects a prefix that is read-only while `synod move` copies its last changes",
+    cause:
+      "The write affects keys that `synod move` is moving to another namespace. These keys are read-only while the command copies their last changes",
     retryable: true,
   },
   "too-stale": {
     status: 503,
     title: "No replica has a state that is fresh enough",
-    cause: "No replica has a state that satisfies `max-age`",
+    cause:
+      "The data of the replicas is older than the read's `max-age` allows, and they cannot refresh it at the moment",
     retryable: true,
   },
   "awaits-restore": {
     status: 503,
     title: "The namespace waits for a restore",
-    cause: "The namespace has lost a majority of its regions, and `synod recover` has not finished",
+    cause:
+      "A majority of the namespace's regions has lost its data, and `synod recover` has not finished restoring the namespace",
     retryable: true,
   },
-  "catching-up": { status: 503, title: "The replicas that responded are still catching up", retryable: true },
+  "catching-up": {
+    status: 503,
+    title: "The replicas that responded are still catching up",
+    cause:
+      "The replicas that responded cannot serve the request yet, for example because they are still loading data from other regions",
+    retryable: true,
+  },
   "deadline-passed": {
     status: 503,
     title: "The request's deadline has passed",
-    cause: "The write was delayed beyond its deadline, or most of the regions' clocks were wrong",
+    cause:
+      "Synod has refused the write because it was delayed for more than 15 s inside Synod (24 hours for a write with an `Idempotency-Key`). Wrong clocks in the regions can also cause this error",
     retryable: true,
   },
   "founding-incomplete": {
     status: 503,
     title: "The acceptors that answer do not know the namespace, and its first write requires all of them",
-    cause: "The first write to a namespace needs all regions, and a region does not respond",
+    cause: "The first write to a new namespace needs a response from every region, and one region does not respond",
     retryable: true,
   },
   "founding-conflict": {
     status: 503,
     title: "The namespace cannot be initialized",
-    cause: "An acceptor lost its storage before the namespace was initialized",
+    cause:
+      "An acceptor lost its storage during the first write to the namespace, or a majority of the acceptors lost their storage later. See [what to do](../operating/operations.md#requests-get-503-founding-conflict)",
   },
-  "wrong-regions": { status: 503, title: "The namespace was initialized with other regions" },
+  "wrong-regions": {
+    status: 503,
+    title: "The namespace was initialized with other regions",
+    cause:
+      "The namespace is stored in other regions than the deployment's settings name, for example because a list of regions was removed from `SYNOD_REGIONS`",
+  },
   "unknown-semantics": {
     status: 503,
     title: "A replica has an older or unknown version",
-    cause: "A replica runs a version that is too old for the request or its data, or has not reported its version",
+    cause:
+      "A replica runs a version of Synod that is too old for the request or for the stored data, or the replica's version is not known yet. This happens during an upgrade or after a rollback",
     retryable: true,
   },
   "clock-unsynchronised": {
     status: 503,
     title: "The clock is not synchronised",
-    cause: "The server's clock is not synchronised, so `/time` cannot be served",
+    cause: "Synod refuses a request to `/time`, because it has found that the gateway's clock is wrong",
     retryable: true,
   },
-  "time-key-not-set": { status: 503, title: "The key that signs the time is not set" },
-  "clock-unreachable": { status: 503, title: "The region's clock did not respond", retryable: true },
-  "issuer-unavailable": { status: 503, title: "The keys of the JWT's issuer cannot be read", retryable: true },
+  "time-key-not-set": {
+    status: 503,
+    title: "The key that signs the time is not set",
+    cause: "The request asks for a signed time or for the signing keys, but the secret `SYNOD_TIME_KEY` is not set",
+  },
+  "clock-unreachable": {
+    status: 503,
+    title: "The region's clock did not respond",
+    cause: "A request to `/time` asks for the time of a region, and that region did not respond",
+    retryable: true,
+  },
+  "issuer-unavailable": {
+    status: 503,
+    title: "The keys of the JWT's issuer cannot be read",
+    cause:
+      "`POST /tokens/exchange` cannot verify the JWT, because Synod cannot fetch the public keys of the JWT's issuer at the moment",
+    retryable: true,
+  },
   "quota-exceeded": {
     status: 507,
     title: "The namespace has reached its quota",
-    cause: "The write would add data to a namespace that stores as many bytes as its quota allows",
+    cause: "The write would add data, but the namespace has reached its storage [quota](../operating/quota.md)",
   },
-  "token-not-set": { status: 503, title: "The deployment has no token" },
+  "token-not-set": {
+    status: 503,
+    title: "The deployment has no token",
+    cause: "The deployment has no root token yet. Set one with `npx wrangler secret put SYNOD_TOKEN`",
+  },
 } as const satisfies Readonly<Record<string, Kind>>;
 
 export type ProblemCode = keyof typeof kinds;

@@ -1,19 +1,21 @@
 /** The response headers that routes declare, with their meanings. */
 
 export const responseHeaders = {
-  ETag: "For a key, the revision of its last change, in quotes. For a service or a decision, a weak entity tag",
-  "Synod-Revision": "The revision that was read or written",
+  ETag: "Identifies the current version of the resource, for use in `If-Match` or `If-None-Match`. For a key, the tag is the revision of the key's last change, in quotes. The tag of a service or a decision begins with `W/`, and works only in `If-None-Match`",
+  "Synod-Revision": "The revision at which Synod read the data or applied the write",
   "Synod-Region": "The region of the replica that served the request",
-  "Synod-Consistency": "The consistency level of the read",
-  "Synod-Age": "The age of the state that was read, in ms, or `unknown`",
-  "Synod-Lease": "The key's lease, if it has one",
+  "Synod-Consistency": "The consistency level of the read, which is `linearizable`, `session` or `local`",
+  "Synod-Age":
+    "How far out of date the data of a read can be, in milliseconds. For example, `200` means that the read has seen every write that Synod acknowledged more than 200 ms earlier. The value is `unknown` if the replica has not checked its data with the other regions since it started",
+  "Synod-Lease": "The id of the lease to which the key is attached. The header is absent if the key has no lease",
   "Synod-Stack-Limit":
-    "How many characters Synod keeps of the stack trace (`failed.stack`) in a worker's report of a failure",
+    "The maximum number of characters that Synod stores of a stack trace. A worker sends the stack trace in `failed.stack` when it reports a failed attempt at a job",
   "Synod-Index":
-    "The last revision that could have changed the result of a service's lookup. Send it as `index` to wait for a change",
+    "In a lookup of a service, the last revision that could have changed the result. To wait for the next change, repeat the lookup with this number in the parameter `index`",
   "Synod-Stale":
-    "`true` if a service's lookup with `consistency=local` used data that is older than 30 s, or of unknown age",
-  "Synod-Cache": "`hit` if the decision came from the gateway's cache, and otherwise `miss`",
+    "The value `true` warns that a lookup of a service with `consistency=local` may be out of date. The replica's data was more than 30 s old, or its age was unknown",
+  "Synod-Cache":
+    "In a read of a decision, the value is `hit` if the gateway had the decision in its cache, and `miss` otherwise",
 } as const;
 
 export type ResponseHeader = keyof typeof responseHeaders;

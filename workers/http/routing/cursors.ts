@@ -32,7 +32,11 @@ export function decodeCursor(text: string): Cursor {
   return { revision: revision(at), after: after as ByteString };
 }
 
-const cursorText = textParameter("cursor", "Continues after the page that returned it", limits.gateway.queryCharacters);
+const cursorText = textParameter(
+  "cursor",
+  "To get the next page, send the `cursor` from the response with the previous page",
+  limits.gateway.queryCharacters,
+);
 
 export const cursorParameter = parsedParameter(cursorText, decodeCursor);
 

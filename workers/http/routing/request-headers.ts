@@ -20,63 +20,68 @@ const seesLock = needs("header", "locks:read", "locks:write");
 const meanings = {
   "If-Match": {
     about:
-      'Synod applies the write only if this is the current `ETag`, such as `"7"`. With `*`, the resource must exist',
+      'Synod applies the write only if the header has the current `ETag` of the resource, such as `"7"`. With `*`, Synod applies the write only if the resource exists',
     code: "invalid-precondition",
   },
   "If-None-Match": {
     about:
-      "With `*`, Synod applies a write only if the resource does not exist. A read gets 304 if the header has the current `ETag`",
+      "With `*`, Synod applies a write only if the resource does not exist. In a read, send the `ETag` of an earlier response. If the resource has not changed since then, the response is 304 without a body",
     code: "invalid-precondition",
   },
   "If-Unmodified-Since": {
-    about: "Only if unchanged since then. Synod keeps no dates: use entity tags",
+    about: "Synod refuses a write with this header. Use `If-Match` instead",
     code: "invalid-precondition",
   },
   "Content-Range": {
-    about: "The body is a part of the value. Synod accepts whole values only",
+    about: "Synod refuses a write with this header, because a write always replaces the whole value",
     code: "invalid-header",
   },
   "If-Lock": {
-    about: "With `<name>;<token>`, Synod applies the write only while that lock is held with that fencing token",
+    about:
+      "A lock's name and your fencing token, as in `deploy;2`. Synod applies the write only if you still hold the lock with that token",
     permission: seesLock,
     code: "invalid-header",
   },
   "If-Election": {
-    about: "With `<name>;<token>`, Synod applies the write only while that election's leader has that fencing token",
+    about:
+      "An election's name and your fencing token, as in `primary;2`. Synod applies the write only if you are still the leader with that token",
     permission: seesLock,
     code: "invalid-header",
   },
   "If-Attempt": {
-    about: "With `<job id>;<token>`, Synod applies the write only while that attempt at the job is running",
+    about:
+      "A job's id and the `token` that the worker received with the job, in the form `<job id>;<token>`. Synod applies the write only if that worker's attempt at the job is still running",
     permission: needs("header", "jobs:read", "jobs:work"),
     code: "invalid-header",
   },
   "Idempotency-Key": {
     about:
-      "Synod applies a write with this key at most once. A retry with the same key gets the result of the first try",
+      "A random string that you choose for a write, and repeat in each retry of that write. Synod applies the write at most once. For 24 hours, a retry gets the result of the first try",
     code: "invalid-header",
   },
   "Synod-Session": {
-    about: "Names a session, whose writes Synod applies in the order of their `Synod-Sequence`",
+    about:
+      "A name that you choose for a series of writes (a session). Synod applies the writes of a session only in the order of their `Synod-Sequence` numbers",
     code: "invalid-header",
   },
   "Synod-Sequence": {
-    about: "The position of this write in its session: 1, 2, 3 and so on",
+    about:
+      "The number of this write in its `Synod-Session`. The first write has the number 1, the second has 2, and so on",
     code: "invalid-header",
   },
   "Synod-Claim-Key": {
     about:
-      "A new random name for a worker's request for jobs. To cancel that request, send a write with this name as its `Idempotency-Key`. The write gets 422 if the request was applied first",
+      "A new random string that lets a worker cancel its waiting request for jobs (a claim). To cancel the claim, send any write with the same string as its `Idempotency-Key`. If that write succeeds, the claim gets no jobs. If the write gets 422, it came too late, and the claim may have received jobs",
     code: null,
   },
   "Synod-Renewal": {
     about:
-      "With `wait`, Synod may delay a renewal by up to 1 s to store it with other renewals, which costs less. With `now`, Synod does not delay it",
+      "With `wait`, Synod may delay the renewal of a lease, a lock or another resource by up to 1 s. Synod can then store several renewals in one write, which costs less. With `now`, Synod does not delay the renewal",
     code: null,
   },
   "Synod-Waited": {
     about:
-      "The whole seconds for which the client has already waited for a lock or an election in earlier requests. The header affects only the reported time `since`",
+      "The number of whole seconds that the client has already waited for this lock or election in earlier requests. Synod uses the number only to show in the field `since` when the client began to wait",
     code: null,
   },
   "Synod-Owner": {
@@ -86,7 +91,7 @@ const meanings = {
   },
   "Synod-Attempt-Limit": {
     about:
-      "With `true`, the response to a worker's report of a failure has `attemptLimit`, the number of attempts that the job may have. This costs two more reads",
+      "A worker can send `true` when it reports a failed attempt at a job. The response then has `attemptLimit`, the maximum number of attempts for that job. Synod needs two extra reads to find that number",
     code: null,
   },
 } as const satisfies Readonly<Record<string, Meaning>>;

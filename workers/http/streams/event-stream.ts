@@ -26,7 +26,10 @@ export interface ServerEvent {
  */
 export type EventSource = AsyncGenerator<readonly ServerEvent[], void>;
 
-const next = about("The id of the last event", v.optional(v.string()));
+const next = about(
+  "The id of the last event that the stream sent. Send it in the header `Last-Event-ID` when you reconnect",
+  v.optional(v.string()),
+);
 
 /** The events with which any stream can end, for the declarations of routes. */
 export const closingEvents = {

@@ -19,17 +19,30 @@ import { utf8 } from "../../../../src/support/bytes.ts";
 
 const path = "/decisions/{+id}";
 const segments = {
-  id: { about: "The decision's id: text of 1 to 256 bytes", read: decisionIdIn, resource: (id: string) => id },
+  id: {
+    about: "The decision's id, which is a text of 1 to 256 bytes",
+    read: decisionIdIn,
+    resource: (id: string) => id,
+  },
 };
 const decisionSchema = named(
   "Decision",
   fields({
-    id: v.string(),
-    value: v.string(),
+    id: about("The decision's id", v.string()),
+    value: about("The chosen value", v.string()),
     encoding: base64Mark("value"),
-    ballot: about("How this gateway learned the value", fields({ round: integer, proposer: v.string() })),
-    acceptors: v.array(v.string()),
-    yours: about("After a proposal: whether this very proposal was chosen", v.optional(v.boolean())),
+    ballot: about(
+      "Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. The field is only for diagnosis, and can differ between two responses for the same decision",
+      fields({ round: integer, proposer: v.string() }),
+    ),
+    acceptors: about(
+      "The regions whose votes for the value Synod has seen. They are at least a majority of the regions",
+      v.array(v.string()),
+    ),
+    yours: about(
+      "True if your own proposal was chosen. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal",
+      v.optional(v.boolean()),
+    ),
   }),
 );
 const codes = ["no-quorum", "wrong-regions", "founding-incomplete", "founding-conflict", "awaits-restore"] as const;
@@ -39,12 +52,12 @@ const getRoute = route({
   method: "GET",
   path,
   segments,
-  about: "the chosen value",
+  about: "read the chosen value",
   permission: needs("path", "decisions:read"),
   headers: ["If-None-Match"],
   responses: {
     200: { about: "The chosen value", json: decisionSchema, headers: ["ETag", "Synod-Cache"] },
-    304: { about: "The client has the chosen value", headers: ["ETag", "Synod-Cache"] },
+    304: { about: "The `ETag` that you sent in `If-None-Match` is still current", headers: ["ETag", "Synod-Cache"] },
   },
   problems: [...codes, "decision-not-found"],
   example: {
@@ -65,14 +78,14 @@ const putRoute = route({
   method: "PUT",
   path,
   segments,
-  about: "propose a value; the first proposal that a majority accepts is chosen for ever",
+  about: "propose a value. The response has the chosen value, which can come from another client's proposal",
   permission: needs("path", "decisions:write"),
   headers: ["Idempotency-Key"],
   precheck: idempotencyKey,
   body: bytesBody(limits.requests.decisionValueBytes),
   responses: {
-    200: { about: "Another proposal was chosen: this is its value", json: decisionSchema },
-    201: { about: "This proposal was chosen", json: decisionSchema },
+    200: { about: "Another proposal was chosen. The response has the value of that proposal", json: decisionSchema },
+    201: { about: "Your proposal was chosen", json: decisionSchema },
   },
   problems: [...codes, "quota-exceeded"],
   example: {

@@ -49,7 +49,7 @@ const batchRoute = route(
     id: "batch",
     method: "POST",
     path: "/batch",
-    about: "up to 1,000 independent operations in one request",
+    about: "send up to 1,000 independent operations in one request",
     permission: withOwnLease(needs("body", "keys:read", "keys:write")),
     parameters: consistencyParameters,
     headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key"],

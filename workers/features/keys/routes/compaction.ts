@@ -20,7 +20,7 @@ const compactRoute = route({
   body: jsonBody(v.strictObject({ revision: wholeSchema(1) })),
   responses: {
     200: {
-      about: "The remaining history begins at `compactedRevision`",
+      about: "The older history is deleted. `compactedRevision` is the oldest revision that you can still read",
       json: fields({ compactedRevision: integer, revision: revisionField }),
       headers: writeResponseHeaders,
     },

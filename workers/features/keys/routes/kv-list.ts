@@ -32,15 +32,15 @@ const prefixParameter = bytesParameter(
 );
 const separatorParameter = bytesParameter(
   "separator",
-  "Groups keys into folders. A key that contains the separator after the prefix is left out, and its folder appears once in `folders`",
+  "Groups keys into folders, for example with `/`. If a key contains the separator after the `prefix`, the response does not list the key. Instead, `folders` has the beginning of that key, up to and including the separator",
 );
 const keysOnlyParameter = flagParameter(
   "keysOnly",
-  "With `true`, each key has the `size` of its value instead of the value",
+  "With `true`, the response leaves out the values, and gives the `size` of each value in bytes",
 );
 const limitParameter = wholeParameter(
   "limit",
-  "The most keys and folders in one page, by default 100. A page also ends at 1 MiB",
+  "The maximum number of keys and folders in one page, by default 100. A page ends earlier if its keys and values reach 1 MiB",
   1,
   limits.requests.pageKeys,
 );
@@ -50,7 +50,7 @@ const pageSchema = named(
   fields({
     keys: v.array(entrySchema),
     folders: about(
-      "With `separator`. Each prefix ends with it",
+      "The folders, if the request has a `separator`. A folder's `prefix` is the beginning that its keys share, up to and including the separator",
       v.optional(v.array(fields({ prefix: v.string(), prefixEncoding: base64Mark("prefix") }))),
     ),
     revision: revisionField,

@@ -33,10 +33,14 @@ import { readsKey } from "../../../replica-client/permissions/message-needs.ts";
 
 export const keyPath = "/kv/";
 
-const keySegment = { key: { about: "The key: 1 to 1,024 bytes, percent-encoded once", read: keyIn } };
+const keySegment = { key: { about: "The key, percent-encoded. A key has 1 to 1,024 bytes", read: keyIn } };
 const writtenSchema = named("Written", fields(putFields));
 const leaseParameter = parsedParameter(
-  textParameter("lease", "Ties the key to this lease: the key is deleted when the lease ends", 32),
+  textParameter(
+    "lease",
+    "The id of a lease to which the key is attached. Synod deletes the key when that lease expires or is revoked",
+    32,
+  ),
   leaseNamed,
 );
 const pastOrPresent = [revisionParameter, ...consistencyParameters];
@@ -58,7 +62,10 @@ const getRoute = route(
         type: "application/octet-stream",
         headers: ["ETag", "Synod-Lease", ...readResponseHeaders],
       },
-      304: { about: "The client has the current value", headers: ["ETag", ...readResponseHeaders] },
+      304: {
+        about: "The key has not changed since the response whose `ETag` you sent in `If-None-Match`",
+        headers: ["ETag", ...readResponseHeaders],
+      },
     },
     problems: [...readCodes, "invalid-key", "key-not-found"],
     example: { after: ["putKey"], url: "/kv/greeting", status: 200, response: "hello" },
@@ -73,15 +80,19 @@ const putRoute = route(
     path: "/kv/{+key}",
     segments: keySegment,
     pathFirst: true,
-    about: "write a value, also under a condition",
+    about: "write a value, optionally with a condition such as `If-Match`",
     permission: also(needs("path", "keys:write"), { "?lease": needs("own") }),
     parameters: [leaseParameter],
     headers: ["If-Match", "If-None-Match", ...writeHeaders],
     precheck: writeCondition,
     body: bytesBody(limits.requests.valueBytes),
     responses: {
-      200: { about: "The key had a value before", json: writtenSchema, headers: ["ETag", ...writeResponseHeaders] },
-      201: { about: "The key is new", json: writtenSchema, headers: ["ETag", ...writeResponseHeaders] },
+      200: {
+        about: "The write has replaced the value of an existing key",
+        json: writtenSchema,
+        headers: ["ETag", ...writeResponseHeaders],
+      },
+      201: { about: "The write has created the key", json: writtenSchema, headers: ["ETag", ...writeResponseHeaders] },
     },
     problems: [...writeCodes, ...moveCodes, "invalid-key", "lease-not-found"],
     example: {
@@ -107,7 +118,7 @@ const deleteRoute = route(
     headers: ["If-Match", "If-None-Match", ...writeHeaders],
     responses: {
       200: {
-        about: "Whether the key existed",
+        about: "The key no longer exists. `deleted` says whether it existed before",
         json: named("Deleted", fields(deletionFields)),
         headers: writeResponseHeaders,
       },

@@ -8,7 +8,7 @@ import { consistencyParameters } from "../../../replica-client/consistency.ts";
 
 export const revisionParameter = wholeParameter(
   "revision",
-  "Reads the state at this revision. Cannot be combined with `cursor` or the consistency parameters",
+  "Reads the data as it was at this past revision. You cannot combine this parameter with `cursor`, `consistency`, `at-least` or `max-age`",
   1,
 );
 

@@ -11,11 +11,11 @@ const pipelineRoute = route({
   id: "openPipeline",
   method: "GET",
   path: "/pipeline",
-  about: "a WebSocket for many small operations, with each result as soon as it is ready",
+  about: "open a WebSocket on which you can send many small operations, and get each result as soon as it is ready",
   permission: withOwnLease(needs("messages", "keys:read", "keys:write")),
   // The operations sent over the socket may write, and each has its own conditions.
   changesNothing: false,
-  responses: { 101: { about: "The WebSocket" } },
+  responses: { 101: { about: "The connection is now a WebSocket" } },
   problems: ["upgrade-required"],
   example: { url: "/pipeline", status: 101 },
 });

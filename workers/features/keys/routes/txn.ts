@@ -38,7 +38,7 @@ const transactionRoute = route(
     body: jsonBody(transactionBody, limits.requests.keysBodyBytes),
     responses: {
       200: {
-        about: "The branch that was applied, and its results",
+        about: "Whether the comparisons held, and the results of the operations that Synod executed",
         json: named("TxnResponse", fields({ ...branchFields, revision: revisionField })),
         headers: readResponseHeaders,
       },

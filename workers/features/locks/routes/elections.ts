@@ -14,16 +14,7 @@ import { bytesField } from "../../../../src/wire/bytes-field.ts";
 import { closingEvents, eventStream, type EventSource, type ServerEvent } from "../../../http/streams/event-stream.ts";
 import { jsonBody, jsonOrNull } from "../../../http/bodies/bodies.ts";
 import { bytesFrom, encodingSchema, ttlSchema } from "../../../http/bodies/fields.ts";
-import {
-  about,
-  base64Mark,
-  cursorField,
-  fields,
-  integer,
-  named,
-  revisionField,
-  seconds,
-} from "../../../http/bodies/schemas.ts";
+import { about, base64Mark, cursorField, fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { flagParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
@@ -45,8 +36,8 @@ import {
 import { readEvents } from "../../../replica-client/watching/watching.ts";
 
 const valueSchemas = {
-  value: about("What the leader publishes, such as its address", v.string()),
-  encoding: about("`base64` if `value` is not text", encodingSchema),
+  value: about("The value that you publish as the leader, such as your address", v.string()),
+  encoding: about("Send `base64` if you have encoded `value` in base64, which a binary value requires", encodingSchema),
 };
 const campaignSchema = named(
   "CampaignRequest",
@@ -58,12 +49,29 @@ const campaignSchema = named(
 );
 const proclaimSchema = v.strictObject(valueSchemas);
 
-const valueFields = { value: v.string(), encoding: base64Mark("value") };
-const leaderFields = { token: waitLists.tokenField, ttl: seconds, ...valueFields, modRevision: integer };
-const ownerField = about("The name from the header `Synod-Owner`", v.optional(v.string()));
+const valueFields = {
+  value: about("The value that the candidate publishes while it is the leader", v.string()),
+  encoding: base64Mark("value"),
+};
+const leaderFields = {
+  token: waitLists.tokenField,
+  ttl: waitLists.ttlField,
+  ...valueFields,
+  modRevision: about(
+    "The revision that last changed the candidate's entry, for example by publishing a new value",
+    integer,
+  ),
+};
+const ownerField = about(
+  "The name that the candidate gave itself in the header `Synod-Owner`, if it sent one",
+  v.optional(v.string()),
+);
 /** Only for the list and for `waiting=true`, because the times cost a further read. */
 const candidateFields = { ...leaderFields, owner: ownerField, ...timeFields };
-const waitingField = about("With `waiting=true`", v.optional(v.array(fields(candidateFields))));
+const waitingField = about(
+  "The other candidates, in the order in which they will become the leader. They are present only if the request has `waiting=true`",
+  v.optional(v.array(fields(candidateFields))),
+);
 const leaderSchema = named(
   "Leader",
   fields({ ...waitLists.nameFields, ...candidateFields, waiting: waitingField, revision: revisionField }),
@@ -73,13 +81,26 @@ const proclaimedSchema = named(
   "Proclaimed",
   v.union([fields({ ...waitLists.heldFields, ...valueFields, revision: revisionField }), fields(waitLists.heldFields)]),
 );
-const resignedSchema = named("Resigned", fields({ ...waitLists.nameFields, token: integer, resigned: v.boolean() }));
+const resignedSchema = named(
+  "Resigned",
+  fields({
+    ...waitLists.nameFields,
+    token: integer,
+    resigned: about(
+      "True if the request removed the candidate with this fencing token, and false if that candidate did not exist",
+      v.boolean(),
+    ),
+  }),
+);
 const events = { leader: named("LeaderEvent", fields(leaderFields)), "no-leader": fields({}), ...closingEvents };
 
 const waitListSegments = { name: waitLists.nameSegment("election", electionPrefix) };
 const entrySegments = { ...waitListSegments, token: waitLists.fencingTokenSegment };
 
-const waitingParameter = flagParameter("waiting", "`true`: add the candidates that wait, in order");
+const waitingParameter = flagParameter(
+  "waiting",
+  "With `true`, the response also lists the waiting candidates, and has the fields `since` and `remaining` for the leader and for each candidate",
+);
 
 const pageSchema = named(
   "ElectionPage",
@@ -96,12 +117,12 @@ const listRoute = route({
   id: "listElections",
   method: "GET",
   path: "/elections",
-  about: "the elections that have a leader, by name, page by page",
+  about: "list the elections that have a leader, sorted by name, page by page",
   permission: needs("visible", "locks:read"),
   parameters: pageParameters,
   responses: {
     200: {
-      about: "A page of elections. It can be empty and have a cursor",
+      about: "A page of elections. A page can be empty although more pages follow, so continue until `cursor` is null",
       json: pageSchema,
       headers: readResponseHeaders,
     },
@@ -137,7 +158,7 @@ const leadRoute = route({
   method: "GET",
   path: "/elections/{name}",
   segments: waitListSegments,
-  about: "the current leader; with `waiting=true` also the other candidates, and their times",
+  about: "show the current leader. With `waiting=true`, also show the waiting candidates",
   permission: needs("path", "locks:read"),
   parameters: [waitingParameter, ...consistencyParameters],
   responses: { 200: { about: "The leader and its value", json: leaderSchema, headers: readResponseHeaders } },
@@ -155,11 +176,17 @@ const campaignRoute = route({
   method: "POST",
   path: "/elections/{name}",
   segments: waitListSegments,
-  about: "campaign for the leadership",
+  about: "become the leader, or wait as a candidate until it is your turn",
   permission: needs("path", "locks:write"),
   headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Owner", "Synod-Waited"],
   body: jsonBody(campaignSchema),
-  responses: { 201: { about: "Elected, with this token", json: electedSchema, headers: writeResponseHeaders } },
+  responses: {
+    201: {
+      about: "You are now the leader. `token` is your fencing token",
+      json: electedSchema,
+      headers: writeResponseHeaders,
+    },
+  },
   problems: [...readCodes, ...writeCodes, "not-elected", "queue-full"],
   example: {
     url: "/elections/primary",
@@ -174,9 +201,15 @@ const observeRoute = route({
   method: "GET",
   path: "/elections/{name}/observe",
   segments: waitListSegments,
-  about: "changes of the leader, as Server-Sent Events",
+  about: "follow the changes of the leader and of its value, as Server-Sent Events",
   permission: needs("path", "locks:read"),
-  responses: { 200: { about: "One event for the current state, and one for each change", events } },
+  responses: {
+    200: {
+      about:
+        "A stream that begins with an event for the current state. A further event follows when the leader or its value has changed",
+      events,
+    },
+  },
   problems: [...readCodes, "too-many-watches"],
   example: {
     after: ["campaign"],
@@ -191,11 +224,17 @@ const speakRoute = route({
   method: "PUT",
   path: "/elections/{name}/{token}",
   segments: entrySegments,
-  about: "proclaim a value; without a body, renew the leadership",
+  about: "publish a new value as the leader. A request without a body only renews the leadership",
   permission: needs("path", "locks:write"),
   headers: ["Idempotency-Key", "Synod-Session", "Synod-Sequence", "Synod-Renewal"],
   body: jsonOrNull(proclaimSchema),
-  responses: { 200: { about: "The value is proclaimed", json: proclaimedSchema, headers: writeResponseHeaders } },
+  responses: {
+    200: {
+      about: "The leadership is renewed. If the request had a value, that value is now published",
+      json: proclaimedSchema,
+      headers: writeResponseHeaders,
+    },
+  },
   problems: [...readCodes, ...writeCodes, "lock-lost", "lock-not-found"],
   example: {
     after: ["campaign"],
@@ -211,10 +250,16 @@ const resignRoute = route({
   method: "DELETE",
   path: "/elections/{name}/{token}",
   segments: entrySegments,
-  about: "resign",
+  about: "give up the leadership, or stop waiting for it",
   permission: needs("path", "locks:write"),
   headers: writeHeaders,
-  responses: { 200: { about: "Whether the entry existed", json: resignedSchema, headers: writeResponseHeaders } },
+  responses: {
+    200: {
+      about: "You are no longer the leader or a candidate. `resigned` is false if your entry was already gone",
+      json: resignedSchema,
+      headers: writeResponseHeaders,
+    },
+  },
   problems: writeCodes,
   example: {
     after: ["campaign"],

@@ -13,7 +13,7 @@ import { keyFields, nameToJson } from "../../keys/entries.ts";
 import { newLeaseId } from "../lease-ids.ts";
 import { jsonBody, noBody } from "../../../http/bodies/bodies.ts";
 import { leaseFrom, ttlSchema } from "../../../http/bodies/fields.ts";
-import { about, cursorField, fields, integer, named, revisionField, seconds } from "../../../http/bodies/schemas.ts";
+import { about, cursorField, fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { leaseIdOf, leaseIn } from "../../../http/routing/names.ts";
 import { flagParameter, wholeParameter } from "../../../http/routing/parameters.ts";
 import { needs } from "../../../http/routing/permissions.ts";
@@ -39,35 +39,59 @@ const bodySchema = named(
   v.strictObject({
     ttl: ttlSchema,
     id: about(
-      "The lease's id, as a decimal number from 1 to 2^63 - 1 in a string. By default, Synod chooses the id",
+      'The id for the new lease. The id is a decimal number from 1 to 2^63 - 1, written as a string such as `"7"`. By default, Synod chooses the id',
       v.optional(v.string()),
     ),
   }),
 );
 
+const ttlField = about("The time to live in seconds, which starts again with each renewal", v.number());
 const leaseFields = {
   id: v.string(),
-  ttl: seconds,
-  remaining: about("In seconds, by the acceptors' clocks", v.number()),
+  ttl: ttlField,
+  remaining: about("The seconds until the lease expires, unless it is renewed", v.number()),
 };
 const leaseSchema = named(
   "Lease",
-  fields({ ...leaseFields, keys: v.optional(v.array(fields(keyFields))), revision: revisionField }),
+  fields({
+    ...leaseFields,
+    keys: about(
+      "Up to 10,000 of the keys that are attached to the lease. They are present only if the request has `keys=true`",
+      v.optional(v.array(fields(keyFields))),
+    ),
+    revision: revisionField,
+  }),
 );
 const pageSchema = named(
   "LeasePage",
   fields({ leases: v.array(fields(leaseFields)), cursor: cursorField, revision: revisionField }),
 );
-const grantedSchema = named("LeaseGranted", fields({ id: v.string(), ttl: seconds, revision: revisionField }));
+const grantedSchema = named("LeaseGranted", fields({ id: v.string(), ttl: ttlField, revision: revisionField }));
 const revokedSchema = named(
   "LeaseRevoked",
-  fields({ id: v.string(), revoked: v.literal(true), deletedKeys: integer, revision: revisionField }),
+  fields({
+    id: v.string(),
+    revoked: v.literal(true),
+    deletedKeys: about(
+      "The number of keys that were deleted with the lease, at most 10,000. If the lease had more keys, Synod deletes the rest within seconds",
+      integer,
+    ),
+    revision: revisionField,
+  }),
 );
 
 const path = "/leases/{id}";
-const segments = { id: { about: "The lease's id, a decimal number from 1", read: leaseIn } };
-const keysParameter = flagParameter("keys", "`true`: list the keys that are tied to the lease");
-const limitParameter = wholeParameter("limit", "Leases in one page; by default 100", 1, limits.requests.pageKeys);
+const segments = { id: { about: "The lease's id, which is a positive decimal number", read: leaseIn } };
+const keysParameter = flagParameter(
+  "keys",
+  "With `true`, the response also lists up to 10,000 of the keys that are attached to the lease",
+);
+const limitParameter = wholeParameter(
+  "limit",
+  "The maximum number of leases in one page, by default 100",
+  1,
+  limits.requests.pageKeys,
+);
 const cursorParameter = nameCursorParameter(leaseIdOf);
 
 const needsOfOwn = ({ params, context }: Call<{ segments: typeof segments }>): readonly Need[] => [
@@ -79,7 +103,7 @@ const listRoute = route(
     id: "listLeases",
     method: "GET",
     path: "/leases",
-    about: "all leases, page by page",
+    about: "list the leases, page by page. An API token other than the root token sees only its own leases",
     permission: needs("own"),
     parameters: [limitParameter, cursorParameter, ...consistencyParameters],
     responses: { 200: { about: "A page of leases", json: pageSchema, headers: readResponseHeaders } },
@@ -99,11 +123,11 @@ const grantRoute = route(
     id: "grantLease",
     method: "POST",
     path: "/leases",
-    about: "grant a lease: a time to live for keys",
+    about: "create a lease",
     permission: needs("own", "keys:write"),
     headers: writeHeaders,
     body: jsonBody(bodySchema),
-    responses: { 201: { about: "The lease", json: grantedSchema, headers: writeResponseHeaders } },
+    responses: { 201: { about: "The new lease", json: grantedSchema, headers: writeResponseHeaders } },
     problems: [...writeCodes, "lease-exists"],
     example: { url: "/leases", body: { ttl: 300, id: "7" }, status: 201, response: { id: "7", ttl: 300, revision: 1 } },
   },
@@ -116,7 +140,7 @@ const getRoute = route(
     method: "GET",
     path,
     segments,
-    about: "one lease",
+    about: "show a lease, and the time until it expires",
     permission: needs("own"),
     parameters: [keysParameter, ...consistencyParameters],
     responses: { 200: { about: "The lease and its remaining time", json: leaseSchema, headers: readResponseHeaders } },
@@ -137,7 +161,7 @@ const renewRoute = route(
     method: "PUT",
     path,
     segments,
-    about: "renew a lease",
+    about: "renew a lease, so that its `ttl` starts again",
     permission: needs("own"),
     headers: [...writeHeaders, "Synod-Renewal"],
     body: noBody,
@@ -163,7 +187,7 @@ const revokeRoute = route(
     about: "revoke a lease and delete its keys",
     permission: needs("own"),
     headers: writeHeaders,
-    responses: { 200: { about: "The number of deleted keys", json: revokedSchema, headers: writeResponseHeaders } },
+    responses: { 200: { about: "The lease is revoked", json: revokedSchema, headers: writeResponseHeaders } },
     problems: [...writeCodes, "lease-not-found", "too-many-keys"],
     example: {
       after: ["grantLease"],

@@ -8,7 +8,7 @@ import { lockPrefix, lockSpace } from "../../../../src/store/shared/key-space.ts
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { jsonBody, noBody } from "../../../http/bodies/bodies.ts";
 import { ttlSchema } from "../../../http/bodies/fields.ts";
-import { about, cursorField, fields, integer, named, revisionField, seconds } from "../../../http/bodies/schemas.ts";
+import { about, cursorField, fields, integer, named, revisionField } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
@@ -32,7 +32,7 @@ const bodySchema = named(
     ttl: ttlSchema,
     wait: waitLists.waitField,
     owner: about(
-      "A name of 1 to 256 characters that other clients see",
+      "A name for your client, of 1 to 256 characters. Other clients see this name when they look up who holds the lock or waits for it",
       v.optional(
         v.pipe(
           v.string(),
@@ -45,24 +45,31 @@ const bodySchema = named(
   }),
 );
 
-const ownerField = v.nullable(v.string());
+const ownerField = about("The name that the client gave itself, or null if it gave none", v.nullable(v.string()));
 const entrySchema = named(
   "LockEntry",
-  fields({ token: waitLists.tokenField, owner: ownerField, ttl: seconds, ...timeFields }),
+  fields({ token: waitLists.tokenField, owner: ownerField, ttl: waitLists.ttlField, ...timeFields }),
 );
 const lockSchema = named(
   "Lock",
   fields({
     ...waitLists.nameFields,
-    holder: v.nullable(entrySchema),
-    waiting: v.array(entrySchema),
+    holder: about("The client that holds the lock, or null if the lock is free", v.nullable(entrySchema)),
+    waiting: about("The waiting clients, in the order in which they will get the lock", v.array(entrySchema)),
     revision: revisionField,
   }),
 );
 const takenSchema = named("LockTaken", fields({ ...waitLists.heldFields, owner: ownerField }));
 const releasedSchema = named(
   "LockReleased",
-  fields({ ...waitLists.nameFields, token: integer, released: v.boolean() }),
+  fields({
+    ...waitLists.nameFields,
+    token: integer,
+    released: about(
+      "True if the request removed the entry with this fencing token, and false if that entry did not exist",
+      v.boolean(),
+    ),
+  }),
 );
 
 const waitListSegments = { name: waitLists.nameSegment("lock", lockPrefix) };
@@ -83,12 +90,12 @@ const listRoute = route({
   id: "listLocks",
   method: "GET",
   path: "/locks",
-  about: "the locks that are held, by name, page by page",
+  about: "list the locks that are held, sorted by name, page by page",
   permission: needs("visible", "locks:read"),
   parameters: pageParameters,
   responses: {
     200: {
-      about: "A page of locks. It can be empty and have a cursor",
+      about: "A page of locks. A page can be empty although more pages follow, so continue until `cursor` is null",
       json: pageSchema,
       headers: readResponseHeaders,
     },
@@ -111,12 +118,12 @@ const showRoute = route({
   method: "GET",
   path: "/locks/{name}",
   segments: waitListSegments,
-  about: "the holder of a lock, and the clients that wait for it",
+  about: "show the holder of a lock, and the clients that wait for it",
   permission: needs("path", "locks:read"),
   parameters: consistencyParameters,
   responses: {
     200: {
-      about: "The holder or null, and the waiting entries in order",
+      about: "The holder of the lock, and the waiting clients",
       json: lockSchema,
       headers: readResponseHeaders,
     },
@@ -135,12 +142,16 @@ const takeRoute = route({
   method: "POST",
   path: "/locks/{name}",
   segments: waitListSegments,
-  about: "take a lock, or wait for it; first come, first served",
+  about: "take a lock, or wait for it. Waiting clients get the lock in the order of their requests",
   permission: needs("path", "locks:write"),
   headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Waited"],
   body: jsonBody(bodySchema),
   responses: {
-    201: { about: "The client holds the lock with this token", json: takenSchema, headers: writeResponseHeaders },
+    201: {
+      about: "You now hold the lock. `token` is your fencing token",
+      json: takenSchema,
+      headers: writeResponseHeaders,
+    },
   },
   problems: [...readCodes, ...writeCodes, "lock-held", "queue-full"],
   example: {
@@ -156,7 +167,7 @@ const extendRoute = route({
   method: "PUT",
   path: "/locks/{name}/{token}",
   segments: entrySegments,
-  about: "renew a lock",
+  about: "renew a lock, so that its `ttl` starts again",
   permission: needs("path", "locks:write"),
   headers: ["Idempotency-Key", "Synod-Session", "Synod-Sequence", "Synod-Renewal"],
   body: noBody,
@@ -184,7 +195,13 @@ const releaseRoute = route({
   about: "release a lock, or stop waiting for it",
   permission: needs("path", "locks:write"),
   headers: writeHeaders,
-  responses: { 200: { about: "Whether the entry existed", json: releasedSchema, headers: writeResponseHeaders } },
+  responses: {
+    200: {
+      about: "You no longer hold the lock or wait for it. `released` is false if your entry was already gone",
+      json: releasedSchema,
+      headers: writeResponseHeaders,
+    },
+  },
   problems: writeCodes,
   example: {
     after: ["takeLock"],

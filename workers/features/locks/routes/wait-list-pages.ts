@@ -18,8 +18,16 @@ import { read, readRevision } from "../../../replica-client/reads.ts";
 import { asOf } from "../../keys/routes/past-revisions.ts";
 import { nameToJson } from "./wait-list-routes.ts";
 
-const prefixParameter = bytesParameter("prefix", "Names that begin with these bytes; by default all");
-const limitParameter = wholeParameter("limit", "Names in one page; by default 100", 1, limits.requests.pageKeys);
+const prefixParameter = bytesParameter(
+  "prefix",
+  "Lists only the names that begin with this prefix. By default, all names are listed",
+);
+const limitParameter = wholeParameter(
+  "limit",
+  "The maximum number of names in one page, by default 100",
+  1,
+  limits.requests.pageKeys,
+);
 
 export const pageParameters = [prefixParameter, limitParameter, cursorParameter, ...consistencyParameters];
 

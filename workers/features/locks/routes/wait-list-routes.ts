@@ -8,7 +8,7 @@ import { byteString } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { entryKey } from "../../../../src/store/locks/wait-list.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";
-import { about, base64Mark, fields, integer, named, seconds } from "../../../http/bodies/schemas.ts";
+import { about, base64Mark, fields, integer, named } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { bytesField } from "../../../../src/wire/bytes-field.ts";
 import { handedOver } from "../../../http/responses/handover.ts";
@@ -27,7 +27,7 @@ import { onName } from "../../../../src/tokens/needs.ts";
 
 /** @param prefixOf returns the key prefix of the entries of the lock or election with this name. */
 export const nameSegment = (kind: WaitList["kind"], prefixOf: (name: Uint8Array) => ByteString): Segment<WaitList> => ({
-  about: "The name: 1 to 512 bytes",
+  about: "The name of the lock or election, percent-encoded. A name has 1 to 512 bytes",
   escapesSlash: true,
   resource: ({ name }) => name,
   read(text) {
@@ -43,11 +43,18 @@ export const fencingTokenSegment: Segment<Revision> = {
 };
 
 export const nameFields = { name: v.string(), nameEncoding: base64Mark("name") };
-export const tokenField = about("The fencing token. It grows from one holder to the next", integer);
-export const heldFields = { ...nameFields, token: tokenField, ttl: seconds };
-export const waitingCountField = about("The number of entries that wait behind it", integer);
+export const tokenField = about(
+  "The fencing token, a number that is higher for each later holder or leader. Send it in `If-Lock` or `If-Election` to guard a write",
+  integer,
+);
+export const ttlField = about("The time to live in seconds, which starts again with each renewal", v.number());
+export const heldFields = { ...nameFields, token: tokenField, ttl: ttlField };
+export const waitingCountField = about(
+  "The number of clients that are waiting to become the holder or leader",
+  integer,
+);
 export const waitField = about(
-  "The seconds to wait if another client holds the lock or leads",
+  "The maximum number of seconds that the request waits if another client holds the lock, or is the leader of the election",
   v.optional(wholeSchema(0, limits.store.lockWaitSeconds), 0),
 );
 
@@ -123,7 +130,7 @@ export async function leave({ request, context }: Call, waitList: WaitList, toke
 }
 
 const keySegment: Segment<string> = {
-  about: "The `Idempotency-Key` of the request",
+  about: "The `Idempotency-Key` of the request that you want to cancel",
   escapesSlash: true,
   read(text) {
     const key = byteString(pathBytes(text));
@@ -132,7 +139,16 @@ const keySegment: Segment<string> = {
   },
 };
 
-const withdrawnSchema = named("Withdrawn", fields({ ...nameFields, withdrawn: v.boolean() }));
+const withdrawnSchema = named(
+  "Withdrawn",
+  fields({
+    ...nameFields,
+    withdrawn: about(
+      "True if the cancelled request had an entry in the wait list, which Synod has now removed",
+      v.boolean(),
+    ),
+  }),
+);
 
 /** The route that withdraws a request for a lock or leadership, for a client that has no fencing token yet. */
 export function withdrawal(id: string, kind: WaitList["kind"], name: Segment<WaitList>): Served {
@@ -141,9 +157,15 @@ export function withdrawal(id: string, kind: WaitList["kind"], name: Segment<Wai
     method: "DELETE",
     path: `/${kind}s/{name}/requests/{key}`,
     segments: { name, key: keySegment },
-    about: "withdraw the request with this `Idempotency-Key`, also before it arrives",
+    about:
+      "cancel the `POST` request that has `{key}` as its `Idempotency-Key`, and remove its entry from the wait list. This works even if that `POST` has not reached Synod yet",
     permission: needs("path", "locks:write"),
-    responses: { 200: { about: "Whether the request had an entry", json: withdrawnSchema } },
+    responses: {
+      200: {
+        about: "The request is cancelled. `withdrawn` says whether it had an entry in the wait list",
+        json: withdrawnSchema,
+      },
+    },
     problems: writeCodes,
     example: { url: `/${kind}s/a/requests/8f14e45f`, status: 200, response: { name: "a", withdrawn: false } },
   });

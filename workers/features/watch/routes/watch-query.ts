@@ -20,20 +20,35 @@ import type { WatchFilter } from "../../../replica-client/watching/event-page.ts
 
 const positionCharacters = 40;
 
-const keyParameter = bytesParameter("key", "This key");
-const prefixParameter = bytesParameter("prefix", "Keys that begin with these bytes");
-const fromParameter = bytesParameter("from", "Keys from this one on");
-const toParameter = bytesParameter("to", "With `from`: the first key that is not watched");
-const revisionParameter = wholeParameter("revision", "Begins with this revision; by default with the next one", 1);
+const keyParameter = bytesParameter("key", "Watches only this key");
+const prefixParameter = bytesParameter("prefix", "Watches the keys that begin with this prefix");
+const fromParameter = bytesParameter("from", "Watches a range of keys, which begins with this key");
+const toParameter = bytesParameter("to", "The end of the range that begins at `from`. This key itself is not watched");
+const revisionParameter = wholeParameter(
+  "revision",
+  "The first revision whose changes the watch reports. By default, the watch reports only future changes",
+  1,
+);
 const positionParameter = parsedParameter(
-  textParameter("place", "Continues at a position: the `next` or the id of an event", positionCharacters),
+  textParameter(
+    "place",
+    "Continues an earlier watch. Send the `next` or the id of the last event that you received",
+    positionCharacters,
+  ),
   positionNamed,
 );
 const eventsParameter = parsedParameter(
-  textParameter("events", "`put`, `delete`, or `put,delete`, which is the default", positionCharacters),
+  textParameter(
+    "events",
+    "With `put` or `delete`, the watch reports only that type of change. The default is `put,delete`, which reports both",
+    positionCharacters,
+  ),
   eventsNamed,
 );
-const previousParameter = flagParameter("previous", "`true`: add the previous value of each change");
+const previousParameter = flagParameter(
+  "previous",
+  "With `true`, each change has the key's previous entry in the field `previous`",
+);
 
 export const watchParameters: readonly Parameter<unknown>[] = [
   keyParameter,

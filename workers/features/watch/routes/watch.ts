@@ -13,19 +13,34 @@ import { entryFields, entrySchema, keyFields } from "../../keys/entries.ts";
 import { openWatch } from "./watch-upgrade.ts";
 import { needsOfWatch } from "../../../replica-client/permissions/message-needs.ts";
 
-const previous = about("With `previous=true`", v.optional(v.nullable(entrySchema)));
+const previous = about(
+  "The key's entry before the change, if the request has `previous=true`. It is null if the key did not exist, or if that entry is no longer in the history",
+  v.optional(v.nullable(entrySchema)),
+);
 const author = about(
-  "The id of the API token that made the change. Absent for root and for Synod itself",
+  "The id of the API token that made the change. It is absent if the root token made the change, if the server requires no token, or if Synod itself made the change, as when a lease expires",
   v.optional(v.string()),
 );
 const changeSchema = named(
   "Change",
   v.union([
     fields({ type: v.literal("put"), ...entryFields, author, previous }),
-    fields({ type: v.literal("delete"), ...keyFields, modRevision: integer, author, previous }),
+    fields({
+      type: v.literal("delete"),
+      ...keyFields,
+      modRevision: about("The revision that deleted the key", integer),
+      author,
+      previous,
+    }),
   ]),
 );
-const positionFields = { revision: integer, next: about("The position at which a watch continues", v.string()) };
+const positionFields = {
+  revision: about("The current revision of the namespace, as far as the replica that serves the watch knows", integer),
+  next: about(
+    "Marks how far the watch has got. To continue from here with a new watch, send this value in the parameter `place`",
+    v.string(),
+  ),
+};
 const positionSchema = named("WatchPosition", fields(positionFields));
 const events = {
   ready: positionSchema,
@@ -33,29 +48,49 @@ const events = {
     "WatchChanges",
     fields({
       ...positionFields,
-      events: v.array(changeSchema),
-      at: about("With `times=true`: when the revision was made, in ms since 1970", v.optional(integer)),
-      more: about("The revision has further changes", v.boolean()),
+      revision: about("The revision that made the changes in `events`", integer),
+      events: about("The changes that the revision made to the watched keys", v.array(changeSchema)),
+      at: about(
+        "The time of the changes, in milliseconds since 1970. It is present only if the request has `times=true`",
+        v.optional(integer),
+      ),
+      more: about(
+        "True if the revision has too many changes for one event, so that more of its changes follow in the next event",
+        v.boolean(),
+      ),
     }),
   ),
   progress: positionSchema,
-  compacted: named("WatchCompacted", fields({ detail: v.string(), compactedRevision: integer })),
+  compacted: named(
+    "WatchCompacted",
+    fields({
+      detail: about("An explanation for people", v.string()),
+      compactedRevision: about("The oldest revision that the history still contains", integer),
+    }),
+  ),
   ...closingEvents,
 };
 
-const timesParameter = flagParameter("times", "`true`: add the time of each revision. Not for WebSockets");
+const timesParameter = flagParameter(
+  "times",
+  "With `true`, each `changes` event has the time of its revision in `at`. A WebSocket does not accept this parameter",
+);
 
 const watchRoute = route(
   {
     id: "watch",
     method: "GET",
     path: "/watch",
-    about: "changes of keys, as Server-Sent Events or over a WebSocket",
+    about: "follow the changes of keys, as Server-Sent Events or over a WebSocket",
     permission: needs("query", "keys:read"),
     parameters: [...watchParameters, timesParameter],
     responses: {
-      101: { about: "The WebSocket" },
-      200: { about: "One event for each revision", events, resumes: true },
+      101: { about: "The connection is now a WebSocket" },
+      200: {
+        about: "A stream with a `changes` event for each revision that changes a watched key",
+        events,
+        resumes: true,
+      },
     },
     problems: [...readCodes, "invalid-key", "too-many-watches"],
     example: {
