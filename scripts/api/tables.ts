@@ -11,19 +11,18 @@ const code = (text: unknown): string => `\`${String(text)}\``;
 const sentences = (...parts: readonly (string | undefined)[]): string =>
   parts.filter((one) => (one ?? "") !== "").join(". ");
 
-/** Such as "a, b or c". */
-const listed = (items: readonly string[], type: Intl.ListFormatType): string =>
-  new Intl.ListFormat("en-GB", { type }).format(items);
+/** Such as "a, b and c". */
+const listed = (items: readonly string[]): string => new Intl.ListFormat("en-GB").format(items);
 
-const choiceOf = (choices: readonly unknown[]): string => `The value is ${listed(choices.map(code), "disjunction")}`;
+const choiceOf = (choices: readonly unknown[]): string => `The possible values are ${listed(choices.map(code))}`;
 
 /** The values of a field or parameter, unless only their type is known. */
 function valuesOf({ type, enum: choices, minimum, maximum = Number.MAX_SAFE_INTEGER, items }: JsonSchema): string {
   if (items !== undefined) return valuesOf(items);
   if (choices !== undefined) return choiceOf(choices);
   if (minimum === undefined || maximum === Number.MAX_SAFE_INTEGER) return "";
-  const kind = type === "integer" ? "An integer" : "A number";
-  return `${kind} from ${minimum.toLocaleString("en")} to ${maximum.toLocaleString("en")}`;
+  const kind = type === "integer" ? "an integer" : "a number";
+  return `The value is ${kind} from ${minimum.toLocaleString("en")} to ${maximum.toLocaleString("en")}`;
 }
 
 /** The summary, and the conflicts that are particular to the route. The page states the usual responses once. */
@@ -33,7 +32,7 @@ function purposeOf({ summary, responses }: Operation): string {
     .filter((one) => !/out-of-order|idempotency-key-reused/.test(one));
   if (conflicts.length === 0) return summary;
   const start = conflicts.length === 1 ? "One possible error is" : "Possible errors include";
-  return `${summary}. (${start} ${listed(conflicts, "conjunction")}.)`;
+  return `${summary}. (${start} ${listed(conflicts)}.)`;
 }
 
 /** Rows of a name and its meaning. Names with the same meaning share a row. */
@@ -60,8 +59,8 @@ function queryTable(document: ApiDocument, [id]: readonly string[]): Table {
       [
         code(one.name),
         sentences(
-          valuesOf(one.schema),
           one.description,
+          valuesOf(one.schema),
           one.schema.type === "array" ? "You can repeat this parameter" : "",
         ),
       ],
@@ -73,7 +72,7 @@ function queryTable(document: ApiDocument, [id]: readonly string[]): Table {
 /** Says which kinds have a field, and whether they require it. @param kinds empty if all kinds have the field. */
 function presenceOf(kinds: readonly unknown[], isRequired: boolean): string {
   if (kinds.length === 0) return isRequired ? "Required" : "";
-  const only = `Only for the ${kinds.length === 1 ? "kind" : "kinds"} ${listed(kinds.map(code), "conjunction")}`;
+  const only = `Only for the ${kinds.length === 1 ? "kind" : "kinds"} ${listed(kinds.map(code))}`;
   return isRequired ? `${only}, where it is required` : only;
 }
 
@@ -91,7 +90,7 @@ function fieldsTable({ components }: ApiDocument, [name = ""]: readonly string[]
     const values = field === "kind" ? choiceOf(kinds.map(kindOf)) : valuesOf(found);
     const limitedTo = owners.length < kinds.length ? owners.map(kindOf) : [];
     const presence = presenceOf(limitedTo, isRequest && required.includes(field));
-    return [code(field), sentences(presence, values, found.description)];
+    return [code(field), sentences(presence, found.description, values)];
   });
   return [["Field", "Meaning"], ...merged(rows)];
 }
