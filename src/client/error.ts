@@ -11,49 +11,66 @@ export type ClientErrorCode =
   | "invalid-argument"
   /** The server cannot be reached, or the connection broke. */
   | "network"
-  /** No response came in time. */
+  /** The call did not finish within its timeout. */
   | "deadline"
-  /** The address answers, but not as Synod does. */
+  /** A server other than Synod responded. Check the address. */
   | "not-synod"
-  /** The transaction met a conflict at each attempt. */
+  /** `transact` gave up at its timeout, because other writes kept changing the keys that it had read. */
   | "conflict"
-  /** The store was emptied: its revisions are below those that the watch has seen. */
+  /** The namespace's data was deleted during a watch, and the numbering of revisions has restarted. */
   | "reset"
-  /** The value does not fit the schema, or is not JSON. */
+  /** A value is not JSON or does not match your schema, or `once` cannot store or read its result. */
   | "invalid-value"
-  /** The client, the lock or the registration was closed by its owner. */
+  /** Your program has closed the client, or has released the lock, lease or registration. */
   | "closed";
 
 /** The `code` of a `SynodError`: a code of the HTTP API, or a code that the library creates. */
 export type ErrorCode = ProblemCodeJson | ClientErrorCode;
 
-/** Says whether a failed write took effect. After `unknown`, read the data to find out. */
+/**
+ * Says whether a write took effect although its call failed. `unknown` means that the library cannot tell, for example
+ * because no response arrived. In that case, read the data before you repeat the write.
+ */
 export type Outcome = "applied" | "not-applied" | "unknown";
 
+/** The optional properties for `new SynodError(code, message, parts)`. */
 export interface ErrorParts {
-  /** The HTTP status. 0: there was no response. */
+  /** The HTTP status of the response. The default is 0, which means that there was no response. */
   readonly status?: number;
+  /** True if the same call may succeed later. The default is false. */
   readonly retryable?: boolean;
+  /** Says whether the failed write took effect. */
   readonly outcome?: Outcome | undefined;
+  /** The error that has caused this error. */
   readonly cause?: unknown;
+  /** Further fields of the response, such as the `owner` of a lock. */
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
 const mark = Symbol.for("synod.error");
 
-/** The error of every failed call. Only an aborted call rejects with something else: the reason of its signal. */
+/**
+ * The error with which a call of the client fails. As an exception, a call that you abort with a `signal` rejects with
+ * the signal's reason.
+ */
 export class SynodError extends Error {
   /** The name is always `SynodError`. */
   override readonly name = "SynodError";
-  /** Identifies the kind of failure, such as `lock-held`. Compare the code in programs, and not the message. */
+  /**
+   * Identifies the kind of failure, such as `lock-held`. Let your program test the code, because the wording of the
+   * message can change.
+   */
   readonly code: ErrorCode;
   /** The HTTP status of the response, or 0 if the error does not come from a response. */
   readonly status: number;
   /** True if the same call may succeed later. */
   readonly retryable: boolean;
-  /** Says whether the failed write took effect. The outcome of a read is usually undefined. */
+  /** Says whether the failed write took effect. After a failed read, this field is usually undefined. */
   readonly outcome: Outcome | undefined;
-  /** The other fields of the response, such as `modRevision`, `token`, `owner` or `compactedRevision`. */
+  /**
+   * Further fields of the server's response, which depend on the code. For example, `lock-held` has the holder's name
+   * in `details.owner`.
+   */
   readonly details: Readonly<Record<string, unknown>>;
 
   /** Creates an error, for example in a test double of the client. */
@@ -68,7 +85,8 @@ export class SynodError extends Error {
   }
 
   /**
-   * After `precondition-failed`, the revision of the key's last change. The revision is 0 if the key does not exist.
+   * If the code is `precondition-failed`, this is the revision of the key's last change, or 0 if the key does not
+   * exist.
    */
   get revision(): number | undefined {
     const { modRevision } = this.details;

@@ -22,18 +22,22 @@ import { isInWorker } from "./transport/runtime.ts";
 import type { Transport } from "./transport/transport.ts";
 
 export interface OnceOptions extends CallOptions {
-  /** How long the result stays fresh after the work has finished, in whole seconds. */
+  /**
+   * How long callers get the stored result after `work` has finished, in whole seconds. The first call after that time
+   * runs `work` again.
+   */
   readonly ttl: number;
   /**
-   * The time in whole seconds after which another caller takes over from a caller that has crashed. The work itself may
-   * take longer. Default: 15.
+   * If the caller that runs `work` crashes, another caller takes over after this many whole seconds. This option does
+   * not limit how long `work` may run. Default: 15.
    */
   readonly lockTtl?: number | undefined;
 }
 
 /**
- * Computes the result of `once`. The signal aborts when the result can no longer be stored, or when the call is
- * aborted.
+ * The function that computes the result of `once`. Stop the work when the function's `signal` aborts, because the
+ * result can then no longer be stored. That happens if you abort the call, or if the call loses its lock, for example
+ * during an outage.
  */
 export type OnceWork<Result> = (signal: AbortSignal) => Promise<Result> | Result;
 

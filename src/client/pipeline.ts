@@ -19,15 +19,19 @@ export type { PipelineAnswer } from "./pipeline/calls.ts";
 export type { PipelineSocket } from "./pipeline/connection.ts";
 
 /**
- * How current the result of a read must be. `"linearizable"` sees every completed write, and `"local"` may be stale.
- * `{ atLeast }` sees at least that revision. `{ maxAgeMs }` is stale by at most that many milliseconds.
+ * How up to date the result of a read must be. A `"linearizable"` read sees every completed write. A `"local"` read
+ * returns the nearest region's copy, which may be out of date. With `{ atLeast: 42 }`, a read sees all writes up to
+ * revision 42. With `{ maxAgeMs: 500 }`, the result is out of date by at most 500 milliseconds.
  */
 export type PipelineConsistency =
   | "linearizable"
   | "local"
   | { readonly atLeast: number }
   | { readonly maxAgeMs: number };
-/** The condition of a write: the key does not exist, the key exists, or the key was last changed at `modRevision`. */
+/**
+ * The condition of a write. `"absent"` requires that the key does not exist, and `"present"` requires that it exists.
+ * `{ modRevision }` requires that the key was last changed at that revision.
+ */
 export type PipelineCondition = "absent" | "present" | { readonly modRevision: number };
 
 export interface PipelineOptions {
@@ -35,17 +39,23 @@ export interface PipelineOptions {
   readonly url: string;
   /** The namespace for all calls. Default: `"default"`. */
   readonly namespace?: string;
-  /** The API token. A server that runs without a token needs none. */
+  /** The API token. By default, a local server requires no token. */
   readonly token?: string;
   /**
-   * If true, writes without a response are sent again after a lost connection, and each write is applied once. This
-   * costs one stored row for each write at each replica. If false, such writes fail with `connection-lost`. Default:
-   * false.
+   * Decides what happens to writes that have no response yet when the connection breaks. If false, they fail with
+   * `connection-lost`. If true, the pipeline sends them again, and Synod applies each at most once. With true, every
+   * write costs one more database row in each region. Default: false.
    */
   readonly resend?: boolean;
-  /** The maximum number of sent requests that have no response yet, from 1 to 4,096. Default: 1,000. */
+  /**
+   * The maximum number of requests in flight, from 1 to 4,096. Further calls wait in the client until responses arrive.
+   * Default: 1,000.
+   */
   readonly window?: number;
-  /** The maximum number of calls that wait to be sent. Further calls fail with `too-many-waiting`. Default: 65,536. */
+  /**
+   * The maximum number of calls that wait in the client to be sent. Further calls fail with `too-many-waiting`.
+   * Default: 65,536.
+   */
   readonly mostWaiting?: number;
   /** The time in milliseconds after which a call without a response fails with `timed-out`. Default: 15,000. */
   readonly timeoutMs?: number;
@@ -95,7 +105,7 @@ export class Pipeline {
   #timeoutTimer: ReturnType<typeof setInterval> | null = null;
   #closed = false;
 
-  /** Creates a pipeline. The first call opens the connection. */
+  /** Creates a pipeline. The connection opens at the first `get`, `put` or `delete`. */
   constructor(given: PipelineOptions) {
     const options = knownOptions("Pipeline", given, pipelineRules, "url");
     this.#options = {
@@ -143,8 +153,8 @@ export class Pipeline {
   }
 
   /**
-   * Reads one key. The response has the field `value`.
-   * @param consistency How current the result must be. The default is `"linearizable"`.
+   * Reads one key. The key's value is in the field `value` of the response.
+   * @param consistency How up to date the result must be. The default is `"linearizable"`.
    * @throws {PipelineError} `key-not-found` if the key does not exist.
    */
   async get(key: string | Uint8Array, consistency?: PipelineConsistency): Promise<PipelineAnswer> {
@@ -167,7 +177,7 @@ export class Pipeline {
     return this.#call(`"delete":${JSON.stringify({ ...encodedAs("key", "keyEncoding", key), ...more })}`, true);
   }
 
-  /** Closes the connection. Calls without a response fail with `closed`. */
+  /** Closes the connection. Calls that have no response yet fail with `closed`. */
   close(): void {
     this.#closed = true;
     if (this.#reconnectTimer !== null) clearTimeout(this.#reconnectTimer);

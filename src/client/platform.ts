@@ -4,14 +4,15 @@ import type { Random } from "../support/random.ts";
 /** The clocks and timers that a `SynodClock` uses. Tests can replace them. */
 export interface ClockPlatform {
   /**
-   * Reads a monotonic clock in milliseconds, with any zero point. That clock should continue while the machine sleeps.
+   * Reads a clock that never goes backwards, such as `performance.now()`, in milliseconds. Its starting value does not
+   * matter. If possible, use a clock that keeps counting while the machine sleeps.
    */
   readonly base: () => number;
-  /** The resolution of `base`, in milliseconds. */
+  /** The smallest step by which `base` advances, in milliseconds. */
   readonly baseTickMs: number;
   /**
-   * Reads the machine's clock in milliseconds since 1970. A `SynodClock` only compares it with `base` to detect jumps,
-   * so it need not show the right time.
+   * Reads the machine's clock, like `Date.now()`. This clock need not show the right time. A `SynodClock` only compares
+   * it with `base`, to notice that the machine has slept or that its clock was set.
    */
   readonly wall: () => number;
   /** Calls `run` once after `ms` milliseconds, and returns a function that cancels the call. */
@@ -24,8 +25,9 @@ export interface ClockPlatform {
 const longestTimerMs = 2 ** 31 - 1;
 
 /**
- * Returns the platform for Node, browsers and Workers. It uses `performance.now()`, `Date.now()` and `setTimeout`.
- * @param baseTickMs The resolution of `performance.now()`, in milliseconds.
+ * Returns the clocks and timers that a `SynodClock` needs in Node, browsers and Workers. They are based on
+ * `performance.now()`, `Date.now()` and `setTimeout`.
+ * @param baseTickMs The smallest step by which `performance.now()` advances, in milliseconds.
  */
 export function usualPlatform(baseTickMs = 1): ClockPlatform {
   return {

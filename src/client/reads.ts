@@ -4,17 +4,24 @@ import { callRules, is, type CallOptions } from "./options.ts";
 import type { Request, Transport } from "./transport/transport.ts";
 import { warnOnce } from "./warning.ts";
 
-/** The options of reads. They choose how current the result must be. */
+/** The options with which a read chooses how up to date its result must be. */
 export interface ReadOptions extends CallOptions {
   /**
-   * A `linearizable` read sees every write that has completed. A `session` read sees at least the revision `atLeast`. A
-   * `local` read returns the data of the nearest replica, which may be stale, and works even without a majority of
-   * regions. Default: `"linearizable"`.
+   * A `linearizable` read sees every write that has completed. A `session` read sees everything that this client has
+   * written or read, but can miss recent writes of other clients. A `local` read returns the nearest region's copy of
+   * the data, which may be out of date. A `local` read works even while most of Synod's regions are unreachable.
+   * Default: `"linearizable"`.
    */
   readonly consistency?: "linearizable" | "session" | "local" | undefined;
-  /** The lowest revision that a `session` read accepts. Default: the highest revision that this client has seen. */
+  /**
+   * Makes a `session` read see all writes up to this revision. For example, pass the `revision` that another client's
+   * `put` has returned. Requires `consistency: "session"`. Default: the highest revision that this client has seen.
+   */
   readonly atLeast?: number | undefined;
-  /** How stale the result of a `local` read may be, in seconds. Default: any age. */
+  /**
+   * The number of seconds by which the result may be out of date. If an outage keeps Synod from ensuring that, the read
+   * fails with `too-stale`. Requires `consistency: "local"`. Default: no limit.
+   */
   readonly maxAge?: number | undefined;
 }
 

@@ -36,14 +36,17 @@ import { deploymentOf } from "./transport/binding.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
 
-/** A service binding of a Worker, the result of `local(env, ctx)`, or any other object with a `fetch` method. */
+/**
+ * What a client in a Worker uses instead of an address. It is a service binding such as `env.SYNOD`, the result of
+ * `local(env, ctx)`, or any other object with a `fetch` method.
+ */
 export interface Binding {
   /** Sends one HTTP request to Synod. */
   readonly fetch: Fetch;
 }
 
 export interface SynodOptions {
-  /** The API token, which the client sends as a bearer token. A server that runs without a token needs none. */
+  /** The API token, which the client sends as a bearer token. By default, a local server requires no token. */
   readonly token?: string | undefined;
   /**
    * The namespace for all calls. A namespace is a separate set of keys, locks, services and queues. Default:
@@ -51,8 +54,8 @@ export interface SynodOptions {
    */
   readonly namespace?: string | undefined;
   /**
-   * The time in seconds after which a call fails, including all of its retries. A call with the option `wait` gets
-   * `wait` seconds more. Default: 15.
+   * The time in seconds after which a call fails, including all of its retries. If a call has the option `wait`, that
+   * waiting time is added to the timeout. Default: 15.
    */
   readonly timeout?: number | undefined;
   /** The function that sends the HTTP requests. Default: the global `fetch`. */
@@ -60,15 +63,16 @@ export interface SynodOptions {
   /** Headers that the client adds to every request, for example for a proxy. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /**
-   * If true, concurrent calls of `get`, `put`, `add`, `delete`, `enqueue` and `limit` are combined into shared HTTP
-   * requests. Default: true, but false with the option `fetch`.
+   * If true, the library combines concurrent calls of `get`, `put`, `add`, `delete`, `enqueue` and `limit` into few
+   * HTTP requests, which is faster and cheaper. Each call still gets its own result. Default: true, or false if you
+   * pass `fetch`.
    */
   readonly share?: boolean | undefined;
 }
 
 /** The address together with the options of the constructor, for `new Synod({ url, token })`. */
 export interface SynodSettings extends SynodOptions {
-  /** The address of the deployment, such as `https://synod.example`. */
+  /** The address of Synod, such as `https://synod.example`. */
   readonly url: string | URL;
 }
 
@@ -81,18 +85,21 @@ export interface LeaseOptions extends CallOptions {
 
 export interface StatusOptions extends CallOptions {
   /**
-   * If true, the result includes a hash of each replica's contents. Computing the hash reads all data. Default: false.
+   * If true, the result includes a hash of each region's copy of the data, so that you can compare the copies. To
+   * compute the hashes, Synod reads all data of the namespace. Default: false.
    */
   readonly digest?: boolean | undefined;
   /** If true, the result includes the state of the Durable Objects that run health checks. Default: false. */
   readonly checkers?: boolean | undefined;
 }
 
-/** The result of `decide`. It also has the members of `Value`. */
+/** The result of `decide`. You can also read the chosen value with `bytes`, `text()` and `json()`. */
 export interface Decision extends Value {
   /** The chosen value as text. */
   readonly value: string;
-  /** True if the value of this call was chosen. */
+  /**
+   * True if Synod chose the proposal of this call. False if Synod chose another proposal, even one with the same value.
+   */
   readonly yours: boolean;
 }
 
@@ -100,7 +107,7 @@ export interface Decision extends Value {
 const bindingUrl = "http://synod";
 
 /**
- * The client of Synod. With `new Synod<typeof handlers>(...)`, the compiler checks the queue and the data in `enqueue`.
+ * The client of Synod. `Jobs` is the type of your job handlers, against which the compiler checks calls of `enqueue`.
  */
 export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   static {
@@ -112,9 +119,12 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   #limiter: Limiter | undefined;
 
   /**
-   * Creates a client. The constructor sends no request. With `new Synod<typeof handlers>(...)`, the compiler checks the
-   * queue's name and the job's data in `enqueue`.
-   * @param target The address of Synod, a binding in a Worker, or the address and the options in one object.
+   * Creates a client. The constructor sends no request, so an unreachable server shows up only at the first call.
+   *
+   * If the object `handlers` holds your job handlers by queue name, you can write `new Synod<typeof handlers>(...)`.
+   * The compiler then checks the queue's name and the job's data in each call of `enqueue`.
+   * @param target The address of Synod, or an object with the address and the options, such as `{ url, token }`. In a
+   * Worker, you can pass a service binding instead.
    * @throws {SynodError} `invalid-argument` if the address or an option is invalid.
    */
   constructor(target: string | URL | Binding | SynodSettings, options: SynodOptions = {}) {
@@ -136,15 +146,17 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Computes a result once, and shares it with all callers. If a fresh result is stored under `key`, the call returns
-   * that result. Otherwise only one caller runs `work`, and the other callers in all regions wait for the result. If
-   * `work` throws or its caller crashes, another caller takes over. To discard a result, delete the key.
+   * Computes a result once, and shares it with all callers that use the same `key`. If a result is stored under `key`
+   * and has not expired, the call returns that result. Otherwise only one caller runs `work`, and the other callers in
+   * all regions wait for the result. If `work` throws or its caller crashes, one of the waiting callers runs its own
+   * `work`. To discard a result early, call `synod.delete(key)`.
    * @returns The result of `work`, converted to JSON and back, so a `Date` becomes a string. The result may be
    * `undefined`.
-   * @throws The error of `work`, if `work` has thrown in this call.
-   * @throws {SynodError} `lock-lost` if another caller has taken over.
-   * @throws {SynodError} `invalid-value` if the result is not JSON or is too large, or if the key has a value that
-   * `once` did not store.
+   * @throws The error that `work` has thrown. Only the caller that ran `work` gets this error.
+   * @throws {SynodError} `lock-lost` if this call lost the lock that it holds while `work` runs, for example during an
+   * outage. Another caller may then run the work again.
+   * @throws {SynodError} `invalid-value` if the result is too large, or cannot be converted to JSON.
+   * @throws {SynodError} `invalid-value` if the key has a value that `once` did not store, such as a value from `put`.
    */
   async once<Result>(key: string, options: OnceOptions, work: OnceWork<Result>): Promise<Result> {
     return this.#once.call(key, options, work);
@@ -160,8 +172,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Follows an election. The stream yields the current leader, and then each new leader. It yields null when the
-   * election has no leader.
+   * Follows an election. The stream yields the current leader at once, and again when the leader or its published value
+   * changes. It yields null when the election has no leader.
    */
   leader(name: string, given: CallOptions = {}): Stream<Leader | null> {
     const options = knownOptions("leader", given, callRules);
@@ -180,9 +192,10 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Takes a lock away from its holder. The holder's writes through the lock fail at once. The holder's `signal` aborts
-   * only at the next renewal or other request through the lock, so the holder may keep working until then.
-   * @returns The fencing token of the removed holder or waiter, or null if nobody was removed.
+   * Takes a lock away from its holder, for example from a process that hangs. From then on, Synod refuses the holder's
+   * writes through the lock, such as `lock.put`. The holder notices the loss only at its next renewal or at such a
+   * write. Its `lock.signal` does not abort before then, so it may keep working while another client has the lock.
+   * @returns The fencing token (`lock.token`) of the client that was removed, or null if nobody was removed.
    */
   async breakLock(name: string, options: BreakOptions = {}): Promise<number | null> {
     return removeEntry(this.#transport, "lock", name, options);
@@ -190,7 +203,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
   /**
    * Takes the leadership of an election away from the leader, as `breakLock` takes a lock from its holder.
-   * @returns The fencing token of the removed leader or candidate, or null if nobody was removed.
+   * @returns The fencing token (`seat.token`) of the leader or candidate that was removed, or null if nobody was
+   * removed.
    */
   async breakElection(name: string, options: BreakOptions = {}): Promise<number | null> {
     return removeEntry(this.#transport, "election", name, options);
@@ -205,10 +219,13 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     return holdLease(this.#transport, options.ttl ?? defaultTtl, options.signal);
   }
 
-  /** Creates a lease that the library does not renew. Call `renewLease` within each `ttl` to keep the lease. */
+  /**
+   * Creates a lease that the library does not renew. To keep the lease, call `renewLease` repeatedly, each time before
+   * `ttl` seconds have passed.
+   */
   async grantLease(
     given: LeaseOptions & {
-      /** The id of the lease, as a decimal number. Default: a new id. */
+      /** The id for the new lease, as a string of digits such as `"42"`. Default: Synod chooses the id. */
       readonly id?: string | undefined;
     } = {},
   ): Promise<LeaseGrantedJson> {
@@ -253,36 +270,42 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     );
   }
 
-  /** Lists all leases, except the leases that Synod keeps for locks, elections and services. */
+  /**
+   * Lists the leases of the namespace. The leases that Synod uses internally for locks, elections and services are left
+   * out.
+   */
   async *leases(given: ReadOptions = {}): AsyncGenerator<LeasePageJson["leases"][number], void> {
     const options = knownOptions("leases", given, readRules);
     for await (const page of readPages<LeasePageJson>(this.#transport, "/leases", options)) yield* page.leases;
   }
 
   /**
-   * Takes permits from a rate limit, if enough permits are left. Synod grants at most `limit` permits in any interval
-   * of `per` seconds, counted over all clients and regions. A refusal does not throw: check `allowed` in the result.
-   * @param name Says who or what is limited, such as `login/ada`. A name needs no setup.
+   * Checks a rate limit, and counts this call if the call is allowed. An allowed call uses up one permit, or `cost`
+   * permits. Synod grants at most `limit` permits in any interval of `per` seconds, counted over all clients and
+   * regions. A refused call does not throw, so check `allowed` in the result.
+   * @param name Says who or what is limited, such as `login/ada`. You do not have to create the rate limit first.
    */
   async limit(name: string, options: LimitOptions): Promise<LimitResult> {
     return this.#limits.take(name, options);
   }
 
-  /** Checks whether `limit` would allow a call now, without taking permits. Each call sends a request to Synod. */
+  /**
+   * Checks whether `synod.limit` would allow a call now, without taking permits. Each call sends a request to Synod.
+   */
   async peekLimit(name: string, options: PeekLimitOptions & ReadOptions): Promise<LimitResult> {
     return this.#limits.peek(name, options);
   }
 
   /**
-   * Makes all permits of a rate limit available again. Another client that was recently refused may repeat that refusal
-   * for up to 2 minutes, without asking Synod.
-   * @returns False if the rate limit was not in use.
+   * Makes all permits of a rate limit available again. Clients remember their recent refusals, so other clients may
+   * still refuse calls for up to 2 minutes after the reset.
+   * @returns False if all permits were already available, and otherwise true.
    */
   async resetLimit(name: string, options: CallOptions = {}): Promise<boolean> {
     return this.#limits.reset(name, options);
   }
 
-  /** Lists the rate limits that are in use, sorted by name. */
+  /** Lists the rate limits in which at least one permit is currently used up, sorted by name. */
   async *limits(
     given: ReadOptions & {
       /** Only rate limits whose names begin with this prefix are listed. */
@@ -299,9 +322,9 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Deletes the history of all keys before a revision. Reads and watches of older revisions then fail with
-   * `revision-compacted`.
-   * @returns The revision at which the history now begins.
+   * Deletes the history of all keys before a revision. The current values stay. A read or a watch that asks for an
+   * older revision then fails with `revision-compacted`.
+   * @returns The oldest revision that you can still read.
    */
   async compact(revision: number, given: CallOptions = {}): Promise<number> {
     checkArgument("compact: the revision", revision, is.integer(1));
@@ -311,8 +334,9 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Registers an instance of a service. The library renews the registration until you call `release`. If the instance
-   * expires during an outage or is removed, the library registers the instance again.
+   * Registers an instance (one running copy) of a service, so that other clients can look up its address. The library
+   * renews the registration until you call `release`. If the instance expires during an outage or is removed, the
+   * library registers the instance again.
    */
   async register(service: string, options: RegisterOptions): Promise<Registration> {
     return register(this.#transport, service, options);
@@ -340,8 +364,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Proposes a value for a decision. Synod chooses one of the proposed values for each `id`, and that value never
-   * changes.
+   * Lets several clients agree on one value. Each client proposes a value under the same `id`, and Synod chooses one of
+   * the proposals. The chosen value can never be changed or deleted.
    * @returns The chosen value, which may be the proposal of another client.
    */
   async decide(id: string, value: Bytes, given: CallOptions = {}): Promise<Decision> {
@@ -353,7 +377,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Reads a decision without proposing a value.
+   * Reads the value that `decide` has chosen for an `id`, without proposing a value.
    * @returns The chosen value, or null if no value has been chosen yet.
    */
   async decision(id: string, given: CallOptions = {}): Promise<Value | null> {
@@ -366,8 +390,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * Starts a worker, which runs `handler` for each job of a queue until you stop the worker. The value that the handler
    * returns becomes the job's result, and must be JSON.
    *
-   * If the handler throws, Synod retries the job. An error with the property `retry: false` prevents the retry. An
-   * error with the property `after` delays the retry by that many seconds.
+   * If the handler throws, Synod retries the job. To prevent the retry, throw an error with the property
+   * `retry: false`. To retry after 60 seconds, for example, throw an error with the property `after: 60`.
    */
   work<Data = unknown>(queue: string, options: WorkOptions, handler: (job: RunningJob<Data>) => unknown): Work {
     return new Work(this.#transport, queue, handler as Handler, options);
@@ -375,7 +399,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
   /**
    * Reads the time from Synod.
-   * @returns An interval that contains the true time.
+   * @returns Two times, `earliest` and `latest`. When the response arrives, the true time lies between them.
    */
   async now(given: CallOptions = {}): Promise<Interval> {
     const options = knownOptions("now", given, callRules);
@@ -383,8 +407,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Reads the state of Synod's replicas, acceptors and clocks.
-   * @returns The JSON of `GET /status`.
+   * Reads the state of Synod's own Durable Objects in each region, for monitoring and troubleshooting.
+   * @returns The response of `GET /status`. The manual's page on metrics explains its fields.
    */
   async status(given: StatusOptions = {}): Promise<Readonly<Record<string, unknown>>> {
     const options = knownOptions("status", given, { ...callRules, digest: is.boolean, checkers: is.boolean });
@@ -392,16 +416,18 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Closes the client. Pending calls fail with `closed`, and watches, workers and renewals stop. Release locks, leases
-   * and registrations first, because they otherwise remain until their `ttl` has passed.
+   * Closes the client. Pending calls fail with `closed`, and watches, workers and renewals stop. Closing does not
+   * release locks, leases or registrations of services. Release them first, or they remain until their `ttl` has
+   * passed.
    */
   close(): void {
     this.#transport.lifetime.close("the client was closed");
   }
 
   /**
-   * Closes the client at the end of an `await using` block. It also waits until pending calls of `lock` and `stand`
-   * have left their wait lists, so that they do not hold up other clients.
+   * Closes the client at the end of an `await using` block. If a call of `lock` or `stand` is still waiting, this
+   * method also waits while the library withdraws that request from Synod. A request that stayed behind could get the
+   * lock, and keep other clients waiting.
    */
   async [asyncDispose](): Promise<void> {
     this.close();

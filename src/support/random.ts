@@ -1,6 +1,8 @@
-/** A source of random numbers. Tests can pass a seeded source, so that a run can be repeated. */
+/**
+ * A source of random numbers. A test can pass a source with a fixed seed, so that it gets the same numbers each time.
+ */
 export interface Random {
-  /** A number in [0, 1). */
+  /** Returns a number that is at least 0 and less than 1, like `Math.random()`. */
   next(): number;
 }
 

@@ -13,8 +13,9 @@ import type { CallOptions } from "../options.ts";
 
 export interface WriteOptions extends CallOptions {
   /**
-   * If true, the write has an idempotency key, so the library can retry it safely. False saves one stored row at each
-   * replica, but a lost response then fails the call with the outcome `unknown`. Default: true.
+   * If true, the library retries the write after a lost response, and Synod still applies the write at most once. If
+   * false, the write is cheaper by one database row in each region, but a lost response makes the call fail with the
+   * outcome `unknown`. Default: true.
    */
   readonly once?: boolean | undefined;
 }

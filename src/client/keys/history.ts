@@ -8,11 +8,11 @@ import type { DeleteChange, PutChange, Watched } from "./watch.ts";
 
 export interface HistoryOptions extends CallOptions {
   /**
-   * The history begins after this revision. If compaction has deleted changes after this revision, the stream throws
-   * `revision-compacted`. Default: the oldest stored change.
+   * Only changes after this revision are listed. If Synod has already deleted some of them from its history, the stream
+   * throws `revision-compacted`. Default: the oldest stored change.
    */
   readonly after?: number | undefined;
-  /** If true, each change includes the key's previous entry. Default: false. */
+  /** If true, each change has the field `previous`, which holds the key's value before the change. Default: false. */
   readonly previous?: boolean | undefined;
 }
 

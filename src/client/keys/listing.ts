@@ -12,7 +12,8 @@ export interface Listing {
   /** The keys with their values, sorted by the bytes of the keys. */
   readonly entries: readonly Entry[];
   /**
-   * The revision at which the keys were read. A watch with `{ after: revision }` continues from there without a gap.
+   * The revision at which the keys were read. To follow all later changes without missing one, pass it to `watch` as
+   * the option `after`.
    */
   readonly revision: number;
 }

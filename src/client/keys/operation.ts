@@ -6,7 +6,8 @@ import { Entry, keyFields, valueFields, type Bytes } from "./value.ts";
 
 /**
  * The condition of a write. `"absent"` requires that the key does not exist, and `"present"` requires that it exists.
- * `{ revision }` requires that the key was last changed at that revision. An `Entry` can serve as `{ revision }`.
+ * `{ revision }` requires that the key was last changed at that revision. To write only if a key is unchanged since you
+ * read it, pass the entry that `get` has returned: `{ if: entry }`.
  */
 export type Condition = "absent" | "present" | { readonly revision: number };
 
@@ -14,7 +15,7 @@ export type Condition = "absent" | "present" | { readonly revision: number };
 export interface Written {
   /** The revision of this write. */
   readonly revision: number;
-  /** The number of writes since the key was created, including this write. */
+  /** How many times the key has been written, including this write. The number is 1 if this write created the key. */
   readonly version: number;
 }
 /** The result of `delete`. */
@@ -37,11 +38,14 @@ export interface DeleteOptions {
 }
 
 export interface AddOptions {
-  /** The lowest value that the counter may reach. An addition whose sum would be lower changes nothing. */
+  /** The lowest allowed result. If the sum would be lower, the counter stays unchanged. */
   readonly min?: number | undefined;
-  /** The highest value that the counter may reach. An addition whose sum would be higher changes nothing. */
+  /** The highest allowed result. If the sum would be higher, the counter stays unchanged. */
   readonly max?: number | undefined;
-  /** The id of a lease. The key is deleted when that lease expires or is released. Default: the key keeps its lease. */
+  /**
+   * The id of a lease. The key is deleted when that lease expires or is released. Default: the key keeps any lease that
+   * it has.
+   */
   readonly lease?: string | undefined;
 }
 
@@ -51,12 +55,16 @@ export interface Unbounded {
   readonly max?: undefined;
 }
 
-/** An operation for `batch` or `job.withResult`. The functions of `op` create operations. */
+/**
+ * An operation for `batch` or `job.withResult`. Create it with a function of `op`, such as `op.put`. Only the library
+ * needs its fields.
+ */
 export interface Operation<Result> {
+  /** True if the operation writes, and false if it only reads. */
   readonly isWrite: boolean;
   /** The operation as JSON for `POST /batch`. */
   readonly body: object;
-  /** @returns the result, or why there is none. */
+  /** Converts the server's response for this operation into the operation's result, or into an error. */
   readonly resultOf: (json: BatchResultJson) => Result | SynodError;
 }
 
@@ -108,8 +116,8 @@ export function addOperation(key: Bytes, by: number, { min, max, lease }: AddOpt
 /** Creates the operations for `batch` and `job.withResult`. These functions send no request. */
 export const op = {
   /**
-   * Creates an operation that reads one key. Its result is null if the key does not exist. To choose a consistency,
-   * pass that option to `batch`.
+   * Creates an operation that reads one key. Its result is null if the key does not exist. To choose how up to date the
+   * result must be, pass the option `consistency` to `batch`.
    */
   get: (key: Bytes, _index?: CallbackIndex): Operation<Entry | null> => {
     return {
@@ -123,8 +131,8 @@ export const op = {
   put: (key: Bytes, value: Bytes, given?: PutOptions): Operation<Written> =>
     putOperation(key, value, knownOptions("op.put", given, putRules)),
   /**
-   * Creates an operation that adds `by` to a counter. Its result is the new value, or null if the sum would be outside
-   * `min` and `max`.
+   * Creates an operation that adds `by` to a counter. Its result is the new value, or null if the sum would be below
+   * `min` or above `max`.
    */
   add: (key: Bytes, by: number, given?: AddOptions): Operation<number | null> =>
     addOperation(key, by, knownOptions("op.add", given, addRules)),

@@ -33,8 +33,9 @@ export interface OrNull {
 
 export interface Expiring {
   /**
-   * The time in whole seconds after which the key is deleted, unless the key is written again. The option is ignored if
-   * `lease` is given. Default: the key does not expire.
+   * Synod deletes the key after this many whole seconds. A later `put` of the key replaces this expiry with its own
+   * `ttl`, or removes the expiry if it has no `ttl`. The option is ignored if `lease` is given. Default: the key does
+   * not expire.
    */
   readonly ttl?: number | undefined;
 }
@@ -90,8 +91,8 @@ export class Store {
 
   /**
    * Writes the value of a key, and creates the key if necessary. To store an object, pass `json(object)` as the value.
-   * @throws {SynodError} `precondition-failed` if the condition `if` does not hold. The error's `revision` is the key's
-   * current revision.
+   * @throws {SynodError} `precondition-failed` if the condition `if` does not hold. The error's `revision` is then the
+   * revision of the key's last change.
    */
   put(key: Bytes, value: Bytes, options: PutOptions & Expiring & WriteOptions & OrNull): Promise<Written | null>;
   /** You can pass a running job as the options, so that the job's `signal` aborts the write. */
@@ -111,12 +112,12 @@ export class Store {
   }
 
   /**
-   * Adds the integer `by` to a counter, which is a key whose value is an integer. A missing key counts as 0. Concurrent
-   * additions never conflict.
-   * @returns The new value, or null if the sum would be outside `min` and `max`. Test with `=== null`, because 0 is a
-   * valid value.
-   * @throws {SynodError} `not-an-integer` if the key has another kind of value.
-   * @throws {SynodError} `counter-overflow` if the sum would be beyond `Number.MAX_SAFE_INTEGER` in either direction.
+   * Adds the integer `by` to a counter, which is a key whose value is an integer. A missing key counts as 0. Synod
+   * applies concurrent additions one after another, so none of them is lost.
+   * @returns The new value, or null if the sum would be below `min` or above `max`. Test with `=== null`, because 0 is
+   * a valid value.
+   * @throws {SynodError} `not-an-integer` if the key's value is not an integer.
+   * @throws {SynodError} `counter-overflow` if the sum would be outside the range of JavaScript's safe integers.
    */
   add(key: Bytes, by: number, options?: AddOptions & Unbounded & WriteOptions): Promise<number>;
   add(key: Bytes, by: number, options: AddOptions & WriteOptions): Promise<number | null>;
@@ -151,8 +152,8 @@ export class Store {
   }
 
   /**
-   * Reads all keys that begin with a prefix, with their values. All keys are read at the same revision. The prefix `""`
-   * selects every key.
+   * Reads all keys that begin with a prefix, with their values. The result is a snapshot of one revision, even if other
+   * clients write during the call. The prefix `""` selects every key.
    */
   async list(prefix: Bytes, given: GetOptions = {}): Promise<Listing> {
     const options = knownOptions("list", given, getRules);
@@ -170,8 +171,8 @@ export class Store {
   }
 
   /**
-   * Lists the stored changes of a key, a prefix or a range, from the oldest to the newest. Unlike a watch, the stream
-   * finishes at the current revision.
+   * Lists the past changes of a key, a prefix or a range, from the oldest to the newest. Unlike a watch, the stream
+   * does not wait for new changes. It ends with the last change that was made before your loop started.
    */
   history(watched: Watched, options: HistoryOptions = {}): Stream<PutChange | DeleteChange> {
     return history(this.#transport, watched, options);
@@ -192,11 +193,13 @@ export class Store {
   }
 
   /**
-   * Runs `work` as a transaction. Synod commits the writes together, and only if no key that `work` read has changed.
-   * After a conflict the library runs `work` again, so `work` must have no other side effects. A transaction can read
-   * up to 128 keys and write up to 128 keys.
+   * Runs `work` as a transaction. Synod applies all of its writes together, and only if no key that `work` read has
+   * changed in the meantime. If such a key has changed, the library runs `work` again, so `work` must have no side
+   * effects outside the transaction. A transaction can write up to 128 keys. If it writes any key, it can read at most
+   * 128 keys.
    * @returns The value that `work` has returned.
-   * @throws {SynodError} `conflict` if the transaction still has conflicts at the client's `timeout`.
+   * @throws {SynodError} `conflict` if other writes kept changing the keys that `work` read, until the client's
+   * `timeout` had passed.
    */
   async transact<Result>(
     work: (transaction: Transaction) => Promise<Result> | Result,
@@ -222,10 +225,12 @@ export class Store {
    * Follows the changes of a key, a prefix or a range. The watch yields each change once and in order, and reconnects
    * after every interruption. The watch stops when you leave the loop or close the client.
    *
-   * The watch connects when your loop first waits for a change. Without `initial`, `after` or `place`, it yields only
-   * the changes from then on.
-   * @throws {SynodError} `revision-compacted` or `reset` in the loop, if changes may have been missed and `relist` is
-   * not set.
+   * The watch connects only when your loop starts. It skips all changes before that moment, unless you pass `initial`,
+   * `after` or `place`.
+   * @throws {SynodError} `revision-compacted` in your loop, if Synod has already deleted the next changes from its
+   * history.
+   * @throws {SynodError} `reset` in your loop, if the namespace's data was deleted and the numbering of revisions has
+   * restarted. The option `relist` prevents both errors.
    */
   watch(watched: Watched, options: WatchOptions & CallOptions = {}): Watch {
     return new Watch(this.#transport, watched, options);

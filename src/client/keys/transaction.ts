@@ -46,7 +46,10 @@ export class Transaction {
     this.#signal = signal;
   }
 
-  /** Aborts at the client's `timeout`, or when the `signal` of the call aborts. */
+  /**
+   * Aborts when the transaction has run for the client's `timeout`, or when the `signal` that you passed to `transact`
+   * aborts. Pass it to slow calls in your function, such as `fetch`.
+   */
   get signal(): AbortSignal {
     return this.#signal;
   }
@@ -101,9 +104,10 @@ export class Transaction {
   }
 
   /**
-   * Adds `by` to a counter when the transaction commits. The key is not read, so the addition causes no conflict. If
-   * the sum would be outside `min` and `max`, nothing is committed, and `transact` throws `out-of-bounds`. The
-   * transaction cannot write the same key a second time.
+   * Adds `by` to a counter when the transaction commits. The transaction does not read the key, so other clients can
+   * change the counter without making the transaction run again. If the sum would be below `min` or above `max`, none
+   * of the transaction's writes is applied, and `transact` throws `out-of-bounds`. This call must be the transaction's
+   * only write of the key.
    */
   add(key: Bytes, by: number, given?: AddOptions): void {
     const { body } = addOperation(key, by, knownOptions("transaction.add", given, addRules));

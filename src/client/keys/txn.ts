@@ -7,8 +7,8 @@ import type { Request, Transport } from "../transport/transport.ts";
 /** The result of `txn`. */
 export interface TxnResult extends Omit<TxnResponseJson, "results"> {
   /**
-   * The result of each operation. Null if the transaction was applied, its first response was lost, and the results
-   * were too large for Synod to keep.
+   * The result of each operation. In a rare case, this field is null although the transaction was applied. That happens
+   * if the response was lost, and the results were too large for Synod to keep for the library's retry.
    */
   readonly results: TxnResponseJson["results"] | null;
 }

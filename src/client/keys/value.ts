@@ -13,10 +13,12 @@ export type Bytes = string | Uint8Array;
 
 /** A schema of any library that follows https://standardschema.dev, such as Zod, Valibot or ArkType. */
 export interface Schema<Output> {
+  /** The schema library provides this member, and `value.json` calls it to validate a value. */
   readonly "~standard": {
     readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
   };
 }
+/** What a `Schema` returns: the validated `value`, or the `issues` that make the value invalid. */
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly { readonly message: string }[] };
@@ -51,7 +53,8 @@ export class Value {
 
   /**
    * Parses the value as JSON.
-   * @param schema Validates the result and gives it a type. The schema must be synchronous.
+   * @param schema A schema of a library such as Zod, which validates the result and gives it a type. The schema must
+   * not have asynchronous checks.
    * @throws {SynodError} `invalid-value` if the value is not JSON, or does not match the schema.
    */
   json<Output = unknown>(schema?: Schema<Output>): Output {
@@ -73,7 +76,7 @@ export class Value {
   }
 }
 
-/** A key with its value. An entry also has the members of `Value`: `bytes`, `text()` and `json()`. */
+/** A key with its value. Read the value with `bytes`, `text()` or `json()`, which an entry inherits from `Value`. */
 export class Entry extends Value {
   /** The key as text. Bytes that are not valid UTF-8 appear as replacement characters. */
   readonly key: string;
@@ -81,7 +84,10 @@ export class Entry extends Value {
   readonly keyBytes: Uint8Array;
   /** The revision of the key's last change. */
   readonly revision: number;
-  /** The number of writes since the key was created. */
+  /**
+   * How many times the key has been written. The number is 1 for a new key, even if that key existed earlier and was
+   * deleted.
+   */
   readonly version: number;
 
   constructor(json: StoredEntryJson) {

@@ -33,41 +33,54 @@ export type Watched =
 
 export interface WatchOptions {
   /**
-   * If true, the watch first yields the existing keys as changes of the type `put`. The option is ignored with `after`
-   * or `place`. Default: false.
+   * If true, the watch first yields the existing keys as changes of the type `put`. The option is ignored if you also
+   * pass `after` or `place`. Default: false.
    */
   readonly initial?: boolean | undefined;
   /** The watch begins after this revision, for example the revision of a listing or of a write. */
   readonly after?: number | undefined;
-  /** The watch resumes at this position. Pass the `place` of the last change that you have handled. */
+  /**
+   * Continues where an earlier watch has stopped, for example after a restart of your program. Pass the `place` of the
+   * last change that you have handled, or the last value that `onProgress` has received.
+   */
   readonly place?: string | undefined;
-  /** If true, each change includes the key's previous entry. Default: false. */
+  /** If true, each change has the field `previous`, which holds the key's value before the change. Default: false. */
   readonly previous?: boolean | undefined;
   /**
-   * If true, a watch that may have missed changes does not throw. It yields a change of the type `reset`, and then the
-   * existing keys. Default: false.
+   * If true, the watch starts afresh instead of throwing `revision-compacted` or `reset`. It yields a change of the
+   * type `reset`, and then all existing keys as `put` changes. Default: false.
    */
   readonly relist?: boolean | undefined;
   /**
-   * The watch yields only changes of this type. Even with `"delete"`, the options `initial` and `relist` yield the
-   * existing keys as `put` changes. Default: both types.
+   * The watch yields only changes of this type. This filter does not apply to the existing keys that `initial` and
+   * `relist` yield, which are always `put` changes. Default: both types.
    */
   readonly only?: "put" | "delete" | undefined;
   /**
-   * The watch calls this function with a position to resume from, after your loop has handled all earlier changes. The
-   * position also advances when only unwatched keys change, so a stored position stays recent even if your keys rarely
-   * change. A returned promise is awaited, and an error stops the watch.
+   * The watch calls this function with its new position, once your loop has handled all changes before that position.
+   * Store the position, and pass it as `place` to continue after a restart. The function is also called when only other
+   * keys have changed, so the stored position does not get too old to continue from. The watch awaits the function, and
+   * stops if the function throws.
    */
   readonly onProgress?: ((place: string) => unknown) | undefined;
-  /** The watch calls this function when `connected` or `caughtUp` changes. Default: a long outage is logged. */
+  /**
+   * The watch calls this function when `watch.connected` or `watch.caughtUp` changes. Default: a warning is logged
+   * after about 5 seconds without a connection.
+   */
   readonly onState?: ((state: WatchState) => void) | undefined;
 }
 
-/** The state of a watch. The state changes only while your loop waits for the next change, and when the watch stops. */
+/**
+ * The argument of a watch's `onState` function. The library does not check the connection while the body of your loop
+ * runs, so a slow body delays the report of a lost connection.
+ */
 export interface WatchState {
   /** True while the watch has a connection to Synod. */
   readonly connected: boolean;
-  /** True once your loop has handled all changes that existed when the current connection began. */
+  /**
+   * True once your loop has handled all changes that were made before the watch connected. After a lost connection, it
+   * is false until the loop has also handled the changes from the interruption.
+   */
   readonly caughtUp: boolean;
 }
 
@@ -79,15 +92,22 @@ interface Changed {
   /** The revision of the change. */
   readonly revision: number;
   /**
-   * The id of the API token that made the change. Undefined for the root token, for changes by Synod itself, and for
-   * existing keys that the watch lists.
+   * The id of the API token that made the change. Undefined if the root token or no token was used, or if Synod made
+   * the change, as when a lease expires. Also undefined for the existing keys that `initial` and `relist` yield.
    */
   readonly author?: string | undefined;
   /** When the change was made, in milliseconds since 1970. Only `history` sets this field. */
   readonly at?: number;
-  /** The entry before the change, or null if the key did not exist. Undefined without the option `previous`. */
+  /**
+   * The key with its value before the change, if you passed the option `previous`. Null if the key did not exist, or if
+   * Synod has already deleted that value from its history.
+   */
   readonly previous: Entry | null | undefined;
-  /** The position from which a new watch can resume after this change. Null while the watch lists the existing keys. */
+  /**
+   * Pass this position as the option `place` to continue after this change in a new watch. If one write changed several
+   * keys, the new watch may repeat the changes of that write. While `initial` or `relist` yields the existing keys, the
+   * position is null for all keys but the last.
+   */
   readonly place: string | null;
 }
 /** A key was created or written. */
@@ -103,13 +123,13 @@ export interface DeleteChange extends Changed {
   readonly type: "delete";
 }
 /**
- * The watch may have missed changes, so discard all keys that you know. The existing keys follow as `put` changes. Only
- * a watch with `relist` yields this change.
+ * Tells you that the watch may have missed changes. If you keep a copy of the watched keys, clear that copy. The watch
+ * then yields all existing keys as `put` changes. Only a watch with the option `relist` yields a reset.
  */
 export interface ResetChange {
   /** Identifies the kind of change. */
   readonly type: "reset";
-  /** A watch cannot resume from a reset. */
+  /** Always null, because a new watch cannot continue from a reset. */
   readonly place: null;
 }
 /** What a watch yields. Check `type` to tell the kinds apart. */
@@ -171,7 +191,10 @@ export class Watch extends Stream<Change> implements WatchState {
     return this.#state.connected;
   }
 
-  /** True once your loop has handled all changes that existed when the current connection began. */
+  /**
+   * True once your loop has handled all changes that were made before the watch connected. After a lost connection, it
+   * is false until the loop has also handled the changes from the interruption.
+   */
   get caughtUp(): boolean {
     return this.#state.caughtUp;
   }

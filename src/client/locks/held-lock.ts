@@ -23,8 +23,8 @@ class HeldLock<Jobs> extends JobsClient<Jobs> {
   /** The name of the lock or the election. */
   readonly name: string;
   /**
-   * The fencing token: a number that grows from one holder to the next. Other systems can use it to refuse writes from
-   * an earlier holder.
+   * The fencing token, a number that is higher for each new holder. Send it with your writes to another system, such as
+   * a database. That system can then recognise a former holder by its lower token, and refuse the write.
    */
   readonly token: number;
   readonly #hold: Hold;
@@ -44,7 +44,8 @@ class HeldLock<Jobs> extends JobsClient<Jobs> {
   }
 
   /**
-   * The time at which `signal` aborts unless a renewal succeeds, in milliseconds since 1970 by this machine's clock.
+   * The time at which `signal` will abort if no further renewal succeeds. Each renewal moves this time forward. You can
+   * compare it with `Date.now()`.
    */
   get deadline(): number {
     return this.#hold.deadline;
@@ -52,7 +53,8 @@ class HeldLock<Jobs> extends JobsClient<Jobs> {
 
   /**
    * Releases the lock or the leadership. The call never rejects.
-   * @returns True if Synod has confirmed that this client was still the holder.
+   * @returns True if this client was still the holder, and Synod has confirmed the release. False if the lock was
+   * already lost, or if the request failed. After a failed request, the lock expires when its `ttl` has passed.
    */
   async release(): Promise<boolean> {
     return this.#hold.release();
@@ -65,13 +67,16 @@ class HeldLock<Jobs> extends JobsClient<Jobs> {
 }
 
 /**
- * A lock that this client holds. A lock also has the client's methods for keys, jobs, queues, schedules and workflows,
- * such as `lock.put` and `lock.enqueue`. Synod refuses a write through these methods with `lock-lost` once the lock is
- * lost.
+ * A lock that this client holds. The object also has the client's methods for keys, jobs, queues, schedules and
+ * workflows, such as `lock.put` and `lock.enqueue`. Use them for writes that must happen only while you hold the lock.
+ * Once the lock is lost, Synod refuses these writes with `lock-lost`.
  */
 export class Lock<Jobs = Unchecked> extends HeldLock<Jobs> {}
 
-/** The leadership that this client has won in an election. A seat has all members of a `Lock`. */
+/**
+ * The result of `stand`, which represents this client's leadership in an election. A seat has all members of a `Lock`,
+ * such as `signal`, `release` and `put`.
+ */
 export class Seat<Jobs = Unchecked> extends HeldLock<Jobs> {
   static {
     traceMethods(this.prototype);

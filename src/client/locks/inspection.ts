@@ -14,11 +14,11 @@ import { waitListPath } from "./wait-list.ts";
 export interface LockInfo extends LockJson {}
 
 /**
- * The leader of an election, or a waiting candidate. Read the published value with the members of `Value`, such as
- * `text()`.
+ * The leader of an election, or a waiting candidate. Read the `value` that it has passed to `stand` or `proclaim` with
+ * `bytes`, `text()` or `json()`.
  */
 export interface Leader extends Value {
-  /** The candidate's fencing token, which grows from one leader to the next. */
+  /** The candidate's fencing token, a number that is higher for each new leader. */
   readonly token: number;
   /** The name that the candidate has passed as `owner`. Only `electionInfo` sets this field. */
   readonly owner?: string;
@@ -27,7 +27,10 @@ export interface Leader extends Value {
    * sets this field.
    */
   readonly since?: number;
-  /** The time in seconds until the candidate expires without a renewal. Only `electionInfo` sets this field. */
+  /**
+   * The number of seconds until Synod removes this leader or candidate, unless its client renews it first. Only
+   * `electionInfo` sets this field.
+   */
   readonly remaining?: number;
 }
 
@@ -35,12 +38,17 @@ export interface Leader extends Value {
 export interface ElectionInfo {
   /** The current leader, or null if the election has no leader. */
   readonly leader: Leader | null;
-  /** The waiting candidates, in the order in which they will lead. Null if the server is too old to report them. */
+  /**
+   * The waiting candidates, in the order in which they will lead. If nobody waits, the list is empty rather than null.
+   */
   readonly waiting: readonly Leader[] | null;
 }
 
 export interface BreakOptions extends CallOptions {
-  /** The fencing token of the holder or the waiter to remove. Default: the current holder. */
+  /**
+   * Removes only the client that has this fencing token, whether that client is the holder or is still waiting.
+   * `lockInfo` and `electionInfo` show the tokens. Default: the token of the current holder or leader.
+   */
   readonly token?: number | undefined;
 }
 

@@ -12,12 +12,14 @@ export interface Lease {
   /** Aborts when the lease is lost or released. If renewals fail, the signal aborts before the lease can expire. */
   readonly signal: AbortSignal;
   /**
-   * The time at which `signal` aborts unless a renewal succeeds, in milliseconds since 1970 by this machine's clock.
+   * The time at which `signal` will abort if no further renewal succeeds. Each renewal moves this time forward. You can
+   * compare it with `Date.now()`.
    */
   readonly deadline: number;
   /**
    * Revokes the lease, and deletes the keys that are attached to the lease. The call never rejects.
-   * @returns True if Synod has confirmed that the lease still existed.
+   * @returns True if Synod has revoked the lease. False if the lease was already lost, or if the request failed. After
+   * a failed request, the lease expires when its `ttl` has passed.
    */
   release(): Promise<boolean>;
   /** Calls `release` at the end of an `await using` block. */

@@ -18,8 +18,8 @@ import { Hold, refreshed, releaseMs } from "./hold.ts";
 
 export interface HoldOptions {
   /**
-   * The time in whole seconds after which the lock or the leadership expires without a renewal, for example after a
-   * crash. Default: 15.
+   * If this client stops renewing, for example because it has crashed, the lock or the leadership expires after this
+   * many whole seconds. Default: 15.
    */
   readonly ttl?: number | undefined;
   /**
@@ -32,8 +32,8 @@ export interface HoldOptions {
 }
 export interface LockOptions extends HoldOptions {
   /**
-   * A name for the holder. Other clients see the name in `lockInfo`, followed by a random id. Default: the host name
-   * and process id.
+   * A name for the holder. The library appends a random id to the name, and other clients see both in `lockInfo`.
+   * Default: the host name and process id.
    */
   readonly owner?: string | undefined;
 }

@@ -3,9 +3,12 @@
  * was sent but not answered never fails with `not-applied`, because it may have been applied (SPEC U1).
  */
 
-/** The response to a call of a pipeline. It also has the other fields that the HTTP API returns for one key. */
+/**
+ * The response to a call of a pipeline. It has further fields that depend on the call, such as `value` and
+ * `modRevision` after `get`, `revision` after `put`, and `deleted` after `delete`.
+ */
 export interface PipelineAnswer {
-  /** The HTTP status, which is 200 or 201. */
+  /** The HTTP status, which is 201 if a `put` has created the key, and otherwise 200. */
   readonly status: number;
   /** The key that was read or written. */
   readonly key: string;
@@ -17,13 +20,15 @@ export class PipelineError extends Error {
   /** The name is always `PipelineError`. */
   override readonly name = "PipelineError";
   /**
-   * The code is an error code of the HTTP API, or `connection-lost`, `timed-out`, `closed`, `too-large` or
-   * `too-many-waiting`.
+   * Identifies the kind of failure. The pipeline itself creates the codes `connection-lost`, `timed-out`, `closed`,
+   * `too-large` and `too-many-waiting`. All other codes are those of the HTTP API.
    */
   readonly code: string;
   /** The HTTP status of the response, or 0 if no response arrived. */
   readonly status: number;
-  /** The outcome is `unknown` if a write may have been applied. */
+  /**
+   * Says whether a failed write took effect. `not-applied` means that it did not, and `unknown` means that it may have.
+   */
   readonly outcome: "not-applied" | "unknown";
 
   /** Creates an error, for example in a test double of a pipeline. */

@@ -6,7 +6,7 @@
 import { requestLimits } from "../../support/limits/requests.ts";
 import { settle, type PipelineCall, type PipelineAnswer, type Problem } from "./calls.ts";
 
-/** The members of a `WebSocket` that a pipeline uses. */
+/** What the option `open` of a pipeline must return. A pipeline uses only these members of the standard `WebSocket`. */
 export interface PipelineSocket {
   send(text: string): void;
   close(code?: number): void;

@@ -20,22 +20,34 @@ export interface RegisterOptions
   extends
     Pick<RegistrationJson, "address" | "port">,
     Options<Omit<RegistrationJson, "address" | "port" | "ttl" | "checks">> {
-  /** The instance's id, which must be unique in the namespace. */
+  /**
+   * The instance's id, such as `web-1`. No other instance in the namespace may have this id, even in another service.
+   */
   readonly instance: string;
-  /** The time in seconds after which the instance expires without a renewal, from 1 to 86,400. Default: 30. */
+  /**
+   * If the renewals stop, for example after a crash, Synod removes the instance after this many seconds. The range is 1
+   * to 86,400. Default: 30.
+   */
   readonly ttl?: number | undefined;
-  /** Up to 16 health checks, in the JSON format of the HTTP API. */
+  /**
+   * Up to 16 health checks, such as `{ kind: "http", url, interval: 10 }`. The manual's page on health checks lists
+   * their fields.
+   */
   readonly checks?: readonly object[] | undefined;
   /**
-   * The library calls this function with `lost` when it could not renew the instance within `ttl`. It calls the
-   * function with `registered` when the instance is registered again. Default: a loss is logged.
+   * The library calls this function with `lost` when no renewal has succeeded for `ttl` seconds. It calls the function
+   * with `registered` when the instance is registered again. Default: a warning is logged when the registration is
+   * lost.
    */
   readonly onState?: ((state: RegistrationState) => void) | undefined;
   /** Aborts the call of `register`. The signal has no effect after the call has returned. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Says whether the library has renewed a registration within its `ttl`. */
+/**
+ * A registration is `registered` while its renewals succeed. It is `lost` while no renewal has succeeded for `ttl`
+ * seconds, and after `release`.
+ */
 export type RegistrationState = "registered" | "lost";
 
 const defaultTtl = 30;
@@ -112,8 +124,8 @@ export class Registration {
   }
 
   /**
-   * The state is `lost` after `release`, and while the last renewal is older than `ttl`. Lookups may then not find the
-   * instance.
+   * The state is `lost` while no renewal has succeeded for `ttl` seconds, and after `release`. Other clients may then
+   * be unable to find the instance.
    */
   get state(): RegistrationState {
     return !this.#renewal.signal.aborted && this.#renewal.leftMs > 0 ? "registered" : "lost";

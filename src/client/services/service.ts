@@ -31,21 +31,24 @@ export interface ServiceOptions {
   /** Lookups return only instances in one of these regions. */
   readonly regions?: readonly string[] | undefined;
   /**
-   * Lookups return only the instances of the nearest region. If that region has none, they return the instances of the
-   * first region in this list that has any.
+   * The regions to fall back on. With this option, lookups return the instances of one region only. That is the nearest
+   * region if it has a matching instance, and otherwise the first region in this list that has one.
    */
   readonly failover?: readonly string[] | undefined;
   /**
-   * Selects instances by the status of their health checks. `healthy` includes the statuses `passing` and `warning`.
-   * Default: `"healthy"`.
+   * Selects instances by the status of their health checks. `healthy` selects the statuses `passing` and `warning`, and
+   * `any` also selects `critical`. Default: `"healthy"`.
    */
   readonly health?: "passing" | "healthy" | "any" | undefined;
   /**
-   * With `local`, lookups work even without a majority of regions, but their results may be stale. Default:
-   * `"linearizable"`.
+   * With `local`, lookups work even while most of Synod's regions are unreachable, but their results may be out of
+   * date. Default: `"linearizable"`.
    */
   readonly consistency?: "linearizable" | "local" | undefined;
-  /** Instances are sorted by their distance from this region. Default: the region nearest to this client. */
+  /**
+   * The region that counts as the nearest, such as `weur`. Lookups sort the instances by their distance from this
+   * region. Default: the region nearest to this client.
+   */
   readonly near?: string | undefined;
   /** How long the cached instances are used before a lookup sends a new request, in seconds. Default: 2. */
   readonly maxAge?: number | undefined;
@@ -156,7 +159,7 @@ export class Service {
   /**
    * Picks one healthy instance from the nearest region that has any. The choice is random, in proportion to the
    * instances' weights.
-   * @throws {SynodError} `instance-not-found` if the service has no healthy instance.
+   * @throws {SynodError} `instance-not-found` if the service has no healthy instance, or if `not` excludes all of them.
    */
   async pick(given: PickOptions = {}): Promise<Instance> {
     const { not = [], signal } = knownOptions("pick", given, {
@@ -192,7 +195,8 @@ export class Service {
   }
 
   /**
-   * Removes an instance. If the process that registered the instance is still running, it registers the instance again.
+   * Removes an instance. If a running process has registered the instance with `synod.register`, that process registers
+   * it again at its next renewal.
    * @returns True if the instance existed.
    */
   async deregister(instance: string, given: CallOptions = {}): Promise<boolean> {
@@ -202,7 +206,8 @@ export class Service {
 
   /**
    * Puts an instance into maintenance, so that lookups of healthy instances leave it out.
-   * @param reason A text for people. Pass null to take the instance out of maintenance.
+   * @param reason Why the instance is in maintenance, such as `replacing a disk`. Pass null to take the instance out of
+   * maintenance.
    */
   async maintenance(instance: string, reason: string | null, given: CallOptions = {}): Promise<void> {
     checkArgument("maintenance: the reason", reason, is.either(is.string, is.oneOf(null)));
@@ -211,7 +216,8 @@ export class Service {
   }
 
   /**
-   * Sets the status of an instance's health check. The check must be of the kind `ttl` or `plain`.
+   * Reports the status of one of an instance's health checks. Use this method for checks of the kinds `ttl` and
+   * `plain`, which Synod does not run itself.
    * @param check The id of the health check.
    */
   async report(instance: string, check: string, given: CheckReport): Promise<void> {

@@ -7,8 +7,9 @@ import { segment, type Fence, type ReceivedResponse, type Request, type Transpor
 
 export interface WaitOptions extends CallOptions {
   /**
-   * How long the call waits for the job, the run or the bulk change to finish, in whole seconds up to 60. After that
-   * time the call returns the current state. Default: 0 for a job or a run, and 30 for a bulk change.
+   * How long the call waits for the job, the run or the queue's operation to finish, in whole seconds up to 60. If that
+   * time passes first, the call does not fail, but returns the current state. Default: 30 for the methods of a queue,
+   * and otherwise 0.
    */
   readonly wait?: number | undefined;
 }

@@ -11,8 +11,9 @@ type Generate<Item> = (signal: AbortSignal) => AsyncGenerator<Item, void>;
 
 /**
  * A sequence that you read with `for await`. The stream sends its first request when the loop starts, and leaving the
- * loop closes the connection. Closing the client finishes an endless stream, such as a watch, without an error. A
- * finite stream, such as `pages`, throws `closed` instead.
+ * loop closes the connection. If you close the client, a loop over an endless stream, such as a watch, ends without an
+ * error. A loop over a finite stream, such as `pages`, throws `closed`, so that you do not mistake a partial result for
+ * a complete one.
  */
 export class Stream<Item> implements AsyncIterableIterator<Item> {
   readonly #lifetime: Lifetime;
