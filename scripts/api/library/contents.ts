@@ -51,7 +51,8 @@ This page lists every method and option of the package \`synod\`. Your editor sh
 To install the package and run a first program, see [Getting started](../guides/getting-started.md).
 
 Durations are in seconds, unless their name ends in \`Ms\`. Points in time are in milliseconds since 1970, like \`Date.now()\`.
-Any call of the client can fail with a [\`SynodError\`](#synoderror). Each method lists only the error codes that are particular to it.`;
+Any call of the client can fail with a [\`SynodError\`](#synoderror). The methods below do not list the error codes that any call can have,
+such as \`network\` and \`unauthorized\`.`;
 
 const client = (names: string): readonly string[] => names.split(" ").map((name) => `synod.${name}`);
 
@@ -60,7 +61,7 @@ export const sections: readonly Section[] = [
     title: "The client",
     module: "synod",
     introduction:
-      'Import the client with `import { Synod } from "synod"`. On this page, `synod` is a client. See also the [guide to the client](../guides/client.md).',
+      'Import the client with `import { Synod } from "synod"`. On this page, the variable `synod` stands for a client that you have created with `new Synod`. See also the [guide to the client](../guides/client.md).',
     entries: [
       ...client("constructor close [Symbol.asyncDispose] status"),
       { name: "CallOptions", isInput: true },
@@ -78,7 +79,7 @@ export const sections: readonly Section[] = [
     title: "Keys",
     module: "synod",
     introduction:
-      "Keys and values are strings or bytes. A revision is a number that identifies a state of the namespace, and grows with each write. Locks and `job.store` also have the methods for keys, transactions and watches.",
+      "Keys and values are strings or bytes. Each change in a namespace gets a number, called its revision, which is higher than all earlier revisions. You can also call the methods for keys, transactions and watches on a [lock](#lock), as in `lock.put`, and on the `store` of a [running job](#runningjob).",
     entries: [
       ...client("get put delete add list pages deletePrefix"),
       ...["json", "Value", { name: "Entry", without: "Value" }, "Condition", "Listing", "Written", "Deleted"],
@@ -87,13 +88,15 @@ export const sections: readonly Section[] = [
   {
     title: "Transactions and batches",
     module: "synod",
-    introduction: "A transaction applies all of its writes or none. A batch only saves requests.",
+    introduction:
+      "A transaction applies all of its writes or none. A batch sends several operations in one request, but each operation succeeds or fails by itself.",
     entries: [...client("transact"), "Transaction", ...client("batch"), "op", ...client("txn")],
   },
   {
     title: "Watches and history",
     module: "synod",
-    introduction: "See also the [guide to watches](../guides/watch.md).",
+    introduction:
+      "A watch tells your program about changes of keys as they happen. The history holds the past changes. See also the [guide to watches](../guides/watch.md).",
     entries: [
       ...client("watch history"),
       ...["Watched", { name: "Watch", without: "Stream" }, "Change", "PutChange"],
@@ -103,7 +106,8 @@ export const sections: readonly Section[] = [
   {
     title: "Compaction",
     module: "synod",
-    introduction: "Compaction frees the storage that old changes use.",
+    introduction:
+      "Compaction deletes old changes from the history of keys, which frees their storage. Synod does this by itself, so call `compact` only to delete the changes sooner.",
     entries: client("compact"),
   },
   {
@@ -120,19 +124,22 @@ export const sections: readonly Section[] = [
   {
     title: "Leases",
     module: "synod",
-    introduction: "A lease expires unless it is renewed. Synod then deletes the keys that are attached to the lease.",
+    introduction:
+      "A lease is a timer in Synod to which you can attach keys. If nobody renews the lease in time, the lease expires, and Synod deletes those keys.",
     entries: [...client("lease"), "Lease", ...client("grantLease renewLease revokeLease leaseInfo leases")],
   },
   {
     title: "Work that runs once, and decisions",
     module: "synod",
-    introduction: "See also the [guide to `once`](../guides/once.md).",
+    introduction:
+      "With `once`, one caller computes a result that all callers share. With `decide`, several clients agree on one value for ever. See also the [guide to `once`](../guides/once.md).",
     entries: [...client("once decide decision"), { name: "Decision", without: "Value" }],
   },
   {
     title: "Rate limits",
     module: "synod",
-    introduction: "See also the [guide to rate limits](../guides/rate-limits.md).",
+    introduction:
+      "A rate limit allows a number of calls in a period, such as 5 logins a minute. It counts in permits, and by default each allowed call takes one permit. See also the [guide to rate limits](../guides/rate-limits.md).",
     entries: [...client("limit peekLimit resetLimit limits"), "LimitResult"],
   },
   {
@@ -146,7 +153,7 @@ export const sections: readonly Section[] = [
     title: "Running jobs",
     module: "synod",
     introduction:
-      "A worker holds a lease on each job that it runs. If the worker stops renewing the lease, Synod retries the job. See also the guides to [workers](../guides/job-workers.md) and to [push delivery](../guides/push.md).",
+      "A worker is a process that fetches jobs and runs them. While a job runs, the worker regularly tells Synod that it is still alive, which is called renewing the job's lease. If the renewals stop, for example after a crash, Synod retries the job. See also the guides to [workers](../guides/job-workers.md) and to [push delivery](../guides/push.md).",
     entries: [
       ...[...client("work"), "Work", "RunningJob", { name: "Effects", isInput: true }, "JobFailure"],
       ...["serve", "JobHandler", { name: "QueueHandler", without: "QueueSettings" }],
@@ -176,7 +183,7 @@ export const sections: readonly Section[] = [
     title: "Schedules",
     module: "synod",
     introduction:
-      "A schedule adds a job or starts a run at planned times. See also the [guide to schedules](../guides/schedules.md).",
+      "A schedule adds a job or starts a run of a workflow at planned times. See also the [guide to schedules](../guides/schedules.md).",
     entries: [
       ...[...client("schedule schedules"), { name: "ScheduleClient", as: "schedule" }],
       { name: "ScheduleSettings", membersFrom: "ScheduleSettingsJson", isInput: true },
@@ -193,7 +200,8 @@ export const sections: readonly Section[] = [
   {
     title: "Time",
     module: "synod",
-    introduction: "For frequent readings or narrower bounds, use a [`SynodClock`](#synodclock).",
+    introduction:
+      "`synod.now` sends a request each time. If you read the time often, or need it more precisely, use a [`SynodClock`](#synodclock).",
     entries: [...client("now"), "Interval"],
   },
   {
@@ -216,7 +224,7 @@ export const sections: readonly Section[] = [
     title: "The module `synod/time`",
     module: "synod/time",
     introduction:
-      "This module has clocks for your program, and verifies time receipts, which are signed statements of the time. See also the [guide to time](../guides/time.md).",
+      "This module has clocks for your program. It also has functions that verify time receipts. A time receipt is a response of Synod that states the time and is signed, so you can later prove what time Synod reported. See also the [guide to time](../guides/time.md).",
     entries: [
       ...[{ name: "SynodClock", as: "clock" }, "Reading", "httpTimeSource", "regionsAt", "usualPlatform"],
       ...[{ name: "HybridClock", as: "hybridClock" }, "HybridStamp", "compareStamps"],

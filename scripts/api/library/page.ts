@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { commonOptions, head, modulePaths, sections, shownAs, type Entry } from "./contents.ts";
 import { distinct, exportsOf, lookUp, membersOf, membersOfType, moduleAt, textOf } from "./source.ts";
 import type { Declaration, Item, Member, Module } from "./source.ts";
-import { anchorOf, block, code, docOf, oneLine, parametersOf, signatureText, table, tagText } from "./text.ts";
+import { anchorOf, block, code, docOf, noteText, parametersOf, signatureText, table, tagText } from "./text.ts";
 import { typeText, withDefault } from "./text.ts";
 
 /** A heading with its paragraphs, tables and code. */
@@ -117,7 +117,7 @@ function shapeOf(part: Part, members: readonly Member[], indent = ""): string {
       : typeOf(part, member).replace(/ \| undefined$/, "");
     const line = `${indent}  ${name}${isOptional ? "?" : ""}: ${text};`;
     if (comment === "") return line;
-    const note = `// ${oneLine(comment)}`;
+    const note = noteText(comment);
     return isNested || line.length + note.length > 110 ? `${indent}  ${note}\n${line}` : `${line} ${note}`;
   });
   return ["{", ...lines, `${indent}}`].join("\n");
@@ -169,7 +169,10 @@ function partsOf(homes: Homes, declaration: Declaration, entry: Entry, isListed:
     const titleOf = (one: Member): string => methodTitle(one, name, entry.as ?? name.toLowerCase());
     return [part, ...methods.map((one) => methodPart(homes, titleOf(one), one))];
   }
-  const lines = methods.flatMap((one) => one.signatures.map((each) => signatureText(one.module, one.name, each)));
+  const lines = methods.flatMap((one) => [
+    ...(one.comment === "" ? [] : [noteText(one.comment)]),
+    ...one.signatures.map((each) => signatureText(one.module, one.name, each)),
+  ]);
   if (lines.length > 0) part.blocks.push(block(lines.join("\n")));
   return [part];
 }
@@ -240,14 +243,14 @@ export function libraryPage(root: string, generated: Readonly<Record<string, str
   const wanted = [...parts.flatMap(({ mentioned }) => [...mentioned.values()]), ...exported];
   const further = furtherParts(homes, wanted, new Set([...listed, ...parts].map(({ title }) => anchorOf(title))));
   const introduction =
-    "The sections above refer to these types. A type whose name ends in `Json` is part of the [HTTP API](api.md), and the package does not export that name.";
+    "These are the remaining types of the library's arguments and results, sorted by name. A type whose name ends in `Json` describes JSON that the [HTTP API](api.md) sends or accepts. You cannot import such a type from the package.";
   const all = [...listed, { title: "Further types", introduction, parts: further }];
   const contents = all.map((section) => {
     const calls = section.parts.filter(
       ({ title, blocks }) => blocks[0]?.startsWith("```") && !title.includes("[") && /^[a-z]|\./.test(title),
     );
     const links = calls.map(({ title }) => `[${code(title)}](#${anchorOf(title)})`);
-    return [`[${section.title}](#${anchorOf(section.title)})`, links.join(", ")];
+    return [`[${section.title}](#${anchorOf(section.title)})`, links.join(", ") || "none"];
   });
   const texts = all.flatMap((one) => [
     `## ${one.title}`,

@@ -28,6 +28,13 @@ export function tagText(tag: string): string {
   return `- **Throws** ${first === "{Error}" ? `an error ${lowerFirst(rest)}` : rest}`;
 }
 
+/** A comment as a `//` comment in a block of code. Its tags become words. */
+export const noteText = (comment: string): string =>
+  `// ${oneLine(comment)}`
+    .replaceAll(/@returns (\w)/g, (_, letter: string) => `Returns ${letter.toLowerCase()}`)
+    .replaceAll(/@throws(?: \{\w+\})?/g, "Throws")
+    .replaceAll(/@param (\w+)/g, "`$1`:");
+
 /** Splits a description that ends with `Default: X.` or, as in the HTTP API, with `By default X.` */
 export function withDefault(description: string): { readonly meaning: string; readonly value: string } {
   const [, meaning = description, value = "none"] = /^(.*) (?:Default:|By default) (.*)\.$/.exec(description) ?? [];
