@@ -12,33 +12,51 @@ import type { Binding, HasHandlers, JobFailure, JobHandlers } from "../../src/cl
  * variables.
  */
 export interface SynodBindings {
-  /** The root token. Set it with `npx wrangler secret put SYNOD_TOKEN`. */
+  /** The root token, which is the secret that may do everything. Set it with `npx wrangler secret put SYNOD_TOKEN`. */
   readonly SYNOD_TOKEN?: string;
-  /** A second root token, which is also valid while you move clients to a new token. */
+  /** A second root token. Set it while your clients change from the old root token to a new one, so that both work. */
   readonly SYNOD_TOKEN_NEXT?: string;
-  /** The value `"false"` turns the audit log off. Default: `"true"`. */
+  /** Whether Synod writes its audit log. The value `"false"` turns that log off. Default: `"true"`. */
   readonly SYNOD_AUDIT?: string;
   /**
-   * Three or five of Cloudflare's location hints, separated by commas. New namespaces are stored in these regions.
-   * Changing the variable does not move data, so follow the manual's page on regions to change it. Default:
+   * The three or five regions in which new namespaces are stored, as Cloudflare's location hints separated by commas.
+   * Changing the variable moves no existing data. Before you change it, read the manual's page on regions. Default:
    * `"wnam,enam,weur"`.
    */
   readonly SYNOD_REGIONS?: string;
-  /** The name of the cluster. The name must never change after the first deployment. Default: `"synod"`. */
+  /**
+   * The name of this deployment of Synod. Never change it after the first deployment, because the name is part of the
+   * stored data. Default: `"synod"`.
+   */
   readonly SYNOD_CLUSTER?: string;
-  /** The origins whose web pages may read and write, separated by commas. */
+  /**
+   * The origins whose web pages may call Synod from a browser, separated by commas, or `*` for all origins. Pages of
+   * other origins can only read the time.
+   */
   readonly SYNOD_ORIGINS?: string;
-  /** The R2 bucket for scheduled backups. */
+  /** The R2 bucket to which Synod writes scheduled backups. The Worker also needs a cron trigger to start them. */
   readonly BACKUPS?: R2Bucket;
   /** How long scheduled backups are kept, in days. Default: `"7"`. */
   readonly SYNOD_BACKUP_DAYS?: string;
-  /** A binding of the class `Acceptor`. Default: the class that the Worker exports. */
+  /**
+   * A Durable Object binding for the class `Acceptor`. You can leave it out if your main module exports that class.
+   * Default: the exported class.
+   */
   readonly ACCEPTOR?: DurableObjectNamespace;
-  /** A binding of the class `Replica`. Default: the class that the Worker exports. */
+  /**
+   * A Durable Object binding for the class `Replica`. You can leave it out if your main module exports that class.
+   * Default: the exported class.
+   */
   readonly REPLICA?: DurableObjectNamespace;
-  /** A binding of the class `Clock`. Default: the class that the Worker exports. */
+  /**
+   * A Durable Object binding for the class `Clock`. You can leave it out if your main module exports that class.
+   * Default: the exported class.
+   */
   readonly CLOCK?: DurableObjectNamespace;
-  /** A binding of the class `Checker`. Default: the class that the Worker exports. */
+  /**
+   * A Durable Object binding for the class `Checker`. You can leave it out if your main module exports that class.
+   * Default: the exported class.
+   */
   readonly CHECKER?: DurableObjectNamespace;
 }
 
@@ -51,20 +69,24 @@ export interface SynodContext {
 /** The `env` of a Worker's handler. It need not contain any of Synod's variables. */
 type Environment = SynodBindings | object;
 
-/** The Durable Object that votes on writes and stores them. Export the class from your main module under this name. */
+/**
+ * The Durable Object that votes on writes for one region. A write succeeds once the acceptors of most regions have
+ * stored it. Export the class from your main module under this name.
+ */
 export declare class Acceptor extends DurableObject<SynodBindings> {}
 /** The Durable Object that runs health checks. Export the class from your main module under this name. */
 export declare class Checker extends DurableObject<SynodBindings> {}
 /** The Durable Object that serves the time of one region. Export the class from your main module under this name. */
 export declare class Clock extends DurableObject<SynodBindings> {}
 /**
- * The Durable Object that holds a copy of a namespace's data. Export the class from your main module under this name.
+ * The Durable Object that holds one region's copy of a namespace's data. Export the class from your main module under
+ * this name.
  */
 export declare class Replica extends DurableObject<SynodBindings> {}
 
 /**
- * Writes backups of all namespaces to the bucket `BACKUPS`. If your Worker has its own handler for cron triggers, call
- * this function from that handler.
+ * Writes a backup of each changed namespace to the R2 bucket `BACKUPS`, and deletes old backups. If your Worker has its
+ * own handler for cron triggers, call this function from that handler.
  */
 export declare function scheduled(controller: ScheduledController, env: Environment, ctx: SynodContext): Promise<void>;
 
@@ -79,9 +101,10 @@ declare const handler: {
 export default handler;
 
 /**
- * Serves Synod's HTTP API and console below a path of your Worker. These requests need an API token.
+ * Serves Synod's HTTP API and console below a path of your Worker. Call it from your `fetch` handler. Requests to that
+ * API need a token, unlike those of a client that uses `local`.
  * @param prefix The path, such as `/synod`.
- * @returns The response, or null if the request's path is not below the prefix.
+ * @returns Synod's response, or null if the request's path is not below the prefix. Then handle the request yourself.
  */
 export declare function under(
   prefix: string,
@@ -91,8 +114,8 @@ export declare function under(
 ): Promise<Response> | Response | null;
 
 /**
- * Connects a client to the Synod that runs inside the same Worker: `new Synod(local(env, ctx))`. The client needs no
- * token, and has all permissions. Create a new client in each request.
+ * Connects a client to the Synod that runs inside the same Worker, as in `new Synod(local(env, ctx))`. The client needs
+ * no token, and has all permissions. Create a new client for each request that your Worker handles.
  */
 export declare function local(
   env: Environment,
@@ -106,22 +129,23 @@ export interface JobsOptions<Env> {
    */
   readonly namespaces?: readonly string[];
   /**
-   * If Synod runs as a separate Worker, this function returns the service binding to it and an API token that may work
-   * on the queues. Default: the Synod inside this Worker.
+   * Set this option if Synod runs as a separate Worker. Your function must return the service binding to that Worker,
+   * and an API token with the permission `jobs:work` on the queues. Default: the Synod inside this Worker.
    */
   readonly synod?: (env: Env) => { readonly binding: Binding; readonly token?: string | undefined };
   /**
-   * The library calls this function after each failed attempt, and awaits it. Default: the failure is logged with
-   * `console.error`.
+   * The library calls and awaits this function each time that an attempt to run a job fails. Use it to report errors.
+   * Default: the failure is logged with `console.error`.
    */
   readonly onFailure?: ((failure: JobFailure, env: Env) => unknown) | undefined;
 }
 
 /**
- * Runs jobs in this Worker. Export the result from your main module under the name `Jobs`:
+ * Runs jobs in this Worker. Export the result from your main module under the name `Jobs`, as in
  * `export const Jobs = jobs({ mail: async (job, env) => sendMail(env, job.data) })`.
- * @param handlers One member for each queue. A member is the queue's handler, or the queue's settings with a `handler`.
- * The setting `concurrency` is 6 by default.
+ * @param handlers An object with one property for each queue, named after the queue. The value is the function that
+ * runs the queue's jobs, or an object with that function in `handler` and with settings for the queue. By default, up
+ * to 6 jobs of a queue run at once. The setting `concurrency` changes that number.
  */
 export declare function jobs<Env = Cloudflare.Env, Handlers = Record<string, unknown>>(
   handlers: Handlers & JobHandlers<Env>,

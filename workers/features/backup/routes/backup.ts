@@ -17,24 +17,25 @@ export const backupPermission = needs("namespace", "operator:backup");
 const cursorParameter = textParameter("cursor", "The `cursor` of the previous page", 16_384);
 const replicaParameter = choiceParameter(
   "replica",
-  "For the first page: read this replica alone, which needs no majority and leaves out decisions",
+  "Takes the backup from this region's copy of the data alone, which works even if most regions are down. Such a backup can lack recent writes, and has no decisions. Send the parameter with the first request only",
   locationHints,
 );
 const votesParameter = flagParameter(
   "votes",
-  "With `replica`. `true`: end with the votes of that region's acceptor, as decisions with a `ballot`",
+  "With `true`, a backup from one `replica` also has the values for which that region has voted in decisions. They are the last lines, and each has a `ballot`",
 );
 
 const pageRoute = route({
   id: "getBackupPage",
   method: "GET",
   path: "/backup",
-  about: "one page of a backup",
+  about: "take a backup of the namespace, one page per request",
   permission: backupPermission,
   parameters: [cursorParameter, replicaParameter, votesParameter],
   responses: {
     200: {
-      about: "All pages show one state. Request the next one at once: the replica keeps that state in memory",
+      about:
+        "One page of the backup. All pages show the data at the same revision. Request the next page at once, because Synod keeps that state only in memory",
       json: named(
         "BackupPage",
         fields({
@@ -42,7 +43,10 @@ const pageRoute = route({
           slot: integer,
           revision: revisionField,
           logTime: timestamp,
-          lines: about("As in the files of a backup", v.array(v.looseObject({ type: v.string() }))),
+          lines: about(
+            "The records of this page, in the same format as the lines of a backup's files",
+            v.array(v.looseObject({ type: v.string() })),
+          ),
           cursor: cursorField,
         }),
       ),
@@ -60,10 +64,15 @@ const recordRoute = route({
   id: "recordBackup",
   method: "PUT",
   path: "/backup/last",
-  about: "record a good backup for `/status`",
+  about: "record that a backup has succeeded, so that `/status` shows it as the last backup",
   permission: backupPermission,
   body: jsonBody(v.strictObject({ time: wholeSchema(0), revision: wholeSchema(1) })),
-  responses: { 200: { about: "Recorded, unless a newer backup is", json: fields({ revision: revisionField }) } },
+  responses: {
+    200: {
+      about: "The backup is recorded. If a newer backup was already recorded, `/status` keeps showing the newer one",
+      json: fields({ revision: revisionField }),
+    },
+  },
   problems: writeCodes,
   example: { url: "/backup/last", body: { time: 1798286400000, revision: 7 }, status: 200, response: { revision: 7 } },
 });

@@ -28,7 +28,7 @@ const problems = [...writeCodes, "restore-conflict"] as const;
 const withRevision = (meaning: string) => ({ 200: { about: meaning, json: fields({ revision: revisionField }) } });
 
 const id: Segment<string> = {
-  about: "A new name for each restore: 1 to 64 letters, digits, `-` and `_`",
+  about: "An id of 1 to 64 letters, digits, `-` and `_`. Choose a new id for each restore",
   read(text) {
     if (/^[\w-]{1,64}$/.test(text)) return text;
     throw new Problem("invalid-name", "the id of a restore has 1 to 64 letters, digits, - and _");
@@ -36,7 +36,7 @@ const id: Segment<string> = {
 };
 
 const page: Segment<number> = {
-  about: "The number of the page, from 0",
+  about: "The number of the page. Send the pages in order, beginning with 0",
   integer: true,
   read(text) {
     if (/^(0|[1-9]\d{0,8})$/.test(text)) return Number(text);
@@ -49,16 +49,19 @@ const beginRoute = route({
   method: "PUT",
   path: "/restore/staged/{id}",
   segments: { id },
-  about: "begin a restore, and end an unfinished one",
+  about: "begin a restore. If an earlier restore is unfinished, this request cancels it",
   permission,
   body: jsonBody(
     v.strictObject({
-      revision: about("From the backup's manifest", wholeSchema(1, highestRestoredRevision)),
-      logTime: about("From the backup's manifest", wholeSchema(0, latestTime)),
-      replace: about("`true`: the namespace need not be empty, and loses its data", v.optional(v.boolean(), false)),
+      revision: about("The `revision` in the backup's `manifest.json`", wholeSchema(1, highestRestoredRevision)),
+      logTime: about("The `logTime` in the backup's `manifest.json`", wholeSchema(0, latestTime)),
+      replace: about(
+        "With `true`, the backup replaces the data that the namespace has. With `false`, the namespace must be empty",
+        v.optional(v.boolean(), false),
+      ),
     }),
   ),
-  responses: withRevision("The namespace is unchanged until the restore finishes"),
+  responses: withRevision("The restore has begun. The namespace keeps its present data until the restore finishes"),
   problems: [...problems, "namespace-not-empty"],
   example: {
     url: "/restore/staged/r1",
@@ -73,10 +76,10 @@ const pageRoute = route({
   method: "PUT",
   path: "/restore/staged/{id}/pages/{page}",
   segments: { id, page },
-  about: "send the next lines of the backup, except decisions",
+  about: "upload the next page of the backup's lines. Send lines with decisions to `/restore/decisions` instead",
   permission,
   body: linesBody,
-  responses: withRevision("The lines are stored, but cannot be read yet"),
+  responses: withRevision("The lines are stored. Clients see their data only after the restore has finished"),
   problems,
   example: {
     after: ["beginRestore"],
@@ -91,13 +94,18 @@ const decisionsRoute = route({
   id: "restoreDecisions",
   method: "POST",
   path: "/restore/decisions",
-  about: "decide the decisions of a backup",
+  about: "restore the decisions (write-once values) of a backup",
   permission,
   body: linesBody,
   responses: {
     200: {
-      about: "They are decided for good, even if no restore finishes",
-      json: fields({ kept: about("The ids of decisions that had another value, and keep it", v.array(v.string())) }),
+      about: "The decisions are stored permanently, even if the rest of the restore never finishes",
+      json: fields({
+        kept: about(
+          "The ids of the decisions that already had a different value than in the backup. These decisions keep their value",
+          v.array(v.string()),
+        ),
+      }),
     },
   },
   problems: writeCodes,
@@ -114,10 +122,12 @@ const finishRoute = route({
   method: "POST",
   path: "/restore/staged/{id}/finish",
   segments: { id },
-  about: "replace the namespace with the pages",
+  about: "finish a restore, which replaces the namespace's data with the uploaded pages",
   permission,
-  body: jsonBody(v.strictObject({ pages: about("How many were sent", wholeSchema(0)) })),
-  responses: withRevision("`revision` is above all earlier ones, which are compacted"),
+  body: jsonBody(v.strictObject({ pages: about("The number of pages that were uploaded", wholeSchema(0)) })),
+  responses: withRevision(
+    "The data is restored. `revision` is higher than all earlier revisions, which can no longer be read",
+  ),
   problems: [...problems, "namespace-not-empty"],
   example: {
     after: ["beginRestore", "stageRestorePage"],
@@ -133,16 +143,16 @@ const cancelRoute = route({
   method: "DELETE",
   path: "/restore/staged/{id}",
   segments: { id },
-  about: "delete the pages of an unfinished restore",
+  about: "cancel an unfinished restore, and delete its uploaded pages",
   permission,
-  responses: withRevision("The restore has ended. If it had finished, nothing is undone"),
+  responses: withRevision("The restore is cancelled. If it had already finished, the restored data stays"),
   problems,
   example: { after: ["beginRestore"], url: "/restore/staged/r1", status: 200, response: { revision: 1 } },
 });
 
 const revisionParameter = wholeParameter(
   "revision",
-  "Refuse to drop the replicas' data if one has a higher revision, or does not answer",
+  "The revision of the backup that you will restore. To protect newer data, Synod then refuses the request if a region has a higher revision, or does not respond",
   1,
 );
 
@@ -150,14 +160,16 @@ const acceptorsRoute = route({
   id: "replaceLostAcceptors",
   method: "POST",
   path: "/restore/acceptors",
-  about: "start with new acceptors after a majority has lost its storage",
+  about:
+    "prepare a restore after most regions have lost their storage. Synod creates new acceptors (the Durable Objects that vote on writes), and discards the namespace's remaining data",
   permission,
   parameters: [revisionParameter],
   responses: {
     200: {
-      about: "Nothing is changed while a majority can vote. Otherwise all replicas drop their data",
+      about:
+        "If most acceptors can still vote, nothing has changed. Otherwise the namespace has new acceptors, and all regions discard their copies of the data",
       json: fields({
-        closed: about("The namespace refuses requests until a restore has finished", v.boolean()),
+        closed: about("True if the namespace now refuses reads and writes until a restore has finished", v.boolean()),
         revision: revisionField,
       }),
     },

@@ -22,17 +22,20 @@ const listRoute = route({
   id: "listStoredBackups",
   method: "GET",
   path: "/backups",
-  about: "the scheduled backups",
+  about: "list the namespace's scheduled backups in the R2 bucket",
   permission: backupPermission,
   responses: {
     200: {
-      about: "The oldest comes first. One without a manifest is unfinished",
+      about: "The names of the backups, oldest first. A backup that has no file `manifest.json` is unfinished",
       json: named(
         "StoredBackups",
         fields({
-          bucket: about("False if the deployment has none", v.boolean()),
+          bucket: about("False if the Worker has no R2 bucket with the binding `BACKUPS`", v.boolean()),
           backups: v.array(v.string()),
-          namespaces: about(`Only in \`${systemNamespace}\`: all that have backups`, v.optional(v.array(v.string()))),
+          namespaces: about(
+            `All namespaces that have backups. Present only if the request goes to the namespace \`${systemNamespace}\``,
+            v.optional(v.array(v.string())),
+          ),
         }),
       ),
     },
@@ -48,7 +51,7 @@ const fileRoute = route({
     backup: segment("A name from `GET /backups`", (text) => timeOfBackup(text) !== null),
     file: segment("`manifest.json`, or a part that it names", isBackupFile),
   },
-  about: "one file of a scheduled backup",
+  about: "download one file of a scheduled backup",
   permission: backupPermission,
   responses: { 200: { about: "The file as it is stored", type: "application/octet-stream" } },
   problems: ["backup-not-found"],

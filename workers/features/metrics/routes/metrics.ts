@@ -13,7 +13,7 @@ const metricsRoute = route(
     id: "getMetrics",
     method: "GET",
     path: "/metrics",
-    about: "regions, storage and queues, for Prometheus",
+    about: "get metrics about the regions, the storage and the queues, for Prometheus",
     permission: needs("namespace", "store:read"),
     responses: {
       200: { about: "Prometheus's text format, or OpenMetrics if `Accept` asks for it", type: mediaTypes.text },

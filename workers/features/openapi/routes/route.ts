@@ -8,7 +8,7 @@ const documentRoute = route({
   id: "getOpenApi",
   method: "GET",
   path: "/openapi.json",
-  about: "this API in OpenAPI 3.1",
+  about: "get the description of this API as an OpenAPI 3.1 document",
   permission: "any-token",
   responses: { 200: { about: "The OpenAPI document", json: v.record(v.string(), v.unknown()) } },
   example: { url: "/openapi.json", status: 200, response: { openapi: "3.1.0", info: { title: "Synod" } } },

@@ -19,22 +19,25 @@ import { regionsSchema, setExample, setFields } from "./schemas.ts";
 
 const lookupCodes = ["no-quorum", "wrong-regions", "founding-conflict"] as const;
 const noStore = { "cache-control": "no-store" };
-const revisionSchema = about("The highest revision of the replicas that answered", integer);
+const revisionSchema = about("The highest revision among the regions that responded", integer);
 
 const showRoute = route({
   id: "getRegions",
   method: "GET",
   path: "/regions",
-  about: "the regions of the namespace",
+  about: "show the regions that store the namespace",
   permission: needs("namespace", "operator:regions"),
   responses: {
     200: {
-      about: "The current set",
+      about: "The current regions and their state",
       json: named(
         "Regions",
         fields({
           ...setFields,
-          configured: about("The lists of `SYNOD_REGIONS`, the newest first", v.array(regionsSchema)),
+          configured: about(
+            "The lists of regions in the variable `SYNOD_REGIONS`, newest first",
+            v.array(regionsSchema),
+          ),
           revision: revisionSchema,
         }),
       ),
@@ -48,12 +51,15 @@ const progressSchema = named(
   "RegionChange",
   fields({
     state: about(
-      "`loading`: replicas fetch the data, and nothing is decided. `inheriting`: the new set is chosen",
+      "While the state is `loading`, the new regions copy the data, and the old regions are still in charge. While it is `inheriting`, the new regions have taken over, but are still copying. Repeat the request until the state is `done`",
       v.picklist(["loading", "inheriting", "done"]),
     ),
-    epoch: about("Of the current set", integer),
-    regions: about("Of the current set", regionsSchema),
-    waitingFor: about("The regions that are behind", regionsSchema),
+    epoch: about("The namespace's current epoch, a number that grows with each change of the regions", integer),
+    regions: about(
+      "The namespace's current regions. While `state` is `loading`, these are still the old regions",
+      regionsSchema,
+    ),
+    waitingFor: about("The regions that have not finished copying", regionsSchema),
     revision: revisionSchema,
   }),
 );
@@ -62,22 +68,32 @@ const changeRoute = route({
   id: "changeRegions",
   method: "POST",
   path: "/regions",
-  about: "replace the acceptors by new ones, in the same regions or in others",
+  about:
+    "move the namespace to other regions. Synod replaces all acceptors (the Durable Objects that vote on writes), so naming the same regions again repairs a lost acceptor",
   permission: needs("namespace", "operator:regions"),
   body: jsonBody(
     v.strictObject({
-      regions: about("Three or five", v.pipe(v.array(v.pipe(v.string(), v.maxLength(32))), v.maxLength(32))),
-      epoch: about("Of the set to replace", wholeSchema(0)),
+      regions: about(
+        "The three or five regions that are to store the namespace",
+        v.pipe(v.array(v.pipe(v.string(), v.maxLength(32))), v.maxLength(32)),
+      ),
+      epoch: about(
+        "The current `epoch` from `GET /regions`. If another change has happened since, the request fails with `regions-changed`",
+        wholeSchema(0),
+      ),
       id: about(
-        "Chosen by the client. A repetition with the same id learns that its own change has won",
+        "An id that you choose for this change, with 8 to 13 digits and lower-case letters. Send the same id when you repeat the request, so that Synod does not mistake your change for another client's",
         v.optional(v.pipe(v.string(), v.regex(/^[0-9a-z]{8,13}$/, "must have 8 to 13 digits and lower-case letters"))),
       ),
-      allowSharedDataCentre: about("Accept two acceptors in one data centre", v.optional(v.boolean(), false)),
+      allowSharedDataCentre: about(
+        "With `true`, Synod accepts the change even if Cloudflare places two of the new acceptors in one data centre. An outage of that data centre then stops both",
+        v.optional(v.boolean(), false),
+      ),
     }),
   ),
   responses: {
     200: { about: "The change is complete", json: progressSchema },
-    202: { about: "Repeat the request with the same `id`", json: progressSchema },
+    202: { about: "The change is still in progress. Repeat the request with the same `id`", json: progressSchema },
   },
   problems: [...lookupCodes, "unknown-region", "regions-refused", "regions-changed"],
   example: {

@@ -5,12 +5,21 @@ import { about, fields, integer, named } from "../../../http/bodies/schemas.ts";
 export const regionsSchema = v.array(v.string());
 
 export const setFields = {
-  epoch: about("The number of changes. Null if nothing was ever written in the namespace", v.nullable(integer)),
-  regions: about("Each has an acceptor and a replica", regionsSchema),
-  lost: about("The regions whose acceptor has lost its data", regionsSchema),
-  silent: about("The regions whose acceptor does not answer", regionsSchema),
+  epoch: about(
+    "A number that starts at 0, and grows with each change of the regions. Null if nothing was ever written in the namespace",
+    v.nullable(integer),
+  ),
+  regions: about(
+    "The regions that store the namespace. Each has an acceptor, which votes on writes, and a replica, which holds a copy of the data",
+    regionsSchema,
+  ),
+  lost: about(
+    "The regions that can no longer vote on writes, because their acceptor has lost its data or is retired",
+    regionsSchema,
+  ),
+  silent: about("The regions whose acceptor did not respond to this request", regionsSchema),
   change: about(
-    "Null unless acceptors of the last change have not inherited all votes",
+    "The change of regions that is in progress, or null. `from` lists the old regions. `waitingFor` lists the new regions that are still copying votes from the old ones",
     v.nullable(fields({ from: regionsSchema, waitingFor: regionsSchema })),
   ),
 };

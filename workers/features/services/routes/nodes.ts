@@ -23,13 +23,22 @@ import { needsOfChangeById } from "../permissions.ts";
 import { chargeMore } from "../../../http/permissions/token-limits.ts";
 
 const segments = {
-  node: { about: "The node's name; `synod` for instances that were registered without a node", read: nodeIn },
+  node: {
+    about: "The name of the node (host). Instances that were registered without a node are on the node `synod`",
+    read: nodeIn,
+  },
 };
-const addressParameter = repeatable(textParameter("address", "Only checks of instances with this address", 255));
-const sinceParameter = wholeParameter("since", "The revision of an earlier response: waits until the list changes", 0);
+const addressParameter = repeatable(
+  textParameter("address", "Selects the checks of the instances that have this address", 255),
+);
+const sinceParameter = wholeParameter(
+  "since",
+  "The `revision` of an earlier response. The request then waits until the list of checks changes",
+  0,
+);
 const waitParameter = wholeParameter(
   "wait",
-  "With `since`: seconds to wait; by default 30",
+  "How long a request with `since` waits for a change, in seconds. The default is 30",
   0,
   limits.services.lookupWaitSeconds,
 );
@@ -38,8 +47,11 @@ const hostCheckSchema = named(
   "HostCheck",
   fields({
     ...checkFields,
-    instance: v.nullable(v.string()),
-    version: about("Identifies the check in its results", v.string()),
+    instance: about("The instance that has the check. Null for a check of the node itself", v.nullable(v.string())),
+    version: about(
+      "A hash of the check's definition. Send it with each result, so that Synod can refuse results of an outdated definition",
+      v.string(),
+    ),
   }),
 );
 const listSchema = named(
@@ -47,8 +59,14 @@ const listSchema = named(
   fields({ checks: v.nullable(v.array(hostCheckSchema)), revision: revisionField }),
 );
 const verdictSchema = fields({
-  revision: about("The check is critical at this revision", revisionField),
-  continues: about("False if `criticalFor` must start again", v.boolean()),
+  revision: about(
+    "A revision at which the check was critical. Send it as `criticalAt` with the check's next result",
+    revisionField,
+  ),
+  continues: about(
+    "False if Synod cannot verify that the check has stayed critical since the previous result. Then count `criticalFor` from 0 again",
+    v.boolean(),
+  ),
 });
 const storedSchema = fields({
   results: v.array(
@@ -61,10 +79,15 @@ const listRoute = route({
   method: "GET",
   path: "/nodes/{node}/checks",
   segments,
-  about: "the checks that a host runs itself; or wait for a change",
+  about: "list the health checks that `synod check` must run on a host, or wait until that list changes",
   permission: needs("visible", "services:read"),
   parameters: [addressParameter, sinceParameter, waitParameter],
-  responses: { 200: { about: "The checks, or null if they have not changed", json: listSchema } },
+  responses: {
+    200: {
+      about: "The list of checks. `checks` is null if a request with `since` has waited, and the list has not changed",
+      json: listSchema,
+    },
+  },
   problems: [...readCodes, "too-many-watches"],
   example: {
     after: ["changeInstances"],
@@ -95,14 +118,14 @@ const resultSchema = named(
   v.strictObject({
     instance: v.optional(v.nullable(v.string()), null),
     id: v.string(),
-    version: about("From the list of checks", v.string()),
+    version: about("The check's `version` from `GET /nodes/{node}/checks`", v.string()),
     ...stateSchema.entries,
     criticalFor: about(
-      "Seconds for which the check has been critical",
+      "How long the check has been critical without interruption, in seconds. Synod removes the instance when this time reaches the check's `deregisterAfter`",
       v.optional(v.pipe(v.number(), v.minValue(0)), 0),
     ),
     criticalAt: about(
-      "`failure.revision` of the last response",
+      "The `failure.revision` that Synod returned for the previous result of this check",
       v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(0))),
     ),
   }),
@@ -117,7 +140,7 @@ const reportRoute = route(
     method: "POST",
     path: "/nodes/{node}/results",
     segments,
-    about: "report the results of the checks that a host runs",
+    about: "report the results of health checks that have run on a host",
     permission: needs("body", "services:write"),
     body: jsonBody(resultsSchema, limits.requests.operationsBodyBytes),
     responses: { 200: { about: "Whether each result was stored, in the order of the request", json: storedSchema } },

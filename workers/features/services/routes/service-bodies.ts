@@ -36,33 +36,33 @@ const statusField = checkedLater({ type: "string", enum: ["passing", "warning", 
 
 const checkCommon = {
   id: about(
-    "The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on",
+    "The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on",
     v.optional(v.string()),
   ),
-  name: about("A title for people. The default is the id", v.optional(textField)),
-  notes: about("A description of the check for people", v.optional(textField, "")),
+  name: about("A display name for the check. The default is the check's id", v.optional(textField)),
+  notes: about("A description of the check. Synod only stores and returns this text", v.optional(textField, "")),
   deregisterAfter: about(
     "Synod removes the instance when this check has been critical for this many seconds",
     v.optional(v.number()),
   ),
   status: about(
-    "The status before the first result, by default `critical`. An `alias` check does not accept this field",
+    "The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field",
     v.optional(statusField),
   ),
-  output: about("The output of the check before the first result", v.optional(textField)),
+  output: about("The text that explains the check's status until its first result arrives", v.optional(textField)),
 };
 const active = {
-  interval: about("The seconds between two runs of the check, from 1 to 3,600", v.number()),
+  interval: about("The time between two runs of the check, from 1 to 3,600 seconds", v.number()),
   timeout: about(
-    "The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval",
+    "How long one run of the check may take, in seconds. The timeout can be at most 60, and at most `interval`. The default is 10, or `interval` if that is shorter",
     v.optional(v.number()),
   ),
   successBeforePassing: about(
-    "How many results in a row are needed to change the status, from 0 to 100",
+    "How many runs in a row must succeed before a critical check stops being critical, up to 100. With 0 or 1, one run is enough",
     v.optional(v.number(), 0),
   ),
   failuresBeforeCritical: about(
-    "How many results in a row are needed to change the status, from 0 to 100",
+    "How many runs in a row must fail before the check becomes critical, up to 100. With 0 or 1, one run is enough",
     v.optional(v.number(), 0),
   ),
 };
@@ -74,24 +74,33 @@ const checkSchema = named(
       v.strictObject({
         kind: v.literal("ttl"),
         ...checkCommon,
-        ttl: about("Seconds for which a reported status counts, 1 to 86,400", v.number()),
+        ttl: about(
+          "The check becomes critical if no status is reported for this many seconds, from 1 to 86,400",
+          v.number(),
+        ),
       }),
       v.strictObject({
         kind: v.literal("http"),
         ...checkCommon,
         ...active,
-        url: about("The URL to request. A response with the status 2xx is passing, and 429 is a warning", textField),
+        url: about(
+          "The URL to request. A 2xx response gives the check the status `passing`, and a 429 response gives it the status `warning`",
+          textField,
+        ),
         method: about("The HTTP method of the check's request", v.optional(textField, "GET")),
         headers: about("The headers of the check's request", v.optional(textsField, {})),
         body: about("The body of the check's request", v.optional(textField, "")),
-        skipVerify: about("With `true`, the check accepts every TLS certificate", v.optional(v.boolean())),
+        skipVerify: about(
+          "With `true`, the check does not verify the server's TLS certificate",
+          v.optional(v.boolean()),
+        ),
       }),
       v.strictObject({
         kind: v.literal("tcp"),
         ...checkCommon,
         ...active,
-        host: about("An IP address or a host name", textField),
-        port: about("1 to 65535", v.number()),
+        host: about("The IP address or host name to connect to", textField),
+        port: about("The port to connect to, from 1 to 65535", v.number()),
       }),
       v.strictObject({
         kind: v.literal("grpc"),
@@ -103,21 +112,24 @@ const checkSchema = named(
           "The gRPC service to check. By default, the whole server is checked",
           v.optional(v.string(), ""),
         ),
-        tls: v.optional(v.boolean(), false),
+        tls: about("Whether the check connects with TLS", v.optional(v.boolean(), false)),
         skipVerify: v.optional(v.boolean()),
       }),
       v.strictObject({
         kind: v.literal("command"),
         ...checkCommon,
         ...active,
-        args: about("The program and its arguments", v.array(v.string())),
+        args: about("The program to run, followed by its arguments", v.array(v.string())),
       }),
       v.strictObject({
         kind: v.literal("alias"),
         ...checkCommon,
-        node: about("The node whose health this check mirrors", v.optional(textField, agentNode)),
+        node: about(
+          "The node (host) of the instance whose status this check copies. All instances that are registered through `/services` are on the default node",
+          v.optional(textField, agentNode),
+        ),
         instance: about(
-          "The instance whose health this check mirrors. By default, the check mirrors the node itself",
+          "The instance whose status this check copies. Without `instance`, the check copies the status of the node itself",
           v.optional(checkedLater({ type: ["string", "null"] }), null),
         ),
       }),
@@ -136,26 +148,26 @@ export const instanceFields = {
     v.optional(checkedLater({ type: "string", enum: ["tcp", "udp"] }), "tcp"),
   ),
   tags: about(
-    "Lookups can filter by these tags. An instance has up to 64 different tags of 1 to 1,024 characters",
+    "Labels by which a lookup can select instances. An instance can have up to 64 different tags, each of 1 to 1,024 characters",
     v.optional(v.array(v.string()), []),
   ),
   meta: about(
-    "Lookups can filter by this metadata. An instance has up to 64 values of up to 512 characters, with names of up to 128 characters",
+    "Up to 64 pairs of a name and a value, by which a lookup can select instances. A name can have up to 128 characters, and a value up to 512",
     v.optional(textsField, {}),
   ),
   weights: about(
-    "The instance's weight in weighted lookups, from 0 to 65535, for each of the statuses `passing` and `warning`",
+    "The instance's weight while its status is `passing`, and while it is `warning`, each from 0 to 65535. In a lookup with `order=weighted`, an instance with twice the weight comes first twice as often",
     v.optional(v.strictObject({ passing: v.number(), warning: v.number() }), { passing: 1, warning: 1 }),
   ),
   ttl: about(
-    "The seconds until the instance expires without a renewal, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`",
+    "The instance expires if it is not renewed for this many seconds, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`",
     v.optional(v.number()),
   ),
   region: about(
-    "The region of the instance. By default the region of its earlier registration, or else the nearest region",
+    "The region in which the instance runs, so that lookups can list nearby instances first. If you leave it out, a registered instance keeps its region, and a new instance gets Synod's region that is nearest to the client",
     v.optional(textField),
   ),
-  checks: about("Up to 16 health checks", v.optional(v.array(checkSchema), [])),
+  checks: about("The health checks of the instance, at most 16", v.optional(v.array(checkSchema), [])),
 };
 export const instanceSchema = named("Registration", v.strictObject(instanceFields));
 type InstanceBody = v.InferOutput<typeof instanceSchema>;
@@ -240,7 +252,10 @@ function initialOf(body: CheckBody | undefined, at: string): CheckState | null {
   return state;
 }
 
-export const stateSchema = v.strictObject({ status: statusField, output: v.optional(textField, "") });
+export const stateSchema = v.strictObject({
+  status: statusField,
+  output: about("A text that explains the status, such as an error message", v.optional(textField, "")),
+});
 
 export function stateOf(body: v.InferOutput<typeof stateSchema>, at = "the body"): CheckState {
   const state = checkState(body);

@@ -35,7 +35,7 @@ type Scope =
   | { readonly type: "prefix"; readonly prefix: string };
 
 export const servicePrefixParameter = parsedParameter(
-  textParameter("prefix", "Services whose names begin with this", limits.gateway.queryCharacters),
+  textParameter("prefix", "Selects the services whose names begin with this text", limits.gateway.queryCharacters),
   (text) => {
     const prefix = text.toLowerCase();
     if (keys.isServicePrefix(prefix)) return prefix;
@@ -49,7 +49,7 @@ const changeSchema = named(
 );
 const responses = {
   200: {
-    about: "The current state, then its changes",
+    about: "A stream that begins with the current instances, and continues with their changes",
     resumes: true,
     events: {
       state: named("ServiceState", fields(lookupFields)),
@@ -71,7 +71,7 @@ const allRoute = route(
     id: "watchServices",
     method: "GET",
     path: "/services/events",
-    about: "changes of all services, as Server-Sent Events",
+    about: "watch all services, or those with a prefix, as Server-Sent Events",
     permission: needs("query", "services:read"),
     parameters: [servicePrefixParameter],
     responses,
@@ -90,7 +90,7 @@ const oneRoute = route({
   method: "GET",
   path: "/services/{service}/events",
   segments: { service: serviceSegment },
-  about: "changes of one service, as Server-Sent Events",
+  about: "watch one service, as Server-Sent Events",
   permission: needs("path", "services:read"),
   responses,
   problems: codes,

@@ -46,7 +46,7 @@ const regionCharacters = 32;
 
 const healthParameter = choiceParameter(
   "health",
-  "Selects instances by their health. The default, `healthy`, selects the statuses passing and warning",
+  "Selects instances by their status. The default, `healthy`, selects those with the status `passing` or `warning`",
   ["passing", "healthy", "any"],
 );
 const tagParameter = repeatable(
@@ -62,7 +62,7 @@ const notTagParameter = repeatable(
 const metaParameter = repeatable(
   textParameter(
     "meta",
-    "Selects the instances with this metadata, as in `meta=zone:a`",
+    "Selects instances by their metadata. For example, `meta=zone:a` selects those whose `zone` is `a`",
     limits.services.metaKeyCharacters + limits.services.metaValueCharacters + 1,
   ),
 );
@@ -79,32 +79,32 @@ const nearParameter = parsedParameter(
 );
 const orderParameter = choiceParameter(
   "order",
-  "The default, `near`, sorts by distance, and by name within a region. `weighted` shuffles by the instances' weights",
+  "The default, `near`, lists the nearest region first, and sorts by name within a region. `weighted` is a random order in which an instance with a higher weight comes first more often. `round-robin` moves the next instance to the front with each request",
   ["near", "name", "weighted", "round-robin"],
 );
 const failoverParameter = textParameter(
   "failover",
-  "A list of regions, separated by commas. The response has only the instances of the nearest region. If that region has none, the first listed region with instances is used",
+  "Fallback regions, separated by commas. With this parameter, the response has the instances of only one region, normally the nearest. If that region has no matching instance, Synod uses the first fallback region that has one",
   limits.gateway.queryCharacters,
 );
 const limitParameter = wholeParameter(
   "limit",
-  "The most instances in one response, by default 1,000. A response also ends at 2 MiB",
+  "The largest number of instances in the response, by default 1,000. The response has fewer if they would exceed 2 MiB",
   1,
   limits.services.instancesPerLookup,
 );
 const lookupCursorParameter = {
   ...cursorParameter,
-  about: "With `order=name`, the `cursor` of the previous response selects the next page",
+  about: "The `cursor` of the previous response, to get the next page. Requires `order=name`",
 };
 const indexParameter = wholeParameter(
   "index",
-  "With the `index` of an earlier response, the request waits until the service has changed",
+  "The `index` of an earlier response. The request then waits until the service has changed since that response",
   0,
 );
 const waitParameter = wholeParameter(
   "wait",
-  "The seconds for which a request with `index` waits, by default 30",
+  "How long a request with `index` waits for a change, in seconds. The default is 30",
   0,
   limits.services.lookupWaitSeconds,
 );
@@ -113,9 +113,12 @@ const lookupSchema = named(
   "Lookup",
   fields({
     ...lookupFields,
-    more: about("There are further instances", v.boolean()),
+    more: about("True if further instances match, but did not fit into the response", v.boolean()),
     cursor: v.optional(cursorField),
-    stale: about("The age of this local response is unknown or above 30 s", v.optional(v.literal(true))),
+    stale: about(
+      "Present if a lookup with `consistency=local` has returned data that may be more than 30 s out of date",
+      v.optional(v.literal(true)),
+    ),
   }),
 );
 
@@ -124,7 +127,8 @@ const lookupRoute = route({
   method: "GET",
   path: "/services/{service}",
   segments: { service: serviceSegment },
-  about: "the instances of a service, healthy ones and nearest first; or wait for a change",
+  about:
+    "look up the instances of a service, or wait until they change. By default, the response lists the healthy instances, nearest first",
   permission: needs("path", "services:read"),
   parameters: [
     tagParameter,
@@ -144,12 +148,12 @@ const lookupRoute = route({
   headers: ["If-None-Match"],
   responses: {
     200: {
-      about: "Its instances",
+      about: "The instances that match the query",
       json: lookupSchema,
       headers: ["ETag", "Synod-Index", "Synod-Stale", ...readResponseHeaders],
     },
     304: {
-      about: "The client has this response",
+      about: "The response would be the same as the one whose `ETag` was sent in `If-None-Match`",
       headers: ["ETag", "Synod-Index", "Synod-Stale", ...readResponseHeaders],
     },
   },

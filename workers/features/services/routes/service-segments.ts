@@ -3,9 +3,13 @@ import { checkIn, instanceIn, serviceIn } from "../../../http/routing/names.ts";
 import type { ServiceName } from "../../../../src/services/model.ts";
 
 export const serviceSegment = {
-  about: "The service's name: 1 to 63 letters, digits, underscores and inner hyphens",
+  about:
+    "The service's name, which has 1 to 63 letters, digits, underscores and hyphens. It cannot begin or end with a hyphen",
   read: serviceIn,
   resource: (service: ServiceName) => service,
 };
-export const instanceSegment = { about: "The instance's name, unique in the namespace", read: instanceIn };
+export const instanceSegment = {
+  about: "The instance's name. Two instances cannot have the same name, even in different services",
+  read: instanceIn,
+};
 export const checkSegment = { about: "The check's id", read: checkIn };

@@ -51,17 +51,28 @@ import { renewing } from "../../../replica-client/renewing.ts";
 const reasonSchema = v.strictObject({ reason: v.pipe(v.string(), v.maxLength(limits.services.checkTextCharacters)) });
 const path = "/services/{service}/{instance}";
 const segments = { service: serviceSegment, instance: instanceSegment };
-const limitParameter = wholeParameter("limit", "Services in one page; by default 100", 1, limits.requests.pageKeys);
+const limitParameter = wholeParameter(
+  "limit",
+  "The largest number of services in one page. The default is 100",
+  1,
+  limits.requests.pageKeys,
+);
 const cursorParameter = nameCursorParameter(serviceName);
 
-const countsParameter = flagParameter("counts", "`true`: add the instances of each service by status");
+const countsParameter = flagParameter(
+  "counts",
+  "With `true`, each service has the field `health`, which counts its instances by status",
+);
 
 const serviceSchema = fields({
   name: v.string(),
-  instances: integer,
-  tags: v.array(v.string()),
+  instances: about("The number of the service's instances. Without `counts=true`, counting stops at 1,000", integer),
+  tags: about(
+    "The tags that the service's instances have. The list can be incomplete for a large service",
+    v.array(v.string()),
+  ),
   health: about(
-    "With `counts=true`. Missing if the service is too large for a lookup",
+    "The number of instances with each status. Present only with `counts=true`, and missing if the service is too large to count",
     v.optional(fields({ passing: integer, warning: integer, critical: integer })),
   ),
 });
@@ -74,7 +85,10 @@ const foundSchema = named(
   fields({ service: v.string(), ...instanceFields, index: indexField, revision: revisionField }),
 );
 const changedFields = { ...instanceAddressFields, revision: revisionField };
-const removedSchema = named("Deregistered", fields({ ...changedFields, deleted: v.boolean() }));
+const removedSchema = named(
+  "Deregistered",
+  fields({ ...changedFields, deleted: about("False if the instance did not exist", v.boolean()) }),
+);
 const maintenanceSchema = named(
   "Maintenance",
   fields({ ...changedFields, maintenance: v.boolean(), reason: v.optional(v.string()) }),
@@ -89,7 +103,7 @@ const listRoute = route(
     id: "listServices",
     method: "GET",
     path: "/services",
-    about: "the services that have instances",
+    about: "list the services that have at least one instance",
     permission: needs("query", "services:read"),
     parameters: [servicePrefixParameter, countsParameter, limitParameter, cursorParameter, ...consistencyParameters],
     responses: { 200: { about: "A page of services", json: pageSchema, headers: readResponseHeaders } },
@@ -109,7 +123,7 @@ const getRoute = route({
   method: "GET",
   path,
   segments,
-  about: "one instance",
+  about: "show one instance and its health checks",
   permission: needs("path", "services:read"),
   parameters: consistencyParameters,
   responses: {
@@ -152,7 +166,11 @@ const putRoute = route(
     headers: [...writeHeaders, "Synod-Renewal"],
     body: jsonBody(instanceSchema),
     responses: {
-      200: { about: "The instance existed", json: registeredSchema, headers: writeResponseHeaders },
+      200: {
+        about: "The instance already existed, and was renewed or changed",
+        json: registeredSchema,
+        headers: writeResponseHeaders,
+      },
       201: { about: "The instance is new", json: registeredSchema, headers: writeResponseHeaders },
     },
     problems: [...readCodes, ...writeCodes, "instance-elsewhere", "checker-unavailable"],
@@ -190,7 +208,13 @@ const deleteRoute = route({
   about: "remove an instance",
   permission: needs("path", "services:write"),
   headers: writeHeaders,
-  responses: { 200: { about: "Whether the instance existed", json: removedSchema, headers: writeResponseHeaders } },
+  responses: {
+    200: {
+      about: "The instance is not registered now. `deleted` says whether it existed before",
+      json: removedSchema,
+      headers: writeResponseHeaders,
+    },
+  },
   problems: [...readCodes, ...writeCodes],
   example: {
     after: ["registerInstance"],
@@ -205,7 +229,7 @@ const maintainRoute = route({
   method: "PUT",
   path: `${path}/maintenance`,
   segments,
-  about: "start the maintenance of an instance",
+  about: "put an instance into maintenance, so that lookups of healthy instances leave it out",
   permission: needs("path", "services:write"),
   headers: writeHeaders,
   body: jsonBody(reasonSchema),
@@ -245,7 +269,7 @@ const checkRoute = route({
   method: "PUT",
   path: `${path}/checks/{check}`,
   segments: { ...segments, check: checkSegment },
-  about: "report the status of a check",
+  about: "report the status of a `ttl` or `plain` health check",
   permission: needs("path", "services:write"),
   headers: [...writeHeaders, "Synod-Renewal"],
   body: jsonBody(stateSchema),

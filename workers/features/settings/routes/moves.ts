@@ -31,13 +31,19 @@ import {
 import { write } from "../../../replica-client/writes.ts";
 import { readingFirst } from "../../../../src/tokens/needs.ts";
 
-const prefixParameter = bytesParameter("prefix", "Required: the keys that begin with these bytes. Empty for all keys");
-const deletionCursorParameter = { ...cursorParameter, about: "Continues after the request that returned it" };
+const prefixParameter = bytesParameter(
+  "prefix",
+  "Required. The prefix of the keys that move. An empty prefix means all keys",
+);
+const deletionCursorParameter = {
+  ...cursorParameter,
+  about: "The `cursor` of the previous response, to delete the next page of keys",
+};
 
 const recordFields = {
   to: about("The namespace to which the keys move", v.string("must be the name of a namespace")),
   state: about(
-    "`copying`: writes go on. `frozen`: they get `prefix-frozen`. `moved`: they get `prefix-moved`",
+    "The stage of the move. In the state `copying`, writes to the prefix still succeed. In the state `frozen` they fail with `prefix-frozen`, and in the state `moved` with `prefix-moved`",
     v.picklist(moveStates, `must be one of ${moveStates.join(", ")}`),
   ),
 };
@@ -48,7 +54,7 @@ const moveSchema = named(
     prefix: v.string(),
     prefixEncoding: base64Mark("prefix"),
     ...recordFields,
-    revision: about("The revision that gave the move this state", integer),
+    revision: about("The revision at which the move entered its present `state`", integer),
   }),
 );
 
@@ -58,11 +64,11 @@ const listRoute = route({
   id: "listMoves",
   method: "GET",
   path: "/moves",
-  about: "the prefixes that move, or have moved, to other namespaces",
+  about: "list the key prefixes that are moving, or have moved, to other namespaces",
   permission: needs("namespace", "store:read"),
   responses: {
     200: {
-      about: "All moves, by prefix",
+      about: "All moves, sorted by prefix",
       json: named("MoveList", fields({ moves: v.array(moveSchema), revision: revisionField })),
       headers: readResponseHeaders,
     },
@@ -75,13 +81,18 @@ const putRoute = route({
   id: "putMove",
   method: "PUT",
   path: "/moves",
-  about: "record that a prefix moves to another namespace, and refuse writes to it",
+  about:
+    "record that the keys with a prefix move to another namespace. In the states `frozen` and `moved`, Synod refuses writes to these keys",
   permission: needs("namespace", "store:write"),
   parameters: [prefixParameter],
   headers: ["If-Match", "If-None-Match", ...writeHeaders],
   body: jsonBody(v.strictObject(recordFields)),
   responses: {
-    200: { about: "The prefix had a move before", json: moveSchema, headers: ["ETag", ...writeResponseHeaders] },
+    200: {
+      about: "A move was already recorded for the prefix, and now has these fields",
+      json: moveSchema,
+      headers: ["ETag", ...writeResponseHeaders],
+    },
     201: { about: "The move is new", json: moveSchema, headers: ["ETag", ...writeResponseHeaders] },
   },
   problems: [...writeCodes, "invalid-key", "move-conflict"],
@@ -92,13 +103,13 @@ const deleteRoute = route({
   id: "deleteMove",
   method: "DELETE",
   path: "/moves",
-  about: "forget a move, and accept writes to its prefix again",
+  about: "delete the record of a move, so that Synod accepts writes to its prefix again",
   permission: needs("namespace", "store:write"),
   parameters: [prefixParameter],
   headers: ["If-Match", "If-None-Match", ...writeHeaders],
   responses: {
     200: {
-      about: "Whether the prefix had a move",
+      about: "`deleted` says whether a move was recorded for the prefix",
       json: fields({ deleted: v.boolean(), revision: revisionField }),
       headers: writeResponseHeaders,
     },
@@ -112,7 +123,7 @@ const purgeRoute = route(
     id: "deleteMovedKeys",
     method: "DELETE",
     path: "/moves/keys",
-    about: "delete the old keys of a prefix that has moved, page by page",
+    about: "delete the keys that a finished move has left in the old namespace, one page per request",
     permission: also(needs("namespace", "store:write"), { prefix: needs("query", "keys:write") }),
     parameters: [prefixParameter, deletionCursorParameter],
     responses: {

@@ -23,11 +23,17 @@ import { write } from "../../../replica-client/writes.ts";
 import { storageOf } from "../../status/routes/storage.ts";
 
 const quotaFields = {
-  quotaBytes: about("Beyond it, writes that add data are refused", integer),
-  default: about("True: no quota was set", v.boolean()),
+  quotaBytes: about(
+    "The number of bytes that the namespace may store. Once it stores that many, Synod refuses writes that add data",
+    integer,
+  ),
+  default: about("True if no quota is set for the namespace, so `quotaBytes` is the default quota", v.boolean()),
   revision: revisionField,
 };
-const usedBytes = about("The size of the largest replica. Null if none has reported it", v.nullable(integer));
+const usedBytes = about(
+  "The number of bytes that the namespace stores, measured in the region whose copy is largest. Null if no region has reported its size",
+  v.nullable(integer),
+);
 const setResponse = {
   about: "The new quota",
   json: named("QuotaSet", fields(quotaFields)),
@@ -38,7 +44,7 @@ const getRoute = route({
   id: "getQuota",
   method: "GET",
   path: "/quota",
-  about: "the stored bytes of the namespace, and their quota",
+  about: "show how many bytes the namespace stores, and how many it may store (its quota)",
   permission: needs("namespace", "store:read"),
   responses: {
     200: {
@@ -59,7 +65,7 @@ const putRoute = route({
   id: "setQuota",
   method: "PUT",
   path: "/quota",
-  about: "set the quota of stored bytes",
+  about: "set how many bytes the namespace may store",
   permission: needs("namespace", "operator:quota"),
   headers: writeHeaders,
   body: jsonBody(v.strictObject({ bytes: wholeSchema(limits.store.smallestQuotaBytes) })),
@@ -77,7 +83,7 @@ const deleteRoute = route({
   id: "resetQuota",
   method: "DELETE",
   path: "/quota",
-  about: "return to the default quota",
+  about: "reset the quota to its default",
   permission: needs("namespace", "operator:quota"),
   headers: writeHeaders,
   responses: { 200: setResponse },

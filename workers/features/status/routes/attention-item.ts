@@ -15,10 +15,19 @@ export const itemSchema = named(
   "AttentionItem",
   fields({
     kind: v.picklist(kinds),
-    severity: about("A `notice` says that something was not checked", v.picklist(severities)),
-    name: about("The queue, workflow, service, lock or region", v.optional(v.string())),
+    severity: about(
+      "How serious the problem is. A `notice` only says that Synod did not check everything",
+      v.picklist(severities),
+    ),
+    name: about(
+      "The name of the queue, workflow, service, lock or region that has the problem",
+      v.optional(v.string()),
+    ),
     nameEncoding: base64Mark("name"),
-    count: about("Of the jobs, failed attempts, runs, instances or waiters", v.optional(integer)),
+    count: about(
+      "How many things are affected. Depending on `kind`, these are jobs, failed attempts, failed runs, critical instances, or clients that wait for a lock",
+      v.optional(integer),
+    ),
     message: v.string(),
     command: about("The command line that shows the cause, or repairs it", v.string()),
   }),

@@ -28,7 +28,7 @@ const rights = ["jobs:read", "services:read", "locks:read", "store:read"] as con
 
 const longWaitParameter = wholeParameter(
   "long-wait",
-  `Seconds of waiting from which a lock is listed; by default ${limits.requests.longWaitSeconds}`,
+  `A lock is listed if a client has waited for it for this many seconds. The default is ${limits.requests.longWaitSeconds}`,
   0,
 );
 
@@ -37,19 +37,28 @@ const attentionRoute = route(
     id: "getAttention",
     method: "GET",
     path: "/attention",
-    about: "what needs attention, with a command for each item",
+    about: "list current problems, such as dead jobs, each with a command that shows the cause or repairs it",
     permission: needs("visible", ...rights),
     parameters: [longWaitParameter],
     responses: {
       200: {
-        about: "The items, worst first",
+        about: "The problems, most serious first",
         json: named(
           "Attention",
           fields({
             items: v.array(itemSchema),
-            filtered: about("The API token may not read everything, so items may be missing", v.boolean()),
-            region: about("The replica that was read", v.nullable(v.string())),
-            ageMs: about("Since that replica last knew its state to be current. Null if unknown", v.nullable(integer)),
+            filtered: about(
+              "True if the API token lacks permission to read some of the data, so the list may be incomplete",
+              v.boolean(),
+            ),
+            region: about(
+              "The region whose copy of the data was examined. Null if the namespace has no data, or if no copy could be read",
+              v.nullable(v.string()),
+            ),
+            ageMs: about(
+              "The time since the examined copy was last known to be up to date, in ms. Null if that time is unknown",
+              v.nullable(integer),
+            ),
           }),
         ),
       },

@@ -10,13 +10,16 @@ const last = fields({ time: timestamp, ageMs: integer, revision: integer, by: v.
 const failure = fields({ time: timestamp, message: v.string() });
 
 export const backupSchema = about(
-  "Null without a backup, or if its record cannot be read",
+  "The state of the namespace's backups. Null if no backup is recorded, or if Synod cannot read that record now",
   v.nullable(
     named(
       "BackupStatus",
       fields({
-        last: about("The last good backup. A scheduled run that finds no change renews `time`", v.nullable(last)),
-        failure: about("Of the schedule's last run", v.nullable(failure)),
+        last: about(
+          "The last successful backup. If a scheduled run finds the data unchanged, it writes no new backup, and only updates `time`",
+          v.nullable(last),
+        ),
+        failure: about("When and why the last scheduled backup failed. Null if it did not fail", v.nullable(failure)),
       }),
     ),
   ),

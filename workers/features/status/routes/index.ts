@@ -19,7 +19,10 @@ const indexSchema = named(
     name: v.string(),
     version: v.string(),
     routes: v.array(fields({ id: v.string(), method: v.string(), path: v.string(), about: v.string() })),
-    doors: about("Use `routes` instead", v.record(v.string(), v.string())),
+    doors: about(
+      "An older form of the list of routes, grouped by path. Use `routes` instead",
+      v.record(v.string(), v.string()),
+    ),
   }),
 );
 
@@ -27,7 +30,7 @@ const indexRoute = route({
   id: "getIndex",
   method: "GET",
   path: "/",
-  about: "the version, and this list of routes",
+  about: "show Synod's version, and list all routes",
   permission: "any-token",
   responses: { 200: { about: "Name, version and routes", json: indexSchema } },
   example: {

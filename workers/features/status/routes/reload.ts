@@ -19,14 +19,16 @@ const reloadRoute = route({
   id: "reloadDoctorReplica",
   method: "POST",
   path: "/doctor/reload",
-  about: "make a replica in a namespace of synod doctor load a snapshot",
+  about:
+    "make one region replace its copy of a test namespace with another region's copy. `synod doctor` uses this route to test that repair",
   permission: needs("namespace", "store:write"),
   body: jsonBody(
     v.strictObject({ region: v.pipe(v.string(), v.maxLength(32)), generation: v.optional(wholeSchema(1), 1) }),
   ),
   responses: {
     200: {
-      about: "The replica needs a snapshot of `slot` or later. 0: it has no data",
+      about:
+        "`slot` is the last entry of the log of writes that the region had applied, or 0 if it has no data. The region loads a copy that is at least as new",
       json: fields({ slot: integer }),
     },
   },

@@ -12,15 +12,24 @@ const [text, number] = [v.string(), v.number()];
 const part = <const Entries extends v.ObjectEntries>(name: string, entries: Entries) =>
   named(name, fields({ region: text, reachable: v.boolean(), ...v.partial(v.object(entries)).entries }));
 
-const storedBytes = about("The size of its database, with history", integer);
+const storedBytes = about(
+  "The size of the Durable Object's database, in bytes, including the history that it keeps",
+  integer,
+);
 
 const acceptorSchema = part("AcceptorStatus", {
   dataCentre: text,
-  identity: about("Only an `enrolled` acceptor votes", v.picklist(["empty", "minted", "enrolled", "retired", "moved"])),
-  counter: about("The number of its durable replies", integer),
+  identity: about(
+    "The state of the acceptor. Only an `enrolled` acceptor votes on writes",
+    v.picklist(["empty", "minted", "enrolled", "retired", "moved"]),
+  ),
+  counter: about(
+    "The number of the acceptor's responses, such as votes. If it goes down, the acceptor's storage was restored to an earlier state",
+    integer,
+  ),
   promised: v.nullable(fields({ round: integer, proposer: text, incarnation: text })),
-  floor: about("Votes up to this slot are deleted", integer),
-  lastVoted: integer,
+  floor: about("The slot (entry in the log of writes) up to which the acceptor has deleted its votes", integer),
+  lastVoted: about("The last slot (entry in the log of writes) for which the acceptor has voted", integer),
   storedBytes,
 });
 
@@ -29,57 +38,105 @@ const reasonSchema = v.picklist(["differs", "stale", "rolled-back", "requested"]
 const replicaSchema = part("ReplicaStatus", {
   dataCentre: text,
   version: text,
-  applied: about("The last applied slot", integer),
+  applied: about("The last slot (entry in the log of writes) that the replica has applied to its data", integer),
   revision: integer,
-  leading: v.boolean(),
-  lag: about("Slots behind the most advanced replica", integer),
+  leading: about("Whether this replica is the leader, which orders the writes", v.boolean()),
+  lag: about(
+    "The number of slots (entries in the log of writes) by which this replica is behind the most up-to-date replica",
+    integer,
+  ),
   storedBytes,
-  halted: about("Why it has stopped", text),
-  digest: about("With `digest=true`", text),
-  reloading: about("Why it serves no reads until it has loaded a snapshot", reasonSchema),
+  halted: about("The reason why the replica has stopped. Present only if it has stopped", text),
+  digest: about(
+    "A hash of the replica's data, if the request has `digest=true`. Replicas with the same `applied` must have the same hash",
+    text,
+  ),
+  reloading: about(
+    "Present while the replica replaces its data with another replica's copy, and serves no reads. The value is the reason",
+    reasonSchema,
+  ),
   lastReload: fields({ reason: reasonSchema, slot: integer, at: timestamp, keptRows: v.optional(v.boolean()) }),
   restored: about(
-    "The last restore, and the first revision after it",
+    "The last restore from a backup. `revision` is the first revision after that restore",
     fields({ id: text, time: timestamp, revision: integer }),
   ),
   restoring: about("The id of a restore that has not finished", text),
-  closed: about("The namespace has new acceptors, and waits for a restore", v.literal(true)),
-  lastAlarm: about("The last alarm since the replica started", fields({ lateMs: number, agoMs: number })),
-  disputed: about("These replicas differ, and no majority agrees", fields({ slot: integer, regions: v.array(text) })),
+  closed: about(
+    "Present if a recovery has begun. The namespace refuses reads and writes until its data is restored",
+    v.literal(true),
+  ),
+  lastAlarm: about(
+    "How late the replica's last alarm (its timer) ran, and how long ago. Missing if no alarm has run since the replica started",
+    fields({ lateMs: number, agoMs: number }),
+  ),
+  disputed: about(
+    "Present if the replicas in `regions` have different data, and no majority of the replicas has the same data",
+    fields({ slot: integer, regions: v.array(text) }),
+  ),
 });
 
 const clockSchema = part("ClockStatus", {
   dataCentre: text,
-  offsetMs: about("Compared with the gateway's clock", number),
-  delayMs: about("The round trip of the measurement", number),
-  leadMs: about("Compared with the median of all regions", number),
+  offsetMs: about(
+    "How far the region's clock is ahead of the clock of the Worker that served this request, in ms. Negative if it is behind",
+    number,
+  ),
+  delayMs: about(
+    "The duration of the round trip to the region's clock, in ms. `offsetMs` can be wrong by half of this time",
+    number,
+  ),
+  leadMs: about(
+    "How far the region's clock is ahead of the median of the regions' clocks, in ms. Present only if most of these clocks respond",
+    number,
+  ),
 });
 
 const checkerSchema = part("CheckerStatus", {
   alarmAt: v.nullable(number),
   checks: v.nullable(integer),
-  unserved: about("Checks that do not run", v.nullable(integer)),
-  slow: about("Targets that are slow or hang", integer),
-  lateMs: about("How late checks run", number),
+  unserved: about(
+    "The number of health checks that do not run, because the region has more than its limit of 5,000 checks",
+    v.nullable(integer),
+  ),
+  slow: about("The number of health checks whose address responds slowly or hangs", integer),
+  lateMs: about("The longest delay with which a health check runs, in ms", number),
 });
 
 export const namespaceStatusSchema = named(
   "Status",
   fields({
-    version: about("Of this gateway", text),
+    version: about("The version of Synod in the Worker that served this request", text),
     cluster: text,
     namespace: text,
-    leader: about("Null is normal for an idle namespace", v.nullable(text)),
-    set: about("The current regions. Absent before 0.3.0", v.optional(setSchema)),
+    leader: about(
+      "The region that orders the writes. Null if there is no leader, which is normal for an idle namespace",
+      v.nullable(text),
+    ),
+    set: about(
+      "The namespace's current regions. Missing if the server is older than version 0.3.0",
+      v.optional(setSchema),
+    ),
     acceptors: v.array(acceptorSchema),
     replicas: v.array(replicaSchema),
     clocks: v.array(clockSchema),
-    gateway: about("Null without a majority of clocks", v.nullable(fields({ clockLeadMs: number }))),
-    storage: about("Null if no replica has reported its size", v.nullable(storageSchema)),
-    checkers: about("With `checkers=true`", v.optional(v.array(checkerSchema))),
+    gateway: about(
+      "How far the clock of the Worker that served this request is ahead of the median of the regions' clocks. Null unless most of the regions' clocks respond",
+      v.nullable(fields({ clockLeadMs: number })),
+    ),
+    storage: about(
+      "How much of its quota the namespace uses. Null if no region has reported its size",
+      v.nullable(storageSchema),
+    ),
+    checkers: about(
+      "The Durable Objects that run health checks. Present only if the request has `checkers=true`",
+      v.optional(v.array(checkerSchema)),
+    ),
     backup: backupSchema,
     warnings: v.array(text),
-    counters: about("Of one gateway isolate since its start", v.record(text, integer)),
+    counters: about(
+      "Counts of events, such as cache hits. They cover only the running copy of the Worker that served this request, since that copy started",
+      v.record(text, integer),
+    ),
   }),
 );
 

@@ -26,19 +26,29 @@ import { rootTokenWarnings } from "../../../http/permissions/auth.ts";
 import type { Bindings } from "../../../bindings.ts";
 import type { RequestContext } from "../../../context.ts";
 
-const digestParameter = flagParameter("digest", "`true`: add a hash of each replica's data");
-const checkersParameter = flagParameter("checkers", "`true`: add the objects that run health checks");
+const digestParameter = flagParameter(
+  "digest",
+  "With `true`, each replica reports a hash of its data, so that you can compare the regions' copies",
+);
+const checkersParameter = flagParameter(
+  "checkers",
+  "With `true`, the response also describes the Durable Objects that run health checks",
+);
 const readsEverything = needs("namespace", "store:write");
 
 const statusRoute = route({
   id: "getStatus",
   method: "GET",
   path: "/status",
-  about: "leader, acceptors, replicas, clocks, warnings",
+  about: "show the state of each region of the namespace, and warnings about problems",
   permission: also(needs("namespace", "store:read"), { "?digest": readsEverything, "?checkers": readsEverything }),
   parameters: [digestParameter, checkersParameter],
   responses: {
-    200: { about: "The state of each object, or that it is unreachable", json: namespaceStatusSchema },
+    200: {
+      about:
+        "The state of each Durable Object of the namespace. An object that does not respond has `reachable: false`",
+      json: namespaceStatusSchema,
+    },
   },
   example: { url: "/status", status: 200, response: statusExample },
 });

@@ -8,9 +8,15 @@ import { about, fields, integer, named, type Json } from "../../../http/bodies/s
 export const storageSchema = named(
   "Storage",
   fields({
-    usedBytes: about("The size of the largest replica", integer),
-    quotaBytes: integer,
-    state: about("`near`: 80 % of the quota. `exceeded`: writes that add data are refused", v.picklist(usageStates)),
+    usedBytes: about(
+      "The number of bytes that the namespace stores, measured in the region whose copy is largest",
+      integer,
+    ),
+    quotaBytes: about("The number of bytes that the namespace may store", integer),
+    state: about(
+      "The state is `near` once 80% of the quota is used. It is `exceeded` once the whole quota is used, and Synod then refuses writes that add data",
+      v.picklist(usageStates),
+    ),
   }),
 );
 type Storage = Json<typeof storageSchema>;

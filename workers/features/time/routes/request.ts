@@ -22,16 +22,24 @@ export interface TimeRequest {
 
 const stampParameter = textParameter(
   "t1",
-  "The client's own stamp, returned unchanged",
+  "A text that the response returns unchanged, usually the time at which the client sent the request",
   limits.gateway.stampCharacters,
 );
 export const regionParameter = textParameter(
   "region",
-  "Reads the clock of this region",
+  "The region whose clock to read. Without it, Synod reads the clock of the Worker that receives the request",
   limits.gateway.queryCharacters,
 );
-const nonceParameter = textParameter("nonce", "Requests a signed receipt", limits.gateway.queryCharacters);
-const previousParameter = textParameter("previous", "The hash of the previous receipt", limits.gateway.queryCharacters);
+const nonceParameter = textParameter(
+  "nonce",
+  "A random text of 1 to 128 letters, digits, `-` and `_`. The response then has a `receipt`, which signs this text together with the time",
+  limits.gateway.queryCharacters,
+);
+const previousParameter = textParameter(
+  "previous",
+  "The SHA-256 hash of an earlier receipt, in hexadecimal. The new receipt contains the hash, which proves that it was made later. Requires `nonce`",
+  limits.gateway.queryCharacters,
+);
 
 export const requestParameters: readonly Parameter<unknown>[] = [
   stampParameter,

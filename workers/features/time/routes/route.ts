@@ -29,10 +29,14 @@ const askRoute = route({
   id: "getTime",
   method: "GET",
   path: "/time",
-  about: "exchange time stamps with a stated error; signed if there is a nonce; many over a WebSocket",
+  about:
+    "get the current time and its largest possible error. With `nonce`, the time is signed. To ask many times, open a WebSocket at this path",
   permission: "any-token",
   parameters: requestParameters,
-  responses: { 101: { about: "The WebSocket" }, 200: { about: "The stamps and their error", json: timeSchema } },
+  responses: {
+    101: { about: "A WebSocket that accepts time requests as JSON or as NTP packets" },
+    200: { about: "The timestamps, and their largest possible error", json: timeSchema },
+  },
   problems: requestCodes,
   example: {
     url: "/time?t1=1798265000000",
@@ -78,16 +82,27 @@ const postRoute = route({
   id: "exchangeTime",
   method: "POST",
   path: "/time",
-  about: "exchange time stamps in a JSON body or an NTP packet",
+  about: "get the current time, with the request in a JSON body or in an NTP packet",
   permission: "any-token",
   parameters: [regionParameter],
   changesNothing: true,
   precheck: packetRegion,
   body: jsonOrPacket,
   responses: {
-    200: { about: "The stamps and their error, in the format of the request", json: timeSchema, type: packetType },
-    429: { about: "As application/ntp: the kiss code RATE", type: packetType },
-    503: { about: "As application/ntp: the clock is not synchronised", type: packetType },
+    200: {
+      about: "The timestamps, and their largest possible error. The response is an NTP packet if the request was one",
+      json: timeSchema,
+      type: packetType,
+    },
+    429: {
+      about: "The client has sent too many requests. An NTP request gets an NTP packet with the code `RATE`",
+      type: packetType,
+    },
+    503: {
+      about:
+        "If the clock is wrong or unreachable, an NTP request gets an NTP packet that says that the clock is not synchronised",
+      type: packetType,
+    },
   },
   problems: requestCodes,
   example: {
@@ -121,7 +136,12 @@ const regionsRoute = route({
   path: "/time/regions",
   about: "compare the clocks of all regions, and find wrong ones",
   permission: "any-token",
-  responses: { 200: { about: "Each clock, and the interval that contains UTC", json: clocksSchema } },
+  responses: {
+    200: {
+      about: "The reading of each region's clock, and the time on which most of the clocks agree",
+      json: clocksSchema,
+    },
+  },
   problems: clockCodes,
   example: {
     url: "/time/regions",
@@ -166,7 +186,7 @@ const keysRoute = route({
   id: "getTimeKeys",
   method: "GET",
   path: "/time/keys",
-  about: "the keys that sign the time",
+  about: "get the public key with which to verify a signed time",
   permission: "any-token",
   responses: { 200: { about: "A JSON Web Key Set", json: keySetSchema } },
   problems: ["time-key-not-set"],

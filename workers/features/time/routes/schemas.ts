@@ -6,16 +6,19 @@ const [number, text] = [v.number(), v.string()];
 const region = v.nullable(text);
 
 const qualityFields = {
-  tick_ms: about("The resolution of the stamps", number),
+  tick_ms: about("The resolution of the clock, in ms. Timestamps are rounded down to a multiple of it", number),
   precision: integer,
-  leap: about("3 if the clock is not synchronised, else 0", integer),
+  leap: about("NTP's leap indicator. It is 3 if the clock is not synchronised, and otherwise 0", integer),
   leap_policy: text,
   stratum: integer,
   root_delay_ms: number,
   root_dispersion_ms: number,
-  radius_ms: about("The greatest possible error of a stamp", number),
-  assumed_error_ms: about("The part of the error that is not measured", number),
-  min_interval_s: about("The shortest polling interval", number),
+  radius_ms: about("The largest amount by which a timestamp of this clock can differ from UTC, in ms", number),
+  assumed_error_ms: about(
+    "The part of `radius_ms` that Synod assumes without measuring it, because Cloudflare publishes no error bound for its clocks",
+    number,
+  ),
+  min_interval_s: about("The shortest interval at which a client should ask for the time, in seconds", number),
 };
 
 const receiptSchema = fields({
@@ -33,23 +36,29 @@ const receiptSchema = fields({
 export const timeSchema = named(
   "Time",
   fields({
-    t1: about("The client's own stamp", v.optional(text)),
+    t1: about("The text that the request had in `t1`, unchanged", v.optional(text)),
     t2: about("When the request arrived, in ms since 1970", number),
-    t3: about("When the response was made", number),
+    t3: about("When Synod created the response, in ms since 1970", number),
     hop: about(
-      "With `region`: the gateway's stamps around its call of that clock",
+      "Present if the request has `region`. `t1` and `t4` are the times on the clock of Synod's Worker before and after it called that region's clock",
       v.optional(fields({ t1: number, t4: number, region, dataCentre: text })),
     ),
     ...qualityFields,
     refid: text,
     region,
     dataCentre: text,
-    receipt: about("With `nonce`", v.optional(receiptSchema)),
-    ephemeral: about("The key of the receipt is temporary", v.optional(v.boolean())),
+    receipt: about("A signed statement of the time. Present if the request has `nonce`", v.optional(receiptSchema)),
+    ephemeral: about(
+      "True if the receipt was signed with a temporary key. A local server creates a new key at each start",
+      v.optional(v.boolean()),
+    ),
   }),
 );
 
-const truechimer = about("Whether the clock agrees with the majority. Null without one", v.nullable(v.boolean()));
+const truechimer = about(
+  "Whether this clock agrees with the majority of the regions' clocks. Null if no majority of them agrees",
+  v.nullable(v.boolean()),
+);
 
 const clockSchema = v.union([
   fields({
@@ -77,10 +86,13 @@ export const clocksSchema = named(
     now: number,
     ...qualityFields,
     agreed: about(
-      "UTC minus the gateway's clock. Null without a majority",
+      "UTC minus the clock of the Worker that served this request, according to most regions' clocks. The difference lies between `low_ms` and `high_ms`. Null if no majority of the clocks agrees",
       v.nullable(fields({ low_ms: number, high_ms: number, offset_ms: number, radius_ms: number })),
     ),
-    refusal: about("Why there is no majority", v.optional(text)),
+    refusal: about(
+      "The reason why no majority of the regions' clocks agrees. Present if `agreed` is null",
+      v.optional(text),
+    ),
     truechimer,
     regions: v.array(clockSchema),
   }),

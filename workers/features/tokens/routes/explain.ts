@@ -32,17 +32,20 @@ const explainRoute = route(
     path: "/tokens/{id}/explain",
     segments: {
       id: {
-        about: `${tokenSegment.about}, or \`self\`, which needs no permission`,
+        about: `${tokenSegment.about}. \`self\` means the token that sends this request, and needs no permission`,
         read: (text: string) => (text === "self" ? text : tokenSegment.read(text)),
       },
     },
-    about: "tell whether the rules of an API token allow a request",
+    about: "check whether the rules of an API token allow a request, without running that request",
     permission: needs("tokens", "tokens:read"),
     changesNothing: true,
     body: jsonBody(
       v.strictObject({
         method: v.picklist(methods, `must be one of ${methods.join(", ")}`),
-        path: about("With its namespace and its query", v.pipe(string, v.startsWith("/", "must begin with a slash"))),
+        path: about(
+          "The path of the request to check, including its namespace and its query, such as `/ns/shop/kv?prefix=orders/`",
+          v.pipe(string, v.startsWith("/", "must begin with a slash")),
+        ),
         headers: v.optional(v.record(string, string)),
         body: v.optional(string),
       }),
@@ -50,22 +53,23 @@ const explainRoute = route(
     ),
     responses: {
       200: {
-        about: "Expiry, addresses, rate and size are not considered",
+        about:
+          "What the token's rules allow. The token's limits `expires`, `addresses`, `rate` and `maxBytes` are not checked",
         json: fields({
           allowed: v.boolean(),
           needs: v.array(
             fields({
               need: needSchema,
               allowed: v.boolean(),
-              rules: about("The rules that give it together", v.array(ruleSchema)),
+              rules: about("The token's rules that together grant this permission", v.array(ruleSchema)),
             }),
           ),
           dependsOnStoredData: about(
-            "Permissions that the request may also need, on names that only stored data tells. It may then be refused although `allowed` is true",
+            "Further permissions that the request may need, depending on stored data such as the queues that a workflow uses. Synod has not checked them, so it may refuse the request although `allowed` is true",
             v.optional(v.array(needSchema)),
           ),
           invalid: about(
-            "The response, if the request is invalid",
+            "If the checked request is invalid, the error response that it would get. Otherwise null",
             v.nullable(fields({ status: integer, body: v.string() })),
           ),
           revision: about("The revision at which the token was read, or 0 for `self`", integer),

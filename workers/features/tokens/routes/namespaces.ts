@@ -17,7 +17,7 @@ const listRoute = route({
   parameters: pageParameters,
   responses: {
     200: {
-      about: "By name. A namespace is listed a moment after its first write",
+      about: "The namespaces, sorted by name. A new namespace appears shortly after its first write",
       json: fields({
         namespaces: v.array(fields({ name: v.string() })),
         cursor: cursorField,

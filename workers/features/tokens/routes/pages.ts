@@ -12,7 +12,12 @@ import { listRecords, type Stored } from "../../../replica-client/system.ts";
 /** `no-transform` keeps proxies from compressing a secret. */
 export const noStore = { "cache-control": "no-store, no-transform" };
 
-const limitParameter = wholeParameter("limit", "Entries in one page; by default 100", 1, limits.requests.pageKeys);
+const limitParameter = wholeParameter(
+  "limit",
+  "The largest number of entries in one page. The default is 100",
+  1,
+  limits.requests.pageKeys,
+);
 
 export const pageParameters = [limitParameter, cursorParameter, ...consistencyParameters];
 

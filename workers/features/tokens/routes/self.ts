@@ -21,19 +21,23 @@ const getRoute = route({
   id: "getOwnToken",
   method: "GET",
   path: "/tokens/self",
-  about: "show the API token of this request",
+  about: "show the API token that sends this request",
   permission: "any-token",
   responses: {
     200: {
-      about: "The token as this gateway knows it. `expires` is the end of the secret that was sent",
+      about:
+        "The token. A change of the last 10 s may not show yet. `expires` is the time at which the request's secret stops working",
       json: named(
         "CurrentToken",
         fields({
           ...limitFields,
-          root: about("It may do everything, and has no rules", v.boolean()),
-          open: about("This server asks for no token", v.boolean()),
-          subject: about("The identity in the JWT for which it was exchanged", v.nullable(v.string())),
-          revision: about("The revision that last changed it, or 0 for root", integer),
+          root: about("True for the root token, which may do everything and has no rules", v.boolean()),
+          open: about("True if this server accepts requests without a token", v.boolean()),
+          subject: about(
+            "If the secret was issued in exchange for a JWT, the user or program that the JWT identified. Otherwise null",
+            v.nullable(v.string()),
+          ),
+          revision: about("The revision at which the token last changed, or 0 for the root token", integer),
         }),
       ),
     },
@@ -49,9 +53,15 @@ const revokeRoute = route({
   id: "revokeOwnToken",
   method: "DELETE",
   path: "/tokens/self",
-  about: "revoke the API token of this request",
+  about: "revoke the API token that sends this request",
   permission: "any-token",
-  responses: { 200: { about: "The token is deleted. An exchanged token ends without its trust", json: revokedSchema } },
+  responses: {
+    200: {
+      about:
+        "The token is deleted. If the request's secret was issued in exchange for a JWT, only that secret is deleted",
+      json: revokedSchema,
+    },
+  },
   problems: [...readCodes, ...writeCodes, "token-not-found"],
   example: { url: "/tokens/self", status: 404, success: { id: exampleId, goneBy: 1_798_761_610_000, revision: 3 } },
 });
@@ -60,14 +70,20 @@ const exchangeRoute = route({
   id: "exchangeToken",
   method: "POST",
   path: "/tokens/exchange",
-  about: "exchange a JWT for a short-lived API token",
+  about: "exchange a JWT (JSON Web Token) for a short-lived API token",
   permission: "no-token",
   body: jsonOrDefaults(
     v.strictObject({
-      jwt: about("By default the header `Cf-Access-Jwt-Assertion`", v.optional(v.string("must be a string"))),
-      name: about("The trust to use, if the JWT fits several", v.optional(nameField)),
+      jwt: about(
+        "The JWT to exchange. Without this field, Synod takes the JWT from the header `Cf-Access-Jwt-Assertion`",
+        v.optional(v.string("must be a string")),
+      ),
+      name: about(
+        "The name of the API token to get. Send it if the `trust` of several tokens accepts the JWT",
+        v.optional(nameField),
+      ),
       ttl: about(
-        "Seconds until it expires",
+        "How long the new secret is valid, in seconds",
         v.optional(wholeSchema(1, limits.tokens.exchangedSeconds), limits.tokens.exchangedSeconds),
       ),
       format: formatField,
@@ -75,13 +91,16 @@ const exchangeRoute = route({
   ),
   responses: {
     201: {
-      about: "A secret with the rules and limits of the trust",
+      about: "A short-lived secret. It has the rules and limits of the API token whose `trust` accepts the JWT",
       json: fields({
         id: v.string(),
         name: v.string(),
-        secret: about("It is shown only in this response", v.string()),
+        secret: about("The secret that the client sends to authenticate. Synod cannot show it again", v.string()),
         expires: timestamp,
-        subject: about("The `email`, `sub` or `common_name` of the JWT", v.string()),
+        subject: about(
+          "The user or program that the JWT identifies, from its claim `email`, `sub` or `common_name`",
+          v.string(),
+        ),
         revision: revisionField,
       }),
     },

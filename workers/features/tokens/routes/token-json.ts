@@ -37,43 +37,56 @@ const allVerbs = [...new Set(Object.values(verbs).flat())];
 export const ruleSchema = named(
   "TokenRule",
   v.strictObject({
-    ns: about("A namespace, or the beginning of one followed by `*`", text(64)),
-    on: about("The kind of resource", oneOf(kinds)),
-    name: about("One resource. Without `name` and `prefix`: all", v.optional(text(limits.requests.keyBytes))),
-    prefix: about("All resources whose names begin with this text", v.optional(text(limits.requests.keyBytes))),
-    may: about("Verbs of that kind", list(oneOf(allVerbs), 1, allVerbs.length)),
+    ns: about("The namespace in which the rule applies, or a pattern such as `tenant-*`", text(64)),
+    on: about("The kind of thing that the rule covers", oneOf(kinds)),
+    name: about(
+      "The one name that the rule covers, such as a key or a queue. A rule with neither `name` nor `prefix` covers all names",
+      v.optional(text(limits.requests.keyBytes)),
+    ),
+    prefix: about("The rule covers all names that begin with this text", v.optional(text(limits.requests.keyBytes))),
+    may: about(
+      "The actions that the rule allows. Which actions exist depends on `on`",
+      list(oneOf(allVerbs), 1, allVerbs.length),
+    ),
   }),
 );
 
 const trustFields = {
-  issuer: about("The `iss` of the JWTs", text(512)),
-  audience: about("A value that their `aud` must have", text(512)),
-  jwksUrl: about("The address of the issuer's keys, if discovery does not find it", v.optional(text(512))),
+  issuer: about("The issuer's URL, which a JWT must have in its claim `iss`", text(512)),
+  audience: about("The value that a JWT must have in its claim `aud`", text(512)),
+  jwksUrl: about(
+    "The URL of the issuer's public keys. Set it if Synod cannot find the keys through OpenID Connect discovery",
+    v.optional(text(512)),
+  ),
   anyOwner: about(
-    "Accepts everyone who can get such a JWT. Without it, a claim must fix the owner at an issuer that strangers share",
+    "Some issuers, such as GitHub, give JWTs to anyone. Synod then requires `claims` to identify your account or repository. `true` removes that requirement, so strangers may be able to get this token",
     v.optional(v.boolean("must be true or false")),
   ),
 };
-const claimsAbout = "For each claim the accepted values. A value that ends in `*` is a prefix";
+const claimsAbout =
+  "The claims that a JWT must have, each with its accepted values. A value that ends in `*` accepts every text that begins with the part before the `*`";
 const claimValues = v.union([text(512), list(text(512), 1, 100)], "must be a string, or an array of strings");
 
 const limitsAbout = {
   addresses: "The IP addresses and CIDR ranges from which the token works. An empty list allows all addresses",
-  rate: "The requests per second that the token may make, counted separately in each instance of the Worker",
+  rate: "The number of requests per second that the token may make. Each running copy of Synod's Worker counts separately, so the total can be higher",
   maxBytes: "The largest request body that the token may send, in bytes",
 };
 
 const settingFields = {
-  rules: list(ruleSchema, 1, limits.tokens.tokenRules),
+  rules: about(
+    "The rules that say what the token may do, from 1 to 100",
+    list(ruleSchema, 1, limits.tokens.tokenRules),
+  ),
   expires: about(
-    "When the token expires, in ms since 1970 or as an RFC 3339 time. The default is the expiry of the caller's token",
+    "When the token expires, in ms since 1970 or as an RFC 3339 time. By default, it expires together with the token that sends this request",
     v.nullish(v.union([wholeSchema(0, 8e15), text(40)], "must be an integer or a string")),
   ),
   addresses: about(limitsAbout.addresses, v.optional(list(text(64), 0, limits.tokens.tokenAddresses))),
   rate: about(limitsAbout.rate, v.nullish(wholeSchema(1, limits.tokens.tokenRateMax))),
   maxBytes: about(limitsAbout.maxBytes, v.nullish(wholeSchema(1, limits.tokens.tokenBytesMax))),
   trust: about(
-    "The JWTs that may be exchanged for this token. A token with `trust` has no secret of its own",
+    "Says which JWTs (JSON Web Tokens) a client may exchange for a short-lived secret of this token. A token with `trust` has no permanent secret",
     v.nullish(
       v.strictObject({ ...trustFields, claims: about(claimsAbout, v.optional(v.record(text(256), claimValues))) }),
     ),
@@ -173,29 +186,41 @@ export const limitFields = {
 
 export const tokenFields = {
   ...limitFields,
-  number: about("It is part of the ids of the token's leases", integer),
+  number: about("A number that identifies the token. The ids of the token's leases contain this number", integer),
   trust: v.nullable(fields({ ...trustFields, claims: about(claimsAbout, v.record(v.string(), v.array(v.string()))) })),
   secrets: about(
-    "The oldest comes first",
+    "The token's secrets, oldest first, without their text. After a rotation, a token can have two",
     v.array(
       fields({
         created: timestamp,
-        ends: about("Set by a rotation, in ms since 1970", v.nullable(integer)),
-        lastUsed: about("In ms since 1970. Updated at most once an hour", v.nullable(integer)),
-        issuedBy: about("The ids of the tokens that it was obtained through, without root", v.array(v.string())),
+        ends: about(
+          "When the secret stops working, in ms since 1970. Null until a rotation replaces the secret",
+          v.nullable(integer),
+        ),
+        lastUsed: about(
+          "When the secret was last used, in ms since 1970, or null if no use is recorded. Synod updates this time at most once an hour",
+          v.nullable(integer),
+        ),
+        issuedBy: about(
+          "The ids of the tokens through which the secret was obtained. If token A created token B, and B created this secret, the list has A and B. The root token is never listed",
+          v.array(v.string()),
+        ),
       }),
     ),
   ),
   created: timestamp,
-  createdBy: about("The id of a token, or `root`", v.string()),
-  modRevision: about("The entity tag for `If-Match`", integer),
+  createdBy: about("The id of the token that created this token, or `root`", v.string()),
+  modRevision: about(
+    "The revision at which the token last changed. Send it as the ETag in `If-Match` to change the token only if it has not changed since",
+    integer,
+  ),
 };
 
 export const tokenSchema = named("Token", fields(tokenFields));
 
 export const changeFields = {
   goneBy: about(
-    "When every gateway that reaches a majority knows the change, in ms since 1970. A region that is cut off serves reads with the old token until it is back",
+    "The time by which the change applies everywhere, in ms since 1970. The exception is a region that is cut off from the others. It allows reads with the unchanged token until it is connected again",
     integer,
   ),
   revision: revisionField,

@@ -43,8 +43,12 @@ const ofOneToken = {
 } as const;
 
 const changeCodes = [...readCodes, ...writeCodes, "token-not-found"] as const;
-const warningsField = about("Present if the change has widened a trust", v.optional(v.array(v.string())));
-const secretAbout = "It is shown only in this response";
+const warningsField = about(
+  "Present if the changed `trust` accepts JWTs that it refused before",
+  v.optional(v.array(v.string())),
+);
+const secretAbout =
+  "The secret that clients send to authenticate. Store it now, because Synod cannot show it again. Null for a token with `trust`";
 
 const rules = [{ ns: "shop", on: "keys", prefix: "orders/", may: ["read", "write"] }];
 const created = 1_798_761_600_000;
@@ -75,7 +79,7 @@ const createRoute = route({
   body: jsonBody(newTokenSchema, limits.tokens.tokenBodyBytes),
   responses: {
     201: {
-      about: "The token. A trust has no secret",
+      about: "The new token, with its secret",
       json: fields({ ...tokenFields, secret: about(secretAbout, v.nullable(v.string())), revision: revisionField }),
       headers: ["ETag"],
     },
@@ -98,7 +102,7 @@ const listRoute = route({
   parameters: pageParameters,
   responses: {
     200: {
-      about: "The tokens that the caller may see, by id",
+      about: "The tokens that the caller may see, sorted by id",
       json: fields({ tokens: v.array(tokenSchema), cursor: cursorField, revision: revisionField }),
     },
   },
@@ -154,16 +158,17 @@ const rotateRoute = route({
   id: "rotateToken",
   method: "POST",
   path: "/tokens/{id}/rotate",
-  about: "give an API token a new secret, or end the secrets of a trust",
+  about:
+    "give an API token a new secret. For a token with `trust`, revoke all secrets that were issued in exchange for JWTs",
   ...ofOneToken,
   body: jsonOrDefaults(
     v.strictObject({
       overlap: about(
-        "Seconds for which the present secret stays valid. With 0 all present secrets end, as those of a trust always do",
+        "How long the old secret stays valid beside the new one, in seconds. With 0, all old secrets stop working. A token with `trust` ignores this field, and always loses all its secrets",
         v.optional(wholeSchema(0, limits.tokens.overlapSecondsMax), limits.tokens.overlapSeconds),
       ),
       replace: about(
-        "During an overlap: discards the newer secret, such as one whose response was lost",
+        "If the token still has two secrets from an earlier rotation, `true` replaces the newer one. Use it if the response to that rotation was lost",
         v.optional(v.boolean("must be true or false"), false),
       ),
       format: formatField,
@@ -171,7 +176,7 @@ const rotateRoute = route({
   ),
   responses: {
     200: {
-      about: "The token with its new secret. A trust gets none",
+      about: "The token, with its new secret",
       json: fields({ ...tokenFields, secret: about(secretAbout, v.nullable(v.string())), ...changeFields }),
       headers: ["ETag"],
     },
@@ -194,7 +199,9 @@ const revokeRoute = route({
   path: "/tokens/{id}",
   about: "revoke an API token",
   ...ofOneToken,
-  responses: { 200: { about: "The token is deleted. Its leases end with their time to live", json: revokedSchema } },
+  responses: {
+    200: { about: "The token is deleted. Its leases remain until their time to live has passed", json: revokedSchema },
+  },
   problems: changeCodes,
   example: {
     after: ["createToken"],
