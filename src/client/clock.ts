@@ -21,13 +21,16 @@ export interface SynodClockOptions {
   readonly sources: readonly TimeSource[];
   /** The machine's clocks and timers. Pass `usualPlatform()`. */
   readonly platform: ClockPlatform;
-  /** Replaces parameters of the algorithm that estimates the time. Default: values that follow NTP and chrony. */
+  /**
+   * Overrides single settings of the clock, such as its polling intervals. Default: the values that `TimeSettings`
+   * lists.
+   */
   readonly settings?: Partial<TimeSettings>;
   /** Decides whether the clock polls its sources once, periodically or daily. Default: `{ type: "periodic" }`. */
   readonly plan?: SyncPlan;
   /**
-   * The clock calls this function after each round of polling. The argument names the sources that agreed, or the
-   * reason why the round failed.
+   * The clock calls this function after each round, which is one poll of all sources. The argument names the sources
+   * that agreed on the time, or says why the round failed.
    */
   readonly onRound?: (conclusion: Conclusion) => void;
 }
@@ -38,7 +41,9 @@ const recheckMs = 1000;
 const observeMs = 1000;
 
 /**
- * A clock that polls several time sources, and returns bounds for the true time. Reading the clock sends no request.
+ * A clock that tells you the earliest and the latest that the true time can be. These two times are its bounds. The
+ * clock polls several time sources in the background, so reading it sends no request. One poll of all sources is called
+ * a round. A round succeeds if more than half of the sources agree on the time.
  */
 export class SynodClock {
   readonly #synchroniser: Synchroniser;
@@ -82,7 +87,10 @@ export class SynodClock {
     this.#synchroniser = new Synchroniser([...this.#sources.keys()], all, platform.random, plan);
   }
 
-  /** Starts polling the sources. The bounds of the time are unknown until the first round of polling has finished. */
+  /**
+   * Starts polling the sources. The clock has no bounds until a round has succeeded. To wait for that, call `await
+   * clock.waitUntilAfter(0)`.
+   */
   start(): void {
     if (this.#running) return;
     this.#running = true;
@@ -91,8 +99,8 @@ export class SynodClock {
   }
 
   /**
-   * Stops polling the sources. The known bounds stay valid, and widen over time. Pending calls of `waitUntilAfter`
-   * reject.
+   * Stops polling the sources, and rejects pending calls of `waitUntilAfter`. You can still read the clock. Its bounds
+   * grow wider, and become unknown at the time `now().voidAfter`.
    */
   stop(): void {
     this.#running = false;
@@ -101,7 +109,7 @@ export class SynodClock {
     this.#resumeWaiting();
   }
 
-  /** Returns the current bounds of the true time, and an estimate. */
+  /** Returns the earliest and the latest that the true time can be now, and a best estimate. */
   now(): Reading {
     this.#observe();
     return this.#synchroniser.read(this.#platform.base());
@@ -118,10 +126,12 @@ export class SynodClock {
   }
 
   /**
-   * Resolves when `unixMs`, a time in milliseconds since 1970, is certainly in the past. To order changes across
-   * machines, use `now().latest` as a change's timestamp, wait for that time, and then publish the change. This
-   * technique is called commit wait.
-   * @throws {Error} If the clock is stopped or `signal` aborts first.
+   * Resolves when `unixMs`, a time in milliseconds since 1970, is certainly in the past.
+   *
+   * Use it to order changes across machines, which is called commit wait. Give a change the timestamp `now().latest`,
+   * wait until that time has passed, and only then publish the change. Any change that begins afterwards gets a higher
+   * timestamp, on every machine.
+   * @throws {Error} If the clock is stopped or `signal` aborts before that time has passed.
    */
   async waitUntilAfter(unixMs: number, signal?: AbortSignal): Promise<void> {
     for (;;) {

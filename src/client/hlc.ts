@@ -7,7 +7,10 @@ import { is, knownOptions } from "./options.ts";
 
 /** A timestamp of a `HybridClock`. */
 export interface HybridStamp {
-  /** The physical part of the timestamp, in milliseconds since 1970. */
+  /**
+   * The time in milliseconds since 1970. It comes from the machine's clock, unless the `HybridClock` has already
+   * created or received a timestamp with a later time.
+   */
   readonly wall: number;
   /** A counter that orders timestamps with the same `wall`. */
   readonly logical: number;
@@ -19,9 +22,12 @@ export interface HybridStamp {
  */
 export const compareStamps = (a: HybridStamp, b: HybridStamp): number => a.wall - b.wall || a.logical - b.logical;
 
-/** The result of `update` for a timestamp that is more than `maxOffsetMs` ahead of this machine's clock. */
+/**
+ * The result of `hybridClock.update` if it refuses a timestamp, because the timestamp is more than `maxOffsetMs` ahead
+ * of this machine's clock. The `HybridClock` is then unchanged.
+ */
 export interface TooFarAhead {
-  /** Identifies the result as a refusal. */
+  /** Marks the result as a refusal. Test for it with `"refusal" in result`. */
   readonly refusal: "too-far-ahead";
   /** How far the timestamp is ahead, in milliseconds. */
   readonly aheadMs: number;
@@ -36,18 +42,23 @@ export interface HybridClockOptions {
    * backwards.
    */
   readonly physical: () => number;
-  /** How far a received timestamp may be ahead of the machine's clock, in milliseconds. Default: 500. */
+  /**
+   * How far a received timestamp may be ahead of the machine's clock, in milliseconds. `update` refuses a timestamp
+   * that is further ahead. Default: 500.
+   */
   readonly maxOffsetMs?: number;
   /**
-   * All new timestamps are greater than this time, in milliseconds since 1970. After a restart, pass a time above all
-   * earlier timestamps, so that their order holds even if the machine's clock was set back. Default: 0.
+   * A time in milliseconds since 1970. All timestamps of this clock come after that time. When your program restarts,
+   * pass a time above the `wall` of every timestamp that it has used. New timestamps then sort after the old ones, even
+   * if the machine's clock was set back. Default: 0.
    */
   readonly above?: number;
 }
 
 /**
- * A hybrid logical clock. Its timestamps stay close to the time, and each is greater than all timestamps that the clock
- * has created or received before.
+ * A hybrid logical clock, which gives related events on different machines timestamps in the right order. Each
+ * timestamp is greater than all timestamps that this clock has created or received before. The timestamps also stay
+ * close to the time of the machine's clock.
  */
 export class HybridClock {
   readonly #physical: () => number;
@@ -74,8 +85,10 @@ export class HybridClock {
   }
 
   /**
-   * Advances the clock past the timestamp of a received message.
-   * @returns The timestamp of the message's arrival, or a refusal if the received timestamp is too far ahead.
+   * Call this method with the timestamp of each message that you receive. All later timestamps of this clock are then
+   * greater than the received one.
+   * @returns A new timestamp for the arrival of the message. If the received timestamp is more than `maxOffsetMs` ahead
+   * of the machine's clock, the result is a `TooFarAhead` instead.
    */
   update(received: HybridStamp): HybridStamp | TooFarAhead {
     const wall = Math.floor(this.#physical());

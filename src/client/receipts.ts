@@ -8,25 +8,33 @@ import type { Contradiction, Receipt } from "../time/receipt.ts";
 
 /** A public key that verifies time receipts. */
 export interface ReceiptKey {
-  /** The key's id, which is its fingerprint. */
+  /** The key's id, which is a hash of the key (its RFC 7638 thumbprint). A receipt names its key by this id. */
   readonly kid: string;
-  /** Checks an Ed25519 signature of the bytes. */
+  /** Resolves to true if `signature` is a valid Ed25519 signature of `bytes` for this key. */
   readonly verify: (bytes: Uint8Array<ArrayBuffer>, signature: Uint8Array<ArrayBuffer>) => Promise<boolean>;
 }
 
-/** The result of `verifyChain`. */
+/**
+ * The result of `verifyChain`. The type is `sound` if every receipt has a valid signature and the hash of the receipt
+ * before it. Otherwise the type is `broken`. A sound chain can still have `contradictions`, so check them too.
+ */
 export type ChainVerdict =
   | {
       readonly type: "broken";
-      /** The position of the first invalid receipt, from 0. */
+      /** The index of the first invalid receipt in the chain, starting at 0. */
       readonly at: number;
-      /** Malformed, signed with an unknown key, a wrong signature, or not linked to the previous receipt. */
+      /**
+       * What is wrong with that receipt. With `malformed`, a field is missing or invalid. With `unknown-key`, the key
+       * that the receipt names is not in `keys`. With `signature`, the signature is wrong. With `link`, the field
+       * `previous` is not the hash of the receipt before, or is not null in the first receipt.
+       */
       readonly why: "malformed" | "unknown-key" | "signature" | "link";
     }
   | {
       readonly type: "sound";
+      /** The verified receipts, in the order of the chain. */
       readonly receipts: readonly Receipt[];
-      /** The pairs of receipts whose times contradict their order, beyond the error that each clock admits. */
+      /** The pairs of receipts whose times prove that a clock was wrong. Normally the list is empty. */
       readonly contradictions: readonly Contradiction[];
     };
 
@@ -37,15 +45,19 @@ const base64url = (bytes: Uint8Array): string =>
   base64Of(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 
 /**
- * Computes the hash of a signed time receipt. Pass the hash as `previous` when you request the next receipt of a chain.
+ * Computes the hash of a signed time receipt. To build a chain of receipts, send the hash as the parameter `previous`
+ * of your next `GET /time`.
+ * @param receipt The receipt, with the field `radiusMs`. The response of `GET /time` calls that field `radius_ms`, so
+ * pass `{ ...receipt, radiusMs: receipt.radius_ms }`. Without `radiusMs`, the hash is wrong.
  */
 export async function receiptHash(receipt: Receipt): Promise<string> {
   return [...(await digestOf(chainedBytes(receipt)))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /**
- * Reads the public keys from the JSON of `GET /time/keys`. Keys of other types than Ed25519 are left out.
- * @returns The keys, or null if the JSON is invalid or any key has a wrong fingerprint.
+ * Reads the public keys that `verifyChain` needs. Keys of other types than Ed25519 are left out.
+ * @param value The parsed JSON body of the response to `GET /time/keys`.
+ * @returns The keys, or null if the body is invalid, or if the `kid` of a key does not match that key.
  */
 export async function receiptKeys(value: unknown): Promise<readonly ReceiptKey[] | null> {
   if (typeof value !== "object" || value === null || !("keys" in value) || !Array.isArray(value.keys)) return null;
@@ -81,9 +93,11 @@ export async function receiptKey(x: string): Promise<ReceiptKey | null> {
 }
 
 /**
- * Verifies a chain of signed time receipts. It checks each signature and each link to the previous receipt, and finds
- * receipts whose times contradict their order.
- * @param chain The receipts, in the order in which they were requested.
+ * Verifies a chain of signed time receipts. In a chain, each receipt contains the hash of the receipt before it, which
+ * proves their order. The function checks each signature and each of these hashes. It also finds pairs of receipts
+ * whose times contradict that order.
+ * @param chain The field `receipt` of each response to `GET /time`, in the order of the requests.
+ * @param keys The public keys that you trust, from `receiptKeys` or `receiptKey`.
  */
 export async function verifyChain(chain: readonly unknown[], keys: readonly ReceiptKey[]): Promise<ChainVerdict> {
   const receipts: Receipt[] = [];

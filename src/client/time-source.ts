@@ -9,7 +9,7 @@ import { leapUnsynchronised } from "../time/leap.ts";
 import { routeAt } from "./transport/address.ts";
 import { is, knownOptions } from "./options.ts";
 
-/** The result of one request to a time source: its timestamps, or the reason for the failure. */
+/** The result of one request to a time source: the source's response, or the reason why the request failed. */
 export type PollResult = { readonly type: "answer"; readonly answer: Answer } | TimeFailure;
 
 /** Another name for `PollResult`. */
@@ -20,8 +20,9 @@ export interface TimeSource {
   /** The name of the source, which must be unique among the sources of a clock. */
   readonly name: string;
   /**
-   * Requests the time once, and never rejects. `base` is the monotonic clock for the timestamps of the request and the
-   * response.
+   * Requests the time once. The function must not reject: it returns a `TimeFailure` instead. Call `base` just before
+   * you send the request and just after the response arrives, and return the two values as `t1` and `t4` of the
+   * `Answer`. `signal` aborts when the request times out or the clock is stopped.
    */
   readonly ask: (base: () => number, signal: AbortSignal) => Promise<PollResult>;
 }
@@ -57,11 +58,20 @@ const unsynchronised: TimeFailure = { type: "refused", reason: "unsynchronised" 
 export interface HttpTimeSourceOptions {
   /** The address of Synod, such as `https://synod.example`. */
   readonly url: string;
-  /** The region whose clock the source reads. Default: the clock of whichever server receives the request. */
+  /**
+   * The region whose clock the source reads, such as `weur`. `regionsAt` lists the regions. Default: the clock of
+   * whichever server receives the request.
+   */
   readonly region?: string;
-  /** The function that sends the requests. Pass the global `fetch`. */
+  /**
+   * The function that sends the requests. Pass the global `fetch`. If Synod requires an API token, pass a function that
+   * calls `fetch` with the header `Authorization: Bearer <token>`.
+   */
   readonly fetch: Fetch;
-  /** The source of random numbers for the nonce of each request. Pass `usualPlatform().random`. */
+  /**
+   * Pass `usualPlatform().random`. The source sends a random value with each request, and accepts only a response that
+   * repeats that value.
+   */
   readonly random: Random;
 }
 
@@ -120,8 +130,8 @@ async function failureOf(response: Awaited<ReturnType<Fetch>>): Promise<TimeFail
 }
 
 /**
- * Lists the regions whose clocks a time source can read.
- * @throws {Error} If the response is not a list of regions.
+ * Lists the regions of the Synod at `url`. Create one `httpTimeSource` for each of these regions.
+ * @throws {Error} If the response is not a list of regions, for example because the API token is missing or wrong.
  */
 export async function regionsAt(url: string, fetch: Fetch, signal: AbortSignal): Promise<readonly string[]> {
   const response = await fetch(routeAt(url, "/time/regions").href, { signal });

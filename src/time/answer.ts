@@ -2,38 +2,59 @@
 import type { Stamps } from "./exchange.ts";
 import { leapUnsynchronised } from "./leap.ts";
 
-/** t1 and t4 are readings of our monotonic clock, t2 and t3 are Unix time. All in milliseconds. */
+/**
+ * The response of a time source to one request. You need this type only if you write your own `TimeSource`. `t1` and
+ * `t4` are values of the function `base` that `ask` receives, in milliseconds. `t2` and `t3` are in milliseconds since
+ * 1970.
+ */
 export interface Answer extends Stamps {
-  /** The resolution of the source's clock in ms. */
+  /** The resolution of the source's clock, in milliseconds. */
   readonly tickMs: number;
+  /**
+   * NTP's leap indicator, which is normally 0. The value 1 announces an extra leap second, and 2 announces a skipped
+   * second. The value 3 means that the source does not know the time.
+   */
   readonly leap: number;
+  /**
+   * NTP's stratum, from 1 to 15. A source with its own reference clock, such as a GPS receiver, has 1. A source that
+   * gets its time from such a source has 2, and so on.
+   */
   readonly stratum: number;
+  /** The round-trip time between the source and the reference clock from which it gets its time, in milliseconds. */
   readonly rootDelayMs: number;
+  /**
+   * The uncertainty of the source's clock, in milliseconds. The source claims that its time is wrong by at most this
+   * value plus half of `rootDelayMs`.
+   */
   readonly rootDispersionMs: number;
 }
 
+/** The reason why a `SynodClock` does not use the response of a time source. */
 export type AnswerRefusal =
-  /** A field is not a finite number, or a duration is negative. */
+  /** The response has a missing or invalid field, or belongs to another request. */
   | "malformed"
-  /** Leap indicator 3, or an invalid stratum: the source does not know the time. */
+  /** The source says that it does not know the time: `leap` is 3, or `stratum` is not between 1 and 15. */
   | "unsynchronised"
-  /** The source reports too large a distance from its reference. */
+  /** The source says that its time may be wrong by 16 seconds or more. */
   | "too-distant"
-  /** One of the two clocks went back during the exchange. */
+  /** The source's clock or the local clock went backwards between the request and the response. */
   | "backwards"
-  /** The source took longer than `maxHeldMs` between receiving the request and answering. chrony has this limit. */
+  /** The source took more than 4 seconds from receiving the request to sending the response. */
   | "held";
 
+/** The reason why a request to a time source gave no usable time. */
 export type TimeFailure =
-  /** No answer within the timeout. */
+  /** The request timed out or failed, for example because of a network error or the HTTP status 500. */
   | { readonly type: "lost" }
-  /** Too many requests (429, or RATE in NTP). The source must not be asked for `retryAfterMs`. */
+  /** The source has had too many requests (HTTP status 429). The clock does not ask it for `retryAfterMs` ms. */
   | { readonly type: "rate"; readonly retryAfterMs: number }
-  /** 401 or 403, or DENY in NTP. A proxy or a changed token can cause this briefly, so the source is retried. */
+  /** The source has denied access (HTTP status 401 or 403). The clock asks it again later. */
   | { readonly type: "denied" }
+  /** The source has responded, but the clock cannot use the response. */
   | { readonly type: "refused"; readonly reason: AnswerRefusal };
 
 const maxRootMs = 16_000;
+/** chrony has the same limit. */
 const maxHeldMs = 4_000;
 
 export function refusalOfAnswer(answer: Answer): AnswerRefusal | null {

@@ -5,13 +5,13 @@
 import { differenceSeconds } from "./timestamps.ts";
 
 export interface Stamps {
-  /** Our clock when the question was sent. */
+  /** The time at which the request was sent, by the local clock. */
   readonly t1: number;
-  /** The other clock when the question arrived. */
+  /** The time at which the request arrived, by the source's clock. */
   readonly t2: number;
-  /** The other clock when the answer was sent. */
+  /** The time at which the response was sent, by the source's clock. */
   readonly t3: number;
-  /** Our clock when the answer arrived. */
+  /** The time at which the response arrived, by the local clock. */
   readonly t4: number;
 }
 

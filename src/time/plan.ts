@@ -1,12 +1,19 @@
 /** Plans: when a clock synchronises. Pure. */
 
-/** Decides when a `SynodClock` polls its sources. */
+/**
+ * Decides when a `SynodClock` polls its sources. With every plan, the clock polls again after a failed round. By
+ * default, the clock's bounds become unknown at most an hour after the last successful round. So with `once` and
+ * `daily`, only the `estimate` is available after that hour.
+ */
 export type SyncPlan =
-  /** One round only. The clock's error bounds then widen until they expire. */
+  /** The clock polls when you start it, and stops after the first successful round. */
   | { readonly type: "once" }
-  /** Repeatedly, as often as the clock needs it. */
+  /**
+   * The clock polls repeatedly, by default every 16 to 1,024 seconds. It polls less often if the machine's clock runs
+   * at a steady speed.
+   */
   | { readonly type: "periodic" }
-  /** At the start, and then every day at this time (UTC, in ms since midnight). */
+  /** The clock polls when you start it, and then every day at `atMs` milliseconds after midnight UTC. */
   | { readonly type: "daily"; readonly atMs: number };
 
 const dayMs = 86_400_000;

@@ -11,24 +11,35 @@ const hashPattern = /^[0-9a-f]{64}$/;
 
 /** The signed fields. All numbers are whole milliseconds. */
 export interface Statement {
-  /** The id of the key: its RFC 7638 thumbprint. */
+  /** The id of the key that has signed the receipt. It equals the `kid` of a `ReceiptKey`. */
   readonly kid: string;
-  /** Chosen by the client, so that the receipt cannot be older than its request. */
+  /**
+   * The `nonce` that you sent in the request. A new random nonce proves that the receipt was made after you chose it.
+   */
   readonly nonce: string;
-  /** SHA-256 of the previous receipt in hexadecimal. Null at the beginning of a chain. */
+  /** The hash of the previous receipt of the chain, as `receiptHash` computes it. Null in the first receipt. */
   readonly previous: string | null;
-  /** The region of the clock. Null for a gateway outside of all regions. */
+  /**
+   * The region of the clock that was read. Null if that clock belongs to none of Synod's regions, which can happen if
+   * the request has no parameter `region`.
+   */
   readonly region: string | null;
+  /** The Cloudflare data centre in which the clock was read. */
   readonly dataCentre: string;
-  /** The clock when the request arrived, and when the answer was made. */
+  /** The time at which the request arrived, in milliseconds since 1970. */
   readonly t2: number;
+  /** The time at which Synod created the response, in milliseconds since 1970. */
   readonly t3: number;
-  /** The clock claims that the true time was within this radius of each stamp. */
+  /**
+   * The largest error that Synod claims for `t2` and `t3`, in milliseconds. The response of `GET /time` calls this
+   * field `radius_ms`.
+   */
   readonly radiusMs: number;
 }
 
+/** A signed statement of the time. Synod returns a receipt if a request to `GET /time` has the parameter `nonce`. */
 export interface Receipt extends Statement {
-  /** Ed25519 over `statementBytes`, in base64. */
+  /** The Ed25519 signature of all other fields, in base64. */
   readonly signature: string;
 }
 
@@ -87,12 +98,19 @@ export function decodeReceipt(value: unknown): Receipt | null {
 
 type Foreign = Readonly<Record<keyof Receipt | "radius_ms", unknown>>;
 
-/** Two receipts of one chain that cannot both be true. */
+/**
+ * Two receipts of one chain whose times cannot both be right. The receipt that was made later shows an earlier time,
+ * and the `radiusMs` of the two receipts is too small to explain the difference.
+ */
 export interface Contradiction {
-  /** Positions in the chain, from 0. */
+  /** The index in the chain of the receipt that was made first, starting at 0. */
   readonly earlier: number;
+  /** The index in the chain of the receipt that was made later. */
   readonly later: number;
-  /** At least one of the two clocks exceeded its radius by this much. */
+  /**
+   * The part of the difference that the two values of `radiusMs` do not explain, in milliseconds. For example, if the
+   * later receipt shows a time that is 100 ms earlier, and each `radiusMs` is 28, `byMs` is 44.
+   */
   readonly byMs: number;
 }
 

@@ -5,47 +5,83 @@
  */
 import type { RateAssumptions } from "./estimator/rate.ts";
 
+/**
+ * The settings of a `SynodClock`. Most programs need to change none of them.
+ *
+ * A name that ends in `Ms` is in milliseconds. A name that ends in `Ppm` is in parts per million (ppm): 1,000 ppm is
+ * one millisecond per second. The monotonic clock is `platform.base`, usually `performance.now()`. The system clock is
+ * `platform.wall`, usually `Date.now()`. The estimate and the bounds are the values that `clock.now()` returns.
+ */
 export interface TimeSettings extends RateAssumptions {
-  /** The resolution of our monotonic clock. */
+  /** The resolution of the monotonic clock. Default: `platform.baseTickMs`. */
   readonly ownTickMs: number;
-  /** In this many first agreements, the virtual clock jumps forward for any error, even below `stepThresholdMs`. */
+  /**
+   * In this many successful rounds after the start, an estimate that is behind always jumps forward, even if it is
+   * behind by less than `stepThresholdMs`. Default: 3.
+   */
   readonly stepUpdates: number;
-  /** Errors above this are corrected by a step forward. The clock is never stepped back. */
+  /**
+   * If the estimate is behind by more than this, it jumps forward. An estimate that is behind by less, or is ahead, is
+   * corrected gradually. Default: 128.
+   */
   readonly stepThresholdMs: number;
-  /** Errors above this are accepted only after several rounds in a row have confirmed them. */
+  /**
+   * If the sources report a time that is further than this from the estimate, the clock accepts that time only when
+   * four rounds in a row have reported it. Default: 1,000,000.
+   */
   readonly panicMs: number;
-  /** The usual top speed of a gradual correction. */
+  /** How much faster or slower the estimate may run during a gradual correction. Default: 500. */
   readonly slewPpm: number;
-  /** The top speed of a correction while the virtual clock is outside the agreed interval, and so certainly wrong. */
+  /**
+   * Replaces `slewPpm` if the estimate is certainly wrong, because it lies outside the interval on which the sources
+   * agree. Default: 83,333.
+   */
   readonly hurryPpm: number;
-  /** The shortest duration of a gradual correction. */
+  /** The shortest time that a gradual correction of the estimate takes. Default: 8,000. */
   readonly correctionMs: number;
-  /** The shortest and the longest pause between rounds, as log2 of seconds. */
+  /**
+   * The shortest regular pause between two rounds is 2 to the power of this value, in seconds. Default: 4 (16 seconds).
+   */
   readonly pollMin: number;
+  /**
+   * The longest regular pause between two rounds is 2 to the power of this value, in seconds. Default: 10 (1,024
+   * seconds).
+   */
   readonly pollMax: number;
   /**
-   * Between rounds, one source is asked at this interval, to see whether it contradicts the agreed time. That detects a
-   * paused virtual machine, which no local clock shows.
+   * How often the clock asks a single source for the time between rounds, with the plan `periodic`. If the response
+   * contradicts the bounds, a round starts early. This detects that a virtual machine was paused, which its own clocks
+   * do not show. Default: 30,000.
    */
   readonly checkMs: number;
-  /** Exchanges with each source in the first round, and after a problem. */
+  /**
+   * The number of requests to each source in the first round. It also applies after a round has failed, or the machine
+   * has slept. Default: 8.
+   */
   readonly firstBurst: number;
-  /** Exchanges with each source in any other round. */
+  /** The number of requests to each source in the rounds to which `firstBurst` does not apply. Default: 4. */
   readonly burst: number;
-  /** The mean pause between the exchanges of a burst. It varies at random, to sample all phases of a clock's tick. */
+  /** The average pause between two requests to the same source within a round. Default: 100. */
   readonly spacingMs: number;
+  /** How long the clock waits for the response to each request. Default: 4,000. */
   readonly timeoutMs: number;
-  /** After this many rounds without agreement the status is `free-running`. */
+  /**
+   * The status becomes `free-running` after about this many rounds in a row have failed or have not run. Default: 3.
+   */
   readonly missedRounds: number;
-  /** If half the width of an interval exceeds this, the bounds count as unknown. */
+  /** The status becomes `unknown` when `earliest` and `latest` are more than twice this value apart. Default: 1,000. */
   readonly maxRadiusMs: number;
-  /** This long after the last agreement the bounds are void, whatever their width. */
+  /**
+   * The status becomes `unknown` this long after the last successful round, even if the bounds are still narrow.
+   * Default: 3,600,000 (1 hour).
+   */
   readonly lifeMs: number;
-  /** The resolution of the machine's wall clock. */
+  /** The resolution of the system clock. Default: 1. */
   readonly wallTickMs: number;
   /**
-   * If wall clock and monotonic clock diverge by more than this, the time is unknown until the next agreement. A
-   * smaller divergence widens the interval.
+   * The system clock and the monotonic clock move apart when the machine sleeps, or when the system clock is set. If
+   * they move apart by more than this, the status is `unknown` until a round succeeds. A smaller difference only widens
+   * the bounds. Default: 5,000.
    */
   readonly jumpMs: number;
 }

@@ -17,7 +17,19 @@ export interface ClockTarget {
   readonly above: number;
 }
 
-export type Correction = "started" | "slewed" | "stepped" | "panic";
+/** Says how a round has changed the `estimate` of a `SynodClock`. */
+export type Correction =
+  /**
+   * The clock has made a new estimate. That happens in the first successful round, and when the sources have confirmed
+   * that the old estimate was wrong by more than `panicMs`.
+   */
+  | "started"
+  /** The estimate runs slightly faster or slower for a while, until its error is gone. */
+  | "slewed"
+  /** The estimate was behind, and has jumped forward. */
+  | "stepped"
+  /** The error was above `panicMs`, so the estimate is unchanged. `onRound` reports such a round as `refused`. */
+  | "panic";
 
 export class VirtualClock {
   readonly #settings: TimeSettings;

@@ -4,7 +4,7 @@ import type { NewJobJson } from "../json-types.ts";
 import type { Operation } from "../keys/operation.ts";
 import { is, knownOptions } from "../options.ts";
 
-/** The writes and follow-up jobs that `job.withResult` takes. */
+/** The argument of `job.withResult`: the writes and new jobs that Synod applies together with a job's result. */
 export interface Effects {
   /**
    * Writes to keys. Create them with `op.put`, `op.add` or `op.delete`, without the option `if`. Operations in the JSON

@@ -5,8 +5,8 @@ import type { HandlerOutcome } from "./attempt.ts";
 /** A failed attempt at a job, as `onFailure` receives it. */
 export interface JobFailure {
   /**
-   * The value that the handler has thrown. If the handler has returned, this is the reason why the attempt failed
-   * anyway, such as a timeout.
+   * The value that the handler has thrown. An attempt can also fail although the handler has returned, for example
+   * after a timeout. This field then holds the reason for that failure.
    */
   readonly error: unknown;
   /** The job's id. */
@@ -23,15 +23,16 @@ export interface JobFailure {
    */
   readonly attemptLimit: number | undefined;
   /**
-   * With `retry` the job gets another attempt, and with `dead` it gets none. `unknown` means that Synod has not
-   * reported what follows.
+   * What happens to the job next. With `retry` the job gets another attempt, and with `dead` it gets none. With
+   * `unknown`, the library could not find out, for example during an outage. Read the job with `synod.job` in that
+   * case.
    */
   readonly next: "retry" | "dead" | "unknown";
 }
 
 /**
- * A function that replaces the logging of failed attempts. If the function throws or rejects, the library logs both the
- * failure and that error.
+ * The type of the option `onFailure`. The library calls this function after each failed attempt, instead of logging the
+ * failure. If the function itself throws or rejects, the library logs both the failed attempt and the function's error.
  */
 export type FailureHook = (failure: JobFailure) => unknown;
 

@@ -7,8 +7,9 @@ import type { Unchecked } from "./typed-queues.ts";
 import type { RunningJob } from "./work.ts";
 
 /**
- * Runs one attempt at a job for `serve` or `jobs`. Results and errors have the same effect as in the handler of
- * `synod.work`. Annotate `job` as `RunningJob<Data>` to give the job's data a type.
+ * A function that you pass to `serve` or `jobs`, and that runs one attempt at a job. Its return value becomes the job's
+ * result. If it throws, Synod retries the job, as with `synod.work`. Annotate `job` as `RunningJob<Data>` to give the
+ * job's data a type.
  *
  * Writes through the argument `synod` succeed even after this attempt has lost its lease, so they can overwrite the
  * writes of a later attempt. To prevent that, write with `job.store` or `job.withResult`.
@@ -20,13 +21,16 @@ export type JobHandler<Data = Unchecked, Env = Unchecked> = (
   // The compiler does not compare a result with `any`. So a handler may use a client that has the handlers' own type.
 ) => Unchecked;
 
-/** A handler together with the settings of its queue. It accepts all `QueueSettings` except `push` and `paused`. */
+/**
+ * A handler together with the settings of its queue, such as `{ concurrency: 4, handler: resize }`. The object can have
+ * any field of `QueueSettings` except `push` and `paused`.
+ */
 export interface QueueHandler<Data = Unchecked, Env = Unchecked> extends Omit<QueueSettings, "push" | "paused"> {
   /** The function that runs the jobs of the queue. */
   readonly handler: JobHandler<Data, Env>;
 }
 
-/** An object with one member for each queue. The member's name is the queue's name. */
+/** The handlers that you pass to `serve` or `jobs`. Each key of the object is the name of a queue. */
 export type JobHandlers<Env = Unchecked> = Readonly<
   Record<string, JobHandler<Unchecked, Env> | QueueHandler<Unchecked, Env>>
 >;

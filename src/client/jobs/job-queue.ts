@@ -26,7 +26,7 @@ export interface QueueSettings extends Omit<
 
 /** The settings of a queue, and the number of its jobs in each state. */
 export interface QueueShown extends QueueSettings, Released<Omit<QueueJson, keyof QueueSettings>, "jobs"> {
-  /** The settings for pushing jobs to a URL. They include the names of the headers, but not the values. */
+  /** The settings for pushing jobs to a URL. Synod shows the names of the headers, but not their values. */
   readonly push?: (PushJson & Partial<QueueJson["push"]>) | null;
 }
 
@@ -36,11 +36,23 @@ export interface Waiting extends WaitingJson {}
 /** The result of `queue.add` for one job. */
 export interface AddResult extends AddResultJson {}
 
+/**
+ * A state by which `queue.jobs` and `queue.clear` select jobs: `"waiting"`, `"running"`, `"done"`, `"dead"` or
+ * `"cancelled"`.
+ */
 type State = keyof QueueJson["jobs"];
+/**
+ * An object with the field `data`, which holds a job's data. The field is optional if the type of the data allows
+ * `undefined`.
+ */
 type WithData<Data> = undefined extends Data ? { readonly data?: Data } : { readonly data: Data };
+/** One job, as `queue.jobs` and `queue.find` return it. */
 type ListedJob = JobPageJson["jobs"][number];
 
-/** The type for a test double of a `QueueClient`. Only `get`, `put` and `add` are required. */
+/**
+ * The type for a fake `QueueClient` that you write for your tests. The fake needs only the methods `get`, `put` and
+ * `add`.
+ */
 export type JobQueue = Buildable<QueueClient, "get" | "put" | "add">;
 
 /** The methods of one queue, as `synod.queue(name)` returns them. */
@@ -48,8 +60,8 @@ export interface QueueClient<Data = unknown> {
   /** Reads the queue's settings, and the number of its jobs in each state. */
   get(options?: CallOptions): Promise<QueueShown>;
   /**
-   * Replaces all settings of the queue. Omitted settings return to their defaults, except `paused`. So a call without
-   * `push` turns push delivery off.
+   * Replaces all settings of the queue. Each setting that you leave out returns to its default, so a call without
+   * `push` turns push delivery off. The exception is `paused`: a paused queue stays paused if you leave it out.
    */
   put(settings: QueueSettings, options?: CallOptions): Promise<QueueSettings>;
   /** Changes the given settings of the queue, and keeps the other settings. */
@@ -60,8 +72,8 @@ export interface QueueClient<Data = unknown> {
   resume(options?: CallOptions): Promise<QueueSettings>;
   /**
    * Adds up to 1,000 jobs in one request. Each job is an object with its `data` and any options of `enqueue`.
-   * @returns One result for each job, in the same order. If a job with other `data`, another `group` or another
-   * `priority` has the `key`, the result has the `status` 422, and the new job is not added.
+   * @returns One result for each job, in the same order. Where `enqueue` would throw `job-key-reused`, this call skips
+   * that job, and gives its result the `status` 422. The other jobs are still added.
    */
   add(jobs: readonly (EnqueueOptions & WithData<Data>)[], options?: CallOptions): Promise<readonly AddResult[]>;
   /**
@@ -72,19 +84,20 @@ export interface QueueClient<Data = unknown> {
   /** Lists the queue's jobs in one state. The field `waiting` of a waiting job says why the job waits. */
   jobs(state: State, options?: OrderOptions): AsyncGenerator<ListedJob, void>;
   /**
-   * Runs all dead jobs or all cancelled jobs of the queue again, except the jobs of workflow runs. If the result has
-   * `finished: false`, Synod continues this bulk change in the background.
+   * Runs all dead jobs or all cancelled jobs of the queue again. Jobs that belong to a workflow are left out: use
+   * `run.retry` for them. If there are many jobs, the call may return `finished: false`. Synod then continues in the
+   * background.
    * @param state The state of the jobs to retry. The default is `"dead"`.
    */
   retry(state?: "dead" | "cancelled", options?: WaitOptions): Promise<BulkChangeJson>;
   /**
-   * Deletes all jobs of the queue that are in one state. If the result has `finished: false`, Synod continues this bulk
-   * change in the background.
+   * Deletes all jobs of the queue that are in the given state. If there are many jobs, the call may return `finished:
+   * false`. Synod then continues in the background.
    */
   clear(state: State, options?: WaitOptions): Promise<BulkChangeJson>;
   /**
-   * Deletes the queue's settings and all of its jobs. If the result has `finished: false`, Synod continues this bulk
-   * change in the background.
+   * Deletes the queue's settings and all of its jobs. If there are many jobs, the call may return `finished: false`.
+   * Synod then continues in the background.
    */
   delete(options?: WaitOptions): Promise<BulkChangeJson>;
 }

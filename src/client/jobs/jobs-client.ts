@@ -60,10 +60,10 @@ export class JobsClient<Jobs = Unchecked> extends Store {
   /**
    * Adds a job to a queue. The queue needs no setup.
    * @param data Any JSON value of up to 64 KiB. The handler receives it as `job.data`.
-   * @returns The job's id. If a job with the same `key`, `data`, `group` and `priority` exists, the id is that of the
-   * existing job.
-   * @throws {SynodError} `job-key-reused` if a job with other `data`, another `group` or another `priority` has the
-   * `key`.
+   * @returns An object with the job's `id`. If you repeat a call with the same `key`, no second job is added by
+   * default: the result has the first job's `id`, and `created: false`.
+   * @throws {SynodError} `job-key-reused` if an existing job has the same `key`, but differs in `data`, `group` or
+   * `priority`. With `onConflict: "replace"`, the new job is added instead.
    * @throws {SynodError} `queue-full` if the queue has reached its limit of jobs or bytes.
    */
   async enqueue<Queue extends QueueName<Jobs>>(
@@ -76,18 +76,25 @@ export class JobsClient<Jobs = Unchecked> extends Store {
 
   /**
    * Reads a job with its `state` and `result`. With `wait`, the call waits for the job to finish.
-   * @throws {SynodError} `job-not-found` if the job does not exist, or is no longer kept.
+   * @throws {SynodError} `job-not-found` if the job does not exist. Synod deletes finished jobs after some time, for
+   * example done jobs after 7 days.
    */
   async job(id: string, given?: WaitOptions): Promise<JobShown> {
     const options = knownOptions("job", given, { ...callRules, wait: orDigits(is.integer(0, 60)) });
     return this.#resource("job", id)("GET", "", options);
   }
 
-  /** Cancels a job. If the job is running, its `signal` aborts when the worker next renews the job's lease. */
+  /**
+   * Cancels a job. If the job is running, the handler's `job.signal` aborts when the worker next renews the job's
+   * lease. The job then has the state `cancelling` until the handler has stopped.
+   */
   async cancelJob(
     id: string,
     given?: CallOptions & {
-      /** If true, a running job is cancelled at once, although its handler may still be running. Default: false. */
+      /**
+       * If true, a running job gets the state `cancelled` at once, although its handler may still be running. Default:
+       * false.
+       */
       readonly force?: boolean | undefined;
     },
   ): Promise<JobChangedJson> {
@@ -95,7 +102,10 @@ export class JobsClient<Jobs = Unchecked> extends Store {
     return this.#resource("job", id)("DELETE", options?.force === true ? "?force=true" : "", options);
   }
 
-  /** Runs a dead or cancelled job again. A job that is waiting for its next attempt becomes ready at once. */
+  /**
+   * Runs a dead or cancelled job again. If the job is waiting for its next attempt after a failure, the call ends that
+   * pause, so that the attempt can start at once.
+   */
   async retryJob(id: string, given?: CallOptions): Promise<JobChangedJson> {
     const options = knownOptions("retryJob", given, callRules);
     return this.#resource("job", id)("POST", "/retry", options);
@@ -106,7 +116,7 @@ export class JobsClient<Jobs = Unchecked> extends Store {
     return jobQueue(this.#resource("queue", name)) as QueueClient<JobData<Jobs, Queue>>;
   }
 
-  /** Lists all queues with their settings and the numbers of their jobs. */
+  /** Lists all queues, each with its settings and the number of its jobs in each state. */
   queues(options?: CallOptions): AsyncGenerator<QueuePageJson["queues"][number], void> {
     return elementsOf(resourceAt(this.#transport, "/queues"), "?", "queues", options);
   }

@@ -14,9 +14,9 @@ export const plainMethods =
 
 export interface OrderOptions extends CallOptions {
   /**
-   * Says whether the list begins with the oldest or the newest entry. Waiting jobs are an exception: `oldest` lists the
-   * ready jobs by group and priority, and then the delayed jobs by the time at which they become ready. Default:
-   * `"oldest"`.
+   * Says whether the oldest or the newest entry comes first. A list of waiting jobs has a special order with
+   * `"oldest"`. The jobs that may start now come first, sorted by group and priority. The delayed jobs follow, sorted
+   * by the end of their delay. Default: `"oldest"`.
    */
   readonly order?: "oldest" | "newest" | undefined;
 }

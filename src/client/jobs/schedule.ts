@@ -17,11 +17,14 @@ type WithoutTimes = Omit<ScheduleSettingsJson, "cron" | "job" | "run"> &
 /** The settings of a schedule. Give either `cron` with `zone`, or `every`. Give either `job` or `run`. */
 export type ScheduleSettings = WithoutTimes & { readonly cron: string; readonly zone: string };
 
-/** The settings of a schedule, with its last start and its next planned times. */
+/** The settings of a schedule, with the job or run that it started last, and its next planned times. */
 export type ScheduleShown = ScheduleSettings &
   Released<Omit<ScheduleJson, keyof ScheduleSettingsJson>, "started" | "skipped" | "next">;
 
-/** The type for a test double of a `ScheduleClient`. Only `get`, `put` and `delete` are required. */
+/**
+ * The type for a fake `ScheduleClient` that you write for your tests. The fake needs only the methods `get`, `put` and
+ * `delete`.
+ */
 export type Schedule = Buildable<ScheduleClient, "get" | "put" | "delete">;
 
 /** The methods of one schedule, as `synod.schedule(name)` returns them. */

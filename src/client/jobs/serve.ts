@@ -10,11 +10,14 @@ import { invalid } from "../error.ts";
 import type { Synod } from "../synod.ts";
 
 export interface ServeOptions {
-  /** The `push.secret` of the queues. While you rotate the secret, pass a list with the old and the new secret. */
+  /**
+   * The secret with which Synod signs its requests, which is the setting `push.secret` of your queues. While you change
+   * to a new secret, pass a list with the old and the new secret.
+   */
   readonly secret: Secrets;
   /**
-   * The client that sends progress, writes and follow-up jobs. You can also pass a function that returns the client for
-   * a job's namespace.
+   * A client of Synod. The library uses it for `job.progress`, `job.store` and `job.withResult`, and passes it to each
+   * handler. If the jobs come from several namespaces, pass a function that returns the client for a given namespace.
    */
   readonly synod: Synod | ((namespace: string | undefined) => Synod);
   /**
@@ -32,17 +35,18 @@ export interface Served<Env, Handlers> extends HasHandlers<Handlers> {
   // The package has all declarations in one file, where `Request` alone would mean the type of the transport.
   (request: globalThis.Request, ...env: undefined extends Env ? [env?: Env] : [env: Env]): Promise<Response>;
   /**
-   * The settings that you have given with the handlers, by the name of the queue. Pass them to `queue.update` together
-   * with `push`.
+   * The queue settings that you have passed to `serve` beside each `handler`, by the name of the queue. `serve` does
+   * not send them to Synod. To apply them, call `queue.update({ ...settings, push: { url, secret } })` for each queue.
    */
   readonly queues: ReadonlyMap<keyof Handlers & string, QueueSettings>;
 }
 
 /**
- * Creates a `fetch` handler that runs the jobs which Synod pushes to your URL. The handler runs only requests that are
- * signed with the secret.
- * @param options The options, or a function that returns them for each request. Use the function on platforms that pass
- * secrets in `env`.
+ * Creates a `fetch` handler that runs the jobs which Synod pushes to your URL. It refuses requests that are not signed
+ * with `options.secret`.
+ * @param handlers An object whose keys are the names of queues. Each value is a `JobHandler` or a `QueueHandler`.
+ * @param options The options, or a function that receives `env` and returns the options for each request. Use the
+ * function on platforms that pass secrets in `env`, such as Cloudflare Workers.
  * @throws {SynodError} `invalid-argument` if a handler, the secret or the client is missing.
  */
 export function serve<Env = Unchecked, Handlers = Record<string, unknown>>(

@@ -10,7 +10,10 @@ const mostBodyBytes = 4 * 1024 * 1024;
 
 type Binary = Uint8Array<ArrayBuffer>;
 
-/** One secret, or several during a rotation. An unset environment variable may be passed as it is. */
+/**
+ * One secret, or a list of secrets while you change to a new one. You can pass environment variables that may be unset,
+ * because `serve` ignores undefined and empty entries. At least one secret must be set.
+ */
 export type Secrets = string | undefined | readonly (string | undefined)[];
 
 /** Decodes the secrets, and skips those that are unset. @throws {SynodError} if one is malformed or none is set. */

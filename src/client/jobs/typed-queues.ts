@@ -4,9 +4,13 @@
 // oxlint-disable-next-line typescript/no-explicit-any -- see above
 export type Unchecked = any;
 
-/** The results of `serve` and `jobs` have this member, so that you can pass their types to `new Synod<...>`. */
+/**
+ * The part of the result of `serve` or `jobs` that tells the compiler about your handlers. With `const Jobs =
+ * jobs(...)`, a client from `new Synod<typeof Jobs>(...)` accepts only the queue names and data types of these
+ * handlers.
+ */
 export interface HasHandlers<Handlers> {
-  /** The handlers by the names of their queues. */
+  /** The handlers that you have passed to `serve` or `jobs`, by the name of the queue. */
   readonly handlers: Handlers;
 }
 
@@ -24,10 +28,16 @@ type DataOf<Entry> = (Entry extends { readonly handler: infer Handler } ? Handle
     : unknown
   : unknown;
 
-/** The name of a queue. With `new Synod<typeof handlers>`, only the names of the handlers are allowed. */
+/**
+ * The name of a queue, which is normally any string. If you create the client with `new Synod<typeof handlers>(...)`,
+ * the compiler accepts only the queues that have a handler.
+ */
 export type QueueName<Jobs> = unknown extends Jobs ? string : keyof HandlersOf<Jobs> & string;
 
-/** The data of a job. With `new Synod<typeof handlers>`, this is the type that the queue's handler expects. */
+/**
+ * The data of a job, which normally has any type. If you create the client with `new Synod<typeof handlers>(...)`, the
+ * compiler accepts only the type that the queue's handler expects.
+ */
 export type JobData<Jobs, Queue> = unknown extends Jobs
   ? unknown
   : DataOf<HandlersOf<Jobs>[Queue & keyof HandlersOf<Jobs>]>;

@@ -25,59 +25,64 @@ import { WorkerRequests, type Claimant } from "./worker-requests.ts";
 export interface RunningJob<Data = unknown> {
   /** The job's id, which is the same in all attempts. Pass the id to other systems as an idempotency key. */
   readonly id: string;
-  /** The data that was passed to `enqueue`. The job of a workflow's step has a `StepData`. */
+  /** The data that was passed to `enqueue`. If the job belongs to a workflow, the data has the type `StepData`. */
   readonly data: Data;
   /**
-   * The `key` that was passed to `enqueue`. The key of a scheduled job consists of the schedule's name and the planned
-   * time.
+   * The `key` that was passed to `enqueue`. If a schedule has added the job, the key is the schedule's name with the
+   * planned time, such as `nightly@2027-03-27T01:30:00Z`.
    */
   readonly key?: string;
   /** The number of this attempt, starting at 1. */
   readonly attempt: number;
-  /** The checkpoint that an earlier attempt has passed to `progress`. */
+  /**
+   * The last checkpoint that an earlier attempt has saved with `progress`, or null if there is none. Use it to continue
+   * where that attempt stopped.
+   */
   readonly checkpoint: unknown;
   /**
-   * The fencing token: a number that grows with each attempt. Other systems can use it to refuse writes from an earlier
-   * attempt.
+   * The fencing token: a number that grows with each attempt at this job. Send it with your writes to another system.
+   * That system can then refuse a late write from an earlier attempt, because that write has a lower token.
    */
   readonly token: number;
   /**
-   * Aborts when the attempt loses its lease or reaches its timeout, when the job is cancelled, or when the worker is
-   * aborted. After an abort, the library discards the handler's result, unless the handler has called `keepResult`.
+   * Tells the handler to stop. The signal aborts when the job is cancelled, when the attempt loses its lease or reaches
+   * the queue's `timeout`, or when the `signal` of `synod.work` aborts. After an abort, the library discards the
+   * handler's result, unless the handler has called `keepResult`.
    */
   readonly signal: AbortSignal;
   /**
-   * The latest time at which `signal` aborts, in milliseconds since 1970 by this machine's clock. Each renewal of the
-   * lease extends the deadline, up to the queue's `timeout`.
+   * The time at which `signal` aborts if the lease is not renewed again, in milliseconds since 1970 by this machine's
+   * clock. Each renewal moves the deadline later, but never beyond the end of the queue's `timeout`.
    */
   readonly deadline: number;
   /** The length of this attempt's lease, in seconds. The library renews the lease while the handler runs. */
   readonly lease: number;
   /**
-   * The methods for keys, such as `get` and `put`. Writes through the store fail with `attempt-lost` after the queue's
-   * `timeout`, or once another attempt can begin.
+   * The methods for keys, such as `get` and `put`. Use them so that this attempt cannot overwrite the writes of a later
+   * attempt. A write fails with `attempt-lost` once Synod has ended this attempt, for example because its lease
+   * expired. A write also fails with that error after the queue's `timeout`.
    */
   readonly store: Store;
   /**
-   * Reports the job's progress as a number from 0 to 1. The optional checkpoint is a JSON value for the next attempt.
-   * The library sends both with the next renewal of the lease.
+   * Reports the job's progress as a number from 0 to 1. The optional checkpoint is any JSON value, which the next
+   * attempt receives as `job.checkpoint`. The library sends both values with the next renewal of the lease.
    */
   readonly progress: (share: number, checkpoint?: unknown) => void;
   /**
-   * Adds writes and follow-up jobs, which Synod applies exactly once, together with the job's result. You can call the
-   * function several times before the handler returns.
+   * Attaches writes and new jobs to the job's result. Synod applies them exactly once, when it accepts the result. If
+   * the attempt fails, Synod applies none of them. You can call the function several times before the handler returns.
    */
   readonly withResult: (effects: Effects) => void;
   /**
    * Makes the library send the handler's result to Synod even if `signal` aborts. Call the function as soon as the work
-   * has taken effect, for example after a payment.
+   * has taken effect, for example after a payment. Otherwise an abort discards the result, and the work may run again.
    */
   readonly keepResult: () => void;
 }
 
 /**
- * The type for a test double of a `RunningJob`. The members `deadline`, `lease`, `withResult` and `keepResult` are
- * optional.
+ * The type for a fake `RunningJob` that you pass to a handler in your tests. The fake may leave out `deadline`,
+ * `lease`, `withResult` and `keepResult`.
  */
 export type Job<Data = unknown> = Buildable<
   RunningJob<Data>,
@@ -85,9 +90,9 @@ export type Job<Data = unknown> = Buildable<
 >;
 
 /**
- * Runs one attempt at a job, and returns the job's result as any JSON value. If the handler throws, Synod retries the
- * job. An error with the property `retry: false` prevents the retry. An error with the property `after` delays the
- * retry by that many seconds.
+ * A function that runs one attempt at a job, and returns the job's result as any JSON value. If the handler throws,
+ * Synod retries the job, unless the job has no attempts left. To prevent the retry, throw an error with the property
+ * `retry: false`. To choose the pause before the retry, throw an error with the property `after`, in seconds.
  */
 export type Handler<Data = unknown> = (job: Job<Data>) => unknown;
 
@@ -98,11 +103,14 @@ export interface WorkOptions {
    * A name for this worker, which appears in the history of each job's attempts. Default: the host name and process id.
    */
   readonly worker?: string | undefined;
-  /** Aborts the worker. Its running jobs are aborted and return to the queue. */
+  /**
+   * When this signal aborts, the worker stops taking jobs, and aborts the `job.signal` of each running job. These jobs
+   * return to the queue without counting as failed. To let running jobs finish instead, call `work.stop`.
+   */
   readonly signal?: AbortSignal | undefined;
   /**
-   * If true, the first SIGTERM calls `stop` instead of terminating the process. If false, the worker does not listen
-   * for SIGTERM. Default: true.
+   * If true, the first SIGTERM stops the worker as `work.stop` does, so that running jobs can finish. A second SIGTERM
+   * terminates the process. If false, the worker does not listen for SIGTERM. Default: true.
    */
   readonly sigterm?: boolean | undefined;
   /**

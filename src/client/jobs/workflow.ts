@@ -13,8 +13,10 @@ type StepWith<Kind extends keyof StepJson, Others extends keyof StepJson = never
   Pick<StepJson, Others | "after" | "if" | "unless" | "equals" | "onFailure">;
 
 /**
- * One step of a workflow. A step has exactly one of the fields `queue`, `event`, `sleep` and `until`. A path, such as
- * `input.files`, begins with `input` or the name of a step, and selects a field of that input or result.
+ * One step of a workflow. A step has exactly one of the fields `queue`, `event`, `sleep` and `until`.
+ *
+ * Some fields hold a path, which refers to the run's input or to the result of another step. For example, `input.files`
+ * is the field `files` of the input, and `slice.parts` is the field `parts` in the result of the step `slice`.
  */
 export type Step =
   | StepWith<"queue", "attempts" | "each" | "chunk" | "tolerate" | "concurrency" | "key">
@@ -28,59 +30,77 @@ export interface StepData<Input = unknown, Item = unknown, Results = Readonly<Re
   readonly run: string;
   /** The name of the step. */
   readonly step: string;
-  /** The input that was passed to `start`. */
+  /** The input that was passed to `workflow.start`. */
   readonly input: Input;
   /**
-   * The results of the steps in `after`, by the name of the step. The result of a step with `each` is a list, in the
-   * order of its elements.
+   * The results of the steps that this step lists in `after`. With `after: ["encode"]`, read `results.encode`. If
+   * `encode` has `each`, its result is a list with the result of each of its jobs, in the order of the list that `each`
+   * names.
    */
   readonly results: Results;
-  /** The failures that steps in `after` have tolerated, by the name of the step. */
+  /**
+   * The failed jobs of the steps that this step lists in `after`, by the name of the step. Present only if such a step
+   * has succeeded despite failed jobs, because its `tolerate` allows them.
+   */
   readonly errors?: Readonly<Record<string, readonly { readonly index: number; readonly message: string }[]>>;
-  /** The steps whose results are too large for the data of a job. Read those results with `run.parts`. */
+  /**
+   * The names of the steps whose results are missing from `results` or `finished`, because they are too large. Read
+   * those results with `run.parts`.
+   */
   readonly omitted?: readonly string[];
   /**
-   * Says why the run has failed, in a step with `onFailure`. `failure.step` is null if the run's deadline has passed.
+   * Says why the run has failed. Present only in a step with `onFailure`. `failure.step` names the step that failed, or
+   * is null if the run failed because its deadline passed.
    */
   readonly failure?: { readonly step: string | null; readonly message: string };
-  /** In a step with `onFailure`, this field has the completed jobs of each step that failed or was interrupted. */
+  /**
+   * The results of the jobs that succeeded in steps which the run's failure left incomplete, by the name of the step.
+   * For example, if a step has reserved two of five items, this field tells you which two to release. Present only in a
+   * step with `onFailure`, and only if there are such jobs.
+   */
   readonly finished?: Readonly<Record<string, readonly { readonly index: number; readonly result: unknown }[]>>;
-  /** The position of this job in a step with `each`, starting at 0. */
+  /** The number of this job among the jobs of its step, starting at 0. Present only if the step has `each`. */
   readonly index: number;
-  /** The list element for this job, in a step with `each` and without `chunk`. */
+  /** The list element that this job processes. Present only if the step has `each` without `chunk`. */
   readonly item: Item;
-  /** The list elements for this job, in a step with `each` and `chunk`. */
+  /** The list elements that this job processes. Present only if the step has both `each` and `chunk`. */
   readonly items: readonly Item[];
 }
 
 /** A run of a workflow, with the state and the result of each step. */
 export interface RunShown extends Released<RunJson, "id" | "state" | "version" | "steps"> {}
 
-/** One job of a step with `each`. */
+/** One job of a workflow's step, as `run.parts` lists it. */
 export interface Part extends Omit<PartJson, "state"> {
+  /** The job's state: `open` while it waits or runs, and then `done`, `failed` or `cancelled`. */
   readonly state?: string;
 }
 
 interface DeadlineOptions extends CallOptions {
   /**
-   * The time in whole seconds after which an unfinished run fails. A deadline that you pass to `start` replaces the
-   * deadline of the workflow.
+   * The time that a run has to finish, in whole seconds from its start. After that time the run fails. A deadline in
+   * `workflow.put` applies to every run, unless you pass another deadline to `workflow.start`.
    */
   readonly deadline?: number | undefined;
 }
 
+/** One run, as `workflow.runs` and `workflow.find` return it. */
 type RunListed = RunPageJson["runs"][number];
+/** The steps of a workflow. Each key of the object is the name of a step. */
 type Steps = Readonly<Record<string, Step>>;
 
-/** The type for a test double of a `WorkflowClient`. The methods `find` and `runs` are optional. */
+/**
+ * The type for a fake `WorkflowClient` that you write for your tests. The fake may leave out the methods `find` and
+ * `runs`.
+ */
 export type Workflow = Buildable<WorkflowClient, "get" | "put" | "delete" | "start">;
 
 /** The methods of one workflow, as `synod.workflow(name)` returns them. */
 export interface WorkflowClient {
   /**
-   * Stores the workflow's steps as a new version. Storing the same definition again changes nothing. Runs keep the
-   * version with which they started.
-   * @param steps An object with one `Step` for each name of a step.
+   * Creates the workflow, or stores a new version of it. If the steps and the deadline are unchanged, no new version is
+   * created. Runs that have already started keep their old steps.
+   * @param steps An object whose keys are the names of the steps, and whose values are of the type `Step`.
    */
   put(steps: Steps, options?: DeadlineOptions): Promise<{ readonly version: number }>;
   /**
@@ -91,10 +111,11 @@ export interface WorkflowClient {
   /** Deletes the workflow. Runs that have started continue. */
   delete(options?: CallOptions): Promise<unknown>;
   /**
-   * Starts a run of the workflow. If a run already has this `key`, the call returns that run, or throws
-   * `run-key-reused` if that run was started differently, for example with another input. The options `group` and
-   * `priority` apply to all jobs of the run.
+   * Starts a run of the workflow. The options `group` and `priority` apply to all jobs of the run. If you repeat a call
+   * with the same `key`, the call returns the existing run, and starts no second run.
    * @param input Any JSON value of up to 64 KiB. Each handler receives it as `job.data.input`.
+   * @throws {SynodError} `run-key-reused` if an existing run has the same `key`, but was started with other arguments,
+   * such as another input.
    * @throws {SynodError} `workflow-not-found` if the workflow does not exist.
    */
   start(input?: unknown, options?: DeadlineOptions & Pick<EnqueueOptions, "key" | "group" | "priority">): Promise<Run>;
@@ -103,7 +124,10 @@ export interface WorkflowClient {
    * @returns The run, or null if no run has the key.
    */
   find(key: string, options?: CallOptions): Promise<RunListed | null>;
-  /** Lists the workflow's runs in one state. The field `waiting` of a running run says what the run waits for. */
+  /**
+   * Lists the workflow's runs in one state. Each unfinished run has the field `waiting`, which says what the run waits
+   * for.
+   */
   runs(
     options?: OrderOptions & {
       /** The state of the runs to list. Default: `"running"`. */
@@ -118,15 +142,19 @@ export interface Run {
   readonly id: string;
   /**
    * Reads the run with the state of each step. With `wait`, the call waits for the run to finish.
-   * @throws {SynodError} `run-not-found` if the run does not exist, or is no longer kept.
+   * @throws {SynodError} `run-not-found` if the run does not exist. Synod deletes finished runs after some time, as it
+   * deletes finished jobs.
    */
   get(options?: WaitOptions): Promise<RunShown>;
   /**
-   * Waits without a time limit until the run is done, failed or cancelled. A failed run does not throw, so check
-   * `state` in the result.
+   * Waits without a time limit until the run is done, failed or cancelled. The call does not throw if the run has
+   * failed, so check `state` in the result.
    */
   ended(options?: CallOptions): Promise<RunShown>;
-  /** Lists the jobs of a step with `each`, in the order of their elements. */
+  /**
+   * Lists the jobs of a step, each with its state and its result or error. For a step with `each`, the jobs are in the
+   * order of the list that `each` names.
+   */
   parts(step: string, options?: CallOptions): AsyncGenerator<Part, void>;
   /**
    * Sends an event to the run. `data` becomes the result of the step that waits for the event. You can send the event
@@ -138,7 +166,10 @@ export interface Run {
   /** Continues a failed or cancelled run, and keeps the results of the steps that are done. */
   retry(
     options?: CallOptions & {
-      /** The name of a step. Synod repeats this step and all steps that depend on it, even if the run is done. */
+      /**
+       * The name of a step. Synod repeats this step and all steps that depend on it, even if they have succeeded. With
+       * this option, you can also retry a run that is done.
+       */
       readonly from?: string | undefined;
     },
   ): Promise<RunChangedJson>;

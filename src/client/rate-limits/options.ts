@@ -18,14 +18,14 @@ export interface PeekLimitOptions extends CallOptions {
 /** The options of `limit`. */
 export interface LimitOptions extends PeekLimitOptions {
   /**
-   * The client takes up to this many permits in one request, and gives them to later calls without a request. Unused
-   * permits expire after a tenth of `per` (at least 0.5 and at most 60 seconds). They still count as taken, so fewer
-   * calls than `limit` may be allowed.
+   * Saves requests by taking permits in advance. With `reserve: 20`, one request takes up to 20 permits, and later
+   * calls with the same options use them without a request. Unused permits expire after a tenth of `per` (at least 0.5
+   * and at most 60 seconds). Expired permits still count towards `limit`, so fewer calls than `limit` may be allowed.
    */
   readonly reserve?: number | undefined;
   /**
-   * Decides whether the call throws, is allowed or is refused if Synod does not respond within `timeout`. Default:
-   * `"throw"`.
+   * What the call does if Synod cannot be reached, or is unavailable, until `timeout` has passed. `"throw"` throws the
+   * error, `"allow"` returns `allowed: true`, and `"refuse"` returns `allowed: false`. Default: `"throw"`.
    */
   readonly ifUnreachable?: "throw" | "allow" | "refuse" | undefined;
   /**
@@ -40,8 +40,8 @@ export interface LimitResult {
   /** True if `limit` has taken the permits, or if `peekLimit` has found them available. */
   readonly allowed: boolean;
   /**
-   * The number of permits that are left. The number is an estimate if the client answered without asking Synod, by
-   * using permits from `reserve` or by repeating a recent refusal.
+   * The number of permits that are left. The number is an estimate if the client has answered without asking Synod. The
+   * client does that when it has permits from `reserve`, or when Synod has recently refused such a call.
    */
   readonly remaining: number;
   /**
@@ -51,7 +51,10 @@ export interface LimitResult {
   readonly retryAfter: number;
   /** The time until enough permits are available, in milliseconds. */
   readonly retryAfterMs: number;
-  /** The error of the request, if Synod was unreachable and `ifUnreachable` has decided the result. */
+  /**
+   * The error of the failed request. Present only if Synod was unreachable, and the option `ifUnreachable` has decided
+   * the value of `allowed`.
+   */
   readonly error?: SynodError;
 }
 

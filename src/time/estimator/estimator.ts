@@ -17,9 +17,16 @@ import type { TimeSettings } from "../settings.ts";
 import { EstimatedSource } from "./source.ts";
 import { VirtualClock, type Correction } from "../virtual-clock.ts";
 
-export type Status = "synchronised" | "free-running" | "unknown";
+/** Says whether a `SynodClock` knows the time. */
+export type Status =
+  /** A round has succeeded recently. The bounds are valid. */
+  | "synchronised"
+  /** No round has succeeded recently. The bounds are still valid, but keep growing wider. */
+  | "free-running"
+  /** The clock has no bounds: `earliest` is `-Infinity`, and `latest` is `Infinity`. */
+  | "unknown";
 
-/** The bounds of the true time, and an estimate of the time. */
+/** The result of `clock.now()`: the bounds of the true time, and a best estimate. */
 export interface Reading {
   /**
    * The true time is not earlier than this time, in milliseconds since 1970. The value is `-Infinity` while the bounds
@@ -32,51 +39,66 @@ export interface Reading {
    */
   readonly latest: number;
   /**
-   * The estimated time in milliseconds since 1970, or null before the sources first agree. The estimate never goes
-   * backwards, and lies within the known bounds.
+   * The best estimate of the time, in milliseconds since 1970. It lies between `earliest` and `latest`, and is null
+   * until the first round has succeeded. The estimate goes backwards only if it was ahead by more than the setting
+   * `panicMs` (by default 1,000 seconds).
    */
   readonly estimate: number | null;
   /**
-   * The bounds are valid with `synchronised` and `free-running`. With `free-running`, the sources have not agreed
-   * recently.
+   * Says whether `earliest` and `latest` are known. They are known with `synchronised`. They are also known with
+   * `free-running`, which means that no round has succeeded recently. With `unknown`, they are infinite.
    */
   readonly status: Status;
   /**
-   * The time from which the bounds are unknown unless a majority of the sources agrees again, in milliseconds since
-   * 1970.
+   * The time at which the status becomes `unknown` if no further round succeeds, in milliseconds since 1970. The value
+   * is `-Infinity` until the first round has succeeded.
    */
   readonly voidAfter: number;
-  /** Says why the status is not `synchronised`. */
+  /** Says why the status is `free-running` or `unknown`. Null if the status is `synchronised`. */
   readonly reason: StatusReason | null;
 }
 
+/** The reason why a round of a `SynodClock` has failed. */
 export type Refusal =
   | SelectionRefusal
-  /** The majority's interval excludes the known one. The new interval is used only after a second round confirms it. */
+  /** Most sources agree on a time outside the clock's bounds. The clock accepts it if the next round confirms it. */
   | "contradiction"
-  /** The majority differs from our clock by more than `panicMs`. It is believed only after `panicRounds` rounds. */
+  /**
+   * Most sources agree on a time that is more than `panicMs` away from the clock's estimate. The clock accepts that
+   * time when four rounds in a row have reported it.
+   */
   | "panic";
 
+/** The reason why the status of a `SynodClock` is `free-running` or `unknown`. */
 export type StatusReason =
   | Refusal
-  /** No round has ended yet. */
+  /** The first round has not finished yet, or `start` was not called. */
   | "not-started"
-  /** The wall clock and the monotonic clock diverged: one was set, or the machine slept. */
+  /** The machine has slept for longer than `jumpMs` (by default 5 seconds), or its system clock has jumped that far. */
   | "disrupted"
-  /** No majority of the sources has agreed for several rounds. */
+  /** No round has run for some time, for example after `stop`, or with the plan `once`. */
   | "missed-rounds"
-  /** `voidAfter` has passed. */
+  /** The last successful round is too old: the time `voidAfter` has passed. */
   | "void";
 
+/**
+ * The result of one round of a `SynodClock`, as `onRound` receives it. The type is `steered` if the round has
+ * succeeded, and `refused` if it has failed.
+ */
 export type Conclusion =
   | {
       readonly type: "steered";
+      /** How the round has changed the clock's estimate. */
       readonly correction: Correction;
+      /** The names of the sources that agree on the time. */
       readonly truechimers: readonly string[];
+      /** The names of the sources that have responded, but disagree with the majority. */
       readonly falsetickers: readonly string[];
-      /** The difference between measurement and prediction, and the uncertainty of the measurement. */
+      /** How far the measured time was from the time that the clock had predicted, in milliseconds. */
       readonly miss: number;
+      /** The uncertainty of this round's measurement, in milliseconds. */
       readonly radius: number;
+      /** The number of recent rounds from which the clock has computed its estimate. */
       readonly samples: number;
     }
   | { readonly type: "refused"; readonly reason: Refusal };

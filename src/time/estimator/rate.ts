@@ -19,12 +19,19 @@ export function grown({ low, high, at }: Aged, rate: Interval, now: number): Int
   return { low: low + rate.low * age, high: high + rate.high * age };
 }
 
-/** Two configured and documented assumptions about our monotonic clock. */
+/** Two assumptions about our monotonic clock: A is `driftPpm`, and B is `wanderPpm` with `steadyMs`. */
 export interface RateAssumptions {
-  /** Assumption A: the clock's rate is never wrong by more than this. */
+  /**
+   * How much too fast or too slow the machine's monotonic clock may run, in ppm. The bounds can be wrong if that clock
+   * is worse. Default: 200.
+   */
   readonly driftPpm: number;
-  /** Assumption B: within any `steadyMs`, the rate stays this close to its mean over any part of that time. */
+  /**
+   * How far the speed of the monotonic clock may vary from its average within `steadyMs`, in ppm. The bounds can be
+   * wrong if the speed varies more. Default: 50.
+   */
   readonly wanderPpm: number;
+  /** The length of the period for which `wanderPpm` must hold. Default: 7,200,000 (2 hours). */
   readonly steadyMs: number;
 }
 

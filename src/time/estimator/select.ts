@@ -9,12 +9,13 @@
  */
 import type { Interval } from "./causality.ts";
 
+/** The reasons why a round of a `SynodClock` finds no majority of sources that agree on the time. */
 export type SelectionRefusal =
-  /** No source has a usable interval, or none of those that agree has answered in this round. */
+  /** No source has given a usable response, or the sources that agree have responded only in earlier rounds. */
   | "no-answers"
-  /** At most half of all sources have answered. */
+  /** Only half of the sources, or fewer, have given a usable response. */
   | "too-few-answers"
-  /** No point lies in more than half of the intervals. */
+  /** Enough sources have responded, but their times differ so much that no majority agrees. */
   | "no-majority";
 
 export interface Selected {
