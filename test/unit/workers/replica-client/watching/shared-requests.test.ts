@@ -219,6 +219,17 @@ describe("watchers that follow the same keys", () => {
     expect(received(await patient.asked)).toEqual([12]);
   });
 
+  it("[N8] do not wait for a request that was sent before the clock was set back", async () => {
+    const fixture = new WatchFixture();
+    await fixture.pass(7_200_000);
+    await fixture.watch(place(10));
+    await fixture.pass(-3_600_000);
+    const { asked } = await fixture.watch(place(10));
+    expect(fixture.sharedRequests).toHaveLength(2);
+    await fixture.answer(1, told(12, 12));
+    expect(received(await asked)).toEqual([12]);
+  });
+
   it("ask for what follows together, when telling all of them takes a while", async () => {
     const fixture = new WatchFixture();
     const all = [];
