@@ -13,7 +13,7 @@ const adviceByCode: Readonly<Partial<Record<ErrorCode, string>>> = {
   "job-not-found": "Pass the `id` that `enqueue` has returned. Synod deletes ended jobs after a while",
   "job-key-reused": 'Use another `key`, or pass { onConflict: "replace" }',
   "workflow-not-found": "In the library, that is `workflow(name).put(...)`",
-  "instance-not-found": "`synod services` shows what is registered, and its health",
+  "instance-not-found": "`synod services NAME --health any` shows the instances of a service, and their health",
   "revision-compacted": "Read the current state instead. A watch does that with { relist: true }",
   "too-many-keys": "Use a longer prefix, or `pages`",
   "quota-exceeded": "Delete data, or raise the limit with `synod quota`",
