@@ -4,46 +4,50 @@ export interface AcceptorStatusJson {
   readonly region: string;
   readonly reachable: boolean;
   readonly dataCentre?: string;
-  /** Only an `enrolled` acceptor votes. */
+  /** The state of the acceptor. Only an `enrolled` acceptor votes on writes. */
   readonly identity?: "empty" | "minted" | "enrolled" | "retired" | "moved";
-  /** The number of its durable replies. */
+  /** The number of the acceptor's responses, such as votes. If it goes down, the acceptor's storage was restored to an earlier state. */
   readonly counter?: number;
   readonly promised?: {
     readonly round: number;
     readonly proposer: string;
     readonly incarnation: string;
   } | null;
-  /** Votes up to this slot are deleted. */
+  /** The slot (entry in the log of writes) up to which the acceptor has deleted its votes. */
   readonly floor?: number;
+  /** The last slot (entry in the log of writes) for which the acceptor has voted. */
   readonly lastVoted?: number;
-  /** The size of its database, with history. */
+  /** The size of the Durable Object's database, in bytes, including the history that it keeps. */
   readonly storedBytes?: number;
 }
 
 export interface AddResultJson {
-  /** 201: added. 200: the queue already had this job. 422: not added, because the job `id` has its key. */
+  /** 201 means that Synod added the job. 200 means that the queue already had the same job under this `key`. 422 means that Synod refused the job, because a job with different `data`, `group` or `priority` has the `key`. */
   readonly status: 200 | 201 | 422;
+  /** The id of the new job. If Synod added no job because another job has the `key`, this is the id of that other job. */
   readonly id: string;
-  /** The waiting job that was cancelled for this one. */
+  /** The id of the waiting job that had the same `key`, and that Synod cancelled because `onConflict` is `replace`. */
   readonly replaced?: string;
-  /** If the queue already had this job. */
+  /** The state of the existing job. Present only if Synod added no job, because the queue already had the same job under this `key`. */
   readonly state?: JobStateJson;
-  /** The fields of the request that the existing job does not follow. */
+  /** Present if the queue already had the same job, but with another value of `delay` or `attempts`. The list names the fields that differ. The existing job keeps its own values. */
   readonly ignored?: readonly ("delay" | "attempts")[];
+  /** The error code. Present only if `status` is 422. */
   readonly code?: "job-key-reused";
 }
 
 export interface AddResultsJson {
+  /** The result for each job, in the order of the request. */
   readonly results: readonly AddResultJson[];
 }
 
 export interface AttentionJson {
   readonly items: readonly AttentionItemJson[];
-  /** The API token may not read everything, so items may be missing. */
+  /** True if the API token lacks permission to read some of the data, so the list may be incomplete. */
   readonly filtered: boolean;
-  /** The replica that was read. */
+  /** The region whose copy of the data was examined. Null if the namespace has no data, or if no copy could be read. */
   readonly region: string | null;
-  /** Since that replica last knew its state to be current. Null if unknown. */
+  /** The time since the examined copy was last known to be up to date, in ms. Null if that time is unknown. */
   readonly ageMs: number | null;
 }
 
@@ -60,13 +64,13 @@ export interface AttentionItemJson {
     | "old-backup"
     | "server"
     | "unchecked";
-  /** A `notice` says that something was not checked. */
+  /** How serious the problem is. A `notice` only says that Synod did not check everything. */
   readonly severity: "critical" | "warning" | "notice";
-  /** The queue, workflow, service, lock or region. */
+  /** The name of the queue, workflow, service, lock or region that has the problem. */
   readonly name?: string;
-  /** Present if `name` is base64 instead of text. */
+  /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */
   readonly nameEncoding?: "base64";
-  /** Of the jobs, failed attempts, runs, instances or waiters. */
+  /** How many things are affected. Depending on `kind`, these are jobs, failed attempts, failed runs, critical instances, or clients that wait for a lock. */
   readonly count?: number;
   readonly message: string;
   /** The command line that shows the cause, or repairs it. */
@@ -74,13 +78,13 @@ export interface AttentionItemJson {
 }
 
 export interface BackoffJson {
-  /** The pause after the first failure, in seconds. By default `5`. */
+  /** The pause after a job's first failed attempt, in seconds. By default `5`. */
   readonly delay?: number;
-  /** Each pause is this many times as long as the previous pause. By default `2`. */
+  /** After each further failed attempt, the pause is this many times as long as the previous pause. By default `2`. */
   readonly factor?: number;
-  /** The longest pause, in seconds. By default `3600`. */
+  /** The longest pause between two attempts, in seconds. By default `3600`. */
   readonly max?: number;
-  /** Each pause is shortened by a random fraction of up to this value, from 0 to 1. By default `0.5`. */
+  /** A number from 0 to 1 that shortens each pause at random, so that jobs which failed together do not retry together. With 0.5, a pause of 10 seconds lasts between 5 and 10 seconds. By default `0.5`. */
   readonly jitter?: number;
 }
 
@@ -88,30 +92,30 @@ export interface BackupPageJson {
   /** When the backup began, in ms since 1970. */
   readonly time: number;
   readonly slot: number;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
-  /** In ms since 1970. */
+  /** A time in milliseconds since 1970. */
   readonly logTime: number;
-  /** As in the files of a backup. */
+  /** The records of this page, in the same format as the lines of a backup's files. */
   readonly lines: readonly {
     readonly type: string;
   }[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
 }
 
 export interface BackupStatusJson {
-  /** The last good backup. A scheduled run that finds no change renews `time`. */
+  /** The last successful backup. If a scheduled run finds the data unchanged, it writes no new backup, and only updates `time`. */
   readonly last: {
-    /** In ms since 1970. */
+    /** A time in milliseconds since 1970. */
     readonly time: number;
     readonly ageMs: number;
     readonly revision: number;
     readonly by: "command" | "schedule";
   } | null;
-  /** Of the schedule's last run. */
+  /** When and why the last scheduled backup failed. Null if it did not fail. */
   readonly failure: {
-    /** In ms since 1970. */
+    /** A time in milliseconds since 1970. */
     readonly time: number;
     readonly message: string;
   } | null;
@@ -121,42 +125,45 @@ export type BatchResultJson =
   | {
       readonly status: 200;
       readonly key: string;
-      /** Present if `key` is base64 instead of text. */
+      /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
       readonly keyEncoding?: "base64";
-      /** Missing with `keysOnly`. */
+      /** The key's value. It is absent if the request has `keysOnly`. */
       readonly value?: string;
-      /** Present if `value` is base64 instead of text. */
+      /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
       readonly encoding?: "base64";
-      /** Of the value in bytes, in `GET /kv` with `keysOnly`. */
+      /** The size of the value in bytes. It is present only in the response to `GET /kv` with `keysOnly=true`. */
       readonly size?: number;
+      /** The revision that created the key. */
       readonly createRevision: number;
       /** The revision that last changed the key. */
       readonly modRevision: number;
-      /** The number of writes since the key was created. */
+      /** The number of writes to the key, counting the write that created it. */
       readonly version: number;
+      /** The id of the lease to which the key is attached, if it has one. */
       readonly lease?: string;
-      /** The revision that was read or written. */
+      /** The revision at which Synod read the data or applied the write. */
       readonly revision: number;
     }
   | {
       readonly status: 200 | 201;
       readonly key: string;
-      /** Present if `key` is base64 instead of text. */
+      /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
       readonly keyEncoding?: "base64";
-      /** The revision that was read or written. */
+      /** The revision at which Synod read the data or applied the write. */
       readonly revision: number;
-      /** The number of writes since the key was created. */
+      /** The number of writes to the key, counting the write that created it. */
       readonly version: number;
+      /** The revision that created the key. */
       readonly createRevision: number;
     }
   | {
       readonly status: 200;
       readonly key: string;
-      /** Present if `key` is base64 instead of text. */
+      /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
       readonly keyEncoding?: "base64";
-      /** Whether the key existed. */
+      /** True if the request deleted the key, and false if the key did not exist. */
       readonly deleted: boolean;
-      /** The revision that was read or written. */
+      /** The revision at which Synod read the data or applied the write. */
       readonly revision: number;
     }
   | {
@@ -166,11 +173,11 @@ export type BatchResultJson =
   | {
       readonly status: 200;
       readonly key: string;
-      /** Present if `key` is base64 instead of text. */
+      /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
       readonly keyEncoding?: "base64";
       /** The counter's new value. */
       readonly value: number;
-      /** The revision that was read or written. */
+      /** The revision at which Synod read the data or applied the write. */
       readonly revision: number;
     };
 
@@ -179,10 +186,11 @@ export interface BatchResultsJson {
 }
 
 export interface BulkChangeJson {
+  /** The name of the queue. */
   readonly queue: string;
-  /** The jobs that were in the state when the request arrived. A finished retry counts those that it has retried. */
+  /** The number of jobs that you asked to retry or delete, counted when the request arrived. After a finished retry, this is instead the number of jobs that Synod has actually retried. */
   readonly jobs: number;
-  /** False: the change is listed under `pending` of the queue until it is finished. */
+  /** True if Synod has finished retrying or deleting the jobs. If false, Synod continues in the background, and the queue's field `pending` lists the request until it is finished. */
   readonly finished: boolean;
 }
 
@@ -190,110 +198,125 @@ export type ChangeJson =
   | {
       readonly type: "put";
       readonly key: string;
-      /** Present if `key` is base64 instead of text. */
+      /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
       readonly keyEncoding?: "base64";
-      /** Missing with `keysOnly`. */
+      /** The key's value. It is absent if the request has `keysOnly`. */
       readonly value?: string;
-      /** Present if `value` is base64 instead of text. */
+      /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
       readonly encoding?: "base64";
-      /** Of the value in bytes, in `GET /kv` with `keysOnly`. */
+      /** The size of the value in bytes. It is present only in the response to `GET /kv` with `keysOnly=true`. */
       readonly size?: number;
+      /** The revision that created the key. */
       readonly createRevision: number;
       /** The revision that last changed the key. */
       readonly modRevision: number;
-      /** The number of writes since the key was created. */
+      /** The number of writes to the key, counting the write that created it. */
       readonly version: number;
+      /** The id of the lease to which the key is attached, if it has one. */
       readonly lease?: string;
-      /** The id of the API token that made the change. Absent for root and for Synod itself. */
+      /** The id of the API token that made the change. It is absent if the root token made the change, if the server requires no token, or if Synod itself made the change, as when a lease expires. */
       readonly author?: string;
-      /** With `previous=true`. */
+      /** The key's entry before the change, if the request has `previous=true`. It is null if the key did not exist, or if that entry is no longer in the history. */
       readonly previous?: EntryJson | null;
     }
   | {
       readonly type: "delete";
       readonly key: string;
-      /** Present if `key` is base64 instead of text. */
+      /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
       readonly keyEncoding?: "base64";
+      /** The revision that deleted the key. */
       readonly modRevision: number;
-      /** The id of the API token that made the change. Absent for root and for Synod itself. */
+      /** The id of the API token that made the change. It is absent if the root token made the change, if the server requires no token, or if Synod itself made the change, as when a lease expires. */
       readonly author?: string;
-      /** With `previous=true`. */
+      /** The key's entry before the change, if the request has `previous=true`. It is null if the key did not exist, or if that entry is no longer in the history. */
       readonly previous?: EntryJson | null;
     };
 
 export interface CheckJson {
   readonly id: string;
   readonly kind: "ttl" | "http" | "tcp" | "grpc" | "command" | "alias" | "plain";
+  /** The display name of the check. Missing if it equals `id`. */
   readonly name?: string;
+  /** The description that was registered with the check. */
   readonly notes?: string;
-  /** In seconds. */
+  /** Synod removes the instance when this check has been critical for this many seconds. */
   readonly deregisterAfter?: number;
-  /** Seconds for which a reported status counts. */
+  /** The check becomes critical if no status is reported for this many seconds. */
   readonly ttl?: number;
   readonly url?: string;
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
+  /** True if an `http` check follows redirects. */
   readonly followsRedirects?: boolean;
+  /** True if the check does not verify the server's TLS certificate. */
   readonly skipVerify?: boolean;
   readonly host?: string;
   readonly port?: number;
+  /** The gRPC service that a `grpc` check asks about. Empty for the whole server. */
   readonly service?: string;
+  /** Whether a `grpc` check connects with TLS. */
   readonly tls?: boolean;
+  /** The program that a `command` check runs, followed by its arguments. */
   readonly args?: readonly string[];
-  /** In seconds. */
+  /** The time between two runs of the check, in seconds. */
   readonly interval?: number;
-  /** In seconds. */
+  /** How long one run of the check may take, in seconds. */
   readonly timeout?: number;
+  /** How many runs in a row must succeed before a critical check stops being critical. */
   readonly successBeforePassing?: number;
+  /** How many runs in a row must fail before the check becomes critical. */
   readonly failuresBeforeCritical?: number;
+  /** The node (host) of an `alias` check's target. Missing for the default node, `synod`. */
   readonly node?: string;
+  /** The instance whose status an `alias` check copies. Missing if the check copies the status of a node. */
   readonly instance?: string;
   readonly status: CheckStatusJson;
+  /** The text that explains the status, such as an error message. */
   readonly output: string;
 }
 
 export type CheckDefinitionJson =
   | {
       readonly kind: "ttl";
-      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
+      /** The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on. */
       readonly id?: string;
-      /** A title for people. The default is the id. */
+      /** A display name for the check. The default is the check's id. */
       readonly name?: string;
-      /** A description of the check for people. */
+      /** A description of the check. Synod only stores and returns this text. */
       readonly notes?: string;
       /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
+      /** The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The output of the check before the first result. */
+      /** The text that explains the check's status until its first result arrives. */
       readonly output?: string;
-      /** Seconds for which a reported status counts, 1 to 86,400. */
+      /** The check becomes critical if no status is reported for this many seconds, from 1 to 86,400. */
       readonly ttl: number;
     }
   | {
       readonly kind: "http";
-      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
+      /** The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on. */
       readonly id?: string;
-      /** A title for people. The default is the id. */
+      /** A display name for the check. The default is the check's id. */
       readonly name?: string;
-      /** A description of the check for people. */
+      /** A description of the check. Synod only stores and returns this text. */
       readonly notes?: string;
       /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
+      /** The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The output of the check before the first result. */
+      /** The text that explains the check's status until its first result arrives. */
       readonly output?: string;
-      /** The seconds between two runs of the check, from 1 to 3,600. */
+      /** The time between two runs of the check, from 1 to 3,600 seconds. */
       readonly interval: number;
-      /** The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval. */
+      /** How long one run of the check may take, in seconds. The timeout can be at most 60, and at most `interval`. The default is 10, or `interval` if that is shorter. */
       readonly timeout?: number;
-      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
+      /** How many runs in a row must succeed before a critical check stops being critical, up to 100. With 0 or 1, one run is enough. By default `0`. */
       readonly successBeforePassing?: number;
-      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
+      /** How many runs in a row must fail before the check becomes critical, up to 100. With 0 or 1, one run is enough. By default `0`. */
       readonly failuresBeforeCritical?: number;
-      /** The URL to request. A response with the status 2xx is passing, and 429 is a warning. */
+      /** The URL to request. A 2xx response gives the check the status `passing`, and a 429 response gives it the status `warning`. */
       readonly url: string;
       /** The HTTP method of the check's request. By default `"GET"`. */
       readonly method?: string;
@@ -301,123 +324,123 @@ export type CheckDefinitionJson =
       readonly headers?: Readonly<Record<string, string>>;
       /** The body of the check's request. */
       readonly body?: string;
-      /** With `true`, the check accepts every TLS certificate. */
+      /** With `true`, the check does not verify the server's TLS certificate. */
       readonly skipVerify?: boolean;
     }
   | {
       readonly kind: "tcp";
-      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
+      /** The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on. */
       readonly id?: string;
-      /** A title for people. The default is the id. */
+      /** A display name for the check. The default is the check's id. */
       readonly name?: string;
-      /** A description of the check for people. */
+      /** A description of the check. Synod only stores and returns this text. */
       readonly notes?: string;
       /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
+      /** The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The output of the check before the first result. */
+      /** The text that explains the check's status until its first result arrives. */
       readonly output?: string;
-      /** The seconds between two runs of the check, from 1 to 3,600. */
+      /** The time between two runs of the check, from 1 to 3,600 seconds. */
       readonly interval: number;
-      /** The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval. */
+      /** How long one run of the check may take, in seconds. The timeout can be at most 60, and at most `interval`. The default is 10, or `interval` if that is shorter. */
       readonly timeout?: number;
-      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
+      /** How many runs in a row must succeed before a critical check stops being critical, up to 100. With 0 or 1, one run is enough. By default `0`. */
       readonly successBeforePassing?: number;
-      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
+      /** How many runs in a row must fail before the check becomes critical, up to 100. With 0 or 1, one run is enough. By default `0`. */
       readonly failuresBeforeCritical?: number;
-      /** An IP address or a host name. */
+      /** The IP address or host name to connect to. */
       readonly host: string;
-      /** 1 to 65535. */
+      /** The port to connect to, from 1 to 65535. */
       readonly port: number;
     }
   | {
       readonly kind: "grpc";
-      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
+      /** The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on. */
       readonly id?: string;
-      /** A title for people. The default is the id. */
+      /** A display name for the check. The default is the check's id. */
       readonly name?: string;
-      /** A description of the check for people. */
+      /** A description of the check. Synod only stores and returns this text. */
       readonly notes?: string;
       /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
+      /** The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The output of the check before the first result. */
+      /** The text that explains the check's status until its first result arrives. */
       readonly output?: string;
-      /** The seconds between two runs of the check, from 1 to 3,600. */
+      /** The time between two runs of the check, from 1 to 3,600 seconds. */
       readonly interval: number;
-      /** The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval. */
+      /** How long one run of the check may take, in seconds. The timeout can be at most 60, and at most `interval`. The default is 10, or `interval` if that is shorter. */
       readonly timeout?: number;
-      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
+      /** How many runs in a row must succeed before a critical check stops being critical, up to 100. With 0 or 1, one run is enough. By default `0`. */
       readonly successBeforePassing?: number;
-      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
+      /** How many runs in a row must fail before the check becomes critical, up to 100. With 0 or 1, one run is enough. By default `0`. */
       readonly failuresBeforeCritical?: number;
       readonly host: string;
       readonly port: number;
       /** The gRPC service to check. By default, the whole server is checked. */
       readonly service?: string;
-      /** By default `false`. */
+      /** Whether the check connects with TLS. By default `false`. */
       readonly tls?: boolean;
       readonly skipVerify?: boolean;
     }
   | {
       readonly kind: "command";
-      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
+      /** The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on. */
       readonly id?: string;
-      /** A title for people. The default is the id. */
+      /** A display name for the check. The default is the check's id. */
       readonly name?: string;
-      /** A description of the check for people. */
+      /** A description of the check. Synod only stores and returns this text. */
       readonly notes?: string;
       /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
+      /** The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The output of the check before the first result. */
+      /** The text that explains the check's status until its first result arrives. */
       readonly output?: string;
-      /** The seconds between two runs of the check, from 1 to 3,600. */
+      /** The time between two runs of the check, from 1 to 3,600 seconds. */
       readonly interval: number;
-      /** The seconds that one run may take, by default 10. The timeout cannot exceed 60 or the interval. */
+      /** How long one run of the check may take, in seconds. The timeout can be at most 60, and at most `interval`. The default is 10, or `interval` if that is shorter. */
       readonly timeout?: number;
-      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
+      /** How many runs in a row must succeed before a critical check stops being critical, up to 100. With 0 or 1, one run is enough. By default `0`. */
       readonly successBeforePassing?: number;
-      /** How many results in a row are needed to change the status, from 0 to 100. By default `0`. */
+      /** How many runs in a row must fail before the check becomes critical, up to 100. With 0 or 1, one run is enough. By default `0`. */
       readonly failuresBeforeCritical?: number;
-      /** The program and its arguments. */
+      /** The program to run, followed by its arguments. */
       readonly args: readonly string[];
     }
   | {
       readonly kind: "alias";
-      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
+      /** The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on. */
       readonly id?: string;
-      /** A title for people. The default is the id. */
+      /** A display name for the check. The default is the check's id. */
       readonly name?: string;
-      /** A description of the check for people. */
+      /** A description of the check. Synod only stores and returns this text. */
       readonly notes?: string;
       /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
+      /** The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The output of the check before the first result. */
+      /** The text that explains the check's status until its first result arrives. */
       readonly output?: string;
-      /** The node whose health this check mirrors. By default `"synod"`. */
+      /** The node (host) of the instance whose status this check copies. All instances that are registered through `/services` are on the default node. By default `"synod"`. */
       readonly node?: string;
-      /** The instance whose health this check mirrors. By default, the check mirrors the node itself. */
+      /** The instance whose status this check copies. Without `instance`, the check copies the status of the node itself. */
       readonly instance?: string | null;
     }
   | {
       readonly kind: "plain";
-      /** The default id is `service:{instance}`. If the instance has several checks, the default ids are `service:{instance}:1` and so on. */
+      /** The id of the check. For the instance `web-1`, the default is `service:web-1`. If that instance has several checks, the defaults are `service:web-1:1`, `service:web-1:2` and so on. */
       readonly id?: string;
-      /** A title for people. The default is the id. */
+      /** A display name for the check. The default is the check's id. */
       readonly name?: string;
-      /** A description of the check for people. */
+      /** A description of the check. Synod only stores and returns this text. */
       readonly notes?: string;
       /** Synod removes the instance when this check has been critical for this many seconds. */
       readonly deregisterAfter?: number;
-      /** The status before the first result, by default `critical`. An `alias` check does not accept this field. */
+      /** The status that the check has until its first result arrives, by default `critical`. An `alias` check does not accept this field. */
       readonly status?: "passing" | "warning" | "critical";
-      /** The output of the check before the first result. */
+      /** The text that explains the check's status until its first result arrives. */
       readonly output?: string;
     };
 
@@ -428,31 +451,35 @@ export interface CheckerStatusJson {
   readonly reachable: boolean;
   readonly alarmAt?: number | null;
   readonly checks?: number | null;
-  /** Checks that do not run. */
+  /** The number of health checks that do not run, because the region has more than its limit of 5,000 checks. */
   readonly unserved?: number | null;
-  /** Targets that are slow or hang. */
+  /** The number of health checks whose address responds slowly or hangs. */
   readonly slow?: number;
-  /** How late checks run. */
+  /** The longest delay with which a health check runs, in ms. */
   readonly lateMs?: number;
 }
 
 export interface ClaimJson {
+  /** The jobs that the worker must now run. Empty if no job could start. */
   readonly jobs: readonly ClaimedJobJson[];
-  /** In seconds. */
+  /** The length of the lease in seconds. The attempts fail if the worker sends no report to `POST /attempts` for this long. */
   readonly lease: number;
 }
 
 export interface ClaimedJobJson {
+  /** The job's id, which is the same in all attempts. */
   readonly id: string;
+  /** The number of this attempt, counted from 1. */
   readonly attempt: number;
-  /** The fencing token of this attempt. */
+  /** A number that identifies this attempt, and grows with each attempt (a fencing token). Send it with each report on the job. */
   readonly token: number;
-  /** Any JSON. */
+  /** The data with which the job was added. */
   readonly data: unknown;
-  /** That of an earlier attempt, or null. */
+  /** The last checkpoint that an earlier attempt at this job saved, or null if there is none. */
   readonly checkpoint: unknown;
+  /** The `key` with which the job was added. */
   readonly key?: string;
-  /** Seconds until the attempt must stop, if the queue has a timeout. */
+  /** The time in seconds after which the worker must stop this attempt. Present only if the queue has a `timeout`. */
   readonly timeout?: number;
 }
 
@@ -460,11 +487,11 @@ export interface ClockStatusJson {
   readonly region: string;
   readonly reachable: boolean;
   readonly dataCentre?: string;
-  /** Compared with the gateway's clock. */
+  /** How far the region's clock is ahead of the clock of the Worker that served this request, in ms. Negative if it is behind. */
   readonly offsetMs?: number;
-  /** The round trip of the measurement. */
+  /** The duration of the round trip to the region's clock, in ms. `offsetMs` can be wrong by half of this time. */
   readonly delayMs?: number;
-  /** Compared with the median of all regions. */
+  /** How far the region's clock is ahead of the median of the regions' clocks, in ms. Present only if most of these clocks respond. */
   readonly leadMs?: number;
 }
 
@@ -472,31 +499,31 @@ export interface ClocksJson {
   readonly dataCentre: string;
   readonly region: string | null;
   readonly now: number;
-  /** The resolution of the stamps. */
+  /** The resolution of the clock, in ms. Timestamps are rounded down to a multiple of it. */
   readonly tick_ms: number;
   readonly precision: number;
-  /** 3 if the clock is not synchronised, else 0. */
+  /** NTP's leap indicator. It is 3 if the clock is not synchronised, and otherwise 0. */
   readonly leap: number;
   readonly leap_policy: string;
   readonly stratum: number;
   readonly root_delay_ms: number;
   readonly root_dispersion_ms: number;
-  /** The greatest possible error of a stamp. */
+  /** The largest amount by which a timestamp of this clock can differ from UTC, in ms. */
   readonly radius_ms: number;
-  /** The part of the error that is not measured. */
+  /** The part of `radius_ms` that Synod assumes without measuring it, because Cloudflare publishes no error bound for its clocks. */
   readonly assumed_error_ms: number;
-  /** The shortest polling interval. */
+  /** The shortest interval at which a client should ask for the time, in seconds. */
   readonly min_interval_s: number;
-  /** UTC minus the gateway's clock. Null without a majority. */
+  /** UTC minus the clock of the Worker that served this request, according to most regions' clocks. The difference lies between `low_ms` and `high_ms`. Null if no majority of the clocks agrees. */
   readonly agreed: {
     readonly low_ms: number;
     readonly high_ms: number;
     readonly offset_ms: number;
     readonly radius_ms: number;
   } | null;
-  /** Why there is no majority. */
+  /** The reason why no majority of the regions' clocks agrees. Present if `agreed` is null. */
   readonly refusal?: string;
-  /** Whether the clock agrees with the majority. Null without one. */
+  /** Whether this clock agrees with the majority of the regions' clocks. Null if no majority of them agrees. */
   readonly truechimer: boolean | null;
   readonly regions: readonly (
     | {
@@ -511,7 +538,7 @@ export interface ClocksJson {
         readonly delay_ms: number;
         readonly error_bound_ms: number;
         readonly rounds: number;
-        /** Whether the clock agrees with the majority. Null without one. */
+        /** Whether this clock agrees with the majority of the regions' clocks. Null if no majority of them agrees. */
         readonly truechimer: boolean | null;
       }
     | {
@@ -528,133 +555,146 @@ export interface CurrentTokenJson {
   readonly expires: number | null;
   /** The IP addresses and CIDR ranges from which the token works. An empty list allows all addresses. */
   readonly addresses: readonly string[];
-  /** The requests per second that the token may make, counted separately in each instance of the Worker. */
+  /** The number of requests per second that the token may make. Each running copy of Synod's Worker counts separately, so the total can be higher. */
   readonly rate: number | null;
   /** The largest request body that the token may send, in bytes. */
   readonly maxBytes: number | null;
-  /** It may do everything, and has no rules. */
+  /** True for the root token, which may do everything and has no rules. */
   readonly root: boolean;
-  /** This server asks for no token. */
+  /** True if this server accepts requests without a token. */
   readonly open: boolean;
-  /** The identity in the JWT for which it was exchanged. */
+  /** If the secret was issued in exchange for a JWT, the user or program that the JWT identified. Otherwise null. */
   readonly subject: string | null;
-  /** The revision that last changed it, or 0 for root. */
+  /** The revision at which the token last changed, or 0 for the root token. */
   readonly revision: number;
 }
 
 export interface DecisionJson {
+  /** The decision's id. */
   readonly id: string;
+  /** The chosen value. */
   readonly value: string;
-  /** Present if `value` is base64 instead of text. */
+  /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
-  /** How this gateway learned the value. */
+  /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. The field is only for diagnosis, and can differ between two responses for the same decision. */
   readonly ballot: {
     readonly round: number;
     readonly proposer: string;
   };
+  /** The regions whose votes for the value Synod has seen. They are at least a majority of the regions. */
   readonly acceptors: readonly string[];
-  /** After a proposal: whether this very proposal was chosen. */
+  /** True if your own proposal was chosen. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal. */
   readonly yours?: boolean;
 }
 
 export interface ElectedJson {
   readonly name: string;
-  /** Present if `name` is base64 instead of text. */
+  /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */
   readonly nameEncoding?: "base64";
-  /** The fencing token. It grows from one holder to the next. */
+  /** The fencing token, a number that is higher for each later holder or leader. Send it in `If-Lock` or `If-Election` to guard a write. */
   readonly token: number;
-  /** In seconds. */
+  /** The time to live in seconds, which starts again with each renewal. */
   readonly ttl: number;
+  /** The value that the candidate publishes while it is the leader. */
   readonly value: string;
-  /** Present if `value` is base64 instead of text. */
+  /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
 }
 
 export interface ElectionPageJson {
   readonly elections: readonly {
     readonly name: string;
-    /** Present if `name` is base64 instead of text. */
+    /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */
     readonly nameEncoding?: "base64";
     readonly leader: {
-      /** The fencing token. It grows from one holder to the next. */
+      /** The fencing token, a number that is higher for each later holder or leader. Send it in `If-Lock` or `If-Election` to guard a write. */
       readonly token: number;
-      /** In seconds. */
+      /** The time to live in seconds, which starts again with each renewal. */
       readonly ttl: number;
+      /** The value that the candidate publishes while it is the leader. */
       readonly value: string;
-      /** Present if `value` is base64 instead of text. */
+      /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
       readonly encoding?: "base64";
+      /** The revision that last changed the candidate's entry, for example by publishing a new value. */
       readonly modRevision: number;
-      /** The name from the header `Synod-Owner`. */
+      /** The name that the candidate gave itself in the header `Synod-Owner`, if it sent one. */
       readonly owner?: string;
-      /** When the holder or leader became the first, or a waiter began to wait, in ms since 1970. */
+      /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time. */
       readonly since?: number;
-      /** Seconds until the entry expires without a renewal. */
+      /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time. */
       readonly remaining?: number;
     };
-    /** The number of entries that wait behind it. */
+    /** The number of clients that are waiting to become the holder or leader. */
     readonly waiting: number;
   }[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
 }
 
 export interface EntryJson {
   readonly key: string;
-  /** Present if `key` is base64 instead of text. */
+  /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
   readonly keyEncoding?: "base64";
-  /** Missing with `keysOnly`. */
+  /** The key's value. It is absent if the request has `keysOnly`. */
   readonly value?: string;
-  /** Present if `value` is base64 instead of text. */
+  /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
-  /** Of the value in bytes, in `GET /kv` with `keysOnly`. */
+  /** The size of the value in bytes. It is present only in the response to `GET /kv` with `keysOnly=true`. */
   readonly size?: number;
+  /** The revision that created the key. */
   readonly createRevision: number;
   /** The revision that last changed the key. */
   readonly modRevision: number;
-  /** The number of writes since the key was created. */
+  /** The number of writes to the key, counting the write that created it. */
   readonly version: number;
+  /** The id of the lease to which the key is attached, if it has one. */
   readonly lease?: string;
 }
 
 export interface FlagsPageJson {
   readonly keys: readonly {
     readonly key: string;
-    /** Present if `key` is base64 instead of text. */
+    /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
     readonly keyEncoding?: "base64";
     /** A decimal number from 1 to 2^64 - 1. */
     readonly flags: string;
   }[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
 }
 
 export interface InstanceJson {
   readonly instance: string;
-  /** Missing for the instances of this API. */
+  /** The node (host) on which the instance was registered through Consul's API. Missing for the default node, `synod`. */
   readonly node?: string;
-  /** An IP address or a host name. An instance from Consul's API can have other text. */
+  /** The IP address or host name of the instance. If the instance was registered through Consul's API, the address can be any text. */
   readonly address: string;
   readonly port: number;
   readonly protocol: "tcp" | "udp";
   readonly tags: readonly string[];
+  /** The names and values that were registered as the instance's metadata. */
   readonly meta: Readonly<Record<string, string>>;
+  /** The instance's weight in lookups with the order `weighted`, while its status is `passing` and while it is `warning`. */
   readonly weights: {
     readonly passing: number;
     readonly warning: number;
   };
-  /** In seconds. */
+  /** The instance expires if it is not renewed for this many seconds. Missing if the instance needs no renewals. */
   readonly ttl?: number;
   readonly region: string;
   readonly status: CheckStatusJson;
-  /** It missed its renewal together with many others, and is kept for now. */
+  /** True if the instance has missed its renewal at the same time as most instances of its region. The cause may be a network fault, so Synod keeps the instance for a while, although it may be dead. */
   readonly suspect: boolean;
   readonly checks: readonly CheckJson[];
+  /** The health checks of the instance's node (host), if it has any. The instance's `status` is the worst status in `checks` and `nodeChecks`. */
   readonly nodeChecks?: readonly CheckJson[];
+  /** The revision at which the instance was registered. */
   readonly createRevision: number;
+  /** The revision at which the instance's registration last changed. */
   readonly modRevision: number;
 }
 
@@ -663,7 +703,7 @@ export type InstanceResultJson =
       readonly service: string;
       readonly instance: string;
       readonly status: 200 | 201;
-      /** The revision that was read or written. */
+      /** The revision at which Synod read the data or applied the write. */
       readonly revision: number;
       readonly renewed: boolean;
     }
@@ -671,7 +711,7 @@ export type InstanceResultJson =
       readonly service: string;
       readonly instance: string;
       readonly status: 200;
-      /** In seconds. */
+      /** A duration in seconds. */
       readonly ttl: number;
     }
   | {
@@ -679,7 +719,7 @@ export type InstanceResultJson =
       readonly instance: string;
       readonly status: 200;
       readonly deleted: boolean;
-      /** The revision that was read or written. */
+      /** The revision at which Synod read the data or applied the write. */
       readonly revision: number;
     }
   | {
@@ -696,274 +736,313 @@ export interface InstanceResultsJson {
 }
 
 export interface JobJson {
+  /** The job's id, such as `encode:812-0`. */
   readonly id: string;
+  /** The name of the job's queue. */
   readonly queue: string;
+  /** The current state of the job. */
   readonly state: JobStateJson;
-  /** Why it waits. */
+  /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
   readonly waiting?: WaitingJson;
+  /** The `key` with which the job was added. Absent if the job has no key, or if a later job has taken the key. */
   readonly key?: string;
+  /** The `group` with which the job was added. */
   readonly group?: string;
-  /** The run that added the job. */
+  /** If the job belongs to a run of a workflow, the id of that run. */
   readonly run?: string;
+  /** If the job belongs to a run of a workflow, the name of the step that added the job. */
   readonly step?: string;
+  /** If the job belongs to a run of a workflow, the job's number within its step, counted from 0. */
   readonly index?: number;
+  /** The job's priority, from 0 to 9. Jobs with a higher priority start first. */
   readonly priority: number;
-  /** The attempts that have begun. */
+  /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker returns the job to the queue. Retrying a dead or cancelled job resets the number to 0. */
   readonly attempts: number;
-  /** While it runs: the fencing token of the attempt. */
+  /** A number that identifies the running attempt, and grows with each attempt (a fencing token). Present only while a worker has the job. */
   readonly token?: number;
+  /** The name of the worker that has the job, or null if that worker gave no name. Present only while a worker has the job. */
   readonly worker?: string | null;
-  /** Any JSON. */
+  /** The data with which the job was added. */
   readonly data: unknown;
+  /** The progress that a worker last reported for the job, from 0 to 1. */
   readonly progress?: number;
-  /** Any JSON. */
+  /** The JSON value that a worker last saved with its progress. The next attempt gets this value, so that it can continue from there. */
   readonly checkpoint?: unknown;
-  /** Any JSON. */
+  /** The result that the worker reported when it finished the job. */
   readonly result?: unknown;
+  /** The job's last 5 errors, oldest first. Each error has the number of its `attempt`, a `message`, and the time `at` in milliseconds since 1970. */
   readonly errors?: readonly {
     readonly attempt: number;
-    /** In ms since 1970. */
+    /** A time in milliseconds since 1970. */
     readonly at: number;
     readonly message: string;
   }[];
-  /** In ms since 1970. */
+  /** When the job was added, in milliseconds since 1970. Retrying a dead or cancelled job sets this field to the time of the retry. */
   readonly createdAt: number;
-  /** In ms since 1970. */
+  /** The earliest time at which the job may start, in milliseconds since 1970. Present if the job was added with a `delay`, or had to pause after a failed attempt. */
   readonly readyAt?: number;
-  /** In ms since 1970. */
+  /** When the job became `done`, `dead` or `cancelled`, in milliseconds since 1970. */
   readonly endedAt?: number;
-  /** The last 10 failed attempts, oldest first, and then the one that runs or has ended the job. */
+  /** The job's last 10 failed attempts, oldest first. They are followed by the attempt that is running or has ended the job, if there is one. */
   readonly history?: readonly JobAttemptJson[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface JobAddedJson {
+  /** The id of the new job. If Synod added no job because another job has the `key`, this is the id of that other job. */
   readonly id: string;
-  /** The waiting job that was cancelled for this one. */
+  /** The id of the waiting job that had the same `key`, and that Synod cancelled because `onConflict` is `replace`. */
   readonly replaced?: string;
-  /** If the queue already had this job. */
+  /** The state of the existing job. Present only if Synod added no job, because the queue already had the same job under this `key`. */
   readonly state?: JobStateJson;
-  /** The fields of the request that the existing job does not follow. */
+  /** Present if the queue already had the same job, but with another value of `delay` or `attempts`. The list names the fields that differ. The existing job keeps its own values. */
   readonly ignored?: readonly ("delay" | "attempts")[];
 }
 
 export interface JobAttemptJson {
-  /** Counts from 1, and from 1 again after a retry of the ended job. */
+  /** The number of the attempt, counted from 1. The numbers start at 1 again when you retry a dead or cancelled job. */
   readonly attempt: number;
+  /** The state of the attempt. It is `cancelled` if the job was cancelled with `force` during this attempt. */
   readonly state: "running" | "done" | "failed" | "cancelled";
-  /** The name that the worker gave in its claim. */
+  /** The name of the worker that ran the attempt. Absent if the worker gave no name. */
   readonly worker?: string;
-  /** Absent if the attempt began before version 0.4.0. */
+  /** When the attempt started, in milliseconds since 1970. */
   readonly startedAt?: number;
-  /** In ms since 1970. */
+  /** When the attempt ended, in milliseconds since 1970. Absent while the attempt is running. */
   readonly endedAt?: number;
-  /** Why the attempt has failed. */
+  /** The error message of a failed attempt. */
   readonly message?: string;
+  /** The stack trace of a failed attempt, if the worker sent one. */
   readonly stack?: string;
 }
 
 export interface JobChangedJson {
+  /** The job's id. */
   readonly id: string;
+  /** The state of the job after the request. */
   readonly state: JobStateJson;
-  /** After a retry: the job keeps the delay that it was added with until then. */
+  /** When the job's `delay` ends, in milliseconds since 1970. Present only if you retry a job that is still waiting for its `delay`, because a retry does not shorten that delay. */
   readonly readyAt?: number;
 }
 
 export interface JobPageJson {
   readonly jobs: readonly {
+    /** The job's id, such as `encode:812-0`. */
     readonly id: string;
+    /** The name of the job's queue. */
     readonly queue: string;
+    /** The current state of the job. */
     readonly state: JobStateJson;
-    /** Why it waits. */
+    /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
     readonly waiting?: WaitingJson;
+    /** The `key` with which the job was added. Absent if the job has no key, or if a later job has taken the key. */
     readonly key?: string;
+    /** The `group` with which the job was added. */
     readonly group?: string;
-    /** The run that added the job. */
+    /** If the job belongs to a run of a workflow, the id of that run. */
     readonly run?: string;
+    /** If the job belongs to a run of a workflow, the name of the step that added the job. */
     readonly step?: string;
+    /** If the job belongs to a run of a workflow, the job's number within its step, counted from 0. */
     readonly index?: number;
+    /** The job's priority, from 0 to 9. Jobs with a higher priority start first. */
     readonly priority: number;
-    /** The attempts that have begun. */
+    /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker returns the job to the queue. Retrying a dead or cancelled job resets the number to 0. */
     readonly attempts: number;
-    /** While it runs: the fencing token of the attempt. */
+    /** A number that identifies the running attempt, and grows with each attempt (a fencing token). Present only while a worker has the job. */
     readonly token?: number;
+    /** The name of the worker that has the job, or null if that worker gave no name. Present only while a worker has the job. */
     readonly worker?: string | null;
-    /** Any JSON. */
+    /** The data with which the job was added. Lists by state leave out data above 1 KiB, so read the job by its id to get such data. */
     readonly data?: unknown;
+    /** The progress that a worker last reported for the job, from 0 to 1. */
     readonly progress?: number;
-    /** Any JSON. */
+    /** The JSON value that a worker last saved with its progress. The next attempt gets this value, so that it can continue from there. */
     readonly checkpoint?: unknown;
-    /** Any JSON. */
+    /** The result that the worker reported when it finished the job. */
     readonly result?: unknown;
+    /** The job's last 5 errors, oldest first. Each error has the number of its `attempt`, a `message`, and the time `at` in milliseconds since 1970. */
     readonly errors?: readonly {
       readonly attempt: number;
-      /** In ms since 1970. */
+      /** A time in milliseconds since 1970. */
       readonly at: number;
       readonly message: string;
     }[];
-    /** In ms since 1970. */
+    /** When the job was added, in milliseconds since 1970. Retrying a dead or cancelled job sets this field to the time of the retry. */
     readonly createdAt: number;
-    /** In ms since 1970. */
+    /** The earliest time at which the job may start, in milliseconds since 1970. Present if the job was added with a `delay`, or had to pause after a failed attempt. */
     readonly readyAt?: number;
-    /** In ms since 1970. */
+    /** When the job became `done`, `dead` or `cancelled`, in milliseconds since 1970. */
     readonly endedAt?: number;
-    /** Instead of large `data`: its size. */
+    /** The size of the job's data, in bytes. Present only if the list leaves out `data`. */
     readonly dataBytes?: number;
   }[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
+/** The state of a job. A `cancelling` job was cancelled, but its worker has not stopped yet. A `dead` job has failed, and gets no further attempt. */
 export type JobStateJson = "waiting" | "running" | "cancelling" | "done" | "dead" | "cancelled";
 
 export interface KeyPageJson {
   readonly keys: readonly EntryJson[];
-  /** With `separator`. Each prefix ends with it. */
+  /** The folders, if the request has a `separator`. A folder's `prefix` is the beginning that its keys share, up to and including the separator. */
   readonly folders?: readonly {
     readonly prefix: string;
-    /** Present if `prefix` is base64 instead of text. */
+    /** Present if `prefix` is encoded in base64. Otherwise `prefix` is plain text. */
     readonly prefixEncoding?: "base64";
   }[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
 }
 
 export interface LeaderJson {
   readonly name: string;
-  /** Present if `name` is base64 instead of text. */
+  /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */
   readonly nameEncoding?: "base64";
-  /** The fencing token. It grows from one holder to the next. */
+  /** The fencing token, a number that is higher for each later holder or leader. Send it in `If-Lock` or `If-Election` to guard a write. */
   readonly token: number;
-  /** In seconds. */
+  /** The time to live in seconds, which starts again with each renewal. */
   readonly ttl: number;
+  /** The value that the candidate publishes while it is the leader. */
   readonly value: string;
-  /** Present if `value` is base64 instead of text. */
+  /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
+  /** The revision that last changed the candidate's entry, for example by publishing a new value. */
   readonly modRevision: number;
-  /** The name from the header `Synod-Owner`. */
+  /** The name that the candidate gave itself in the header `Synod-Owner`, if it sent one. */
   readonly owner?: string;
-  /** When the holder or leader became the first, or a waiter began to wait, in ms since 1970. */
+  /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time. */
   readonly since?: number;
-  /** Seconds until the entry expires without a renewal. */
+  /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time. */
   readonly remaining?: number;
-  /** With `waiting=true`. */
+  /** The other candidates, in the order in which they will become the leader. They are present only if the request has `waiting=true`. */
   readonly waiting?: readonly {
-    /** The fencing token. It grows from one holder to the next. */
+    /** The fencing token, a number that is higher for each later holder or leader. Send it in `If-Lock` or `If-Election` to guard a write. */
     readonly token: number;
-    /** In seconds. */
+    /** The time to live in seconds, which starts again with each renewal. */
     readonly ttl: number;
+    /** The value that the candidate publishes while it is the leader. */
     readonly value: string;
-    /** Present if `value` is base64 instead of text. */
+    /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
     readonly encoding?: "base64";
+    /** The revision that last changed the candidate's entry, for example by publishing a new value. */
     readonly modRevision: number;
-    /** The name from the header `Synod-Owner`. */
+    /** The name that the candidate gave itself in the header `Synod-Owner`, if it sent one. */
     readonly owner?: string;
-    /** When the holder or leader became the first, or a waiter began to wait, in ms since 1970. */
+    /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time. */
     readonly since?: number;
-    /** Seconds until the entry expires without a renewal. */
+    /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time. */
     readonly remaining?: number;
   }[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface LeaderEventJson {
-  /** The fencing token. It grows from one holder to the next. */
+  /** The fencing token, a number that is higher for each later holder or leader. Send it in `If-Lock` or `If-Election` to guard a write. */
   readonly token: number;
-  /** In seconds. */
+  /** The time to live in seconds, which starts again with each renewal. */
   readonly ttl: number;
+  /** The value that the candidate publishes while it is the leader. */
   readonly value: string;
-  /** Present if `value` is base64 instead of text. */
+  /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
+  /** The revision that last changed the candidate's entry, for example by publishing a new value. */
   readonly modRevision: number;
 }
 
 export interface LeaseJson {
   readonly id: string;
-  /** In seconds. */
+  /** The time to live in seconds, which starts again with each renewal. */
   readonly ttl: number;
-  /** In seconds, by the acceptors' clocks. */
+  /** The seconds until the lease expires, unless it is renewed. */
   readonly remaining: number;
+  /** Up to 10,000 of the keys that are attached to the lease. They are present only if the request has `keys=true`. */
   readonly keys?: readonly {
     readonly key: string;
-    /** Present if `key` is base64 instead of text. */
+    /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
     readonly keyEncoding?: "base64";
   }[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface LeaseGrantedJson {
   readonly id: string;
-  /** In seconds. */
+  /** The time to live in seconds, which starts again with each renewal. */
   readonly ttl: number;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface LeasePageJson {
   readonly leases: readonly {
     readonly id: string;
-    /** In seconds. */
+    /** The time to live in seconds, which starts again with each renewal. */
     readonly ttl: number;
-    /** In seconds, by the acceptors' clocks. */
+    /** The seconds until the lease expires, unless it is renewed. */
     readonly remaining: number;
   }[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface LeaseRevokedJson {
   readonly id: string;
   readonly revoked: true;
+  /** The number of keys that were deleted with the lease, at most 10,000. If the lease had more keys, Synod deletes the rest within seconds. */
   readonly deletedKeys: number;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface LimitPageJson {
   readonly limits: readonly {
+    /** The name of the rate limit. */
     readonly name: string;
-    /** That of the last allowed call, like `per`. */
+    /** The maximum number of permits in any interval of `per` seconds, as the last allowed call specified it. */
     readonly limit: number;
-    /** In seconds. */
+    /** The length of the interval in seconds, as the last allowed call specified it. */
     readonly per: number;
+    /** True if at least one permit is available. */
     readonly allowed: boolean;
-    /** The permits that are left. */
+    /** The number of permits that are still available. */
     readonly remaining: number;
-    /** Seconds until `cost` permits are available, rounded up. 0 if the call is allowed. */
+    /** The time in seconds until a permit is available, rounded up. It is 0 if one is available now. */
     readonly retryAfter: number;
-    /** The same time in ms. */
+    /** The same time as `retryAfter`, but in milliseconds. */
     readonly retryAfterMs: number;
-    /** The ms until all permits are available. */
+    /** The time in milliseconds until all permits are available again, if no further call takes any. */
     readonly resetAfterMs: number;
   }[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
 }
 
 export type LimitResultJson =
   | {
       readonly status: 200;
+      /** True if as many permits as the call's `cost` were available. A `POST` request has then taken them. A `GET` request takes no permits. */
       readonly allowed: boolean;
-      /** The permits that are left. */
+      /** The number of permits that are still available. */
       readonly remaining: number;
-      /** Seconds until `cost` permits are available, rounded up. 0 if the call is allowed. */
+      /** The time in seconds until as many permits as the call's `cost` are available, rounded up. It is 0 if the call is allowed. */
       readonly retryAfter: number;
-      /** The same time in ms. */
+      /** The same time as `retryAfter`, but in milliseconds. */
       readonly retryAfterMs: number;
-      /** The ms until all permits are available. */
+      /** The time in milliseconds until all permits are available again, if no further call takes any. */
       readonly resetAfterMs: number;
-      /** With `reserve`: the permits that were taken besides `cost`. */
+      /** The number of extra permits that the call took besides its `cost`. Present only if the request has `reserve`, and got at least one extra permit. */
       readonly reserved?: number;
-      /** They may be handed out for this many ms after the request was first sent. */
+      /** How long your client may use the permits in `reserved`, in milliseconds. Count from the moment at which the client first sent the request. */
       readonly reservedMs?: number;
     }
   | {
@@ -972,72 +1051,87 @@ export type LimitResultJson =
     };
 
 export interface LimitStandingJson {
+  /** True if as many permits as the call's `cost` were available. A `POST` request has then taken them. A `GET` request takes no permits. */
   readonly allowed: boolean;
-  /** The permits that are left. */
+  /** The number of permits that are still available. */
   readonly remaining: number;
-  /** Seconds until `cost` permits are available, rounded up. 0 if the call is allowed. */
+  /** The time in seconds until as many permits as the call's `cost` are available, rounded up. It is 0 if the call is allowed. */
   readonly retryAfter: number;
-  /** The same time in ms. */
+  /** The same time as `retryAfter`, but in milliseconds. */
   readonly retryAfterMs: number;
-  /** The ms until all permits are available. */
+  /** The time in milliseconds until all permits are available again, if no further call takes any. */
   readonly resetAfterMs: number;
 }
 
 export interface LimitTakenJson {
+  /** True if as many permits as the call's `cost` were available. A `POST` request has then taken them. A `GET` request takes no permits. */
   readonly allowed: boolean;
-  /** The permits that are left. */
+  /** The number of permits that are still available. */
   readonly remaining: number;
-  /** Seconds until `cost` permits are available, rounded up. 0 if the call is allowed. */
+  /** The time in seconds until as many permits as the call's `cost` are available, rounded up. It is 0 if the call is allowed. */
   readonly retryAfter: number;
-  /** The same time in ms. */
+  /** The same time as `retryAfter`, but in milliseconds. */
   readonly retryAfterMs: number;
-  /** The ms until all permits are available. */
+  /** The time in milliseconds until all permits are available again, if no further call takes any. */
   readonly resetAfterMs: number;
-  /** With `reserve`: the permits that were taken besides `cost`. */
+  /** The number of extra permits that the call took besides its `cost`. Present only if the request has `reserve`, and got at least one extra permit. */
   readonly reserved?: number;
-  /** They may be handed out for this many ms after the request was first sent. */
+  /** How long your client may use the permits in `reserved`, in milliseconds. Count from the moment at which the client first sent the request. */
   readonly reservedMs?: number;
 }
 
 export interface ListedQueueJson {
+  /** The name of the queue. */
   readonly queue: string;
-  /** In seconds. */
+  /** An attempt fails if its worker does not renew its lease for this many seconds. */
   readonly lease: number;
+  /** The longest time that one attempt may run, in seconds. Null means no limit. */
   readonly timeout: number | null;
+  /** The number of failed attempts after which a job is dead, and is not tried again. */
   readonly attempts: number;
+  /** How long a job pauses after a failed attempt. The first pause is `delay` seconds. Each further pause is `factor` times as long, up to `max` seconds. Synod shortens each pause by a random fraction between 0 and `jitter`. */
   readonly backoff: {
-    /** In seconds. */
+    /** A duration in seconds. */
     readonly delay: number;
     readonly factor: number;
-    /** In seconds. */
+    /** A duration in seconds. */
     readonly max: number;
     readonly jitter: number;
   };
+  /** The maximum number of jobs that run at the same time, over all workers. Null means no limit. */
   readonly concurrency: number | null;
+  /** The maximum number of jobs of one group that run at the same time. Null means no limit. */
   readonly perGroup: number | null;
-  /** Absent before version 0.4.0. */
+  /** If true, the later jobs of a group wait while an earlier job of that group pauses after a failed attempt. This setting has an effect only if `perGroup` is 1. */
   readonly ordered?: boolean;
+  /** In the whole queue, at most `jobs` attempts start in any period of `per` seconds. Null means no limit. */
   readonly rate: {
     readonly jobs: number;
-    /** In seconds. */
+    /** A duration in seconds. */
     readonly per: number;
   } | null;
+  /** In each group, at most `jobs` attempts start in any period of `per` seconds. Null means no limit. */
   readonly ratePerGroup: {
     readonly jobs: number;
-    /** In seconds. */
+    /** A duration in seconds. */
     readonly per: number;
   } | null;
-  /** In seconds. */
+  /** A job becomes `dead` if its first attempt has not started this many seconds after the job became ready to start. */
   readonly startWithin: number;
+  /** Present if Synod sends the queue's jobs to a URL. `timeout` is the time in seconds that the URL has to respond. Synod hides secret values, so `headerNames` has only the names of the headers, and `secrets` has only the number of signing secrets. */
   readonly push?: {
+    /** The URL that receives each job in a POST request. */
     readonly url: string;
+    /** The names of the headers that Synod adds to each request. Synod never shows their values. */
     readonly headerNames: readonly string[];
-    /** In seconds. */
+    /** The time in seconds that the URL has to respond. */
     readonly timeout: number;
-    /** How many secrets sign each push. Absent: none. */
+    /** The number of secrets with which Synod signs each request. Absent if Synod does not sign the requests. */
     readonly secrets?: number;
   };
+  /** True if the queue is paused, so that no further job starts. */
   readonly paused: boolean;
+  /** The number of the queue's jobs in each state. */
   readonly jobs: {
     readonly waiting: number;
     readonly running: number;
@@ -1045,241 +1139,253 @@ export interface ListedQueueJson {
     readonly dead: number;
     readonly cancelled: number;
   };
-  /** Why it waits. */
+  /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
   readonly waiting?: WaitingJson;
-  /** The data, large checkpoints and long errors of waiting, running and dead jobs. */
+  /** The total size of the queue's waiting, running and dead jobs, in bytes. The size includes their data, checkpoints above 1 KiB, and error messages above 256 bytes. */
   readonly bytes: number;
-  /** With `throughput=true`. */
+  /** How many jobs were added, done and dead, and how many attempts failed. Present only if the HTTP request has `throughput=true`. */
   readonly throughput?: ThroughputJson;
-  /** Where a Worker has a handler for the queue: the export `Jobs`, or a service binding. */
+  /** Present if a handler in a Cloudflare Worker runs the queue's jobs. The value is `Jobs` if the handler is in the same Worker as Synod. Otherwise it is the name of the service binding to the handler's Worker. */
   readonly handler?: string;
-  /** While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal. */
+  /** Present while the queue's push URL refuses jobs, for example with the status 429. Synod sends no job before the time `until`, in milliseconds since 1970. `message` describes the last refusal. */
   readonly pushBackoff?: {
     readonly until: number;
     readonly message: string;
   };
-  /** Bulk changes that are not finished, in their order. */
+  /** The requests to retry or delete many jobs that Synod has not finished yet, oldest first. `state` says which jobs a request affects, and is `all` if the whole queue is being deleted. */
   readonly pending: readonly {
     readonly action: "retry" | "delete";
     readonly state: "waiting" | "running" | "done" | "dead" | "cancelled" | "all";
   }[];
-  /** Since when the oldest ready job has waited, in ms since 1970. */
+  /** When the longest-waiting job became ready to start, in milliseconds since 1970. Null if no job is ready. If this time is long ago, the queue may have too few workers. A list of queues has this field only if the HTTP request has `ages=true`. */
   readonly oldestReadyAt?: number | null;
 }
 
 export interface LockJson {
   readonly name: string;
-  /** Present if `name` is base64 instead of text. */
+  /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */
   readonly nameEncoding?: "base64";
+  /** The client that holds the lock, or null if the lock is free. */
   readonly holder: LockEntryJson | null;
+  /** The waiting clients, in the order in which they will get the lock. */
   readonly waiting: readonly LockEntryJson[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface LockEntryJson {
-  /** The fencing token. It grows from one holder to the next. */
+  /** The fencing token, a number that is higher for each later holder or leader. Send it in `If-Lock` or `If-Election` to guard a write. */
   readonly token: number;
+  /** The name that the client gave itself, or null if it gave none. */
   readonly owner: string | null;
-  /** In seconds. */
+  /** The time to live in seconds, which starts again with each renewal. */
   readonly ttl: number;
-  /** When the holder or leader became the first, or a waiter began to wait, in ms since 1970. */
+  /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time. */
   readonly since?: number;
-  /** Seconds until the entry expires without a renewal. */
+  /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time. */
   readonly remaining?: number;
 }
 
 export interface LockPageJson {
   readonly locks: readonly {
     readonly name: string;
-    /** Present if `name` is base64 instead of text. */
+    /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */
     readonly nameEncoding?: "base64";
     readonly holder: LockEntryJson;
-    /** The number of entries that wait behind it. */
+    /** The number of clients that are waiting to become the holder or leader. */
     readonly waiting: number;
   }[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
 }
 
 export interface LockTakenJson {
   readonly name: string;
-  /** Present if `name` is base64 instead of text. */
+  /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */
   readonly nameEncoding?: "base64";
-  /** The fencing token. It grows from one holder to the next. */
+  /** The fencing token, a number that is higher for each later holder or leader. Send it in `If-Lock` or `If-Election` to guard a write. */
   readonly token: number;
-  /** In seconds. */
+  /** The time to live in seconds, which starts again with each renewal. */
   readonly ttl: number;
+  /** The name that the client gave itself, or null if it gave none. */
   readonly owner: string | null;
 }
 
 export interface LookupJson {
   readonly service: string;
   readonly instances: readonly InstanceJson[];
-  /** The revision that last changed what this response depends on. */
+  /** The revision of the last change that can have affected this response. To wait for the next change of a service, send a lookup's `index` with the next lookup. */
   readonly index: number;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
-  /** There are further instances. */
+  /** True if further instances match, but did not fit into the response. */
   readonly more: boolean;
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor?: string | null;
-  /** The age of this local response is unknown or above 30 s. */
+  /** Present if a lookup with `consistency=local` has returned data that may be more than 30 s out of date. */
   readonly stale?: true;
 }
 
 export interface MoveJson {
   readonly prefix: string;
-  /** Present if `prefix` is base64 instead of text. */
+  /** Present if `prefix` is encoded in base64. Otherwise `prefix` is plain text. */
   readonly prefixEncoding?: "base64";
   /** The namespace to which the keys move. */
   readonly to: string;
-  /** `copying`: writes go on. `frozen`: they get `prefix-frozen`. `moved`: they get `prefix-moved`. */
+  /** The stage of the move. In the state `copying`, writes to the prefix still succeed. In the state `frozen` they fail with `prefix-frozen`, and in the state `moved` with `prefix-moved`. */
   readonly state: "copying" | "frozen" | "moved";
-  /** The revision that gave the move this state. */
+  /** The revision at which the move entered its present `state`. */
   readonly revision: number;
 }
 
 export interface MoveListJson {
   readonly moves: readonly MoveJson[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface MovedKeysDeletedJson {
   readonly deleted: number;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
 }
 
 export interface NeedJson {
-  /** The namespace. */
+  /** The namespace in which the permission is needed. */
   readonly ns: string;
-  /** The kind of resource, or `leases`, `namespace` or `everything`. */
+  /** The kind of resource, as in a rule of an API token, such as `keys` or `locks`. The field can also have the special values `leases`, `namespace` and `everything`, which the description of `may` explains. */
   readonly on: string;
-  /** The verb, or for those three `own`, `use` or `root`. */
+  /** The action that must be allowed, such as `read` or `write`. There are three special values. `own` (on `leases`) means that the API token must own the lease in `name`. `use` (on `namespace`) means that the token needs at least one rule for the namespace. `root` (on `everything`) means that only the root token is allowed. */
   readonly may: string;
-  /** One resource. Without `name`, `prefix`, `from` and `anyName`: all. */
+  /** The name of the one resource for which the permission is needed, such as a key. If `name`, `prefix`, `from` and `anyName` are all absent, the permission is needed for all resources of the kind in `on`. */
   readonly name?: string;
-  /** All names with this prefix. */
+  /** The permission is needed for all names that begin with this prefix. */
   readonly prefix?: string;
-  /** The first name of a range. */
+  /** The permission is needed for a range of names, which begins with this name. */
   readonly from?: string;
-  /** The first name after that range, if there is one. */
+  /** The end of the range that begins at `from`. This name itself is not in the range. The field is absent if the range has no end. */
   readonly until?: string;
-  /** A rule for any name is enough. */
+  /** True if the API token needs the permission for at least one name, no matter which. */
   readonly anyName?: boolean;
 }
 
 export interface NewJobJson {
-  /** Any JSON. */
+  /** The data that the worker gets with the job, as any JSON value of up to 64 KiB. */
   readonly data?: unknown;
-  /** Prevents duplicates: only one job of a queue, or one run of a workflow, has this key at a time. */
+  /** A name that prevents duplicates, such as `invoice-7`. Only one job of a queue, or one run of a workflow, can have the same key at a time. */
   readonly key?: string;
-  /** Applies if another job has the `key`. With `keep`, no job is added. With `replace`, the new job takes the key, and the other job is cancelled if it is waiting. By default `"keep"`. */
+  /** What happens if another job already has the `key`. With `keep`, Synod adds no job. With `replace`, Synod adds the new job and gives it the key. `replace` also cancels the other job if that job is waiting. By default `"keep"`. */
   readonly onConflict?: "keep" | "replace";
-  /** The name of a group, such as a customer. Groups with ready jobs take turns, so that no group holds up the others. */
+  /** A name for a set of jobs, such as the jobs of one customer. The groups of a queue take turns to start a job, so a group with many jobs does not hold up the others. */
   readonly group?: string;
   /** Jobs with a higher priority start first. The range is 0 to 9. By default `5`. */
   readonly priority?: number;
   /** The time in whole seconds before the job may start. By default `0`. */
   readonly delay?: number;
-  /** The maximum number of attempts for a job. By default the setting of the job's queue. */
+  /** The number of failed attempts after which the job is dead, and is not tried again. By default the queue's setting `attempts`. */
   readonly attempts?: number;
 }
 
 export interface PartJson {
+  /** The number of this entry in the step's list of jobs, counted from 0. */
   readonly index: number;
+  /** The state of the job. `open` means waiting or running. `failed` means that the job is dead, or that you cancelled or deleted it. `cancelled` means that Synod cancelled the job because its run failed or was cancelled. */
   readonly state?: "open" | "done" | "failed" | "cancelled";
+  /** The job's id. */
   readonly job?: string;
-  /** Any JSON. */
+  /** The job's result. Present only in the state `done`. */
   readonly result?: unknown;
+  /** Why the job has failed. */
   readonly error?: string;
-  /** Instead of the other fields: the earlier part with the same key. */
+  /** Present if this element has no job of its own, because an earlier element has the same value in the field that the step's `key` names. `sameAs` is the `index` of that earlier element, whose entry has the state and the result. */
   readonly sameAs?: number;
 }
 
 export interface PartPageJson {
+  /** The state of the step. A `pending` step has not started yet. */
   readonly state: "pending" | "running" | "done" | "failed" | "cancelled";
-  /** Why it waits. */
+  /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
   readonly waiting?: WaitingJson;
-  /** The step is done without having run. */
+  /** Present if the step was skipped, for example because of its `if`. A skipped step has the state `done` and the result `null`. */
   readonly skipped?: true;
+  /** For a step with `queue`, how many of its jobs are `open` (waiting or running), are `done`, or have `failed`. */
   readonly jobs?: {
     readonly open: number;
     readonly done: number;
     readonly failed: number;
   };
-  /** The end of its wait, in ms since 1970. */
+  /** When the step stops waiting, in milliseconds since 1970. A step with `sleep` or `until` is then done. A step with `event` then fails, unless the event has arrived. */
   readonly until?: number;
+  /** Why the step has failed. Present only in the state `failed`. */
   readonly error?: string;
-  /** Any JSON. */
+  /** The result of the step, once it is done. For a step with `each`, this is the list of its jobs' results. */
   readonly result?: unknown;
-  /** Instead of a result that is too large. */
+  /** Present if the step is done, but its `result` is too large for this response. Read the results of the step's jobs with `run.parts(step)` or `GET /runs/{id}/steps/{step}`. */
   readonly omitted?: true;
+  /** The step's jobs. For a step with `each`, they are in the order of the list's elements. */
   readonly parts: readonly PartJson[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface ProblemJson {
-  /** `urn:synod:problem:` and the code. */
+  /** The error's `code` as a URI, such as `urn:synod:problem:lock-held`. */
   readonly type: string;
-  /** The same for all problems with this code. */
+  /** A short description of the error. All errors with the same `code` have the same title. */
   readonly title: string;
-  /** The HTTP status. */
+  /** The HTTP status of the error. */
   readonly status: number;
-  /** Text for people, which can change. */
+  /** An explanation of this particular error for people. Its wording can change between releases. */
   readonly detail: string;
-  /** What programs should look at. */
+  /** The name of the error, such as `lock-held`. Programs should test this field. */
   readonly code: ProblemCodeJson;
-  /** The same request can succeed later. */
+  /** True if the same request can succeed when you retry it later. */
   readonly retryable: boolean;
-  /** Whether a write took effect. */
+  /** Whether the write took effect despite the error. `unknown` means that it may have taken effect, or may still do so. */
   readonly outcome?: "not-applied" | "applied" | "unknown";
-  /** `forbidden`: the permission that the API token lacks. */
+  /** For the error `forbidden`, the permission that the API token lacks. */
   readonly missing?: NeedJson;
-  /** `body-too-large`: the limit of the API token, if that was exceeded. */
+  /** For the error `body-too-large`, the largest body that the API token may send, in bytes. The field is present only if the body exceeded this limit of the token. */
   readonly maxBytes?: number;
-  /** `precondition-failed`: that of the key, if it exists. */
+  /** For the error `precondition-failed`, the revision that last changed the key or other resource. The field is absent or null if the resource does not exist. */
   readonly modRevision?: number | null;
-  /** `revision-compacted`: where the history begins. */
+  /** For the error `revision-compacted`, the oldest revision that you can still read. */
   readonly compactedRevision?: number;
-  /** `out-of-order`: the next sequence number. */
+  /** For the error `out-of-order`, the number that Synod expects in the header `Synod-Sequence` of the session's next write. */
   readonly expected?: number;
-  /** `lock-held`, `not-elected`: the holder's fencing token. */
+  /** For the errors `lock-held` and `not-elected`, the fencing token of the current holder or leader. */
   readonly token?: number;
-  /** `lock-held`: the holder's name. */
+  /** For the error `lock-held`, the name of the current holder. The field is null if the holder gave no name, or if your API token may not read the lock. */
   readonly owner?: string | null;
-  /** `lock-lost` of a waiter with an idempotency key: true if its entry was removed, false if it may have expired. */
+  /** For the error `lock-lost`, why a waiting request lost its entry in the wait list. True means that a client deleted the entry. False means that the entry may have expired. The field is present only if the request had an `Idempotency-Key`. */
   readonly removed?: boolean;
-  /** `not-elected`: the leader's value. */
+  /** For the error `not-elected`, the value that the current leader has published. The field is absent if your API token may not read the election. */
   readonly value?: string;
-  /** Present if `value` is base64 instead of text. */
+  /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
   readonly encoding?: "base64";
-  /** `job-key-reused`, `run-key-reused`: the job or run that has the key. `schedule-overlap`: the one that has not ended. */
+  /** For the errors `job-key-reused` and `run-key-reused`, the id of the job or run that already has the key. For the error `schedule-overlap`, the id of the schedule's previous job or run, which has not ended yet. */
   readonly id?: string;
-  /** `run-conflict`: the state of the run. */
+  /** For the error `run-conflict`, the current state of the workflow's run. */
   readonly state?: string;
-  /** The revision that was read or written. */
+  /** For the error `result-forgotten`, the revision of the transaction. For an error such as `instance-not-found`, the revision at which Synod looked for the resource. */
   readonly revision?: number;
-  /** `result-forgotten`: whether the comparisons held. */
+  /** For the error `result-forgotten`, true if the transaction executed its `then` operations, and false if it executed its `else` operations. */
   readonly succeeded?: boolean;
-  /** `prefix-moved`: the namespace that has the keys now. */
+  /** For the error `prefix-moved`, the namespace to which the keys have moved. */
   readonly to?: string;
-  /** `out-of-bounds`, `not-an-integer`, `counter-overflow`: the key of the counter that could not be changed. */
+  /** For the errors `out-of-bounds`, `not-an-integer` and `counter-overflow`, the key of the counter that could not be changed. */
   readonly key?: string;
-  /** Present if `key` is base64 instead of text. */
+  /** Present if `key` is encoded in base64. Otherwise `key` is plain text. */
   readonly keyEncoding?: "base64";
-  /** `out-of-bounds`, `counter-overflow`: the counter's unchanged value. */
+  /** For the errors `out-of-bounds` and `counter-overflow`, the current value of the counter, which the request has not changed. */
   readonly current?: number;
-  /** `clock-unsynchronised`: 3, as in NTP. */
+  /** For the error `clock-unsynchronised`, this field is always 3. That is the leap indicator with which an NTP server says that its clock is not synchronised. */
   readonly leap?: number;
 }
 
@@ -1378,55 +1484,68 @@ export interface PushJson {
   readonly url: string;
   /** Headers that Synod adds to each request. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** The names of stored headers that keep their values in this update. If you change the URL, send the headers again. */
+  /** The names of the stored headers that you want to keep without sending their values again. Reading the queue returns this list. If you change the URL, Synod keeps no stored header, so send `headers` instead. */
   readonly headerNames?: readonly string[];
-  /** The secret that signs each request (Standard Webhooks): `whsec_` followed by a key in base64. With a list, a request has one signature for each secret. */
+  /** The secret with which Synod signs each request, in the format of Standard Webhooks. A secret is `whsec_` followed by 24 to 64 random bytes in base64. With a list of secrets, each request has one signature for each secret. With null, Synod stops signing. */
   readonly secret?: string | readonly string[] | null;
-  /** The number of stored secrets, as a read of the queue shows it. Sending the number back keeps those secrets if the URL is unchanged. */
+  /** The number of stored secrets. Reading the queue returns this number instead of `secret`. Send the number back to keep the stored secrets. If you change the URL, send `secret` instead. */
   readonly secrets?: number;
   /** The time in seconds that the URL has to respond, up to 600. By default `60`. */
   readonly timeout?: number;
 }
 
 export interface QueueJson {
+  /** The name of the queue. */
   readonly queue: string;
-  /** In seconds. */
+  /** An attempt fails if its worker does not renew its lease for this many seconds. */
   readonly lease: number;
+  /** The longest time that one attempt may run, in seconds. Null means no limit. */
   readonly timeout: number | null;
+  /** The number of failed attempts after which a job is dead, and is not tried again. */
   readonly attempts: number;
+  /** How long a job pauses after a failed attempt. The first pause is `delay` seconds. Each further pause is `factor` times as long, up to `max` seconds. Synod shortens each pause by a random fraction between 0 and `jitter`. */
   readonly backoff: {
-    /** In seconds. */
+    /** A duration in seconds. */
     readonly delay: number;
     readonly factor: number;
-    /** In seconds. */
+    /** A duration in seconds. */
     readonly max: number;
     readonly jitter: number;
   };
+  /** The maximum number of jobs that run at the same time, over all workers. Null means no limit. */
   readonly concurrency: number | null;
+  /** The maximum number of jobs of one group that run at the same time. Null means no limit. */
   readonly perGroup: number | null;
-  /** Absent before version 0.4.0. */
+  /** If true, the later jobs of a group wait while an earlier job of that group pauses after a failed attempt. This setting has an effect only if `perGroup` is 1. */
   readonly ordered?: boolean;
+  /** In the whole queue, at most `jobs` attempts start in any period of `per` seconds. Null means no limit. */
   readonly rate: {
     readonly jobs: number;
-    /** In seconds. */
+    /** A duration in seconds. */
     readonly per: number;
   } | null;
+  /** In each group, at most `jobs` attempts start in any period of `per` seconds. Null means no limit. */
   readonly ratePerGroup: {
     readonly jobs: number;
-    /** In seconds. */
+    /** A duration in seconds. */
     readonly per: number;
   } | null;
-  /** In seconds. */
+  /** A job becomes `dead` if its first attempt has not started this many seconds after the job became ready to start. */
   readonly startWithin: number;
+  /** Present if Synod sends the queue's jobs to a URL. `timeout` is the time in seconds that the URL has to respond. Synod hides secret values, so `headerNames` has only the names of the headers, and `secrets` has only the number of signing secrets. */
   readonly push?: {
+    /** The URL that receives each job in a POST request. */
     readonly url: string;
+    /** The names of the headers that Synod adds to each request. Synod never shows their values. */
     readonly headerNames: readonly string[];
-    /** In seconds. */
+    /** The time in seconds that the URL has to respond. */
     readonly timeout: number;
-    /** How many secrets sign each push. Absent: none. */
+    /** The number of secrets with which Synod signs each request. Absent if Synod does not sign the requests. */
     readonly secrets?: number;
   };
+  /** True if the queue is paused, so that no further job starts. */
   readonly paused: boolean;
+  /** The number of the queue's jobs in each state. */
   readonly jobs: {
     readonly waiting: number;
     readonly running: number;
@@ -1434,113 +1553,113 @@ export interface QueueJson {
     readonly dead: number;
     readonly cancelled: number;
   };
-  /** Why it waits. */
+  /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
   readonly waiting?: WaitingJson;
-  /** The data, large checkpoints and long errors of waiting, running and dead jobs. */
+  /** The total size of the queue's waiting, running and dead jobs, in bytes. The size includes their data, checkpoints above 1 KiB, and error messages above 256 bytes. */
   readonly bytes: number;
-  /** With `throughput=true`. */
+  /** How many jobs were added, done and dead, and how many attempts failed. Present only if the HTTP request has `throughput=true`. */
   readonly throughput?: ThroughputJson;
-  /** Where a Worker has a handler for the queue: the export `Jobs`, or a service binding. */
+  /** Present if a handler in a Cloudflare Worker runs the queue's jobs. The value is `Jobs` if the handler is in the same Worker as Synod. Otherwise it is the name of the service binding to the handler's Worker. */
   readonly handler?: string;
-  /** While the push URL refuses requests: when the next one may be sent, in ms since 1970, and the last refusal. */
+  /** Present while the queue's push URL refuses jobs, for example with the status 429. Synod sends no job before the time `until`, in milliseconds since 1970. `message` describes the last refusal. */
   readonly pushBackoff?: {
     readonly until: number;
     readonly message: string;
   };
-  /** Bulk changes that are not finished, in their order. */
+  /** The requests to retry or delete many jobs that Synod has not finished yet, oldest first. `state` says which jobs a request affects, and is `all` if the whole queue is being deleted. */
   readonly pending: readonly {
     readonly action: "retry" | "delete";
     readonly state: "waiting" | "running" | "done" | "dead" | "cancelled" | "all";
   }[];
-  /** Since when the oldest ready job has waited, in ms since 1970. */
+  /** When the longest-waiting job became ready to start, in milliseconds since 1970. Null if no job is ready. If this time is long ago, the queue may have too few workers. A list of queues has this field only if the HTTP request has `ages=true`. */
   readonly oldestReadyAt: number | null;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface QueuePageJson {
   readonly queues: readonly ListedQueueJson[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface QueueSettingsJson {
-  /** The time in seconds after which an attempt fails if its worker sends no renewal. By default `30`. */
+  /** An attempt fails if its worker does not renew its lease for this many seconds, for example after a crash. By default `30`. */
   readonly lease?: number;
-  /** The time in seconds after which a running attempt is told to stop, and fails. By default no limit. */
+  /** The longest time that one attempt may run, in seconds. After this time, Synod tells the worker to stop, and the attempt fails. By default no limit. */
   readonly timeout?: number | null;
-  /** The number of failed attempts after which a job is dead. By default `10`. */
+  /** The number of failed attempts after which a job is dead, and is not tried again. By default `10`. */
   readonly attempts?: number;
-  /** Sets the pauses between the attempts at a job. By default the values of its fields. */
+  /** How long a job pauses after a failed attempt, before its next attempt may start. By default up to 5 seconds at first, doubling after each failure to at most 1 hour. */
   readonly backoff?: BackoffJson | null;
   /** The maximum number of jobs that run at the same time, over all workers. By default no limit, or `6` for pushed jobs. */
   readonly concurrency?: number | null;
   /** The maximum number of jobs of one group that run at the same time. By default no limit. */
   readonly perGroup?: number | null;
-  /** If true and `perGroup` is 1, a job that waits for its next attempt holds up the later jobs of its group. By default `true`. */
+  /** If true, the later jobs of a group wait while an earlier job of that group pauses after a failed attempt. This setting has an effect only if `perGroup` is 1. By default `true`. */
   readonly ordered?: boolean;
   /** Limits how many attempts start in a period, for the whole queue. By default no limit. */
   readonly rate?: RateJson | null;
   /** Limits how many attempts start in a period, for each group. By default no limit. */
   readonly ratePerGroup?: RateJson | null;
-  /** The time in seconds after which a ready job that has never started is dead. By default `1209600`. */
+  /** A job becomes `dead` if its first attempt has not started this many seconds after the job became ready to start. By default `1209600` (14 days). */
   readonly startWithin?: number;
-  /** Makes Synod send the jobs to a URL. */
+  /** Makes Synod send each job to a URL, so that no worker has to request jobs. */
   readonly push?: PushJson | null;
-  /** If true, no job starts. A request without this field does not pause or resume the queue. By default `false`. */
+  /** If true, no further job starts, but running jobs continue. If you leave this field out, a paused queue stays paused. By default `false`. */
   readonly paused?: boolean;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly queue?: unknown;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly jobs?: unknown;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly bytes?: unknown;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly pending?: unknown;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly waiting?: unknown;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly oldestReadyAt?: unknown;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly pushBackoff?: unknown;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly handler?: unknown;
-  /** Ignored, so that the response of `GET` can be sent back. */
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly revision?: unknown;
 }
 
 export interface RateJson {
-  /** The maximum number of attempts that start in any period. */
+  /** The maximum number of attempts that may start in any period of `per` seconds. */
   readonly jobs: number;
-  /** The length of the period, in seconds. */
+  /** The length of the period in which at most `jobs` attempts may start, in seconds. */
   readonly per: number;
 }
 
 export interface RegionChangeJson {
-  /** `loading`: replicas fetch the data, and nothing is decided. `inheriting`: the new set is chosen. */
+  /** While the state is `loading`, the new regions copy the data, and the old regions are still in charge. While it is `inheriting`, the new regions have taken over, but are still copying. Repeat the request until the state is `done`. */
   readonly state: "loading" | "inheriting" | "done";
-  /** Of the current set. */
+  /** The namespace's current epoch, a number that grows with each change of the regions. */
   readonly epoch: number;
-  /** Of the current set. */
+  /** The namespace's current regions. While `state` is `loading`, these are still the old regions. */
   readonly regions: readonly string[];
-  /** The regions that are behind. */
+  /** The regions that have not finished copying. */
   readonly waitingFor: readonly string[];
-  /** The highest revision of the replicas that answered. */
+  /** The highest revision among the regions that responded. */
   readonly revision: number;
 }
 
 export interface RegionSetJson {
-  /** The number of changes. Null if nothing was ever written in the namespace. */
+  /** A number that starts at 0, and grows with each change of the regions. Null if nothing was ever written in the namespace. */
   readonly epoch: number | null;
-  /** Each has an acceptor and a replica. */
+  /** The regions that store the namespace. Each has an acceptor, which votes on writes, and a replica, which holds a copy of the data. */
   readonly regions: readonly string[];
-  /** The regions whose acceptor has lost its data. */
+  /** The regions that can no longer vote on writes, because their acceptor has lost its data or is retired. */
   readonly lost: readonly string[];
-  /** The regions whose acceptor does not answer. */
+  /** The regions whose acceptor did not respond to this request. */
   readonly silent: readonly string[];
-  /** Null unless acceptors of the last change have not inherited all votes. */
+  /** The change of regions that is in progress, or null. `from` lists the old regions. `waitingFor` lists the new regions that are still copying votes from the old ones. */
   readonly change: {
     readonly from: readonly string[];
     readonly waitingFor: readonly string[];
@@ -1548,73 +1667,86 @@ export interface RegionSetJson {
 }
 
 export interface RegionsJson {
-  /** The number of changes. Null if nothing was ever written in the namespace. */
+  /** A number that starts at 0, and grows with each change of the regions. Null if nothing was ever written in the namespace. */
   readonly epoch: number | null;
-  /** Each has an acceptor and a replica. */
+  /** The regions that store the namespace. Each has an acceptor, which votes on writes, and a replica, which holds a copy of the data. */
   readonly regions: readonly string[];
-  /** The regions whose acceptor has lost its data. */
+  /** The regions that can no longer vote on writes, because their acceptor has lost its data or is retired. */
   readonly lost: readonly string[];
-  /** The regions whose acceptor does not answer. */
+  /** The regions whose acceptor did not respond to this request. */
   readonly silent: readonly string[];
-  /** Null unless acceptors of the last change have not inherited all votes. */
+  /** The change of regions that is in progress, or null. `from` lists the old regions. `waitingFor` lists the new regions that are still copying votes from the old ones. */
   readonly change: {
     readonly from: readonly string[];
     readonly waitingFor: readonly string[];
   } | null;
-  /** The lists of `SYNOD_REGIONS`, the newest first. */
+  /** The lists of regions in the variable `SYNOD_REGIONS`, newest first. */
   readonly configured: readonly (readonly string[])[];
-  /** The highest revision of the replicas that answered. */
+  /** The highest revision among the regions that responded. */
   readonly revision: number;
 }
 
 export interface RegisteredJson {
   readonly service: string;
   readonly instance: string;
-  /** An IP address or a host name. An instance from Consul's API can have other text. */
+  /** The IP address or host name of the instance. If the instance was registered through Consul's API, the address can be any text. */
   readonly address: string;
   readonly port: number;
   readonly protocol: "tcp" | "udp";
   readonly tags: readonly string[];
+  /** The names and values that were registered as the instance's metadata. */
   readonly meta: Readonly<Record<string, string>>;
+  /** The instance's weight in lookups with the order `weighted`, while its status is `passing` and while it is `warning`. */
   readonly weights: {
     readonly passing: number;
     readonly warning: number;
   };
-  /** In seconds. */
+  /** The instance expires if it is not renewed for this many seconds. Missing if the instance needs no renewals. */
   readonly ttl?: number;
   readonly region: string;
   readonly checks: readonly {
     readonly id: string;
     readonly kind: "ttl" | "http" | "tcp" | "grpc" | "command" | "alias" | "plain";
+    /** The display name of the check. Missing if it equals `id`. */
     readonly name?: string;
+    /** The description that was registered with the check. */
     readonly notes?: string;
-    /** In seconds. */
+    /** Synod removes the instance when this check has been critical for this many seconds. */
     readonly deregisterAfter?: number;
-    /** Seconds for which a reported status counts. */
+    /** The check becomes critical if no status is reported for this many seconds. */
     readonly ttl?: number;
     readonly url?: string;
     readonly method?: string;
     readonly headers?: Readonly<Record<string, string>>;
     readonly body?: string;
+    /** True if an `http` check follows redirects. */
     readonly followsRedirects?: boolean;
+    /** True if the check does not verify the server's TLS certificate. */
     readonly skipVerify?: boolean;
     readonly host?: string;
     readonly port?: number;
+    /** The gRPC service that a `grpc` check asks about. Empty for the whole server. */
     readonly service?: string;
+    /** Whether a `grpc` check connects with TLS. */
     readonly tls?: boolean;
+    /** The program that a `command` check runs, followed by its arguments. */
     readonly args?: readonly string[];
-    /** In seconds. */
+    /** The time between two runs of the check, in seconds. */
     readonly interval?: number;
-    /** In seconds. */
+    /** How long one run of the check may take, in seconds. */
     readonly timeout?: number;
+    /** How many runs in a row must succeed before a critical check stops being critical. */
     readonly successBeforePassing?: number;
+    /** How many runs in a row must fail before the check becomes critical. */
     readonly failuresBeforeCritical?: number;
+    /** The node (host) of an `alias` check's target. Missing for the default node, `synod`. */
     readonly node?: string;
+    /** The instance whose status an `alias` check copies. Missing if the check copies the status of a node. */
     readonly instance?: string;
   }[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
-  /** Nothing has changed. */
+  /** True if the instance was already registered with the same fields, so the request has only renewed it. */
   readonly renewed: boolean;
 }
 
@@ -1625,20 +1757,20 @@ export interface RegistrationJson {
   readonly port: number;
   /** The protocol of the port. By default `"tcp"`. */
   readonly protocol?: "tcp" | "udp";
-  /** Lookups can filter by these tags. An instance has up to 64 different tags of 1 to 1,024 characters. */
+  /** Labels by which a lookup can select instances. An instance can have up to 64 different tags, each of 1 to 1,024 characters. */
   readonly tags?: readonly string[];
-  /** Lookups can filter by this metadata. An instance has up to 64 values of up to 512 characters, with names of up to 128 characters. */
+  /** Up to 64 pairs of a name and a value, by which a lookup can select instances. A name can have up to 128 characters, and a value up to 512. */
   readonly meta?: Readonly<Record<string, string>>;
-  /** The instance's weight in weighted lookups, from 0 to 65535, for each of the statuses `passing` and `warning`. By default `{"passing":1,"warning":1}`. */
+  /** The instance's weight while its status is `passing`, and while it is `warning`, each from 0 to 65535. In a lookup with `order=weighted`, an instance with twice the weight comes first twice as often. By default `{"passing":1,"warning":1}`. */
   readonly weights?: {
     readonly passing: number;
     readonly warning: number;
   };
-  /** The seconds until the instance expires without a renewal, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`. */
+  /** The instance expires if it is not renewed for this many seconds, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`. */
   readonly ttl?: number;
-  /** The region of the instance. By default the region of its earlier registration, or else the nearest region. */
+  /** The region in which the instance runs, so that lookups can list nearby instances first. If you leave it out, a registered instance keeps its region, and a new instance gets Synod's region that is nearest to the client. */
   readonly region?: string;
-  /** Up to 16 health checks. */
+  /** The health checks of the instance, at most 16. */
   readonly checks?: readonly CheckDefinitionJson[];
 }
 
@@ -1647,44 +1779,45 @@ export interface ReplicaStatusJson {
   readonly reachable: boolean;
   readonly dataCentre?: string;
   readonly version?: string;
-  /** The last applied slot. */
+  /** The last slot (entry in the log of writes) that the replica has applied to its data. */
   readonly applied?: number;
   readonly revision?: number;
+  /** Whether this replica is the leader, which orders the writes. */
   readonly leading?: boolean;
-  /** Slots behind the most advanced replica. */
+  /** The number of slots (entries in the log of writes) by which this replica is behind the most up-to-date replica. */
   readonly lag?: number;
-  /** The size of its database, with history. */
+  /** The size of the Durable Object's database, in bytes, including the history that it keeps. */
   readonly storedBytes?: number;
-  /** Why it has stopped. */
+  /** The reason why the replica has stopped. Present only if it has stopped. */
   readonly halted?: string;
-  /** With `digest=true`. */
+  /** A hash of the replica's data, if the request has `digest=true`. Replicas with the same `applied` must have the same hash. */
   readonly digest?: string;
-  /** Why it serves no reads until it has loaded a snapshot. */
+  /** Present while the replica replaces its data with another replica's copy, and serves no reads. The value is the reason. */
   readonly reloading?: "differs" | "stale" | "rolled-back" | "requested";
   readonly lastReload?: {
     readonly reason: "differs" | "stale" | "rolled-back" | "requested";
     readonly slot: number;
-    /** In ms since 1970. */
+    /** A time in milliseconds since 1970. */
     readonly at: number;
     readonly keptRows?: boolean;
   };
-  /** The last restore, and the first revision after it. */
+  /** The last restore from a backup. `revision` is the first revision after that restore. */
   readonly restored?: {
     readonly id: string;
-    /** In ms since 1970. */
+    /** A time in milliseconds since 1970. */
     readonly time: number;
     readonly revision: number;
   };
   /** The id of a restore that has not finished. */
   readonly restoring?: string;
-  /** The namespace has new acceptors, and waits for a restore. */
+  /** Present if a recovery has begun. The namespace refuses reads and writes until its data is restored. */
   readonly closed?: true;
-  /** The last alarm since the replica started. */
+  /** How late the replica's last alarm (its timer) ran, and how long ago. Missing if no alarm has run since the replica started. */
   readonly lastAlarm?: {
     readonly lateMs: number;
     readonly agoMs: number;
   };
-  /** These replicas differ, and no majority agrees. */
+  /** Present if the replicas in `regions` have different data, and no majority of the replicas has the same data. */
   readonly disputed?: {
     readonly slot: number;
     readonly regions: readonly string[];
@@ -1692,223 +1825,270 @@ export interface ReplicaStatusJson {
 }
 
 export interface ReportResultsJson {
+  /** The result of each report, in the order of the request. */
   readonly results: readonly ReportedJson[];
-  /** With `claim`: the claimed jobs. */
+  /** The newly claimed jobs. Present only if the request has `claim`. */
   readonly jobs?: readonly ClaimedJobJson[];
-  /** In seconds. */
+  /** The length of the lease of the newly claimed jobs, in seconds. Present only if the request has `claim`. */
   readonly lease?: number;
 }
 
 export interface ReportedJson {
+  /** The id of the job that the report was about. */
   readonly id: string;
-  /** 412: the attempt is not valid any more. */
+  /** 200 means that Synod accepted the report. 412 means that Synod refused it, for example because the lease has expired. After 412, stop working on the job. */
   readonly status: 200 | 412;
-  /** With 412, and with `cancel` after a timeout or a deletion. */
+  /** Present if Synod will accept no result from this attempt. This is the case with the status 412, and when `cancel` is true because the attempt has timed out or the job was deleted. */
   readonly code?: "attempt-lost";
-  /** With 412: what is wrong with this report. Its attempt has failed. */
+  /** Present if the report was invalid, for example because its result is too large. The text says what is wrong. The status is then 412, and the attempt has failed. */
   readonly error?: string;
-  /** The job was cancelled or deleted, or has timed out. Stop, and then report the end. */
+  /** Present if the worker must stop, because the job was cancelled or deleted, or the attempt has timed out. Stop the work first, and then report that the attempt has ended. */
   readonly cancel?: true;
-  /** With `Synod-Attempt-Limit`, after a failure: how many attempts the job may have. */
+  /** The number of attempts that the job may have in total. Present only if the report has `failed`, and the request has the header `Synod-Attempt-Limit: true`. */
   readonly attemptLimit?: number;
-  /** The follow-up jobs. Absent if the report is a repetition. */
+  /** The result of adding each follow-up job, in the order of the report's `jobs`. Absent if you sent the same report before, and Synod has already applied it. */
   readonly jobs?: readonly AddResultJson[];
 }
 
 export interface RunJson {
+  /** The run's id, such as `video:812-0`. */
   readonly id: string;
+  /** The name of the run's workflow. */
   readonly workflow: string;
+  /** The version of the workflow with which the run started. Later changes of the workflow do not affect the run. */
   readonly version: number;
+  /** The current state of the run. A run is also `running` while it waits for an event or a time. */
   readonly state: RunStateJson;
-  /** Why it waits. */
+  /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
   readonly waiting?: WaitingJson;
+  /** Why the run has failed. The field is already present while the steps with `onFailure` are running. */
   readonly error?: string;
+  /** The `key` with which the run was started. Absent if the run has no key, or if a later run has taken the key. */
   readonly key?: string;
+  /** The `group` with which the run was started. All jobs of the run are in this group. */
   readonly group?: string;
+  /** The priority of all jobs of the run, from 0 to 9. Jobs with a higher priority start first. */
   readonly priority: number;
-  /** In ms since 1970. */
+  /** When the run was started, in milliseconds since 1970. */
   readonly createdAt: number;
-  /** In ms since 1970. */
+  /** The run's deadline, in milliseconds since 1970. The run fails if it has not ended by then. */
   readonly deadlineAt?: number;
-  /** In ms since 1970. */
+  /** When the run became `done`, `failed` or `cancelled`, in milliseconds since 1970. */
   readonly endedAt?: number;
-  /** Any JSON. */
+  /** The input with which the run was started. */
   readonly input: unknown;
+  /** The state and the result of each step, by the step's name. */
   readonly steps: Readonly<Record<string, RunStepJson>>;
-  /** With `definition=true`. */
+  /** The workflow's steps as they were defined when the run started. Present only if the HTTP request has `definition=true`. */
   readonly definition?: Readonly<Record<string, StepJson>>;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface RunChangedJson {
+  /** The run's id, such as `video:812-0`. */
   readonly id: string;
+  /** The state of the run after the request. */
   readonly state: RunStateJson;
 }
 
 export interface RunPageJson {
   readonly runs: readonly {
+    /** The run's id, such as `video:812-0`. */
     readonly id: string;
+    /** The name of the run's workflow. */
     readonly workflow: string;
+    /** The version of the workflow with which the run started. Later changes of the workflow do not affect the run. */
     readonly version: number;
+    /** The current state of the run. A run is also `running` while it waits for an event or a time. */
     readonly state: RunStateJson;
-    /** Why it waits. */
+    /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
     readonly waiting?: WaitingJson;
+    /** Why the run has failed. The field is already present while the steps with `onFailure` are running. */
     readonly error?: string;
+    /** The `key` with which the run was started. Absent if the run has no key, or if a later run has taken the key. */
     readonly key?: string;
+    /** The `group` with which the run was started. All jobs of the run are in this group. */
     readonly group?: string;
+    /** The priority of all jobs of the run, from 0 to 9. Jobs with a higher priority start first. */
     readonly priority: number;
-    /** In ms since 1970. */
+    /** When the run was started, in milliseconds since 1970. */
     readonly createdAt: number;
-    /** In ms since 1970. */
+    /** The run's deadline, in milliseconds since 1970. The run fails if it has not ended by then. */
     readonly deadlineAt?: number;
-    /** In ms since 1970. */
+    /** When the run became `done`, `failed` or `cancelled`, in milliseconds since 1970. */
     readonly endedAt?: number;
   }[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export type RunStateJson = "running" | "done" | "failed" | "cancelled";
 
 export interface RunStepJson {
+  /** The state of the step. A `pending` step has not started yet. */
   readonly state: "pending" | "running" | "done" | "failed" | "cancelled";
-  /** Why it waits. */
+  /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
   readonly waiting?: WaitingJson;
-  /** The step is done without having run. */
+  /** Present if the step was skipped, for example because of its `if`. A skipped step has the state `done` and the result `null`. */
   readonly skipped?: true;
+  /** For a step with `queue`, how many of its jobs are `open` (waiting or running), are `done`, or have `failed`. */
   readonly jobs?: {
     readonly open: number;
     readonly done: number;
     readonly failed: number;
   };
-  /** The end of its wait, in ms since 1970. */
+  /** When the step stops waiting, in milliseconds since 1970. A step with `sleep` or `until` is then done. A step with `event` then fails, unless the event has arrived. */
   readonly until?: number;
+  /** Why the step has failed. Present only in the state `failed`. */
   readonly error?: string;
-  /** Any JSON. */
+  /** The result of the step, once it is done. For a step with `each`, this is the list of its jobs' results. */
   readonly result?: unknown;
-  /** Instead of a result that is too large. */
+  /** Present if the step is done, but its `result` is too large for this response. Read the results of the step's jobs with `run.parts(step)` or `GET /runs/{id}/steps/{step}`. */
   readonly omitted?: true;
 }
 
 export interface ScheduleJson {
+  /** The name of the schedule. */
   readonly schedule: string;
-  /** With `every`: such as `@every 90s`. */
+  /** The cron pattern of the planned times. If you set `every` instead, the pattern shows that interval, as in `@every 90s`. */
   readonly cron: string;
-  /** In seconds. */
+  /** The time between two planned times, in seconds. Present only if the schedule uses an interval. */
   readonly every?: number;
+  /** The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`. */
   readonly zone: string;
+  /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing for a time that is more than 60 seconds ago. */
   readonly missed: "latest" | "skip" | "all";
+  /** What happens at a planned time if the schedule's previous job or run has not ended. `allow` starts the new job or run anyway. `skip` starts nothing. `replace` cancels the previous job or run, and starts the new one. */
   readonly overlap: "allow" | "skip" | "replace";
-  /** In seconds. */
+  /** The upper limit, in seconds, of the fixed delay that Synod adds to every planned time. `offset` shows the actual delay. */
   readonly jitter: number;
-  /** The part of `jitter` by which each start is later. */
+  /** The delay that Synod adds to every planned time, in seconds. Synod derives it from `jitter` and the schedule's name. Absent if `jitter` is 0. */
   readonly offset?: number;
+  /** True if the schedule is paused, so that it starts nothing at its planned times. */
   readonly paused: boolean;
+  /** The job that the schedule adds at each planned time. A schedule has either `job` or `run`. */
   readonly job?: {
     readonly queue: string;
-    /** Any JSON. */
+    /** Any JSON value. */
     readonly data: unknown;
     readonly group?: string;
     readonly priority: number;
     readonly attempts?: number;
   };
+  /** The run that the schedule starts at each planned time. A schedule has either `job` or `run`. */
   readonly run?: {
     readonly workflow: string;
-    /** Any JSON. */
+    /** Any JSON value. */
     readonly input: unknown;
     readonly group?: string;
     readonly priority: number;
   };
+  /** The number of jobs or runs that the schedule has started. */
   readonly started: number;
+  /** The number of planned times at which the schedule started nothing, for example because of `overlap`. Times that passed during an outage or a pause do not count. */
   readonly skipped: number;
-  /** The last job or run. */
+  /** The last job or run that the schedule started. `at` is its planned time in UTC, such as `2027-01-01T01:30:00Z`. If you started it by hand, `at` is the time of that request. */
   readonly last?: {
     readonly at: string;
     readonly id: string;
   };
+  /** The last time that the schedule skipped a job or run. `at` is the planned time in UTC, and `reason` says why nothing started. */
   readonly lastSkipped?: {
     readonly at: string;
     readonly reason: "missed" | "overlap" | "queue-full" | "workflow-not-found" | "key-reused" | "forbidden";
   };
-  /** The next planned times, in UTC and in the schedule's zone. */
+  /** The next planned times. `at` is the time in UTC, and `local` is the same time in the schedule's zone. `note` is present if daylight saving time skips or repeats the local time. The list is empty while the schedule is paused. */
   readonly next: readonly {
     readonly at: string;
     readonly local: string;
     readonly note?: string;
   }[];
+  /** Present if the cron pattern may not do what you expect, for example because daylight saving time skips one of its times. */
   readonly warning?: string;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface SchedulePageJson {
   readonly schedules: readonly {
+    /** The name of the schedule. */
     readonly schedule: string;
-    /** With `every`: such as `@every 90s`. */
+    /** The cron pattern of the planned times. If you set `every` instead, the pattern shows that interval, as in `@every 90s`. */
     readonly cron: string;
-    /** In seconds. */
+    /** The time between two planned times, in seconds. Present only if the schedule uses an interval. */
     readonly every?: number;
+    /** The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`. */
     readonly zone: string;
+    /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing for a time that is more than 60 seconds ago. */
     readonly missed: "latest" | "skip" | "all";
+    /** What happens at a planned time if the schedule's previous job or run has not ended. `allow` starts the new job or run anyway. `skip` starts nothing. `replace` cancels the previous job or run, and starts the new one. */
     readonly overlap: "allow" | "skip" | "replace";
-    /** In seconds. */
+    /** The upper limit, in seconds, of the fixed delay that Synod adds to every planned time. `offset` shows the actual delay. */
     readonly jitter: number;
-    /** The part of `jitter` by which each start is later. */
+    /** The delay that Synod adds to every planned time, in seconds. Synod derives it from `jitter` and the schedule's name. Absent if `jitter` is 0. */
     readonly offset?: number;
+    /** True if the schedule is paused, so that it starts nothing at its planned times. */
     readonly paused: boolean;
+    /** The job that the schedule adds at each planned time. A schedule has either `job` or `run`. */
     readonly job?: {
       readonly queue: string;
-      /** Any JSON. */
+      /** Any JSON value. */
       readonly data: unknown;
       readonly group?: string;
       readonly priority: number;
       readonly attempts?: number;
     };
+    /** The run that the schedule starts at each planned time. A schedule has either `job` or `run`. */
     readonly run?: {
       readonly workflow: string;
-      /** Any JSON. */
+      /** Any JSON value. */
       readonly input: unknown;
       readonly group?: string;
       readonly priority: number;
     };
+    /** The number of jobs or runs that the schedule has started. */
     readonly started: number;
+    /** The number of planned times at which the schedule started nothing, for example because of `overlap`. Times that passed during an outage or a pause do not count. */
     readonly skipped: number;
-    /** The last job or run. */
+    /** The last job or run that the schedule started. `at` is its planned time in UTC, such as `2027-01-01T01:30:00Z`. If you started it by hand, `at` is the time of that request. */
     readonly last?: {
       readonly at: string;
       readonly id: string;
     };
+    /** The last time that the schedule skipped a job or run. `at` is the planned time in UTC, and `reason` says why nothing started. */
     readonly lastSkipped?: {
       readonly at: string;
       readonly reason: "missed" | "overlap" | "queue-full" | "workflow-not-found" | "key-reused" | "forbidden";
     };
   }[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface SchedulePausedJson {
+  /** The name of the schedule. */
   readonly schedule: string;
+  /** True if the schedule is now paused. */
   readonly paused: boolean;
 }
 
 export interface ScheduleSettingsJson {
-  /** A cron pattern with five fields, or a name such as `@daily`. */
+  /** The planned times at which the schedule starts its job or run. Give a cron pattern with five fields, such as `30 2 * * *`, or a name such as `@daily`. */
   readonly cron?: string;
-  /** The time between two starts, in seconds. Use this field instead of `cron`. */
+  /** The time between two planned times, in seconds. The intervals count from 1970, so 3600 means each full hour in UTC. Use this field instead of `cron`. */
   readonly every?: number;
   /** The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`. */
   readonly zone?: string;
-  /** What the schedule does about the planned times that it missed during an outage. `latest` starts the newest, `all` starts each in order, and `skip` starts none that is over 60 seconds late. By default `"latest"`. */
+  /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing for a time that is more than 60 seconds ago. By default `"latest"`. */
   readonly missed?: "latest" | "skip" | "all";
-  /** Applies if the previous job or run has not finished. `allow` starts another, `skip` starts nothing, and `replace` cancels the previous job or run. By default `"allow"`. */
+  /** What happens at a planned time if the schedule's previous job or run has not ended. `allow` starts the new job or run anyway. `skip` starts nothing. `replace` cancels the previous job or run, and starts the new one. By default `"allow"`. */
   readonly overlap?: "allow" | "skip" | "replace";
-  /** Delays every start by the same offset, which is below this number of seconds and depends on the schedule's name. By default `0`. */
+  /** Keeps many schedules from starting at the same moment. Synod derives a fixed delay from the schedule's name, and adds it to every planned time. The delay is less than this many seconds. By default `0`. */
   readonly jitter?: number;
   /** The job that the schedule adds at each planned time. */
   readonly job?: {
@@ -1916,11 +2096,11 @@ export interface ScheduleSettingsJson {
     readonly queue: string;
     /** The data of the job, as any JSON value. */
     readonly data?: unknown;
-    /** The name of a group, such as a customer. Groups with ready jobs take turns, so that no group holds up the others. */
+    /** A name for a set of jobs, such as the jobs of one customer. The groups of a queue take turns to start a job, so a group with many jobs does not hold up the others. */
     readonly group?: string;
     /** Jobs with a higher priority start first. The range is 0 to 9. By default `5`. */
     readonly priority?: number;
-    /** The maximum number of attempts for a job. By default the setting of the job's queue. */
+    /** The number of failed attempts after which the job is dead, and is not tried again. By default the queue's setting `attempts`. */
     readonly attempts?: number;
   };
   /** The run that the schedule starts at each planned time. Use this field instead of `job`. */
@@ -1929,7 +2109,7 @@ export interface ScheduleSettingsJson {
     readonly workflow: string;
     /** The input of the run, as any JSON value. */
     readonly input?: unknown;
-    /** The name of a group, such as a customer. Groups with ready jobs take turns, so that no group holds up the others. */
+    /** A name for a set of jobs, such as the jobs of one customer. The groups of a queue take turns to start a job, so a group with many jobs does not hold up the others. */
     readonly group?: string;
     /** Jobs with a higher priority start first. The range is 0 to 9. By default `5`. */
     readonly priority?: number;
@@ -1937,56 +2117,60 @@ export interface ScheduleSettingsJson {
 }
 
 export interface ScheduleStartedJson {
+  /** The name of the schedule. */
   readonly schedule: string;
+  /** Whether the schedule has added a job, or has started a run of a workflow. */
   readonly kind: "job" | "run";
-  /** Of the job or run. */
+  /** The id of the new job or run. */
   readonly id: string;
 }
 
 export interface ServicePageJson {
   readonly services: readonly {
     readonly name: string;
+    /** The number of the service's instances. Without `counts=true`, counting stops at 1,000. */
     readonly instances: number;
+    /** The tags that the service's instances have. The list can be incomplete for a large service. */
     readonly tags: readonly string[];
-    /** With `counts=true`. Missing if the service is too large for a lookup. */
+    /** The number of instances with each status. Present only with `counts=true`, and missing if the service is too large to count. */
     readonly health?: {
       readonly passing: number;
       readonly warning: number;
       readonly critical: number;
     };
   }[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision that last changed what this response depends on. */
+  /** The revision of the last change that can have affected this response. To wait for the next change of a service, send a lookup's `index` with the next lookup. */
   readonly index: number;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface StatusJson {
-  /** Of this gateway. */
+  /** The version of Synod in the Worker that served this request. */
   readonly version: string;
   readonly cluster: string;
   readonly namespace: string;
-  /** Null is normal for an idle namespace. */
+  /** The region that orders the writes. Null if there is no leader, which is normal for an idle namespace. */
   readonly leader: string | null;
-  /** The current regions. Absent before 0.3.0. */
+  /** The namespace's current regions. Missing if the server is older than version 0.3.0. */
   readonly set?: RegionSetJson;
   readonly acceptors: readonly AcceptorStatusJson[];
   readonly replicas: readonly ReplicaStatusJson[];
   readonly clocks: readonly ClockStatusJson[];
-  /** Null without a majority of clocks. */
+  /** How far the clock of the Worker that served this request is ahead of the median of the regions' clocks. Null unless most of the regions' clocks respond. */
   readonly gateway: {
     readonly clockLeadMs: number;
   } | null;
-  /** Null if no replica has reported its size. */
+  /** How much of its quota the namespace uses. Null if no region has reported its size. */
   readonly storage: StorageJson | null;
-  /** With `checkers=true`. */
+  /** The Durable Objects that run health checks. Present only if the request has `checkers=true`. */
   readonly checkers?: readonly CheckerStatusJson[];
-  /** Null without a backup, or if its record cannot be read. */
+  /** The state of the namespace's backups. Null if no backup is recorded, or if Synod cannot read that record now. */
   readonly backup: BackupStatusJson | null;
   readonly warnings: readonly string[];
-  /** Of one gateway isolate since its start. */
+  /** Counts of events, such as cache hits. They cover only the running copy of the Worker that served this request, since that copy started. */
   readonly counters: Readonly<Record<string, number>>;
 }
 
@@ -1995,108 +2179,115 @@ export interface StepJson {
   readonly after?: readonly string[];
   /** The step runs as a job in this queue. */
   readonly queue?: string;
-  /** The maximum number of attempts for a job. By default the setting of the job's queue. */
+  /** The number of failed attempts after which the job is dead, and is not tried again. By default the queue's setting `attempts`. */
   readonly attempts?: number;
-  /** The step runs one job for each element of the list at this path, such as `input.files`. A number N at the path stands for the list 0 to N - 1. */
+  /** The step runs one job for each element of the list at this path, such as `input.files`. If the value at the path is a number, such as 3, the step uses the list `[0, 1, 2]`. */
   readonly each?: string;
   /** With `each`, one job receives up to this many elements. */
   readonly chunk?: number;
-  /** With `each`, this many jobs may fail without failing the step. By default `0`. */
+  /** With `each`, up to this many jobs may end as `dead` or `cancelled` without failing the step. By default `0`. */
   readonly tolerate?: number;
   /** With `each`, at most this many of the step's jobs wait or run at the same time. By default `1000`. */
   readonly concurrency?: number;
-  /** With `each`, elements that have the same value in the field of this name share one job. */
+  /** With `each`, the name of a field of the elements, such as `url`. Elements that have the same value in that field share one job. */
   readonly key?: string;
-  /** The step waits for the event of this name. */
+  /** The step waits until you send the run an event with this name. */
   readonly event?: string;
   /** With `event`, the step fails if the event has not arrived after this many seconds. */
   readonly within?: number;
   /** The step waits for this many seconds. */
   readonly sleep?: number;
-  /** The step waits until the time at a path, such as `input.publishAt`. */
+  /** The step waits until the time at this path, such as `input.publishAt`. The time must include its offset from UTC, as in `2027-03-28T09:00:00+02:00`. */
   readonly until?: string;
-  /** The step is skipped if the value at this path is missing, null or false. */
+  /** A path, such as `review.approved`. The step is skipped if the value at this path is missing, null or false. */
   readonly if?: string;
-  /** The step is skipped if the value at this path exists, and is neither null nor false. */
+  /** The opposite of `if`. The step runs only if the value at this path is missing, null or false. */
   readonly unless?: string;
-  /** With this field, `if` and `unless` test whether the value at their path equals this JSON value. */
+  /** A JSON value to compare with the value at the path in `if` or `unless`. With `if`, the step then runs only if the two values are equal. With `unless`, it runs only if they differ. */
   readonly equals?: unknown;
   /** If true, the step runs only when the run fails, for example to clean up. By default `false`. */
   readonly onFailure?: boolean;
 }
 
 export interface StorageJson {
-  /** The size of the largest replica. */
+  /** The number of bytes that the namespace stores, measured in the region whose copy is largest. */
   readonly usedBytes: number;
+  /** The number of bytes that the namespace may store. */
   readonly quotaBytes: number;
-  /** `near`: 80 % of the quota. `exceeded`: writes that add data are refused. */
+  /** The state is `near` once 80% of the quota is used. It is `exceeded` once the whole quota is used, and Synod then refuses writes that add data. */
   readonly state: "ok" | "near" | "exceeded";
 }
 
 export interface StoredBackupsJson {
-  /** False if the deployment has none. */
+  /** False if the Worker has no R2 bucket with the binding `BACKUPS`. */
   readonly bucket: boolean;
   readonly backups: readonly string[];
-  /** Only in `_system`: all that have backups. */
+  /** All namespaces that have backups. Present only if the request goes to the namespace `_system`. */
   readonly namespaces?: readonly string[];
 }
 
 export interface ThroughputJson {
-  /** These only grow, until the queue is deleted, or is empty and unused for 7 days. */
+  /** The queue's totals. `added`, `done` and `dead` count jobs, and `failed` counts attempts. Synod resets the totals when you delete the queue, or when the queue has no jobs and its totals have not changed for 7 days. */
   readonly total: {
+    /** The number of jobs that were added. */
     readonly added: number;
+    /** The number of jobs that became `done`. */
     readonly done: number;
+    /** The number of jobs that became `dead`. */
     readonly dead: number;
-    /** Failed attempts. */
+    /** The number of attempts that failed. */
     readonly failed: number;
   };
-  /** The length of each period of `recent`, in seconds. */
+  /** The length of each period in `recent`, in seconds. */
   readonly period: number;
-  /** The last hour, oldest first. `at` is the start. */
+  /** The same counters as in `total`, for each period of the last hour, oldest first. `at` is the start of the period, in milliseconds since 1970. */
   readonly recent: readonly {
-    /** In ms since 1970. */
+    /** A time in milliseconds since 1970. */
     readonly at: number;
+    /** The number of jobs that were added. */
     readonly added: number;
+    /** The number of jobs that became `done`. */
     readonly done: number;
+    /** The number of jobs that became `dead`. */
     readonly dead: number;
-    /** Failed attempts. */
+    /** The number of attempts that failed. */
     readonly failed: number;
   }[];
 }
 
 export interface TimeJson {
-  /** The client's own stamp. */
+  /** The text that the request had in `t1`, unchanged. */
   readonly t1?: string;
   /** When the request arrived, in ms since 1970. */
   readonly t2: number;
-  /** When the response was made. */
+  /** When Synod created the response, in ms since 1970. */
   readonly t3: number;
-  /** With `region`: the gateway's stamps around its call of that clock. */
+  /** Present if the request has `region`. `t1` and `t4` are the times on the clock of Synod's Worker before and after it called that region's clock. */
   readonly hop?: {
     readonly t1: number;
     readonly t4: number;
     readonly region: string | null;
     readonly dataCentre: string;
   };
-  /** The resolution of the stamps. */
+  /** The resolution of the clock, in ms. Timestamps are rounded down to a multiple of it. */
   readonly tick_ms: number;
   readonly precision: number;
-  /** 3 if the clock is not synchronised, else 0. */
+  /** NTP's leap indicator. It is 3 if the clock is not synchronised, and otherwise 0. */
   readonly leap: number;
   readonly leap_policy: string;
   readonly stratum: number;
   readonly root_delay_ms: number;
   readonly root_dispersion_ms: number;
-  /** The greatest possible error of a stamp. */
+  /** The largest amount by which a timestamp of this clock can differ from UTC, in ms. */
   readonly radius_ms: number;
-  /** The part of the error that is not measured. */
+  /** The part of `radius_ms` that Synod assumes without measuring it, because Cloudflare publishes no error bound for its clocks. */
   readonly assumed_error_ms: number;
-  /** The shortest polling interval. */
+  /** The shortest interval at which a client should ask for the time, in seconds. */
   readonly min_interval_s: number;
   readonly refid: string;
   readonly region: string | null;
   readonly dataCentre: string;
-  /** With `nonce`. */
+  /** A signed statement of the time. Present if the request has `nonce`. */
   readonly receipt?: {
     readonly kid: string;
     readonly nonce: string;
@@ -2108,7 +2299,7 @@ export interface TimeJson {
     readonly signature: string;
     readonly radius_ms: number;
   };
-  /** The key of the receipt is temporary. */
+  /** True if the receipt was signed with a temporary key. A local server creates a new key at each start. */
   readonly ephemeral?: boolean;
 }
 
@@ -2119,47 +2310,47 @@ export interface TokenJson {
   readonly expires: number | null;
   /** The IP addresses and CIDR ranges from which the token works. An empty list allows all addresses. */
   readonly addresses: readonly string[];
-  /** The requests per second that the token may make, counted separately in each instance of the Worker. */
+  /** The number of requests per second that the token may make. Each running copy of Synod's Worker counts separately, so the total can be higher. */
   readonly rate: number | null;
   /** The largest request body that the token may send, in bytes. */
   readonly maxBytes: number | null;
-  /** It is part of the ids of the token's leases. */
+  /** A number that identifies the token. The ids of the token's leases contain this number. */
   readonly number: number;
   readonly trust: {
-    /** The `iss` of the JWTs. */
+    /** The issuer's URL, which a JWT must have in its claim `iss`. */
     readonly issuer: string;
-    /** A value that their `aud` must have. */
+    /** The value that a JWT must have in its claim `aud`. */
     readonly audience: string;
-    /** The address of the issuer's keys, if discovery does not find it. */
+    /** The URL of the issuer's public keys. Set it if Synod cannot find the keys through OpenID Connect discovery. */
     readonly jwksUrl?: string;
-    /** Accepts everyone who can get such a JWT. Without it, a claim must fix the owner at an issuer that strangers share. */
+    /** Some issuers, such as GitHub, give JWTs to anyone. Synod then requires `claims` to identify your account or repository. `true` removes that requirement, so strangers may be able to get this token. */
     readonly anyOwner?: boolean;
-    /** For each claim the accepted values. A value that ends in `*` is a prefix. */
+    /** The claims that a JWT must have, each with its accepted values. A value that ends in `*` accepts every text that begins with the part before the `*`. */
     readonly claims: Readonly<Record<string, readonly string[]>>;
   } | null;
-  /** The oldest comes first. */
+  /** The token's secrets, oldest first, without their text. After a rotation, a token can have two. */
   readonly secrets: readonly {
-    /** In ms since 1970. */
+    /** A time in milliseconds since 1970. */
     readonly created: number;
-    /** Set by a rotation, in ms since 1970. */
+    /** When the secret stops working, in ms since 1970. Null until a rotation replaces the secret. */
     readonly ends: number | null;
-    /** In ms since 1970. Updated at most once an hour. */
+    /** When the secret was last used, in ms since 1970, or null if no use is recorded. Synod updates this time at most once an hour. */
     readonly lastUsed: number | null;
-    /** The ids of the tokens that it was obtained through, without root. */
+    /** The ids of the tokens through which the secret was obtained. If token A created token B, and B created this secret, the list has A and B. The root token is never listed. */
     readonly issuedBy: readonly string[];
   }[];
-  /** In ms since 1970. */
+  /** A time in milliseconds since 1970. */
   readonly created: number;
-  /** The id of a token, or `root`. */
+  /** The id of the token that created this token, or `root`. */
   readonly createdBy: string;
-  /** The entity tag for `If-Match`. */
+  /** The revision at which the token last changed. Send it as the ETag in `If-Match` to change the token only if it has not changed since. */
   readonly modRevision: number;
 }
 
 export interface TokenRuleJson {
-  /** A namespace, or the beginning of one followed by `*`. */
+  /** The namespace in which the rule applies, or a pattern such as `tenant-*`. */
   readonly ns: string;
-  /** The kind of resource. */
+  /** The kind of thing that the rule covers. */
   readonly on:
     | "keys"
     | "locks"
@@ -2171,11 +2362,11 @@ export interface TokenRuleJson {
     | "store"
     | "tokens"
     | "operator";
-  /** One resource. Without `name` and `prefix`: all. */
+  /** The one name that the rule covers, such as a key or a queue. A rule with neither `name` nor `prefix` covers all names. */
   readonly name?: string;
-  /** All resources whose names begin with this text. */
+  /** The rule covers all names that begin with this text. */
   readonly prefix?: string;
-  /** Verbs of that kind. */
+  /** The actions that the rule allows. Which actions exist depends on `on`. */
   readonly may: readonly (
     | "read"
     | "write"
@@ -2193,38 +2384,44 @@ export interface TokenRuleJson {
 }
 
 export interface TxnResponseJson {
-  /** True: all comparisons held, and `then` was applied. False: `else`. */
+  /** True if all comparisons held, so that Synod executed the operations in `then`. False if Synod executed the operations in `else`. */
   readonly succeeded: boolean;
+  /** The result of each executed operation, in the order of the request. */
   readonly results: readonly TxnResultJson[];
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export type TxnResultJson =
   | {
       readonly put: {
+        /** The key's entry before the write, or null if the key is new. It is present only if the `put` has `previous`. */
         readonly previous?: EntryJson | null;
       };
     }
   | {
       readonly delete: {
+        /** The number of deleted keys. */
         readonly deleted: number;
+        /** The entries of the deleted keys. They are present only if the `delete` has `previous`. */
         readonly previous?: readonly EntryJson[];
       };
     }
   | {
       readonly get: {
-        /** Missing with `countOnly`. */
+        /** The entries of the selected keys. They are absent if the `get` has `countOnly`. */
         readonly keys?: readonly EntryJson[];
-        /** Not limited by `limit`. */
+        /** The number of all selected keys, including those that `limit` has cut from `keys`. */
         readonly count: number;
+        /** True if `limit` has cut the list in `keys` short. */
         readonly more?: boolean;
       };
     }
   | {
       readonly txn: {
-        /** True: all comparisons held, and `then` was applied. False: `else`. */
+        /** True if all comparisons held, so that Synod executed the operations in `then`. False if Synod executed the operations in `else`. */
         readonly succeeded: boolean;
+        /** The result of each executed operation, in the order of the request. */
         readonly results: readonly TxnResultJson[];
       };
     }
@@ -2236,7 +2433,7 @@ export type TxnResultJson =
     };
 
 export interface WaitingJson {
-  /** The kind of cause. Later versions may add kinds. */
+  /** The reason for the wait, as a code for programs. Later versions of Synod may add further codes. */
   readonly reason:
     | "paused"
     | "no-worker"
@@ -2254,75 +2451,86 @@ export interface WaitingJson {
     | "timer"
     | "running"
     | "job";
-  /** The cause in words, for people. */
+  /** The reason for the wait, as a sentence for people. The wording may change between versions of Synod. */
   readonly message: string;
-  /** The wait will not end until a person acts. */
+  /** Present if the wait will not end until a person acts, for example by resuming the queue or starting a worker. */
   readonly stalled?: true;
-  /** No worker has asked for a job since then, in ms since 1970. */
+  /** A time in milliseconds since 1970. No worker has requested a job from the queue after this time. */
   readonly since?: number;
-  /** When this wait ends, in ms since 1970. */
+  /** When the wait ends, in milliseconds since 1970. If a step waits for an event, the step fails at this time unless the event has arrived. */
   readonly until?: number;
-  /** The queue in which the job waits. */
+  /** The name of the queue in which the job waits. */
   readonly queue?: string;
-  /** The id of the job that is waited for. */
+  /** The id of the job that causes the wait, such as a job that is pausing after a failed attempt. */
   readonly job?: string;
-  /** The step of the run that waits. */
+  /** The name of the waiting step, if a run or one of its steps waits. */
   readonly step?: string;
-  /** The event that the step waits for. */
+  /** The name of the event that the step waits for. */
   readonly event?: string;
-  /** The group that is at a limit. */
+  /** With the reason `group`, the name of the group whose jobs have to wait. */
   readonly group?: string;
-  /** The first line of the last error, up to 200 characters. */
+  /** The last error of the job, or of the queue's push URL. Only the first line is shown, shortened to 200 characters. */
   readonly error?: string;
 }
 
 export interface WatchChangesJson {
+  /** The revision that made the changes in `events`. */
   readonly revision: number;
-  /** The position at which a watch continues. */
+  /** Marks how far the watch has got. To continue from here with a new watch, send this value in the parameter `place`. */
   readonly next: string;
+  /** The changes that the revision made to the watched keys. */
   readonly events: readonly ChangeJson[];
-  /** With `times=true`: when the revision was made, in ms since 1970. */
+  /** The time of the changes, in milliseconds since 1970. It is present only if the request has `times=true`. */
   readonly at?: number;
-  /** The revision has further changes. */
+  /** True if the revision has too many changes for one event, so that more of its changes follow in the next event. */
   readonly more: boolean;
 }
 
 export interface WatchCompactedJson {
+  /** An explanation for people. */
   readonly detail: string;
+  /** The oldest revision that the history still contains. */
   readonly compactedRevision: number;
 }
 
 export interface WatchPositionJson {
+  /** The current revision of the namespace, as far as the replica that serves the watch knows. */
   readonly revision: number;
-  /** The position at which a watch continues. */
+  /** Marks how far the watch has got. To continue from here with a new watch, send this value in the parameter `place`. */
   readonly next: string;
 }
 
 export interface WorkflowJson {
+  /** The name of the workflow. */
   readonly workflow: string;
+  /** The current version of the workflow. It starts at 1, and grows by 1 each time you store a changed definition. */
   readonly version: number;
+  /** The definition of each step, by the step's name. */
   readonly steps: Readonly<Record<string, StepJson>>;
-  /** Seconds until a run that has not ended fails. */
+  /** A run fails if it has not ended this many seconds after its start. A deadline that you give when you start a run replaces the deadline of the workflow. */
   readonly deadline?: number;
+  /** The number of the workflow's runs in each state. */
   readonly runs: {
     readonly running: number;
     readonly done: number;
     readonly failed: number;
     readonly cancelled: number;
   };
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface WorkflowPageJson {
   readonly workflows: readonly WorkflowVersionJson[];
-  /** Continues the list. Null on the last page. */
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision that was read or written. */
+  /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
 }
 
 export interface WorkflowVersionJson {
+  /** The name of the workflow. */
   readonly workflow: string;
+  /** The current version of the workflow. It starts at 1, and grows by 1 each time you store a changed definition. */
   readonly version: number;
 }

@@ -64,7 +64,7 @@ export class JobsClient<Jobs = Unchecked> extends Store {
    * default: the result has the first job's `id`, and `created: false`.
    * @throws {SynodError} `job-key-reused` if an existing job has the same `key`, but differs in `data`, `group` or
    * `priority`. With `onConflict: "replace"`, the new job is added instead.
-   * @throws {SynodError} `queue-full` if the queue has reached its limit of jobs or bytes.
+   * @throws {SynodError} `queue-full` if the queue has reached its limit of jobs.
    */
   async enqueue<Queue extends QueueName<Jobs>>(
     queue: Queue,

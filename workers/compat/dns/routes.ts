@@ -31,7 +31,7 @@ const askRoute = route(
     id: "resolve",
     method: "GET",
     path: "/dns-query",
-    about: "the registry as DNS over HTTPS, in DNS messages or JSON",
+    about: "look up services with DNS over HTTPS. The response is a DNS message or JSON",
     permission: needs("query", "services:read"),
     parameters: [messageParameter, ...jsonParameters],
     responses: { 200: { ...answer, about: "A DNS message, or JSON", json: replySchema, jsonType } },
@@ -66,7 +66,7 @@ const postRoute = route(
     id: "resolveMessage",
     method: "POST",
     path: "/dns-query",
-    about: "the registry as DNS over HTTPS, in DNS messages",
+    about: "look up services with DNS over HTTPS. The request and the response are DNS messages",
     permission: needs("body", "services:read"),
     changesNothing: true,
     precheck(headers) {
