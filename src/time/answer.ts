@@ -3,9 +3,9 @@ import type { Stamps } from "./exchange.ts";
 import { leapUnsynchronised } from "./leap.ts";
 
 /**
- * The response of a time source to one request. You need this type only if you write your own `TimeSource`. `t1` and
- * `t4` are values of the function `base` that `ask` receives, in milliseconds. `t2` and `t3` are in milliseconds since
- * 1970.
+ * The response of a time source to one request. You need this type only if you write your own `TimeSource`. Your
+ * source's method `ask` receives a function `base`, which reads the local clock in milliseconds. Use it for `t1` and
+ * `t4`. `t2` and `t3` are in milliseconds since 1970.
  */
 export interface Answer extends Stamps {
   /** The resolution of the source's clock, in milliseconds. */

@@ -1,9 +1,9 @@
 /** Plans: when a clock synchronises. Pure. */
 
 /**
- * Decides when a `SynodClock` polls its sources. With every plan, the clock polls again after a failed round. By
- * default, the clock's bounds become unknown at most an hour after the last successful round. So with `once` and
- * `daily`, only the `estimate` is available after that hour.
+ * Decides when a `SynodClock` polls its sources. One poll of all sources is a round. With every plan, the clock polls
+ * again after a failed round. By default, `earliest` and `latest` of `clock.now()` become unknown at most an hour after
+ * the last successful round. So with `once` and `daily`, only the `estimate` is available after that hour.
  */
 export type SyncPlan =
   /** The clock polls when you start it, and stops after the first successful round. */

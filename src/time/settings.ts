@@ -10,14 +10,15 @@ import type { RateAssumptions } from "./estimator/rate.ts";
  *
  * A name that ends in `Ms` is in milliseconds. A name that ends in `Ppm` is in parts per million (ppm): 1,000 ppm is
  * one millisecond per second. The monotonic clock is `platform.base`, usually `performance.now()`. The system clock is
- * `platform.wall`, usually `Date.now()`. The estimate and the bounds are the values that `clock.now()` returns.
+ * `platform.wall`, usually `Date.now()`. The estimate and the bounds are the values that `clock.now()` returns. A round
+ * is one poll of all time sources.
  */
 export interface TimeSettings extends RateAssumptions {
   /** The resolution of the monotonic clock. Default: `platform.baseTickMs`. */
   readonly ownTickMs: number;
   /**
-   * In this many successful rounds after the start, an estimate that is behind always jumps forward, even if it is
-   * behind by less than `stepThresholdMs`. Default: 3.
+   * The number of successful rounds after the start in which the clock ignores `stepThresholdMs`. In these rounds, an
+   * estimate that is behind always jumps forward. Default: 3.
    */
   readonly stepUpdates: number;
   /**
@@ -55,8 +56,8 @@ export interface TimeSettings extends RateAssumptions {
    */
   readonly checkMs: number;
   /**
-   * The number of requests to each source in the first round. It also applies after a round has failed, or the machine
-   * has slept. Default: 8.
+   * The number of requests to each source in the first round. The clock also sends this many after a failed round, and
+   * after the machine has slept. Default: 8.
    */
   readonly firstBurst: number;
   /** The number of requests to each source in the rounds to which `firstBurst` does not apply. Default: 4. */

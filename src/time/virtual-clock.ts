@@ -17,7 +17,7 @@ export interface ClockTarget {
   readonly above: number;
 }
 
-/** Says how a round has changed the `estimate` of a `SynodClock`. */
+/** Says how a round has changed the `estimate` of a `SynodClock`. A round is one poll of all time sources. */
 export type Correction =
   /**
    * The clock has made a new estimate. That happens in the first successful round, and when the sources have confirmed

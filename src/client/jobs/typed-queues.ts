@@ -35,8 +35,8 @@ type DataOf<Entry> = (Entry extends { readonly handler: infer Handler } ? Handle
 export type QueueName<Jobs> = unknown extends Jobs ? string : keyof HandlersOf<Jobs> & string;
 
 /**
- * The data of a job, which normally has any type. If you create the client with `new Synod<typeof handlers>(...)`, the
- * compiler accepts only the type that the queue's handler expects.
+ * The type of a job's data. By default, the compiler accepts data of any type. If you create the client with `new
+ * Synod<typeof handlers>(...)`, the compiler accepts only the type that the queue's handler expects.
  */
 export type JobData<Jobs, Queue> = unknown extends Jobs
   ? unknown

@@ -39,7 +39,8 @@ export interface ElectionInfo {
   /** The current leader, or null if the election has no leader. */
   readonly leader: Leader | null;
   /**
-   * The waiting candidates, in the order in which they will lead. If nobody waits, the list is empty rather than null.
+   * The waiting candidates, in the order in which they will lead. If nobody waits, the list is empty. The field is null
+   * only if the server runs a version of Synod that cannot list the candidates.
    */
   readonly waiting: readonly Leader[] | null;
 }

@@ -45,8 +45,8 @@ export interface RegisterOptions
 }
 
 /**
- * A registration is `registered` while its renewals succeed. It is `lost` while no renewal has succeeded for `ttl`
- * seconds, and after `release`.
+ * A registration is `registered` while its renewals succeed. It becomes `lost` when no renewal has succeeded for `ttl`
+ * seconds, or when you call `release`.
  */
 export type RegistrationState = "registered" | "lost";
 

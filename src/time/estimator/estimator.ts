@@ -17,7 +17,10 @@ import type { TimeSettings } from "../settings.ts";
 import { EstimatedSource } from "./source.ts";
 import { VirtualClock, type Correction } from "../virtual-clock.ts";
 
-/** Says whether a `SynodClock` knows the time. */
+/**
+ * Says whether a `SynodClock` knows the time. A round is one poll of all time sources. The bounds are `earliest` and
+ * `latest` of `clock.now()`, between which the true time lies.
+ */
 export type Status =
   /** A round has succeeded recently. The bounds are valid. */
   | "synchronised"
@@ -58,7 +61,7 @@ export interface Reading {
   readonly reason: StatusReason | null;
 }
 
-/** The reason why a round of a `SynodClock` has failed. */
+/** The reason why a round of a `SynodClock` has failed. A round is one poll of all time sources. */
 export type Refusal =
   | SelectionRefusal
   /** Most sources agree on a time outside the clock's bounds. The clock accepts it if the next round confirms it. */
@@ -69,7 +72,9 @@ export type Refusal =
    */
   | "panic";
 
-/** The reason why the status of a `SynodClock` is `free-running` or `unknown`. */
+/**
+ * The reason why the status of a `SynodClock` is `free-running` or `unknown`. A round is one poll of all time sources.
+ */
 export type StatusReason =
   | Refusal
   /** The first round has not finished yet, or `start` was not called. */
@@ -78,12 +83,12 @@ export type StatusReason =
   | "disrupted"
   /** No round has run for some time, for example after `stop`, or with the plan `once`. */
   | "missed-rounds"
-  /** The last successful round is too old: the time `voidAfter` has passed. */
+  /** The last successful round is too old. By default, its result is valid for at most an hour. */
   | "void";
 
 /**
- * The result of one round of a `SynodClock`, as `onRound` receives it. The type is `steered` if the round has
- * succeeded, and `refused` if it has failed.
+ * The result of one round of a `SynodClock`, as `onRound` receives it. A round is one poll of all time sources. The
+ * type is `steered` if the round has succeeded, and `refused` if it has failed.
  */
 export type Conclusion =
   | {

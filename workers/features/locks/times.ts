@@ -8,11 +8,11 @@ import type { WaitListEntry } from "./wait-list.ts";
 
 export const timeFields = {
   since: about(
-    "The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time",
+    "The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. Synod reads this time separately, and the field can be absent if that read fails",
     v.optional(integer),
   ),
   remaining: about(
-    "The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time",
+    "The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. Synod reads this time separately, and the field can be absent if that read fails",
     v.optional(v.number()),
   ),
 };

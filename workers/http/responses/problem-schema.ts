@@ -66,7 +66,7 @@ export const problemSchema = named(
       v.optional(integer),
     ),
     expected: about(
-      "For the error `out-of-order`, the number that Synod expects in the header `Synod-Sequence` of the session's next write",
+      "For the error `out-of-order`, the number that Synod expects in the header `Synod-Sequence` of the next write with the same `Synod-Session`",
       v.optional(integer),
     ),
     token: about(

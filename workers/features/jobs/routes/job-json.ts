@@ -56,7 +56,7 @@ export const jobFields = {
   state: about("The current state of the job", jobStateSchema),
   waiting: waitingField,
   key: about(
-    "The `key` with which the job was added. Absent if the job has no key, or if a later job has taken the key",
+    "The `key` with which the job was added. Absent if the job has no key, or if a newer job was added with the same key",
     v.optional(v.string()),
   ),
   group: about("The `group` with which the job was added", v.optional(v.string())),

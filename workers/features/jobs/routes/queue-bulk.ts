@@ -18,8 +18,8 @@ const bulkSchema = named(
   fields({
     queue: about("The name of the queue", v.string()),
     jobs: about(
-      "The number of jobs that you asked to retry or delete, counted when the request arrived. After a finished " +
-        "retry, this is instead the number of jobs that Synod has actually retried",
+      "The number of jobs that you asked to retry or delete, counted when the request arrived. If you asked for " +
+        "a retry and `finished` is true, this is instead the number of jobs that Synod has actually retried",
       integer,
     ),
     finished: about(

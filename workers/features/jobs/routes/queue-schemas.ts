@@ -36,8 +36,8 @@ const queueFields = {
     integer,
   ),
   throughput: about(
-    "How many jobs were added, done and dead, and how many attempts failed. Present only if the HTTP request has " +
-      "`throughput=true`",
+    "Counts of added, done and dead jobs and of failed attempts, in total and for the last hour. Present only if " +
+      "the HTTP request has `throughput=true`",
     v.optional(throughputSchema),
   ),
   handler: about(
@@ -127,8 +127,8 @@ export const addResultsSchema = named(
 export const listedJobSchema = fields({
   ...jobFields,
   data: about(
-    "The data with which the job was added. Lists by state leave out data above 1 KiB, so read the job by its id " +
-      "to get such data",
+    "The data with which the job was added. If you list the jobs in a state, the list leaves out data above " +
+      "1 KiB. Read the job by its id to get such data",
     v.optional(anyJson),
   ),
   dataBytes: about(

@@ -28,7 +28,7 @@ export const runFields = {
     v.optional(v.string()),
   ),
   key: about(
-    "The `key` with which the run was started. Absent if the run has no key, or if a later run has taken the key",
+    "The `key` with which the run was started. Absent if the run has no key, or if a newer run was started with the same key",
     v.optional(v.string()),
   ),
   group: about(
@@ -98,9 +98,9 @@ export const partSchema = named(
     result: about("The job's result. Present only in the state `done`", v.optional(anyJson)),
     error: about("Why the job has failed", v.optional(v.string())),
     sameAs: about(
-      "Present if this element has no job of its own, because an earlier element has the same value in the field " +
-        "that the step's `key` names. `sameAs` is the `index` of that earlier element, whose entry has the state " +
-        "and the result",
+      "Present if this entry shares the job of an earlier entry. That happens in a step with `each`, if two " +
+        "elements of the list have the same value in the field that the step's `key` names. `sameAs` is the " +
+        "`index` of the earlier entry, which has the state and the result",
       v.optional(integer),
     ),
   }),

@@ -21,7 +21,8 @@ const waitingSchema = named(
       v.optional(v.literal(true)),
     ),
     since: about(
-      "A time in milliseconds since 1970. No worker has requested a job from the queue after this time",
+      "The time since which no worker has asked the queue for a job, in milliseconds since 1970. Present only with " +
+        "the reasons `no-worker`, `workers-busy` and `ready`",
       v.optional(integer),
     ),
     until: about(

@@ -104,7 +104,7 @@ export const instanceFields = {
 };
 
 export const indexField = about(
-  "The revision of the last change that can have affected this response. To wait for the next change of a service, send a lookup's `index` with the next lookup",
+  "The revision of the last change that can have affected this response. To wait until a service changes, call `GET /services/{service}` again with the `index` from its previous response",
   integer,
 );
 

@@ -68,11 +68,11 @@ const serviceSchema = fields({
   name: v.string(),
   instances: about("The number of the service's instances. Without `counts=true`, counting stops at 1,000", integer),
   tags: about(
-    "The tags that the service's instances have. The list can be incomplete for a large service",
+    "The tags that the service's instances have. The list can be incomplete if the service has more than 1,000 instances, more than 1,000 different tags, or more than 12 MiB of instance data",
     v.array(v.string()),
   ),
   health: about(
-    "The number of instances with each status. Present only with `counts=true`, and missing if the service is too large to count",
+    "The number of instances with each status. Present only with `counts=true`, and missing if Synod would have to read more than 24 MiB to count them",
     v.optional(fields({ passing: integer, warning: integer, critical: integer })),
   ),
 });
