@@ -104,7 +104,8 @@ export default handler;
  * Serves Synod's HTTP API and console below a path of your Worker. Call it from your `fetch` handler. Requests to that
  * API need a token, unlike those of a client that uses `local`.
  * @param prefix The path, such as `/synod`.
- * @returns Synod's response, or null if the request's path is not below the prefix. Then handle the request yourself.
+ * @returns The response from Synod, or null if the request's path is not below the prefix. If the result is null,
+ * handle the request yourself.
  */
 export declare function under(
   prefix: string,

@@ -72,7 +72,7 @@ export const is = {
   ],
 } as const;
 
-/** The option of every method that sends a request. */
+/** Every method that sends a request accepts the option `signal`. */
 export interface CallOptions {
   /** Aborts the call, which then rejects with the signal's reason. An aborted write may still take effect. */
   readonly signal?: AbortSignal | undefined;

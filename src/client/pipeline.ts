@@ -43,8 +43,8 @@ export interface PipelineOptions {
   readonly token?: string;
   /**
    * Decides what happens to writes that have no response yet when the connection breaks. If false, they fail with
-   * `connection-lost`. If true, the pipeline sends them again, and Synod applies each at most once. With true, every
-   * write costs one more database row in each region. Default: false.
+   * `connection-lost`. If true, the pipeline sends them again, and Synod applies each at most once. To detect repeats,
+   * Synod then stores one more database row for every write in each region, which raises your costs. Default: false.
    */
   readonly resend?: boolean;
   /**
@@ -86,8 +86,9 @@ const backOffMaxMs = 5_000;
 const timeoutCheckMs = 250;
 
 /**
- * A client that sends many small reads and writes over one WebSocket. No call waits for the response to an earlier
- * call. The pipeline runs in browsers, in Workers, and in Node 22 or later.
+ * A client that sends many small reads and writes over one WebSocket. It sends a request without waiting for the
+ * responses to earlier ones, so many requests can be in flight at once.
+ * The pipeline runs in browsers, in Workers, and in Node 22 or later.
  */
 export class Pipeline {
   readonly #options: Required<Omit<PipelineOptions, "namespace" | "token">>;

@@ -47,7 +47,7 @@ const base64url = (bytes: Uint8Array): string =>
 /**
  * Computes the hash of a signed time receipt. To build a chain of receipts, send the hash as the parameter `previous`
  * of your next `GET /time`.
- * @param receipt The receipt, with the field `radiusMs`. The response of `GET /time` calls that field `radius_ms`, so
+ * @param receipt The `receipt` from a response of `GET /time`. Its field `radius_ms` must be named `radiusMs` here, so
  * pass `{ ...receipt, radiusMs: receipt.radius_ms }`. Without `radiusMs`, the hash is wrong.
  */
 export async function receiptHash(receipt: Receipt): Promise<string> {
@@ -57,7 +57,8 @@ export async function receiptHash(receipt: Receipt): Promise<string> {
 /**
  * Reads the public keys that `verifyChain` needs. Keys of other types than Ed25519 are left out.
  * @param value The parsed JSON body of the response to `GET /time/keys`.
- * @returns The keys, or null if the body is invalid, or if the `kid` of a key does not match that key.
+ * @returns The keys, or null if the body is invalid. The result is also null if a key's id (`kid`), which must be a
+ * hash of that key, is wrong.
  */
 export async function receiptKeys(value: unknown): Promise<readonly ReceiptKey[] | null> {
   if (typeof value !== "object" || value === null || !("keys" in value) || !Array.isArray(value.keys)) return null;

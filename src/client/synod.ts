@@ -297,8 +297,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Makes all permits of a rate limit available again. Clients remember their recent refusals, so other clients may
-   * still refuse calls for up to 2 minutes after the reset.
+   * Makes all permits of a rate limit available again. In another client, `limit` may still return `allowed: false` for
+   * up to 2 minutes. The reason is that a client remembers a refusal, and repeats it without asking Synod.
    * @returns False if all permits were already available, and otherwise true.
    */
   async resetLimit(name: string, options: CallOptions = {}): Promise<boolean> {
@@ -322,8 +322,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
   }
 
   /**
-   * Deletes the history of all keys before a revision. The current values stay. A read or a watch that asks for an
-   * older revision then fails with `revision-compacted`.
+   * Deletes the changes that are older than `revision` from the history of all keys. The current values stay. A read or
+   * a watch that asks for an older revision then fails with `revision-compacted`.
    * @returns The oldest revision that you can still read.
    */
   async compact(revision: number, given: CallOptions = {}): Promise<number> {
@@ -426,8 +426,8 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
   /**
    * Closes the client at the end of an `await using` block. If a call of `lock` or `stand` is still waiting, this
-   * method also waits while the library withdraws that request from Synod. A request that stayed behind could get the
-   * lock, and keep other clients waiting.
+   * method also waits while the library withdraws that request from Synod. Otherwise Synod could grant the lock to the
+   * closed client, and other clients would have to wait.
    */
   async [asyncDispose](): Promise<void> {
     this.close();

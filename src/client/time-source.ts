@@ -60,7 +60,7 @@ export interface HttpTimeSourceOptions {
   readonly url: string;
   /**
    * The region whose clock the source reads, such as `weur`. `regionsAt` lists the regions. Default: the clock of
-   * whichever server receives the request.
+   * the Cloudflare server that receives the request.
    */
   readonly region?: string;
   /**

@@ -85,19 +85,19 @@ export interface QueueClient<Data = unknown> {
   jobs(state: State, options?: OrderOptions): AsyncGenerator<ListedJob, void>;
   /**
    * Runs all dead jobs or all cancelled jobs of the queue again. Jobs that belong to a workflow are left out: use
-   * `run.retry` for them. If there are many jobs, the call may return `finished: false`. Synod then continues in the
-   * background.
+   * `run.retry` for them. If Synod has not put all of the jobs back in the queue after `wait` seconds, the call returns
+   * `finished: false`. Synod then continues in the background.
    * @param state The state of the jobs to retry. The default is `"dead"`.
    */
   retry(state?: "dead" | "cancelled", options?: WaitOptions): Promise<BulkChangeJson>;
   /**
-   * Deletes all jobs of the queue that are in the given state. If there are many jobs, the call may return `finished:
-   * false`. Synod then continues in the background.
+   * Deletes all jobs of the queue that are in the given state. If that takes longer than `wait` seconds, the call
+   * returns `finished: false`. Synod then continues in the background.
    */
   clear(state: State, options?: WaitOptions): Promise<BulkChangeJson>;
   /**
-   * Deletes the queue's settings and all of its jobs. If there are many jobs, the call may return `finished: false`.
-   * Synod then continues in the background.
+   * Deletes the queue's settings and all of its jobs. If that takes longer than `wait` seconds, the call returns
+   * `finished: false`. Synod then continues in the background.
    */
   delete(options?: WaitOptions): Promise<BulkChangeJson>;
 }

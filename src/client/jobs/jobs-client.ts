@@ -85,8 +85,8 @@ export class JobsClient<Jobs = Unchecked> extends Store {
   }
 
   /**
-   * Cancels a job. If the job is running, the handler's `job.signal` aborts when the worker next renews the job's
-   * lease. The job then has the state `cancelling` until the handler has stopped.
+   * Cancels a job. A running job has the state `cancelling` until its handler has stopped. The handler's `job.signal`
+   * aborts when the worker next renews the job's lease, which it does every 10 seconds by default.
    */
   async cancelJob(
     id: string,

@@ -14,9 +14,9 @@ export const plainMethods =
 
 export interface OrderOptions extends CallOptions {
   /**
-   * Says whether the oldest or the newest entry comes first. A list of waiting jobs has a special order with
-   * `"oldest"`. The jobs that may start now come first, sorted by group and priority. The delayed jobs follow, sorted
-   * by the end of their delay. Default: `"oldest"`.
+   * Says whether the oldest or the newest entry comes first. Only `queue.jobs("waiting")` sorts differently with
+   * `"oldest"`: it first lists the jobs that may start now, by group and priority. It then lists the delayed jobs, by
+   * the end of their delay. Default: `"oldest"`.
    */
   readonly order?: "oldest" | "newest" | undefined;
 }

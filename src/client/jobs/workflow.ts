@@ -40,7 +40,8 @@ export interface StepData<Input = unknown, Item = unknown, Results = Readonly<Re
   readonly results: Results;
   /**
    * The failed jobs of the steps that this step lists in `after`, by the name of the step. Present only if such a step
-   * has succeeded despite failed jobs, because its `tolerate` allows them.
+   * has succeeded despite failed jobs, because its `tolerate` allows them. `index` is the number of the failed job
+   * within its step, starting at 0.
    */
   readonly errors?: Readonly<Record<string, readonly { readonly index: number; readonly message: string }[]>>;
   /**
@@ -78,8 +79,8 @@ export interface Part extends Omit<PartJson, "state"> {
 
 interface DeadlineOptions extends CallOptions {
   /**
-   * The time that a run has to finish, in whole seconds from its start. After that time the run fails. A deadline in
-   * `workflow.put` applies to every run, unless you pass another deadline to `workflow.start`.
+   * The time that a run has to finish, in whole seconds from its start. After that time the run fails. Pass it to
+   * `workflow.put` to set the default for all runs, or to `workflow.start` to set the deadline of one run.
    */
   readonly deadline?: number | undefined;
 }
@@ -142,8 +143,8 @@ export interface Run {
   readonly id: string;
   /**
    * Reads the run with the state of each step. With `wait`, the call waits for the run to finish.
-   * @throws {SynodError} `run-not-found` if the run does not exist. Synod deletes finished runs after some time, as it
-   * deletes finished jobs.
+   * @throws {SynodError} `run-not-found` if the run does not exist. Synod keeps a failed run for 30 days. It keeps a
+   * done or cancelled run for 7 days, but only a workflow's last 10,000 runs in each of these two states.
    */
   get(options?: WaitOptions): Promise<RunShown>;
   /**

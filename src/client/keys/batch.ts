@@ -14,8 +14,8 @@ import type { CallOptions } from "../options.ts";
 export interface WriteOptions extends CallOptions {
   /**
    * If true, the library retries the write after a lost response, and Synod still applies the write at most once. If
-   * false, the write is cheaper by one database row in each region, but a lost response makes the call fail with the
-   * outcome `unknown`. Default: true.
+   * false, Synod writes one database row fewer in each region, which lowers your Cloudflare bill. However, a lost
+   * response then makes the call fail with the outcome `unknown`. Default: true.
    */
   readonly once?: boolean | undefined;
 }

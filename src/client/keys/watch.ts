@@ -58,9 +58,9 @@ export interface WatchOptions {
   readonly only?: "put" | "delete" | undefined;
   /**
    * The watch calls this function with its new position, once your loop has handled all changes before that position.
-   * Store the position, and pass it as `place` to continue after a restart. The function is also called when only other
-   * keys have changed, so the stored position does not get too old to continue from. The watch awaits the function, and
-   * stops if the function throws.
+   * Store the position, and pass it as `place` to continue after a restart. The position also advances when keys that
+   * you do not watch change. This keeps the stored position recent, so that a new watch does not fail with
+   * `revision-compacted`. The watch awaits the function, and stops if the function throws.
    */
   readonly onProgress?: ((place: string) => unknown) | undefined;
   /**
@@ -79,7 +79,7 @@ export interface WatchState {
   readonly connected: boolean;
   /**
    * True once your loop has handled all changes that were made before the watch connected. After a lost connection, it
-   * is false until the loop has also handled the changes from the interruption.
+   * is false until the loop has also handled the changes that were made while the watch was disconnected.
    */
   readonly caughtUp: boolean;
 }
@@ -193,7 +193,7 @@ export class Watch extends Stream<Change> implements WatchState {
 
   /**
    * True once your loop has handled all changes that were made before the watch connected. After a lost connection, it
-   * is false until the loop has also handled the changes from the interruption.
+   * is false until the loop has also handled the changes that were made while the watch was disconnected.
    */
   get caughtUp(): boolean {
     return this.#state.caughtUp;

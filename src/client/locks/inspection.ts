@@ -14,8 +14,8 @@ import { waitListPath } from "./wait-list.ts";
 export interface LockInfo extends LockJson {}
 
 /**
- * The leader of an election, or a waiting candidate. Read the `value` that it has passed to `stand` or `proclaim` with
- * `bytes`, `text()` or `json()`.
+ * The leader of an election, or a waiting candidate. `bytes`, `text()` and `json()` give you the value that this leader
+ * or candidate has passed to `stand` or `proclaim`.
  */
 export interface Leader extends Value {
   /** The candidate's fencing token, a number that is higher for each new leader. */

@@ -24,7 +24,7 @@ export interface LimitOptions extends PeekLimitOptions {
    */
   readonly reserve?: number | undefined;
   /**
-   * What the call does if Synod cannot be reached, or is unavailable, until `timeout` has passed. `"throw"` throws the
+   * What the call does if Synod is still unreachable or unavailable after `timeout` seconds. `"throw"` throws the
    * error, `"allow"` returns `allowed: true`, and `"refuse"` returns `allowed: false`. Default: `"throw"`.
    */
   readonly ifUnreachable?: "throw" | "allow" | "refuse" | undefined;
@@ -41,7 +41,8 @@ export interface LimitResult {
   readonly allowed: boolean;
   /**
    * The number of permits that are left. The number is an estimate if the client has answered without asking Synod. The
-   * client does that when it has permits from `reserve`, or when Synod has recently refused such a call.
+   * client does that when it has permits from `reserve`, or when Synod has recently refused one of its calls for the
+   * same rate limit.
    */
   readonly remaining: number;
   /**

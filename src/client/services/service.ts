@@ -31,8 +31,8 @@ export interface ServiceOptions {
   /** Lookups return only instances in one of these regions. */
   readonly regions?: readonly string[] | undefined;
   /**
-   * The regions to fall back on. With this option, lookups return the instances of one region only. That is the nearest
-   * region if it has a matching instance, and otherwise the first region in this list that has one.
+   * The regions to fall back on. With this option, lookups return the instances of one region only. A lookup tries the
+   * nearest region, and then the regions of this list in order. It stops at the first one with a matching instance.
    */
   readonly failover?: readonly string[] | undefined;
   /**
@@ -216,8 +216,8 @@ export class Service {
   }
 
   /**
-   * Reports the status of one of an instance's health checks. Use this method for checks of the kinds `ttl` and
-   * `plain`, which Synod does not run itself.
+   * Reports the status of one of an instance's health checks. Use this method for checks whose `kind` is `ttl` or
+   * `plain`. Synod does not run such a check, but relies on your program to report its status.
    * @param check The id of the health check.
    */
   async report(instance: string, check: string, given: CheckReport): Promise<void> {

@@ -7,9 +7,10 @@ import { segment, type Fence, type ReceivedResponse, type Request, type Transpor
 
 export interface WaitOptions extends CallOptions {
   /**
-   * How long the call waits for the job, the run or the queue's operation to finish, in whole seconds up to 60. If that
-   * time passes first, the call does not fail, but returns the current state. Default: 30 for the methods of a queue,
-   * and otherwise 0.
+   * The longest time that the call waits, in whole seconds up to 60. `synod.job` and `run.get` wait for the job or the
+   * run to finish. A method of a queue waits until Synod has retried or deleted all selected jobs. If the time passes
+   * first, the call does not fail, but returns the current state. Default: 30 for the methods of a queue, and otherwise
+   * 0.
    */
   readonly wait?: number | undefined;
 }

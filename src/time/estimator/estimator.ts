@@ -43,8 +43,8 @@ export interface Reading {
   readonly latest: number;
   /**
    * The best estimate of the time, in milliseconds since 1970. It lies between `earliest` and `latest`, and is null
-   * until the first round has succeeded. The estimate goes backwards only if it was ahead by more than the setting
-   * `panicMs` (by default 1,000 seconds).
+   * until the first round has succeeded. The estimate goes backwards only if it was ahead of the sources' time by more
+   * than the setting `panicMs` (by default 1,000 seconds).
    */
   readonly estimate: number | null;
   /**

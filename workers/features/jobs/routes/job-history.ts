@@ -36,8 +36,8 @@ const attemptSchema = named(
 type AttemptJson = Json<typeof attemptSchema>;
 
 export const historyField = about(
-  `The job's last ${limits.jobs.jobFailures} failed attempts, oldest first. They are followed by the attempt ` +
-    "that is running or has ended the job, if there is one",
+  `The job's last ${limits.jobs.jobFailures} failed attempts, oldest first. If an attempt is running, or ` +
+    "if an attempt has ended the job, that attempt comes last in the list",
   v.optional(v.array(attemptSchema)),
 );
 

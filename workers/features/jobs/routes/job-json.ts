@@ -72,7 +72,8 @@ export const jobFields = {
   priority: about("The job's priority, from 0 to 9. Jobs with a higher priority start first", integer),
   attempts: about(
     "The number of attempts that have started, including a running attempt. An attempt does not count if its " +
-      "worker returns the job to the queue. Retrying a dead or cancelled job resets the number to 0",
+      "worker gives the job back unfinished, for example because the `signal` of `synod.work` has aborted. " +
+      "Retrying a dead or cancelled job resets the number to 0",
     integer,
   ),
   token: about(

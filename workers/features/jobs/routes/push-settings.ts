@@ -32,8 +32,9 @@ export const pushSchema = named(
     url: about("The URL that receives each job in a POST request", v.string()),
     headers: about("Headers that Synod adds to each request", v.optional(recordSchema(headerName, headerValue))),
     headerNames: about(
-      "The names of the stored headers that you want to keep without sending their values again. Reading the " +
-        "queue returns this list. If you change the URL, Synod keeps no stored header, so send `headers` instead",
+      "When you read a queue, Synod hides the values of `headers`, and returns only their names in this list. " +
+        "Include the list when you write the settings, and Synod keeps those headers. If you change the URL, Synod " +
+        "keeps no stored header, so send `headers` instead",
       v.optional(v.array(v.string())),
     ),
     secret: about(
@@ -43,8 +44,8 @@ export const pushSchema = named(
       v.optional(v.nullable(secretSchema)),
     ),
     secrets: about(
-      "The number of stored secrets. Reading the queue returns this number instead of `secret`. Send the number " +
-        "back to keep the stored secrets. If you change the URL, send `secret` instead",
+      "The number of stored secrets. Reading the queue returns this number instead of `secret`. Include the number " +
+        "when you write the settings, and Synod keeps the stored secrets. If you change the URL, send `secret` instead",
       v.optional(wholeSchema(0)),
     ),
     timeout: about(

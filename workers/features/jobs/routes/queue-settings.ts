@@ -55,7 +55,8 @@ export const settingsSchema = named(
   "QueueSettings",
   v.strictObject({
     lease: about(
-      "An attempt fails if its worker does not renew its lease for this many seconds, for example after a crash. " +
+      "While a job runs, its worker regularly tells Synod that it is alive (it renews the job's lease). The attempt " +
+        "fails if Synod gets no renewal for this many seconds, for example after a crash. " +
         `By default \`${limits.jobs.jobLeaseSeconds}\``,
       v.optional(wholeSchema(limits.jobs.jobLeaseSecondsMin, limits.jobs.jobLeaseSecondsMax)),
     ),
@@ -97,8 +98,9 @@ export const settingsSchema = named(
       v.optional(v.nullable(rateSchema)),
     ),
     startWithin: about(
-      "A job becomes `dead` if its first attempt has not started this many seconds after the job became ready to " +
-        `start. By default \`${limits.jobs.startWithinSeconds}\` (14 days)`,
+      "A job becomes `dead` if its first attempt has not started this many seconds after the job was added. " +
+        "For a job with a `delay`, the time counts from the end of the delay. " +
+        `By default \`${limits.jobs.startWithinSeconds}\` (14 days)`,
       v.optional(durationSchema(1)),
     ),
     push: about(

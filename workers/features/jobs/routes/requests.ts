@@ -43,8 +43,8 @@ export const shortText = (what: string, bytes: number): v.GenericSchema<string> 
   );
 
 export const keySchema = about(
-  "A name that prevents duplicates, such as `invoice-7`. Only one job of a queue, or one run of a workflow, can " +
-    "have the same key at a time",
+  "A name that prevents duplicates, such as `invoice-7`. Two jobs of one queue cannot have the same key at " +
+    "the same time, and neither can two runs of one workflow",
   v.optional(shortText("a key", limits.jobs.jobKeyBytes)),
 );
 export const attemptsSchema = about(

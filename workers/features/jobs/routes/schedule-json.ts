@@ -16,8 +16,8 @@ const dataSchema = v.optional(anyJson, null);
 
 const missedMeaning =
   "What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for " +
-  "the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing for a time that " +
-  `is more than ${limits.jobs.missedAfterMs / 1000} seconds ago`;
+  "the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing, unless the most " +
+  `recent time is at most ${limits.jobs.missedAfterMs / 1000} seconds ago`;
 const overlapMeaning =
   "What happens at a planned time if the schedule's previous job or run has not ended. `allow` starts the new " +
   "job or run anyway. `skip` starts nothing. `replace` cancels the previous job or run, and starts the new one";
@@ -31,8 +31,9 @@ export const scheduleSchema = named(
       v.optional(shortText("a pattern", limits.jobs.cronBytes)),
     ),
     every: about(
-      "The time between two planned times, in seconds. The intervals count from 1970, so 3600 means each full " +
-        "hour in UTC. Use this field instead of `cron`",
+      "The time between two planned times, in seconds. The planned times do not depend on when you create the " +
+        "schedule: they are the multiples of this interval since the start of 1970. For example, 3600 means each " +
+        "full hour in UTC. Use this field instead of `cron`",
       v.optional(wholeSchema(1, limits.jobs.jobDelaySecondsMax)),
     ),
     zone: about(
@@ -58,7 +59,8 @@ export const scheduleSchema = named(
       ),
     ),
     run: about(
-      "The run that the schedule starts at each planned time. Use this field instead of `job`",
+      "The run that the schedule starts at each planned time. Use this field instead of `job`. Its `group` and " +
+        "`priority` apply to all jobs of the run",
       v.optional(
         v.strictObject({
           workflow: about("The workflow of the run", nameSchema),
@@ -140,7 +142,7 @@ export const scheduleFields = {
   started: about("The number of jobs or runs that the schedule has started", integer),
   skipped: about(
     "The number of planned times at which the schedule started nothing, for example because of `overlap`. Times " +
-      "that passed during an outage or a pause do not count",
+      "that passed during a pause, or that `missed` left out after an outage, are not included",
     integer,
   ),
   last: about(

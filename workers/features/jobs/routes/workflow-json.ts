@@ -56,8 +56,8 @@ export const stepSchema = named(
       v.optional(wholeSchema(1, limits.jobs.openParts)),
     ),
     key: about(
-      "With `each`, the name of a field of the elements, such as `url`. Elements that have the same value in " +
-        "that field share one job",
+      "With `each`, the name of a field of the elements, such as `url`. If several elements have the same value in " +
+        "that field, only the first gets a job. The others get the result of that job",
       v.optional(shortText("a field's name", limits.jobs.jobKeyBytes)),
     ),
     event: about("The step waits until you send the run an event with this name", v.optional(nameSchema)),

@@ -164,7 +164,7 @@ export const instanceFields = {
     v.optional(v.number()),
   ),
   region: about(
-    "The region in which the instance runs, so that lookups can list nearby instances first. If you leave it out, a registered instance keeps its region, and a new instance gets Synod's region that is nearest to the client",
+    "The region in which the instance runs, so that lookups can list nearby instances first. If you leave it out for a new instance, Synod uses whichever of its own regions is nearest to the client. An instance that is already registered keeps its region",
     v.optional(textField),
   ),
   checks: about("The health checks of the instance, at most 16", v.optional(v.array(checkSchema), [])),
