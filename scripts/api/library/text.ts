@@ -20,7 +20,8 @@ export const code = (text: string): string => `\`${text}\``;
 
 /** A tag of a comment as an item of a list. */
 export function tagText(tag: string): string {
-  const lowerFirst = (text: string): string => text.replace(/^[A-Z](?![A-Z])/, (letter) => letter.toLowerCase());
+  const lowerFirst = (text: string): string =>
+    text.replace(/^(?!Synod)[A-Z](?![A-Z])/, (letter) => letter.toLowerCase());
   const [, kind, first = "", rest = ""] = /^(\w+) (\S+) ?(.*)/.exec(tag) ?? [];
   if (kind === "param") return `- ${code(first)}: ${rest}`;
   if (kind === "returns") return `- **Returns** ${lowerFirst(`${first} ${rest}`)}`;
