@@ -188,7 +188,7 @@ export interface BatchResultsJson {
 export interface BulkChangeJson {
   /** The name of the queue. */
   readonly queue: string;
-  /** The number of jobs that you asked to retry or delete, counted when the request arrived. After a finished retry, this is instead the number of jobs that Synod has actually retried. */
+  /** The number of jobs that you asked to retry or delete, counted when the request arrived. If you asked for a retry and `finished` is true, this is instead the number of jobs that Synod has actually retried. */
   readonly jobs: number;
   /** True if Synod has finished retrying or deleting the jobs. If false, Synod continues in the background, and the queue's field `pending` lists the request until it is finished. */
   readonly finished: boolean;
@@ -619,9 +619,9 @@ export interface ElectionPageJson {
       readonly modRevision: number;
       /** The name that the candidate gave itself in the header `Synod-Owner`, if it sent one. */
       readonly owner?: string;
-      /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time. */
+      /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. Synod reads this time separately, and the field can be absent if that read fails. */
       readonly since?: number;
-      /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time. */
+      /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. Synod reads this time separately, and the field can be absent if that read fails. */
       readonly remaining?: number;
     };
     /** The number of clients that are waiting to become the holder or leader. */
@@ -744,7 +744,7 @@ export interface JobJson {
   readonly state: JobStateJson;
   /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
   readonly waiting?: WaitingJson;
-  /** The `key` with which the job was added. Absent if the job has no key, or if a later job has taken the key. */
+  /** The `key` with which the job was added. Absent if the job has no key, or if a newer job was added with the same key. */
   readonly key?: string;
   /** The `group` with which the job was added. */
   readonly group?: string;
@@ -756,7 +756,7 @@ export interface JobJson {
   readonly index?: number;
   /** The job's priority, from 0 to 9. Jobs with a higher priority start first. */
   readonly priority: number;
-  /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker returns the job to the queue. Retrying a dead or cancelled job resets the number to 0. */
+  /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker gives the job back unfinished, for example because the `signal` of `synod.work` has aborted. Retrying a dead or cancelled job resets the number to 0. */
   readonly attempts: number;
   /** A number that identifies the running attempt, and grows with each attempt (a fencing token). Present only while a worker has the job. */
   readonly token?: number;
@@ -783,7 +783,7 @@ export interface JobJson {
   readonly readyAt?: number;
   /** When the job became `done`, `dead` or `cancelled`, in milliseconds since 1970. */
   readonly endedAt?: number;
-  /** The job's last 10 failed attempts, oldest first. They are followed by the attempt that is running or has ended the job, if there is one. */
+  /** The job's last 10 failed attempts, oldest first. If an attempt is running, or if an attempt has ended the job, that attempt comes last in the list. */
   readonly history?: readonly JobAttemptJson[];
   /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
@@ -836,7 +836,7 @@ export interface JobPageJson {
     readonly state: JobStateJson;
     /** The reason why this job, queue, run or step is waiting. Absent if nothing is waiting. */
     readonly waiting?: WaitingJson;
-    /** The `key` with which the job was added. Absent if the job has no key, or if a later job has taken the key. */
+    /** The `key` with which the job was added. Absent if the job has no key, or if a newer job was added with the same key. */
     readonly key?: string;
     /** The `group` with which the job was added. */
     readonly group?: string;
@@ -848,13 +848,13 @@ export interface JobPageJson {
     readonly index?: number;
     /** The job's priority, from 0 to 9. Jobs with a higher priority start first. */
     readonly priority: number;
-    /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker returns the job to the queue. Retrying a dead or cancelled job resets the number to 0. */
+    /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker gives the job back unfinished, for example because the `signal` of `synod.work` has aborted. Retrying a dead or cancelled job resets the number to 0. */
     readonly attempts: number;
     /** A number that identifies the running attempt, and grows with each attempt (a fencing token). Present only while a worker has the job. */
     readonly token?: number;
     /** The name of the worker that has the job, or null if that worker gave no name. Present only while a worker has the job. */
     readonly worker?: string | null;
-    /** The data with which the job was added. Lists by state leave out data above 1 KiB, so read the job by its id to get such data. */
+    /** The data with which the job was added. If you list the jobs in a state, the list leaves out data above 1 KiB. Read the job by its id to get such data. */
     readonly data?: unknown;
     /** The progress that a worker last reported for the job, from 0 to 1. */
     readonly progress?: number;
@@ -917,9 +917,9 @@ export interface LeaderJson {
   readonly modRevision: number;
   /** The name that the candidate gave itself in the header `Synod-Owner`, if it sent one. */
   readonly owner?: string;
-  /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time. */
+  /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. Synod reads this time separately, and the field can be absent if that read fails. */
   readonly since?: number;
-  /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time. */
+  /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. Synod reads this time separately, and the field can be absent if that read fails. */
   readonly remaining?: number;
   /** The other candidates, in the order in which they will become the leader. They are present only if the request has `waiting=true`. */
   readonly waiting?: readonly {
@@ -935,9 +935,9 @@ export interface LeaderJson {
     readonly modRevision: number;
     /** The name that the candidate gave itself in the header `Synod-Owner`, if it sent one. */
     readonly owner?: string;
-    /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time. */
+    /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. Synod reads this time separately, and the field can be absent if that read fails. */
     readonly since?: number;
-    /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time. */
+    /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. Synod reads this time separately, and the field can be absent if that read fails. */
     readonly remaining?: number;
   }[];
   /** The revision at which Synod read the data or applied the write. */
@@ -1143,7 +1143,7 @@ export interface ListedQueueJson {
   readonly waiting?: WaitingJson;
   /** The total size of the queue's waiting, running and dead jobs, in bytes. The size includes their data, checkpoints above 1 KiB, and error messages above 256 bytes. */
   readonly bytes: number;
-  /** How many jobs were added, done and dead, and how many attempts failed. Present only if the HTTP request has `throughput=true`. */
+  /** Counts of added, done and dead jobs and of failed attempts, in total and for the last hour. Present only if the HTTP request has `throughput=true`. */
   readonly throughput?: ThroughputJson;
   /** Present if a handler in a Cloudflare Worker runs the queue's jobs. The value is `Jobs` if the handler is in the same Worker as Synod. Otherwise it is the name of the service binding to the handler's Worker. */
   readonly handler?: string;
@@ -1180,9 +1180,9 @@ export interface LockEntryJson {
   readonly owner: string | null;
   /** The time to live in seconds, which starts again with each renewal. */
   readonly ttl: number;
-  /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. The field is absent if Synod cannot determine the time. */
+  /** The time at which the client got the lock or became the leader, in milliseconds since 1970. For a client that is still waiting, the time at which it began to wait. Synod reads this time separately, and the field can be absent if that read fails. */
   readonly since?: number;
-  /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. The field is absent if Synod cannot determine the time. */
+  /** The seconds until the client loses its lock, leadership or place in the wait list, unless that is renewed. Synod reads this time separately, and the field can be absent if that read fails. */
   readonly remaining?: number;
 }
 
@@ -1216,7 +1216,7 @@ export interface LockTakenJson {
 export interface LookupJson {
   readonly service: string;
   readonly instances: readonly InstanceJson[];
-  /** The revision of the last change that can have affected this response. To wait for the next change of a service, send a lookup's `index` with the next lookup. */
+  /** The revision of the last change that can have affected this response. To wait until a service changes, call `GET /services/{service}` again with the `index` from its previous response. */
   readonly index: number;
   /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
@@ -1276,7 +1276,7 @@ export interface NeedJson {
 export interface NewJobJson {
   /** The data that the worker gets with the job, as any JSON value of up to 64 KiB. */
   readonly data?: unknown;
-  /** A name that prevents duplicates, such as `invoice-7`. Only one job of a queue, or one run of a workflow, can have the same key at a time. */
+  /** A name that prevents duplicates, such as `invoice-7`. Two jobs of one queue cannot have the same key at the same time, and neither can two runs of one workflow. */
   readonly key?: string;
   /** What happens if another job already has the `key`. With `keep`, Synod adds no job. With `replace`, Synod adds the new job and gives it the key. `replace` also cancels the other job if that job is waiting. By default `"keep"`. */
   readonly onConflict?: "keep" | "replace";
@@ -1301,7 +1301,7 @@ export interface PartJson {
   readonly result?: unknown;
   /** Why the job has failed. */
   readonly error?: string;
-  /** Present if this element has no job of its own, because an earlier element has the same value in the field that the step's `key` names. `sameAs` is the `index` of that earlier element, whose entry has the state and the result. */
+  /** Present if this entry shares the job of an earlier entry. That happens in a step with `each`, if two elements of the list have the same value in the field that the step's `key` names. `sameAs` is the `index` of the earlier entry, which has the state and the result. */
   readonly sameAs?: number;
 }
 
@@ -1357,7 +1357,7 @@ export interface ProblemJson {
   readonly modRevision?: number | null;
   /** For the error `revision-compacted`, the oldest revision that you can still read. */
   readonly compactedRevision?: number;
-  /** For the error `out-of-order`, the number that Synod expects in the header `Synod-Sequence` of the session's next write. */
+  /** For the error `out-of-order`, the number that Synod expects in the header `Synod-Sequence` of the next write with the same `Synod-Session`. */
   readonly expected?: number;
   /** For the errors `lock-held` and `not-elected`, the fencing token of the current holder or leader. */
   readonly token?: number;
@@ -1484,11 +1484,11 @@ export interface PushJson {
   readonly url: string;
   /** Headers that Synod adds to each request. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** The names of the stored headers that you want to keep without sending their values again. Reading the queue returns this list. If you change the URL, Synod keeps no stored header, so send `headers` instead. */
+  /** When you read a queue, Synod hides the values of `headers`, and returns only their names in this list. Include the list when you write the settings, and Synod keeps those headers. If you change the URL, Synod keeps no stored header, so send `headers` instead. */
   readonly headerNames?: readonly string[];
   /** The secret with which Synod signs each request, in the format of Standard Webhooks. A secret is `whsec_` followed by 24 to 64 random bytes in base64. With a list of secrets, each request has one signature for each secret. With null, Synod stops signing. */
   readonly secret?: string | readonly string[] | null;
-  /** The number of stored secrets. Reading the queue returns this number instead of `secret`. Send the number back to keep the stored secrets. If you change the URL, send `secret` instead. */
+  /** The number of stored secrets. Reading the queue returns this number instead of `secret`. Include the number when you write the settings, and Synod keeps the stored secrets. If you change the URL, send `secret` instead. */
   readonly secrets?: number;
   /** The time in seconds that the URL has to respond, up to 600. By default `60`. */
   readonly timeout?: number;
@@ -1557,7 +1557,7 @@ export interface QueueJson {
   readonly waiting?: WaitingJson;
   /** The total size of the queue's waiting, running and dead jobs, in bytes. The size includes their data, checkpoints above 1 KiB, and error messages above 256 bytes. */
   readonly bytes: number;
-  /** How many jobs were added, done and dead, and how many attempts failed. Present only if the HTTP request has `throughput=true`. */
+  /** Counts of added, done and dead jobs and of failed attempts, in total and for the last hour. Present only if the HTTP request has `throughput=true`. */
   readonly throughput?: ThroughputJson;
   /** Present if a handler in a Cloudflare Worker runs the queue's jobs. The value is `Jobs` if the handler is in the same Worker as Synod. Otherwise it is the name of the service binding to the handler's Worker. */
   readonly handler?: string;
@@ -1586,7 +1586,7 @@ export interface QueuePageJson {
 }
 
 export interface QueueSettingsJson {
-  /** An attempt fails if its worker does not renew its lease for this many seconds, for example after a crash. By default `30`. */
+  /** While a job runs, its worker regularly tells Synod that it is alive (it renews the job's lease). The attempt fails if Synod gets no renewal for this many seconds, for example after a crash. By default `30`. */
   readonly lease?: number;
   /** The longest time that one attempt may run, in seconds. After this time, Synod tells the worker to stop, and the attempt fails. By default no limit. */
   readonly timeout?: number | null;
@@ -1604,7 +1604,7 @@ export interface QueueSettingsJson {
   readonly rate?: RateJson | null;
   /** Limits how many attempts start in a period, for each group. By default no limit. */
   readonly ratePerGroup?: RateJson | null;
-  /** A job becomes `dead` if its first attempt has not started this many seconds after the job became ready to start. By default `1209600` (14 days). */
+  /** A job becomes `dead` if its first attempt has not started this many seconds after the job was added. For a job with a `delay`, the time counts from the end of the delay. By default `1209600` (14 days). */
   readonly startWithin?: number;
   /** Makes Synod send each job to a URL, so that no worker has to request jobs. */
   readonly push?: PushJson | null;
@@ -1768,7 +1768,7 @@ export interface RegistrationJson {
   };
   /** The instance expires if it is not renewed for this many seconds, from 1 to 86,400. Fractions are allowed. Required if the instance has no `checks`. */
   readonly ttl?: number;
-  /** The region in which the instance runs, so that lookups can list nearby instances first. If you leave it out, a registered instance keeps its region, and a new instance gets Synod's region that is nearest to the client. */
+  /** The region in which the instance runs, so that lookups can list nearby instances first. If you leave it out for a new instance, Synod uses whichever of its own regions is nearest to the client. An instance that is already registered keeps its region. */
   readonly region?: string;
   /** The health checks of the instance, at most 16. */
   readonly checks?: readonly CheckDefinitionJson[];
@@ -1863,7 +1863,7 @@ export interface RunJson {
   readonly waiting?: WaitingJson;
   /** Why the run has failed. The field is already present while the steps with `onFailure` are running. */
   readonly error?: string;
-  /** The `key` with which the run was started. Absent if the run has no key, or if a later run has taken the key. */
+  /** The `key` with which the run was started. Absent if the run has no key, or if a newer run was started with the same key. */
   readonly key?: string;
   /** The `group` with which the run was started. All jobs of the run are in this group. */
   readonly group?: string;
@@ -1906,7 +1906,7 @@ export interface RunPageJson {
     readonly waiting?: WaitingJson;
     /** Why the run has failed. The field is already present while the steps with `onFailure` are running. */
     readonly error?: string;
-    /** The `key` with which the run was started. Absent if the run has no key, or if a later run has taken the key. */
+    /** The `key` with which the run was started. Absent if the run has no key, or if a newer run was started with the same key. */
     readonly key?: string;
     /** The `group` with which the run was started. All jobs of the run are in this group. */
     readonly group?: string;
@@ -1959,7 +1959,7 @@ export interface ScheduleJson {
   readonly every?: number;
   /** The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`. */
   readonly zone: string;
-  /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing for a time that is more than 60 seconds ago. */
+  /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing, unless the most recent time is at most 60 seconds ago. */
   readonly missed: "latest" | "skip" | "all";
   /** What happens at a planned time if the schedule's previous job or run has not ended. `allow` starts the new job or run anyway. `skip` starts nothing. `replace` cancels the previous job or run, and starts the new one. */
   readonly overlap: "allow" | "skip" | "replace";
@@ -1988,7 +1988,7 @@ export interface ScheduleJson {
   };
   /** The number of jobs or runs that the schedule has started. */
   readonly started: number;
-  /** The number of planned times at which the schedule started nothing, for example because of `overlap`. Times that passed during an outage or a pause do not count. */
+  /** The number of planned times at which the schedule started nothing, for example because of `overlap`. Times that passed during a pause, or that `missed` left out after an outage, are not included. */
   readonly skipped: number;
   /** The last job or run that the schedule started. `at` is its planned time in UTC, such as `2027-01-01T01:30:00Z`. If you started it by hand, `at` is the time of that request. */
   readonly last?: {
@@ -2022,7 +2022,7 @@ export interface SchedulePageJson {
     readonly every?: number;
     /** The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`. */
     readonly zone: string;
-    /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing for a time that is more than 60 seconds ago. */
+    /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing, unless the most recent time is at most 60 seconds ago. */
     readonly missed: "latest" | "skip" | "all";
     /** What happens at a planned time if the schedule's previous job or run has not ended. `allow` starts the new job or run anyway. `skip` starts nothing. `replace` cancels the previous job or run, and starts the new one. */
     readonly overlap: "allow" | "skip" | "replace";
@@ -2051,7 +2051,7 @@ export interface SchedulePageJson {
     };
     /** The number of jobs or runs that the schedule has started. */
     readonly started: number;
-    /** The number of planned times at which the schedule started nothing, for example because of `overlap`. Times that passed during an outage or a pause do not count. */
+    /** The number of planned times at which the schedule started nothing, for example because of `overlap`. Times that passed during a pause, or that `missed` left out after an outage, are not included. */
     readonly skipped: number;
     /** The last job or run that the schedule started. `at` is its planned time in UTC, such as `2027-01-01T01:30:00Z`. If you started it by hand, `at` is the time of that request. */
     readonly last?: {
@@ -2080,11 +2080,11 @@ export interface SchedulePausedJson {
 export interface ScheduleSettingsJson {
   /** The planned times at which the schedule starts its job or run. Give a cron pattern with five fields, such as `30 2 * * *`, or a name such as `@daily`. */
   readonly cron?: string;
-  /** The time between two planned times, in seconds. The intervals count from 1970, so 3600 means each full hour in UTC. Use this field instead of `cron`. */
+  /** The time between two planned times, in seconds. The planned times do not depend on when you create the schedule: they are the multiples of this interval since the start of 1970. For example, 3600 means each full hour in UTC. Use this field instead of `cron`. */
   readonly every?: number;
   /** The time zone of the cron pattern, such as `Europe/Berlin` or `UTC`. */
   readonly zone?: string;
-  /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing for a time that is more than 60 seconds ago. By default `"latest"`. */
+  /** What happens to the planned times that passed during an outage of Synod. `latest` starts a job or run only for the most recent time. `all` starts one for every missed time, in order. `skip` starts nothing, unless the most recent time is at most 60 seconds ago. By default `"latest"`. */
   readonly missed?: "latest" | "skip" | "all";
   /** What happens at a planned time if the schedule's previous job or run has not ended. `allow` starts the new job or run anyway. `skip` starts nothing. `replace` cancels the previous job or run, and starts the new one. By default `"allow"`. */
   readonly overlap?: "allow" | "skip" | "replace";
@@ -2103,7 +2103,7 @@ export interface ScheduleSettingsJson {
     /** The number of failed attempts after which the job is dead, and is not tried again. By default the queue's setting `attempts`. */
     readonly attempts?: number;
   };
-  /** The run that the schedule starts at each planned time. Use this field instead of `job`. */
+  /** The run that the schedule starts at each planned time. Use this field instead of `job`. Its `group` and `priority` apply to all jobs of the run. */
   readonly run?: {
     /** The workflow of the run. */
     readonly workflow: string;
@@ -2130,9 +2130,9 @@ export interface ServicePageJson {
     readonly name: string;
     /** The number of the service's instances. Without `counts=true`, counting stops at 1,000. */
     readonly instances: number;
-    /** The tags that the service's instances have. The list can be incomplete for a large service. */
+    /** The tags that the service's instances have. The list can be incomplete if the service has more than 1,000 instances, more than 1,000 different tags, or more than 12 MiB of instance data. */
     readonly tags: readonly string[];
-    /** The number of instances with each status. Present only with `counts=true`, and missing if the service is too large to count. */
+    /** The number of instances with each status. Present only with `counts=true`, and missing if Synod would have to read more than 24 MiB to count them. */
     readonly health?: {
       readonly passing: number;
       readonly warning: number;
@@ -2141,7 +2141,7 @@ export interface ServicePageJson {
   }[];
   /** To get the next page, send this value as `cursor`. It is null on the last page. */
   readonly cursor: string | null;
-  /** The revision of the last change that can have affected this response. To wait for the next change of a service, send a lookup's `index` with the next lookup. */
+  /** The revision of the last change that can have affected this response. To wait until a service changes, call `GET /services/{service}` again with the `index` from its previous response. */
   readonly index: number;
   /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;
@@ -2189,7 +2189,7 @@ export interface StepJson {
   readonly tolerate?: number;
   /** With `each`, at most this many of the step's jobs wait or run at the same time. By default `1000`. */
   readonly concurrency?: number;
-  /** With `each`, the name of a field of the elements, such as `url`. Elements that have the same value in that field share one job. */
+  /** With `each`, the name of a field of the elements, such as `url`. If several elements have the same value in that field, only the first gets a job. The others get the result of that job. */
   readonly key?: string;
   /** The step waits until you send the run an event with this name. */
   readonly event?: string;
@@ -2455,7 +2455,7 @@ export interface WaitingJson {
   readonly message: string;
   /** Present if the wait will not end until a person acts, for example by resuming the queue or starting a worker. */
   readonly stalled?: true;
-  /** A time in milliseconds since 1970. No worker has requested a job from the queue after this time. */
+  /** The time since which no worker has asked the queue for a job, in milliseconds since 1970. Present only with the reasons `no-worker`, `workers-busy` and `ready`. */
   readonly since?: number;
   /** When the wait ends, in milliseconds since 1970. If a step waits for an event, the step fails at this time unless the event has arrived. */
   readonly until?: number;

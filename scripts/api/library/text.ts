@@ -14,7 +14,7 @@ export function docOf({ comment, place, name }: Item): Doc {
   return { paragraphs: text.trim().split("\n\n").map(oneLine), tags: tags.map(oneLine) };
 }
 
-export const oneLine = (text: string): string => text.replaceAll(/\s+/g, " ").trim();
+const oneLine = (text: string): string => text.replaceAll(/\s+/g, " ").trim();
 
 export const code = (text: string): string => `\`${text}\``;
 

@@ -20,7 +20,7 @@ const reloadRoute = route({
   method: "POST",
   path: "/doctor/reload",
   about:
-    "make one region replace its copy of a test namespace with another region's copy. `synod doctor` uses this route to test that repair",
+    "make one region replace its copy of a test namespace with another region's copy. `synod doctor` uses this route to test that a damaged copy can be replaced",
   permission: needs("namespace", "store:write"),
   body: jsonBody(
     v.strictObject({ region: v.pipe(v.string(), v.maxLength(32)), generation: v.optional(wholeSchema(1), 1) }),
