@@ -45,6 +45,12 @@ class WatchFixture extends Fixture {
     return { asked };
   }
 
+  /** Starts a watch whose request is then cancelled, so that none of its timers fires. */
+  async watchAndCancel(from: ReturnType<typeof place>): Promise<void> {
+    void readEvents({ ...this.context, after: () => () => undefined }, follow("k"), from);
+    await settled();
+  }
+
   get sharedRequests(): readonly WatchRequest[] {
     return this.calls.map(({ request }) => {
       if (request.type !== "watch") throw new Error(`a ${request.type}`);
@@ -228,6 +234,41 @@ describe("watchers that follow the same keys", () => {
     expect(fixture.sharedRequests).toHaveLength(2);
     await fixture.answer(1, told(12, 12));
     expect(received(await asked)).toEqual([12]);
+  });
+
+  it.each([
+    ["ask anew if the clock shows 1 ms before a request was sent", -1, [limits.watches.sharedWatchMs]],
+    ["join a request until its reply is due", limits.watches.watchProgressMs, []],
+    [
+      "replace an expired request without polling first",
+      limits.watches.sharedWatchMs + limits.gateway.gatewayMs,
+      [limits.watches.sharedWatchMs],
+    ],
+  ])("[N8] %s", async (_, ageMs, waits) => {
+    const fixture = new WatchFixture();
+    await fixture.watchAndCancel(place(10));
+    await fixture.pass(ageMs);
+    await fixture.watch(place(10));
+    expect(fixture.sharedRequests.slice(1).map(({ waitMs }) => waitMs)).toEqual(waits);
+  });
+
+  it("stop waiting for a cancelled sender when its request expires", async () => {
+    const fixture = new WatchFixture();
+    await fixture.watchAndCancel(place(10));
+    await fixture.watch(place(10), "k", limits.watches.watchWaitMs);
+    await fixture.pass(limits.watches.sharedWatchMs + limits.gateway.gatewayMs - 1);
+    expect(fixture.calls).toHaveLength(1);
+    await fixture.pass(1);
+    expect(fixture.calls).toHaveLength(2);
+  });
+
+  it("count the time for catching up as part of their wait", async () => {
+    const fixture = new WatchFixture();
+    await fixture.watch(place(1_000));
+    await fixture.watch(place(10), "k", 300);
+    await fixture.pass(20);
+    await fixture.answer(1, nothing(10));
+    expect(fixture.sharedRequests[2]).toMatchObject({ waitMs: 280, query: { from: place(10) } });
   });
 
   it("ask for what follows together, when telling all of them takes a while", async () => {
