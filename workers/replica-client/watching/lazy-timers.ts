@@ -19,7 +19,7 @@ export class LazyTimers {
     this.#context = context;
   }
 
-  /** Like `RequestContext.after`, but may fire slightly late if this machine's clock is set back. */
+  /** Like `RequestContext.after`, but if this machine's clock is set back, it fires later by the same amount. */
   after(ms: number, then: () => void): () => void {
     const wait = { at: this.#context.now() + ms, fire: then };
     this.#waits.add(wait);
