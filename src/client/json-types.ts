@@ -1488,7 +1488,7 @@ export interface PushJson {
   readonly headerNames?: readonly string[];
   /** The secret with which Synod signs each request, in the format of Standard Webhooks. A secret is `whsec_` followed by 24 to 64 random bytes in base64. With a list of secrets, each request has one signature for each secret. With null, Synod stops signing. */
   readonly secret?: string | readonly string[] | null;
-  /** The number of stored secrets. Reading the queue returns this number instead of `secret`. Include the number when you write the settings, and Synod keeps the stored secrets. If you change the URL, send `secret` instead. */
+  /** The number of stored secrets. Reading the queue returns this number instead of `secret`. Include the number when you write the settings, and Synod keeps the stored secrets. A new URL does not keep them, so then send `secret`. */
   readonly secrets?: number;
   /** The time in seconds that the URL has to respond, up to 600. By default `60`. */
   readonly timeout?: number;

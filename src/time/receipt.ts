@@ -103,9 +103,9 @@ type Foreign = Readonly<Record<keyof Receipt | "radius_ms", unknown>>;
  * and the `radiusMs` of the two receipts is too small to explain the difference.
  */
 export interface Contradiction {
-  /** The index in the chain of the receipt that was made first, starting at 0. */
+  /** The earlier of the two receipts, as its index in the chain. The chain's first receipt has the index 0. */
   readonly earlier: number;
-  /** The index in the chain of the receipt that was made later. */
+  /** The later of the two receipts, as its index in the chain. */
   readonly later: number;
   /**
    * The part of the difference that the two values of `radiusMs` do not explain, in milliseconds. For example, if the

@@ -63,7 +63,7 @@ export class JobsClient<Jobs = Unchecked> extends Store {
    * @returns An object with the job's `id`. If you repeat a call with the same `key`, no second job is added by
    * default: the result has the first job's `id`, and `created: false`.
    * @throws {SynodError} `job-key-reused` if an existing job has the same `key`, but differs in `data`, `group` or
-   * `priority`. With `onConflict: "replace"`, the new job is added instead.
+   * `priority`. With `onConflict: "replace"`, the call adds the new job, and does not throw.
    * @throws {SynodError} `queue-full` if the queue has reached its limit of jobs.
    */
   async enqueue<Queue extends QueueName<Jobs>>(

@@ -71,7 +71,7 @@ const meanings = {
   },
   "Synod-Claim-Key": {
     about:
-      "A new random string that lets a worker cancel its waiting request for jobs (a claim). To cancel the claim, send any write with the same string as its `Idempotency-Key`. If that write succeeds, the claim gets no jobs. If the write gets 422, it came too late, and the claim may have received jobs",
+      "Lets a worker cancel a claim, which is a waiting request for jobs. Choose a new random string for each claim. To cancel the claim, send any write whose `Idempotency-Key` is that string. If that write succeeds, the claim gets no jobs. If the write gets 422, it came too late, and the claim may have received jobs",
     code: null,
   },
   "Synod-Renewal": {

@@ -45,7 +45,7 @@ export const pushSchema = named(
     ),
     secrets: about(
       "The number of stored secrets. Reading the queue returns this number instead of `secret`. Include the number " +
-        "when you write the settings, and Synod keeps the stored secrets. If you change the URL, send `secret` instead",
+        "when you write the settings, and Synod keeps the stored secrets. A new URL does not keep them, so then send `secret`",
       v.optional(wholeSchema(0)),
     ),
     timeout: about(

@@ -82,7 +82,7 @@ const putRoute = route({
   method: "PUT",
   path: "/moves",
   about:
-    "record that the keys with a prefix move to another namespace. In the states `frozen` and `moved`, Synod refuses writes to these keys",
+    "record that the keys that begin with `prefix` are moving to another namespace. In the states `frozen` and `moved`, Synod refuses writes to these keys",
   permission: needs("namespace", "store:write"),
   parameters: [prefixParameter],
   headers: ["If-Match", "If-None-Match", ...writeHeaders],
