@@ -76,7 +76,10 @@ export class Client {
     throw new Busy(`${line} does not get there`);
   }
 
-  /** Waits until all replicas have applied the same: a local read then answers what a linearizable one would. */
+  /**
+   * Waits until all replicas have applied the same writes. Call it before a local read, and before a watch with a
+   * starting position. Both report the revision of the replica that serves them, which may be behind.
+   */
   async settle(): Promise<void> {
     await this.until("GET /status", (body) => {
       const replicas = listIn(body, "replicas").map((one) => memberOf(one, "applied"));

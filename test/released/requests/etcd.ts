@@ -44,6 +44,7 @@ export async function etcdKeys(client: Client): Promise<void> {
   });
   await call("delete a range", "kv/deleterange", { key: a, range_end: b, prev_kv: true });
   await call("delete nothing", "kv/deleterange", { key: z });
+  await client.settle();
   const watch = await client.open("watch", "POST /v3/watch", {
     create_request: { key: a, start_revision: "2", prev_kv: true },
   });

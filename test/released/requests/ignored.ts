@@ -33,6 +33,7 @@ export async function ignoredInput(client: Client): Promise<void> {
     { success: [{ request_range: { key: "YQ==" } }] },
     fenced,
   );
+  await client.settle();
   const watch = await client.open("watch", "GET /watch?key=unwritten&revision=2", undefined, both);
   await watch.until(1);
   watch.close();

@@ -6,11 +6,13 @@ export async function watching(client: Client): Promise<void> {
   await client.send("put", "PUT /kv/jobs/1", "waiting");
   await client.send("put again", "PUT /kv/jobs/1", "running");
   await client.send("delete", "DELETE /kv/jobs/1");
+  await client.settle();
   const past = await client.open("watch the past", "GET /watch?prefix=jobs/&revision=2&previous=true");
   await past.until(4);
   await client.send("put while it is watched", "PUT /kv/jobs/2", "waiting");
   await past.until(5);
   past.close();
+  await client.settle();
   const again = await client.open("resume", "GET /watch?prefix=jobs/", undefined, { "last-event-id": "4" });
   await again.until(3);
   again.close();
@@ -22,6 +24,7 @@ export async function watching(client: Client): Promise<void> {
     "POST /txn",
     '{"then":[{"put":{"key":"a","value":"1"}},{"put":{"key":"b","value":"1"}}]}',
   );
+  await client.settle();
   const both = await client.open("watch a range", "GET /watch?from=a&to=c&revision=6");
   await both.until(2);
   both.close();
