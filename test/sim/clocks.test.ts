@@ -94,6 +94,26 @@ describe("a gateway whose clock is wrong", () => {
     town.cluster.gateway("enam").clock.set(offMs);
     expect(await town.put("enam")).toMatchObject({ type: "put" });
   });
+
+  it("measures its waits by a time that does not go back with the clock", async () => {
+    const town = new Town();
+    const gateway = town.cluster.gateway("enam");
+    const now = async (): Promise<number> =>
+      town.wait(
+        new Promise((resolve) =>
+          gateway.serve(
+            async (context) => resolve(context.now()),
+            () => undefined,
+          ),
+        ),
+      );
+    const before = await now();
+    gateway.clock.setBack(hour);
+    const after = await now();
+    expect(after).toBeGreaterThan(before);
+    await town.pass(minute);
+    expect((await now()) - after).toBeGreaterThanOrEqual(minute);
+  });
 });
 
 describe("a leader whose clock is wrong", () => {

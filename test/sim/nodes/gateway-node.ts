@@ -17,6 +17,7 @@ import { leaderFor } from "../../../workers/replica-client/stages/replica-order.
 import { askReplicas } from "../../../workers/replica-client/stages.ts";
 import { fromNow, readEvents } from "../../../workers/replica-client/watching/watching.ts";
 import type { WatchFilter, EventPage } from "../../../workers/replica-client/watching/event-page.ts";
+import { IsolateTime } from "../../../workers/adapters/isolate-time.ts";
 import type { ObjectAddress } from "../../../workers/adapters/port.ts";
 import { noteNamespace } from "../../../workers/features/tokens/namespaces.ts";
 import type { RequestContext } from "../../../workers/context.ts";
@@ -80,6 +81,7 @@ export class GatewayNode {
   readonly #earlier: readonly (readonly string[])[];
   readonly #wires: GatewayWires;
   #memory: Memory;
+  #time = new IsolateTime();
   #mixedCallWrites: number | undefined;
   #counted = { remembered: 0, inferred: 0 };
   #counterMonitor = new CounterMonitor();
@@ -123,6 +125,7 @@ export class GatewayNode {
     this.#waiting.clear();
     for (const hearNothing of abandoned) hearNothing();
     this.#memory = memoryIn(this.region, this.#mixedCallWrites);
+    this.#time = new IsolateTime();
     this.#counterMonitor = new CounterMonitor();
     this.#counted = { remembered: 0, inferred: 0 };
   }
@@ -236,6 +239,9 @@ export class GatewayNode {
       return life !== this.#life || isCancelled();
     };
     const counterMonitor = this.#counterMonitor;
+    // As in `workers/arrival.ts`: `now` never goes back, but `clock` can.
+    this.#time.arrived(this.clock.now());
+    const read = this.#time.reader();
     return {
       config: {
         cluster: "sim",
@@ -275,7 +281,7 @@ export class GatewayNode {
       open: true,
       callsLeft: () => Infinity,
       dataCentre: () => "sim",
-      now: () => this.clock.now(),
+      now: () => read(this.clock.now()),
       clock: () => this.clock.now(),
       after: (ms, then) => {
         let open = true;

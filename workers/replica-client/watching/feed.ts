@@ -1,7 +1,7 @@
 /**
  * A feed reads the changes of all keys with one request, and hands them out to many watches with different filters, its
  * members. A position is a point in the history of changes. Invariant: no event that matches a member's filter lies
- * between that member's position and the feed's position. Upholds N1-N5 and N8.
+ * between that member's position and the feed's position. Upholds N1-N5.
  */
 import { limits } from "../../../src/support/limits.ts";
 import { revision } from "../../../src/support/brand.ts";
@@ -43,7 +43,7 @@ export class Feed {
 
   /** @returns whether a watch should use the feed. @param least how many different filters it takes to start a feed. */
   isWanted(filter: string, now: number, least: number): boolean {
-    if (this.#isOverdue(now)) this.#close(now, limits.watches.watchProgressMs);
+    if (this.#dueAt !== null && now >= this.#dueAt) this.#close(now, limits.watches.watchProgressMs);
     if (this.#runs(now)) return true;
     if (now - this.#countedSince > limits.watches.watchProgressMs) {
       this.#filters.clear();
@@ -51,11 +51,6 @@ export class Feed {
     }
     if (this.#filters.size < least) this.#filters.add(filter);
     return this.#filters.size >= least && now >= this.#closedUntil;
-  }
-
-  /** True if the reply to the open request counts as lost. After the clock was set back, the request's age is unknown. */
-  #isOverdue(now: number): boolean {
-    return this.#dueAt !== null && (now >= this.#dueAt || now + limits.watches.watchProgressMs < this.#dueAt);
   }
 
   #runs(now: number): boolean {

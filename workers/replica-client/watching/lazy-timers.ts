@@ -19,7 +19,7 @@ export class LazyTimers {
     this.#context = context;
   }
 
-  /** Like `RequestContext.after`, but if this machine's clock is set back, it fires later by the same amount. */
+  /** Like `RequestContext.after`, but usually without a runtime timer of its own. */
   after(ms: number, then: () => void): () => void {
     const wait = { at: this.#context.now() + ms, fire: then };
     this.#waits.add(wait);

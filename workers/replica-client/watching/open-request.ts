@@ -15,19 +15,12 @@ export class SharedRequest {
   readonly dueAt: number;
   /** After this time the sender is assumed to have been cancelled, and watchers stop waiting for the reply. */
   readonly until: number;
-  readonly #sentAt: number;
   readonly #waiting = new Set<(result: SharedAnswer) => void>();
 
   constructor(from: EventPosition, now: number) {
     this.from = from;
-    this.#sentAt = now;
     this.dueAt = now + limits.watches.watchProgressMs;
     this.until = now + limits.watches.sharedWatchMs + limits.gateway.gatewayMs;
-  }
-
-  /** False if the reply is overdue. Also false if the clock was set back, because the request's age is then unknown. */
-  isOpen(now: number): boolean {
-    return now >= this.#sentAt && now < this.until;
   }
 
   /** @returns a function that ends the wait without a result. */

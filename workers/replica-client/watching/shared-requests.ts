@@ -2,7 +2,7 @@
  * Lets watchers of this isolate that follow the same keys share one request for events. The first watcher sends it, and
  * each gets the events after its own position. A watcher at an earlier position reads alone until it has caught up.
  * Events never change, so late watchers may get a cached answer. No watcher depends on the sender, which may be
- * cancelled: each has its own timer and then sends again. Upholds N1-N4 and N8. Requires the runtime's
+ * cancelled: each has its own timer and then sends again. Upholds N1-N4. Requires the runtime's
  * `handle_cross_request_promise_resolution`.
  */
 import { limits } from "../../../src/support/limits.ts";
@@ -99,7 +99,7 @@ class Lane {
 
   question(): SharedRequest | null {
     const request = this.#context.memory.sharedRequests.get(this.#name);
-    return request?.isOpen(this.#context.now()) === true ? request : null;
+    return request === null || request.until <= this.#context.now() ? null : request;
   }
 
   /** Sends a request from a new position. Other watchers then wait for it. */

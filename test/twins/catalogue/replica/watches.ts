@@ -151,15 +151,4 @@ export const watches: readonly Twin[] = [
     check: "simulation",
     expected: /\[N2\] watches/,
   },
-  {
-    name: "joins-a-request-from-the-future",
-    area,
-    rule: "N8",
-    wrong: "After the clock is set back, watchers wait for a lost reply until the clock has caught up.",
-    file: "workers/replica-client/watching/open-request.ts",
-    find: "return now >= this.#sentAt && now < this.until;",
-    replace: "return now < this.until;",
-    check: "test/unit/workers/replica-client/watching/shared-requests.test.ts",
-    expected: /\[N8\]/,
-  },
 ];

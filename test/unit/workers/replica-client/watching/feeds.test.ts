@@ -206,13 +206,6 @@ it("[N4] is given up when its answer is lost, and ignores a late one", async () 
   expect([last().query.range.key, last().waitMs]).toEqual(["kd", limits.watches.sharedWatchMs]);
 });
 
-it("[N8] is given up if the clock was set back while its request was open", async () => {
-  await startFeed();
-  await fixture.pass(-500);
-  await watch("kb");
-  expect([told["ka"], last().query.range.key]).toEqual([">10", "kb"]);
-});
-
 it.each([
   [0, 3],
   [limits.watches.feedBytesPerCall, 2],

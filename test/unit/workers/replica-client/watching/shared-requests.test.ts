@@ -225,26 +225,14 @@ describe("watchers that follow the same keys", () => {
     expect(received(await patient.asked)).toEqual([12]);
   });
 
-  it("[N8] do not wait for a request that was sent before the clock was set back", async () => {
-    const fixture = new WatchFixture();
-    await fixture.pass(7_200_000);
-    await fixture.watch(place(10));
-    await fixture.pass(-3_600_000);
-    const { asked } = await fixture.watch(place(10));
-    expect(fixture.sharedRequests).toHaveLength(2);
-    await fixture.answer(1, told(12, 12));
-    expect(received(await asked)).toEqual([12]);
-  });
-
   it.each([
-    ["ask anew if the clock shows 1 ms before a request was sent", -1, [limits.watches.sharedWatchMs]],
     ["join a request until its reply is due", limits.watches.watchProgressMs, []],
     [
       "replace an expired request without polling first",
       limits.watches.sharedWatchMs + limits.gateway.gatewayMs,
       [limits.watches.sharedWatchMs],
     ],
-  ])("[N8] %s", async (_, ageMs, waits) => {
+  ])("%s", async (_, ageMs, waits) => {
     const fixture = new WatchFixture();
     await fixture.watchAndCancel(place(10));
     await fixture.pass(ageMs);
