@@ -24,8 +24,9 @@ export interface JobFailure {
   readonly attemptLimit: number | undefined;
   /**
    * What happens to the job next. With `retry` the job gets another attempt, and with `dead` it gets none. With
-   * `unknown`, the library could not find out, for example during an outage. Read the job with `synod.job` in that
-   * case.
+   * `unknown`, the library could not find out, for example during an outage, or the job was cancelled or replaced
+   * during the attempt. Read the job with `synod.job` in that case. A pushed job can have `retry` although it was
+   * replaced.
    */
   readonly next: "retry" | "dead" | "unknown";
 }
