@@ -47,11 +47,15 @@ const base64url = (bytes: Uint8Array): string =>
 /**
  * Computes the hash of a signed time receipt. To build a chain of receipts, send the hash as the parameter `previous`
  * of your next `GET /time`.
- * @param receipt The `receipt` from a response of `GET /time`. Its field `radius_ms` must be named `radiusMs` here, so
- * pass `{ ...receipt, radiusMs: receipt.radius_ms }`. Without `radiusMs`, the hash is wrong.
+ * @param receipt The `receipt` from a response of `GET /time`, or one of the `receipts` that `verifyChain` returns.
  */
-export async function receiptHash(receipt: Receipt): Promise<string> {
-  return [...(await digestOf(chainedBytes(receipt)))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+export async function receiptHash(
+  receipt: Receipt | (Omit<Receipt, "radiusMs"> & { readonly radius_ms: number }),
+): Promise<string> {
+  const radiusMs = "radiusMs" in receipt ? receipt.radiusMs : receipt.radius_ms;
+  return [...(await digestOf(chainedBytes({ ...receipt, radiusMs })))]
+    .map((byte) => byte.toString(16).padStart(2, "0"))
+    .join("");
 }
 
 /**

@@ -130,3 +130,12 @@ describe("receiptKeys", () => {
     expect(await receiptKeys({ keys: [{ kty: "RSA" }, ...keys] })).toHaveLength(1);
   });
 });
+
+describe("receiptHash", () => {
+  it("takes a receipt as GET /time returns it", async () => {
+    const { receipt: first } = await jsonIn(await get("/time?nonce=first"));
+    const previous = await receiptHash(first as ReturnType<typeof receiptJson>);
+    const { receipt: second } = await jsonIn(await get(`/time?nonce=second&previous=${previous}`));
+    expect(await verifyChain([first, second], await keysHere())).toMatchObject({ type: "sound" });
+  });
+});
