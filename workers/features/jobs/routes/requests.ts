@@ -14,13 +14,13 @@ import type { Query } from "../../../http/routing/query.ts";
 import type { Segment } from "../../../http/routing/segments.ts";
 import type { PageWanted } from "../visible-pages.ts";
 
-const nameRule = `1 to ${limits.jobs.queueNameCharacters} letters, digits, and inner characters of . _ -`;
+const nameRule =
+  `1 to ${limits.jobs.queueNameCharacters} letters, digits, dots, underscores and hyphens, ` +
+  "and begins with a letter or a digit";
 
 /** @param what for example "a queue". */
 export const nameSegment = (what: string): Segment<string> => ({
-  about:
-    `The name of ${what}. It has 1 to ${limits.jobs.queueNameCharacters} letters, digits, dots, underscores and ` +
-    "hyphens, and begins with a letter or a digit",
+  about: `The name of ${what}. It has ${nameRule}`,
   read(name) {
     if (isQueueName(name)) return name;
     throw new Problem("invalid-name", `${what}'s name has ${nameRule}`);
