@@ -3,6 +3,7 @@ import type { ServiceOptions } from "../../client/index.ts";
 import type { ServicePageJson } from "../../client/json-types.ts";
 import { readPages } from "../../client/reads.ts";
 import { segment } from "../../client/transport/transport.ts";
+import { wantedInstance } from "../../client/services/service.ts";
 import { command, type Invocation } from "../command.ts";
 import { CommandError, UsageError } from "../errors.ts";
 import { readChoice, readList } from "../flags.ts";
@@ -33,6 +34,7 @@ const lookupFlags = {
   near: { value: "REGION", about: "the region to sort by (the nearest)" },
   watch: { about: "print the array of all instances now, and after each change" },
 };
+const filterFlags = ["tags", "not-tags", "meta", "regions", "failover"] as const;
 
 export const services = command({
   name: "services",
@@ -58,10 +60,14 @@ export const services = command({
         return printEach(pages, (page) => page.services.map(line).join(""));
       }
       if (switches.has("counts")) throw new UsageError("--counts is for the list of services: leave out NAME");
-      const service = clientOf(values).service(name, { ...lookupOf(values), consistency });
+      const lookup = lookupOf(values);
+      const service = clientOf(values).service(name, { ...lookup, consistency });
       if (switches.has("watch")) return printEach(service.changes());
       const instances = await service.instances();
-      if (instances.length === 0) throw new CommandError(`no healthy instance of ${name} was found`);
+      if (instances.length === 0) {
+        const filters = filterFlags.filter((flag) => values[flag] !== undefined).map((flag) => `--${flag}`);
+        throw new CommandError(`the service ${name} has no ${wantedInstance(lookup.health, filters)}`);
+      }
       print(instances.map(line).join(""));
       return 0;
     }),

@@ -89,6 +89,17 @@ const refreshMs = 1_000;
 const waitSeconds = 30;
 
 /**
+ * Describes what a lookup searches for, for the message that it has found nothing.
+ * @param filters the names of the options that exclude instances.
+ * @internal
+ */
+export function wantedInstance(health: ServiceOptions["health"], filters: readonly string[]): string {
+  const instance = health === "any" ? "instance" : `${health ?? "healthy"} instance`;
+  if (filters.length === 0) return instance;
+  return `${instance} that matches the ${filters.length === 1 ? "option" : "options"} ${filters.join(", ")}`;
+}
+
+/**
  * Looks up the instances of one service, and caches them. The options of `synod.service` apply to `instances`, `pick`
  * and `changes`.
  */
@@ -102,6 +113,8 @@ export class Service {
   readonly #transport: Transport;
   readonly #path: string;
   readonly #maxAgeMs: number;
+  /** What the lookups search for, in words, such as `healthy instance that matches the option tags`. */
+  readonly #wanted: string;
   #known: LookupJson | null = null;
   #askAgainAt = -Infinity;
 
@@ -136,6 +149,9 @@ export class Service {
     }
     this.#path = `/services/${segment(name, "the service")}?${query.toString()}`;
     this.#maxAgeMs = maxAge * 1000;
+    const filters = Object.entries({ tags, notTags, meta: parameters.meta, regions, failover });
+    const used = filters.filter(([, values = []]) => values.length > 0).map(([option]) => option);
+    this.#wanted = wantedInstance(health, used);
   }
 
   /**
@@ -159,7 +175,8 @@ export class Service {
   /**
    * Picks one healthy instance from the nearest region that has any. The choice is random, in proportion to the
    * instances' weights.
-   * @throws {SynodError} `instance-not-found` if the service has no healthy instance, or if `not` excludes all of them.
+   * @throws {SynodError} `instance-not-found` if no healthy instance matches the options of `synod.service`, or if
+   * `not` excludes all that match.
    */
   async pick(given: PickOptions = {}): Promise<Instance> {
     const { not = [], signal } = knownOptions("pick", given, {
@@ -167,14 +184,19 @@ export class Service {
       not: is.either(instanceRule, is.listOf(instanceRule)),
     });
     const avoided = new Set((Array.isArray(not) ? not : [not]).map((one: Pick<Instance, "instance">) => one.instance));
-    const left = (await this.instances({ signal })).filter(({ instance }) => !avoided.has(instance));
+    const all = await this.instances({ signal });
+    const left = all.filter(({ instance }) => !avoided.has(instance));
     const near = left.filter(({ region }) => region === left[0]?.region);
     const weightOf = ({ weights, status }: Instance): number =>
       status === "passing" ? weights.passing : weights.warning;
     let drawn = Math.random() * near.reduce((sum, one) => sum + weightOf(one), 0);
     const found = near.find((one) => (drawn -= weightOf(one)) < 0) ?? near[0];
     if (found !== undefined) return found;
-    throw new SynodError("instance-not-found", `the service ${this.name} has no healthy instance`, { retryable: true });
+    const message =
+      all.length === 0
+        ? `the service ${this.name} has no ${this.#wanted}`
+        : `the option \`not\` excludes every instance of the service ${this.name} that the lookup has found`;
+    throw new SynodError("instance-not-found", message, { retryable: true });
   }
 
   /** Follows the service. The stream yields the list of healthy instances at once, and again after each change. */

@@ -208,6 +208,8 @@ it("registers, finds, changes and removes an instance", async () => {
   await expect.poll(lines).toMatchObject([[], [{ status: "warning", checks: [{ output: "slow" }] }]]);
   const others = ["--tags b", "--not-tags a", "--meta zone=x", "--regions enam", "--near wnam --failover enam"];
   for (const flags of others) expect(await json(`services web ${flags}`), flags).toEqual([1]);
+  const { stderr } = await run(["services", "web", "--tags", "b"]);
+  expect(stderr).toContain("the service web has no healthy instance that matches the option --tags");
   await json("instance disable web w upgrade");
   expect(JSON.stringify(await json("instance get web w"))).toMatch(/"critical".*upgrade|upgrade.*"critical"/);
   await json("instance enable web w");
