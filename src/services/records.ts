@@ -77,7 +77,11 @@ function checksIn(input: unknown, ttlMs: number | null): readonly CheckDefinitio
     if (isRejected(check)) return check;
     if (checks.some((other) => other.check === check.check)) return rejected(`the check ${check.check} appears twice`);
     if (check.kind === "ttl" && check.deregisterAfterMs !== null && ttlMs !== null) {
-      return rejected("an instance with a ttl goes when that ends: its ttl checks have no deregisterAfter");
+      return rejected(
+        `the ttl check ${check.check} cannot have deregisterAfter, because the instance has a ttl of its own. ` +
+          "Leave out deregisterAfter: Synod removes the instance when the instance's ttl expires. " +
+          "The library's register() always gives the instance a ttl",
+      );
     }
     checks.push(check);
   }

@@ -86,6 +86,11 @@ describe("instances", () => {
     expect(instanceRecord({ ...input, ...parts })).toMatchObject(reason);
   });
 
+  test("with a ttl and a ttl check that has deregisterAfter are refused with the cause and the remedy", () => {
+    const refusal = JSON.stringify(instanceRecord({ ...input, checks: [{ ...ttl, deregisterAfterMs: 60_000 }] }));
+    expect(refusal).toMatch(/because the instance has a ttl of its own\. Leave out deregisterAfter/);
+  });
+
   test.each(["", "7", "null", "[]", "{}", '{"address":"a"}'])("are not read from %s", (text) => {
     expect(decodeInstance(utf8(text))).toBeNull();
   });
