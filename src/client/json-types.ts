@@ -1621,6 +1621,8 @@ export interface QueueSettingsJson {
   /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly waiting?: unknown;
   /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
+  readonly throughput?: unknown;
+  /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly oldestReadyAt?: unknown;
   /** Synod ignores this field. It is allowed so that you can send the response of `GET /queues/{queue}` back as the body. */
   readonly pushBackoff?: unknown;

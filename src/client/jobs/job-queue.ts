@@ -21,7 +21,16 @@ export interface EnqueueOptions extends Options<Omit<NewJobJson, "data">> {}
 /** The settings of a queue. A queue needs no setup, and has these defaults until you change them. */
 export interface QueueSettings extends Omit<
   QueueSettingsJson,
-  "queue" | "jobs" | "bytes" | "pending" | "oldestReadyAt" | "pushBackoff" | "handler" | "waiting" | "revision"
+  | "queue"
+  | "jobs"
+  | "bytes"
+  | "pending"
+  | "oldestReadyAt"
+  | "pushBackoff"
+  | "handler"
+  | "waiting"
+  | "throughput"
+  | "revision"
 > {}
 
 /** The settings of a queue, and the number of its jobs in each state. */

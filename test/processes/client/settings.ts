@@ -7,7 +7,9 @@ import { createFixture } from "./fixture.ts";
 describe("the settings", () => {
   it("of a queue have every field of the API, and can be stored again", async () => {
     type Counts = "queue" | "jobs" | "bytes" | "pending" | "oldestReadyAt" | "pushBackoff" | "handler" | "revision";
-    expectTypeOf<keyof QueueSettings>().toEqualTypeOf<Exclude<keyof QueueSettingsJson, Counts | "waiting">>();
+    expectTypeOf<keyof QueueSettings>().toEqualTypeOf<
+      Exclude<keyof QueueSettingsJson, Counts | "waiting" | "throughput">
+    >();
     const queue = (await createFixture()).client.queue("mail");
     await queue.put({ lease: 77, concurrency: 2, push: null });
     await queue.put({ ...(await queue.get()), concurrency: 3 });

@@ -76,6 +76,13 @@ it("[J60] the stack of a handler behind a URL is shortened, because the log refu
   expect(update).toMatchObject({ message: "push: HTTP 500 no", stack: expect.stringContaining("shortened") as string });
 });
 
+it.each(["PUT", "PATCH"])("%s accepts a queue that was read with its throughput", async (method) => {
+  const path = `${freshNamespace()}/queues/q`;
+  const body = JSON.stringify({ ...(await read<QueueJson>(`${path}?throughput=true`)), attempts: 7 });
+  const response = await send(method, path, { body, headers: { "content-type": "application/json" } });
+  expect(await jsonIn(response)).toMatchObject({ attempts: 7 });
+});
+
 it("[J61] the counters of a queue are in /metrics and in its throughput, also after its jobs are deleted", async () => {
   const ns = freshNamespace();
   await postJson(`${ns}/queues/q/jobs`, { jobs: Array(4).fill({ attempts: 3 }) });

@@ -112,7 +112,7 @@ export const settingsSchema = named(
         "stays paused. By default `false`",
       v.optional(v.boolean()),
     ),
-    ...{ queue: ignored, jobs: ignored, bytes: ignored, pending: ignored, waiting: ignored },
+    ...{ queue: ignored, jobs: ignored, bytes: ignored, pending: ignored, waiting: ignored, throughput: ignored },
     ...{ oldestReadyAt: ignored, pushBackoff: ignored, handler: ignored, revision: ignored },
   }),
 );
