@@ -252,6 +252,18 @@ describe("a web page", () => {
   });
 
   it.each([
+    ["https://elsewhere.test", "https://elsewhere.test", 200],
+    ["https://elsewhere.test", "*", 200],
+    ["https://elsewhere.test", "https://other.test", 403],
+    ["http://localhost:3000", "http://localhost:3000", 200],
+    ["http://localhost:3000", "", 403],
+  ])("of %s writes by Consul's API only if it is listed in '%s'", async (origin, listed, status) => {
+    const response = await sent("/ns/cors/v1/kv/a", { origin }, { method: "PUT" }, { SYNOD_ORIGINS: listed });
+    expect(response.status).toBe(status);
+    expect(response.headers.get("access-control-allow-origin")).toBe(status === 200 ? origin : null);
+  });
+
+  it.each([
     ["https://elsewhere.test/", 204],
     ["https://Elsewhere.test:443", 204],
     ["https://elsewhere.test/app", 401],

@@ -12,6 +12,7 @@ import { partsOf, pathBytes } from "../../http/routing/paths.ts";
 import type { RequestContext } from "../../context.ts";
 import { ConsulError, otherDatacenter, plainText } from "./errors.ts";
 import { Fields, parsed } from "./json.ts";
+import { isListed, type Variables } from "../../http/permissions/cors.ts";
 import { permit } from "../../http/permissions/permit.ts";
 import { readingFirst, type Need } from "../../../src/tokens/needs.ts";
 
@@ -150,11 +151,11 @@ const tooLarge = (bytes: number, most: number): ConsulError =>
   );
 
 /** Validates what all endpoints share. @throws {ConsulError} for a foreign origin, datacenter or Consul namespace. */
-export function checkCall(call: Call): void {
+export function checkCall(call: Call, env: Variables): void {
   const { headers, url } = call.request;
   const origin = headers.get("origin");
-  // If the deployment needs no token, any web page could write through a form or link. So other origins are refused.
-  if (call.context.open && origin !== null && origin !== new URL(url).origin) {
+  // If the deployment needs no token, any web page could write through a form or link. So unlisted origins are refused.
+  if (call.context.open && origin !== null && origin !== new URL(url).origin && !isListed(origin, env)) {
     throw new ConsulError(403, "Permission denied: pages of other origins are not let in without a token");
   }
   const datacenter = call.parameter("dc");

@@ -56,7 +56,7 @@ export function addConsulRoutes(app: App): void {
     app.all(path, answerCall);
 }
 
-async function answerCall({ req, var: variables }: Context<GatewayEnv>): Promise<Response> {
+async function answerCall({ req, env, var: variables }: Context<GatewayEnv>): Promise<Response> {
   const { agent, endpoint } = consulPathOf(req.path) ?? { agent: null, endpoint: "" };
   if (agent === null) return plainText("Invalid node name in /agent/{node}/v1", 400);
   // `GET /v1/kv?recurse` is served like `/v1/kv/?recurse`, to which Consul would redirect it.
@@ -70,7 +70,7 @@ async function answerCall({ req, var: variables }: Context<GatewayEnv>): Promise
   const handler = isMethod(method) ? methods[method] : undefined;
   if (handler === undefined) return plainText(`method ${req.method} not allowed`, 405, { allow });
   const call = new Call(variables.context, req.raw, path.slice(name.length), agent);
-  checkCall(call);
+  checkCall(call, env);
   // `txn` calls `checkWrite` itself, because only its body shows whether it writes.
   if (method !== "GET" && name !== "txn") checkWrite(call);
   const answer = await handle(handler, declared[name]?.[method] ?? "any-rule", call);

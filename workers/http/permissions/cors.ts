@@ -6,7 +6,7 @@
 import { partsOf } from "../routing/paths.ts";
 import { Problem } from "../responses/problems.ts";
 
-interface Variables {
+export interface Variables {
   readonly SYNOD_OPEN?: string;
   readonly SYNOD_HOSTS?: string;
   readonly SYNOD_ORIGINS?: string;
@@ -38,7 +38,7 @@ const isLocalPage = (origin: string): boolean => /^https?:\/\/(localhost|127\.0\
 const isForTime = (url: string): boolean => /^\/time(\/|$)/.test(partsOf(url).path);
 
 /** Whether SYNOD_ORIGINS lists the origin. An entry may have a final slash or a default port, which `Origin` lacks. */
-const isListed = (origin: string, { SYNOD_ORIGINS: origins }: Variables): boolean =>
+export const isListed = (origin: string, { SYNOD_ORIGINS: origins }: Variables): boolean =>
   listed(origins).some((one) => one === "*" || one === origin || URL.parse(one)?.href === `${origin}/`);
 
 interface Host {
