@@ -14,16 +14,21 @@ import { readAll } from "../services/send-many.ts";
 import { declarationsIn, type Declarations } from "./declarations.ts";
 import type { FoundJob } from "./jobs.ts";
 
-/** @param atLeast the revision at which the queues were read. @returns the wait of each queue with waiting jobs. */
+/**
+ * @param atLeast the revision at which the queues were read.
+ * @param onFailure is called if a reason is left out because its read failed.
+ * @returns the wait of each queue with waiting jobs.
+ */
 export async function whyQueuesWait(
   context: RequestContext,
   atLeast: Revision,
   queues: readonly QueueView[],
   declarations?: Declarations,
+  onFailure?: (problem: Problem) => void,
 ): Promise<ReadonlyMap<string, Wait>> {
   const names = queues.filter(({ state }) => state.waiting > 0).map(({ name }) => name);
   const wanted = names.map((owner) => ({ of: "queue", owner, names: [] }) as const);
-  return firstByName(names, await readWaits(context, atLeast, wanted, declarations));
+  return firstByName(names, await readWaits(context, atLeast, wanted, declarations, onFailure));
 }
 
 /** @param jobs of one queue. @returns the wait of each waiting job, by its name. */
@@ -63,12 +68,14 @@ async function readWaits(
   atLeast: Revision,
   wanted: readonly WaitsWanted[],
   known?: Declarations,
+  onFailure?: (problem: Problem) => void,
 ): Promise<readonly (readonly Wait[])[]> {
   const queries = wanted.map((one) => ({ type: "waits", ...one }) as const);
   const answers = await readAll(context, { type: "session", atLeast }, queries).catch((error: unknown) => {
-    if (error instanceof Problem) return [];
+    if (error instanceof Problem) return [error];
     throw error;
   });
+  for (const answer of answers) if (answer instanceof Problem) onFailure?.(answer);
   const all = answers.flatMap((answer) => {
     const found = answer instanceof Problem || answer.result.type !== "waits" ? [] : answer.result.waits;
     return found.length === 0 ? [[]] : found.map((waits) => waits.map((wait) => permitted(context, wait)));

@@ -30,6 +30,8 @@ interface Page<Position> {
   readonly next: Position | null;
   /** Some rows of this page were not examined. */
   readonly isPartial?: boolean;
+  /** A read failed, so some items of this page may be missing. */
+  readonly failure?: Problem | undefined;
 }
 
 /** @param longWaitMs from when on waiting for a lock is reported. */
@@ -65,6 +67,7 @@ async function scan<Position>(
       after = page.next;
       const isCut = after !== null && (pages === limits.requests.attentionPages || isWaitOver(context, wait));
       if (isCut || page.isPartial === true) gap = "one request cannot examine so many";
+      if (page.failure !== undefined) gap = page.failure.message;
       if (isCut || after === null) break;
     }
   } catch (error) {
@@ -86,14 +89,15 @@ function queuePages(context: RequestContext): Pages<string> {
     const waiting = queues.filter(({ state }) => state.waiting > 0);
     const examined = waiting.slice(0, room);
     room -= examined.length;
-    const reasons = await whyQueuesWait(context, revision(0), examined);
+    const failures: Problem[] = [];
+    const reasons = await whyQueuesWait(context, revision(0), examined, undefined, (one) => failures.push(one));
     const items = queues.flatMap((queue) => {
       const reason = reasons.get(queue.name);
       const stall =
         reason?.stalled === true ? [stalledItem(queue, reason.message)] : failingItems(queue, context.clock());
       return [...deadItems(queue), ...stall];
     });
-    return { items, next: page.next, isPartial: examined.length < waiting.length };
+    return { items, next: page.next, isPartial: examined.length < waiting.length, failure: failures[0] };
   };
 }
 

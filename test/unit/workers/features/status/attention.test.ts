@@ -176,6 +176,21 @@ it("keeps the largest items, counts those beyond its limit, and says what it has
   ]);
 });
 
+it.each(["read", "batch"])("says so if a %s fails that asks why the queues wait", async (type) => {
+  const site = new Site();
+  await site.addDead("mail");
+  await site.root.must("POST /queues/idle/jobs", { data: 1 });
+  await site.store.pass(60_000);
+  expect(namesOf(await attentionOf(site.root))).toEqual(["dead-jobs mail", "stalled-queue idle"]);
+  const asksWhy = (one: ClientRequest): boolean =>
+    one.type === "batch" ? one.requests.some(asksWhy) : one.type === "read" && one.query.type === "waits";
+  site.store.before = (request) => (request.type === type && asksWhy(request) ? "unreachable" : "answered");
+  expect((await attentionOf(site.root)).items).toMatchObject([
+    { kind: "dead-jobs", name: "mail" },
+    { kind: "unchecked", message: expect.stringMatching(/^not all queues were checked: (?!one request)/) as string },
+  ]);
+});
+
 it("names a lost majority first, and still reads the replica that is left", async () => {
   const site = new Site();
   await site.addDead("mail");
