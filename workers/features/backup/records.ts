@@ -53,9 +53,9 @@ export async function backupRecords(context: RequestContext): Promise<ReadonlyMa
 const anyAge: Consistency = { type: "local", maxAgeMs: null };
 
 /** @returns null if there was no backup and no attempt. @throws {Problem} like `read`. */
-export async function backupStatus(context: RequestContext): Promise<BackupStatus | null> {
+export async function backupRecord(context: RequestContext): Promise<BackupRecord | null> {
   const stored = await readRecord<BackupRecord>(context, keyOf(context.namespace), anyAge);
-  return stored === null ? null : backupStatusOf(stored.value, context.clock());
+  return stored?.value ?? null;
 }
 
 export function backupStatusOf({ last, attempt }: BackupRecord, now: number): BackupStatus {

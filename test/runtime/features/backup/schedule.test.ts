@@ -3,10 +3,13 @@ import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { backupWarnings } from "../../../../workers/features/status/routes/backup.ts";
+import type { StatusJson } from "../../../../workers/features/status/routes/schema.ts";
+import { namespaceStatus } from "../../../../workers/features/status/routes/status.ts";
 import type { RequestContext } from "../../../../workers/context.ts";
 import { BucketArchive } from "../../../../workers/features/backup/bucket.ts";
-import { backupStatusOf as statusOfRecord } from "../../../../workers/features/backup/records.ts";
+import { backupStatusOf as statusOfRecord, noteBackup } from "../../../../workers/features/backup/records.ts";
 import { backUpAll } from "../../../../workers/features/backup/schedule.ts";
+import { inNamespace } from "../../../../workers/replica-client/system.ts";
 import { freshNamespace, get, jsonIn, put, send, until } from "../../api.ts";
 import { contextWith } from "../../contexts.ts";
 
@@ -180,6 +183,29 @@ it("/status warns if the schedule has stopped", () => {
   const late = limits.backup.overdueBackupMs + 1;
   expect([warningsAt(late - 1, "schedule"), warningsAt(late, "command")]).toEqual([[], []]);
   expect(warningsAt(late, "schedule")).toEqual([expect.stringContaining("check the cron trigger")]);
+});
+
+it("/status still warns of a stopped schedule after a backup by command, until the trigger runs again", async () => {
+  const name = await written();
+  const warningsAfter = async (by: string): Promise<string> =>
+    until("the record", async () => {
+      const { backup, warnings } = await (await get(`/ns/${name}/status`)).json<StatusJson>();
+      return backup?.last?.by === by ? { text: warnings.join() } : null;
+    }).then(({ text }) => text);
+  await runOn(0, [name]);
+  expect(await warningsAfter("schedule")).toContain("check the cron trigger");
+  const context = inNamespace(
+    contextWith((real) => real),
+    name,
+  );
+  await noteBackup(context, { last: { time: start + 99.5 * day, revision: 2, by: "command" } });
+  expect(await warningsAfter("command")).toContain("check the cron trigger");
+  expect(await (await get(`/ns/${name}/attention`)).text()).toContain("check the cron trigger");
+  const withoutBucket = await namespaceStatus(context, {}, false, false);
+  expect(withoutBucket.backup?.last?.by).toBe("command");
+  expect(withoutBucket.warnings.join()).not.toContain("cron trigger");
+  await runOn(100, [name]);
+  expect(await warningsAfter("schedule")).not.toContain("cron trigger");
 });
 
 it("/status warns of a restore that most replicas have not finished", () => {

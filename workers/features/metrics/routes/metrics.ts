@@ -32,8 +32,8 @@ synod_up{namespace="default"} 1
 
 export const metricsServed: Served = served(metricsRoute, metrics);
 
-async function metrics({ request, context }: Call<typeof metricsRoute>): Responds<typeof metricsRoute> {
-  const status = await namespaceStatus(context, false, true);
+async function metrics({ request, context, env }: Call<typeof metricsRoute>): Responds<typeof metricsRoute> {
+  const status = await namespaceStatus(context, env, false, true);
   const families = familiesOf(status, await scrapeQueues(context, status), context.clock());
   const format = formatFor(request.headers.get("accept"));
   const headers = { "content-type": mediaTypes[format], "cache-control": "no-store", vary: "Accept" };

@@ -74,7 +74,7 @@ async function attention({ query, context, env }: Call<typeof attentionRoute>): 
   // Every token needs the status to find a replica, but only one with `store:read` is told what the status contains.
   const isOperator = may(context, onAll("store:read"));
   const [status, warnings] = await Promise.all([
-    namespaceStatus(actingAs(context, system), false, false),
+    namespaceStatus(actingAs(context, system), env, false, false),
     isOperator ? deploymentWarnings(context, env) : [],
   ]);
   const ofServer = isOperator ? serverItems({ ...status, warnings: [...status.warnings, ...warnings] }) : [];

@@ -4,7 +4,7 @@ import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
 import { about, fields, integer, named, timestamp } from "../../../http/bodies/schemas.ts";
 import { Problem } from "../../../http/responses/problems.ts";
-import { backupStatus, type BackupStatus } from "../../backup/records.ts";
+import { backupRecord, type BackupRecord, type BackupStatus } from "../../backup/records.ts";
 
 const last = fields({ time: timestamp, ageMs: integer, revision: integer, by: v.picklist(["command", "schedule"]) });
 const failure = fields({ time: timestamp, message: v.string() });
@@ -25,14 +25,27 @@ export const backupSchema = about(
   ),
 );
 
-export async function lastBackup(context: RequestContext): Promise<BackupStatus | null> {
+export async function lastBackup(context: RequestContext): Promise<BackupRecord | null> {
   const late = Promise.withResolvers<null>();
   const cancel = context.after(limits.log.statusMs, () => late.resolve(null));
-  const found = backupStatus(context).catch((error: unknown) => {
+  const found = backupRecord(context).catch((error: unknown) => {
     if (error instanceof Problem) return null;
     throw error;
   });
   return Promise.race([found, late.promise]).finally(cancel);
+}
+
+/**
+ * A backup by command replaces `last`, so only `attempt` still shows that the cron trigger has stopped. The caller
+ * leaves this warning out if the Worker has no bucket, because the operator has then ended the schedule.
+ */
+export function triggerWarnings(record: BackupRecord | null, now: number): readonly string[] {
+  if (record?.last?.by !== "command" || record.attempt === undefined) return [];
+  if (now - record.attempt.time <= limits.backup.overdueBackupMs) return [];
+  const time = new Date(record.attempt.time).toISOString();
+  return [
+    `the backup schedule last ran at ${time}: check the cron trigger, or remove the binding BACKUPS to end the schedule`,
+  ];
 }
 
 export function backupWarnings(backup: BackupStatus | null, replicas: readonly object[]): readonly string[] {

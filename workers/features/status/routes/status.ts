@@ -9,12 +9,13 @@ import { jsonResponse } from "../../../http/responses/responses.ts";
 import { flagParameter } from "../../../http/routing/parameters.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import { backupStatusOf } from "../../backup/records.ts";
 import { setToJson, survey } from "../../regions/survey.ts";
 import { readClock, replicaLocation, checkerStatus, type AcceptorStatus } from "../../../replica-client/objects.ts";
 import type { ReplicaStatus } from "../../../../src/replica/messages.ts";
 import { version } from "../../../../src/support/version.ts";
 import { rowWarnings, detailsToJson } from "./rows.ts";
-import { backupWarnings, lastBackup } from "./backup.ts";
+import { backupWarnings, lastBackup, triggerWarnings } from "./backup.ts";
 import { leadsOf } from "./clocks.ts";
 import { accountWarnings, freePlanWarnings, fullDiskWarnings } from "./plan-limits.ts";
 import { namespaceStatusSchema, statusExample, type StatusJson } from "./schema.ts";
@@ -58,7 +59,7 @@ export const statusRoutes: readonly Served[] = [served(statusRoute, status)];
 async function status({ query, context, env }: Call<typeof statusRoute>): Responds<typeof statusRoute> {
   const [digest, wantsCheckers] = [query.get(digestParameter) ?? false, query.get(checkersParameter) ?? false];
   const [json, more] = await Promise.all([
-    namespaceStatus(context, digest, wantsCheckers),
+    namespaceStatus(context, env, digest, wantsCheckers),
     deploymentWarnings(context, env),
   ]);
   return jsonResponse({ ...json, warnings: [...json.warnings, ...more] }, 200, { "cache-control": "no-store" });
@@ -76,6 +77,7 @@ export const deploymentWarnings = async (context: RequestContext, env: Bindings)
 /** Collects the state of all objects of the namespace, for `/status`, `/attention` and `/metrics`. */
 export async function namespaceStatus(
   context: RequestContext,
+  env: Pick<Bindings, "BACKUPS">,
   digest: boolean,
   wantsCheckers: boolean,
 ): Promise<StatusJson> {
@@ -86,7 +88,8 @@ export async function namespaceStatus(
       Promise.all(regions.map(async (region) => checker(context, region))),
     ]),
   );
-  const [[found, [locations, clocks, checkers]], backup] = await Promise.all([surveyed, lastBackup(context)]);
+  const [[found, [locations, clocks, checkers]], record] = await Promise.all([surveyed, lastBackup(context)]);
+  const backup = record === null ? null : backupStatusOf(record, context.clock());
   const [{ regions }, set] = [found, setToJson(found)];
   const acceptors = regions.map((region, at) => acceptor(region, found.acceptors[at] ?? null));
   const replicas = regions.map((region, at) => replica(region, found.replicas[at] ?? null));
@@ -135,6 +138,7 @@ export async function namespaceStatus(
       ...leads.warnings,
       ...checkers.flatMap(checkerWarnings),
       ...backupWarnings(backup, replicas),
+      ...(env.BACKUPS === undefined ? [] : triggerWarnings(record, context.clock())),
     ],
     counters: context.memory.counters,
   };
