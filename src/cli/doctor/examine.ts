@@ -50,7 +50,7 @@ const adviceByStatus: Readonly<Record<number, string>> = {
 
 /** Whether the first request failed because of a wrong URL or API token. A URL with a path gives 400, 404 or 405. */
 export const isMisdirected = ({ code, status }: SynodError): boolean =>
-  ["unauthorized", "forbidden", "not-synod"].includes(code) || [400, 404, 405].includes(status);
+  ["unauthorized", "not-synod"].includes(code) || [400, 404, 405].includes(status);
 
 export function findingOf(error: unknown, advice: string = platformAdvice): Finding {
   if (!SynodError.is(error)) throw error;
