@@ -1846,7 +1846,7 @@ export interface ReportedJson {
   readonly error?: string;
   /** Present if the worker must stop, because the job was cancelled or deleted, or the attempt has timed out. Stop the work first, and then report that the attempt has ended. */
   readonly cancel?: true;
-  /** The number of attempts that the job may have in total. Present only if the report has `failed`, and the request has the header `Synod-Attempt-Limit: true`. */
+  /** The number of attempts that the job may have in total. Present only if the report has `failed`, and the request has the header `Synod-Attempt-Limit: true`. Absent if the job is not retried because it was cancelled or replaced, or if Synod could not read the number. */
   readonly attemptLimit?: number;
   /** The result of adding each follow-up job, in the order of the report's `jobs`. Absent if you sent the same report before, and Synod has already applied it. */
   readonly jobs?: readonly AddResultJson[];

@@ -130,7 +130,8 @@ const reportedSchema = named(
     ),
     attemptLimit: about(
       "The number of attempts that the job may have in total. Present only if the report has `failed`, and the " +
-        "request has the header `Synod-Attempt-Limit: true`",
+        "request has the header `Synod-Attempt-Limit: true`. Absent if the job is not retried because it was " +
+        "cancelled or replaced, or if Synod could not read the number",
       v.optional(integer),
     ),
     jobs: about(
