@@ -210,6 +210,8 @@ it("registers, finds, changes and removes an instance", async () => {
   for (const flags of others) expect(await json(`services web ${flags}`), flags).toEqual([1]);
   const { stderr } = await run(["services", "web", "--tags", "b"]);
   expect(stderr).toContain("the service web has no healthy instance that matches the option --tags");
+  const warned = await run(["services", "web", "--health", "passing"]);
+  expect(warned.stderr).toContain("the service web has no passing instance");
   await json("instance disable web w upgrade");
   expect(JSON.stringify(await json("instance get web w"))).toMatch(/"critical".*upgrade|upgrade.*"critical"/);
   await json("instance enable web w");

@@ -257,6 +257,7 @@ describe("a web page", () => {
     ["https://elsewhere.test", "https://other.test", 403],
     ["http://localhost:3000", "http://localhost:3000", 200],
     ["http://localhost:3000", "", 403],
+    ["http://localhost:3000", "https://other.test", 403],
   ])("of %s writes by Consul's API only if it is listed in '%s'", async (origin, listed, status) => {
     const response = await sent("/ns/cors/v1/kv/a", { origin }, { method: "PUT" }, { SYNOD_ORIGINS: listed });
     expect(response.status).toBe(status);

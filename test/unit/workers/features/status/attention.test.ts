@@ -191,6 +191,20 @@ it.each(["read", "batch"])("says so if a %s fails that asks why the queues wait"
   ]);
 });
 
+it("keeps the other stalled queues if the read for one queue fails, also for a token with few permissions", async () => {
+  const site = new Site();
+  for (const queue of ["a-1", "a-2", "b-1"]) await site.root.must(`POST /queues/${queue}/jobs`, {});
+  await site.store.pass(60_000);
+  const client = site.token(rule("jobs", "read", "a-1"), rule("jobs", "read", "a-2"));
+  expect(namesOf(await attentionOf(client))).toEqual(["stalled-queue a-1", "stalled-queue a-2"]);
+  site.store.before = (one) =>
+    one.type === "read" && one.query.type === "waits" && one.query.owner === "a-2" ? "unreachable" : "answered";
+  expect((await attentionOf(client)).items).toMatchObject([
+    { kind: "stalled-queue", name: "a-1" },
+    { kind: "unchecked" },
+  ]);
+});
+
 it("names a lost majority first, and still reads the replica that is left", async () => {
   const site = new Site();
   await site.addDead("mail");
