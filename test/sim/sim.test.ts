@@ -135,7 +135,7 @@ describe("simulated clusters", () => {
   });
 
   it("[C2] [L2] [R1] [U1] [X1] hold also where leadership follows the writers at every turn", async () => {
-    const { counts } = await exercise([2, 4, 6], ["heir-named"], () => ({ placement: true }));
+    const { counts } = await exercise([2, 4, 6, 8], ["heir-named"], () => ({ placement: true }));
     expect(counts["heir-named"]).toBeGreaterThan(50);
   });
 
