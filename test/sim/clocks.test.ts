@@ -92,6 +92,8 @@ describe("a gateway whose clock is wrong", () => {
     await town.put("enam");
     town.cluster.setUp("wnam", false);
     town.cluster.gateway("enam").clock.set(offMs);
+    // The time of a running gateway never goes back, so only a new one can be behind.
+    town.cluster.gateway("enam").restart();
     expect(await town.put("enam")).toMatchObject({ type: "put" });
   });
 

@@ -4,6 +4,7 @@ import { leaseOfClaim, partsOf, recordKey, stateKey } from "../../../../../src/s
 import { RecordChanges } from "../../../../../src/store/jobs/storage/record-changes.ts";
 import type { JobState } from "../../../../../src/store/jobs/storage/record.ts";
 import { jobPrefixes } from "../../../../../src/store/shared/key-space.ts";
+import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { revision } from "../../../../../src/support/brand.ts";
 import { backToFormat3, backToFormat5 } from "../../../../support/older-formats.ts";
 import { compact, put, smallLimits } from "../../../../support/store/driver.ts";
@@ -108,7 +109,8 @@ it("[J26] the state of a queue is converted with its first job, because a snapsh
   const [, ready = ""] = jobs.add({ delayMs: 5 }, { delayMs: 5 });
   jobs.now += 5;
   const { jobs: running, token } = jobs.claim();
-  jobs.upgrade().report(running[0] ?? "", token, progress);
+  // With the newest semantics, the report also changes the state of the queue, which converts it in any case.
+  jobs.upgrade(logSemantics.jobRulesOf040 - 1).report(running[0] ?? "", token, progress);
   expect([keysIn(jobs, "queue-state"), rowsIn(jobs, "queue-state")]).toEqual([0, 1]);
   expect(copyOf(jobs).claim().jobs).toEqual([ready]);
 });
