@@ -1,5 +1,6 @@
 /** Programs that call `once` for one key, with work that may fail, and one that breaks its lock. They check G20 and G21. */
 import { Synod } from "../../../../src/client/index.ts";
+import { Problem, problemDocument } from "../../../../workers/http/responses/problems.ts";
 import { violated } from "../../violated.ts";
 import { gaveUp } from "../client-process.ts";
 import type { Program, Stage, Workload } from "../stage.ts";
@@ -9,12 +10,21 @@ const ttl = 3;
 /** The most by which two clocks of the cluster differ. */
 const skewMs = 500;
 
-/** A client behind a proxy that refuses some paths. A simulated gateway stamps `/time` with the real clock, so no client gets it. */
-const refusing = ({ link }: Program, paths: RegExp): Synod =>
-  new Synod("http://synod", {
-    share: true,
-    fetch: async (url, init) => (paths.test(url) ? new Response(null, { status: 403 }) : link.fetch(url, init)),
-  });
+/**
+ * A simulated gateway stamps `/time` with the real clock, so no client may get that time. The refusal must be Synod's own.
+ * The library retries after any other refusal (G8), and the caller would hold the lock for its whole timeout without working.
+ */
+const refusedTime = (): Response =>
+  Response.json(problemDocument(new Problem("rate-limited", "too many time requests"), "GET"), { status: 429 });
+
+/** @param watches false for a client behind a proxy that refuses watches. */
+function clientOf({ link }: Program, watches: boolean): Synod {
+  const fetch = async (url: string, init: RequestInit): Promise<Response> => {
+    if (url.includes("/time?")) return refusedTime();
+    return watches || !url.includes("/watch?") ? link.fetch(url, init) : new Response(null, { status: 403 });
+  };
+  return new Synod("http://synod", { share: true, fetch });
+}
 
 export function once(stage: Stage): Workload {
   const { truth, world } = stage;
@@ -46,10 +56,10 @@ export function once(stage: Stage): Workload {
 
   async function call(_: Stage, program: Program): Promise<void> {
     const { rng } = program;
-    const usual = clients.get(program) ?? refusing(program, /\/time/);
+    const usual = clients.get(program) ?? clientOf(program, true);
     clients.set(program, usual);
     // Without a watch, a client finds the result of another caller only when it gets the lock.
-    const synod = rng.chance(0.6) ? refusing(program, /\/time|\/watch/) : usual;
+    const synod = rng.chance(0.6) ? clientOf(program, false) : usual;
     const [from, began] = [truth.revision, world.now];
     let own: string | undefined;
     const work = async (): Promise<string> => {
