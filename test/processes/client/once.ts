@@ -16,6 +16,28 @@ async function begin(synod: Synod, signal?: AbortSignal) {
   return { signal: await started.promise, end, result };
 }
 
+/** A client whose clocks stand still until the test moves them. `time` responds to `/time` in the place of Synod. */
+async function createClockFixture() {
+  const clock = { trueMs: Date.now(), offMs: 0 };
+  const time = vi.fn((t1: string | null) =>
+    Response.json({ t1, t2: clock.trueMs, t3: clock.trueMs, tick_ms: 0, radius_ms: 0 }),
+  );
+  const send = async (url: string, init: RequestInit) =>
+    url.includes("/time?") ? time(new URL(url).searchParams.get("t1")) : fetch(url, init);
+  const { client, other } = await createFixture({ fetch: send });
+  const steadyOffMs = Math.ceil(performance.now()) - clock.trueMs;
+  const steady = vi.spyOn(performance, "now").mockImplementation(() => clock.trueMs + steadyOffMs);
+  const wall = vi.spyOn(Date, "now").mockImplementation(() => clock.trueMs + clock.offMs);
+  onTestFinished(() => [steady, wall].forEach((one) => one.mockRestore()));
+  /** For how many ms the stored result is fresh by the true time. */
+  const freshMs = async (): Promise<number> =>
+    Number((await other.get("k"))?.json<{ freshUntil: number }>().freshUntil) - clock.trueMs;
+  return { client, clock, time, freshMs };
+}
+
+const unsynchronised = (): Response =>
+  Response.json({ code: "clock-unsynchronised", status: 503, detail: "no time", retryable: true }, { status: 503 });
+
 describe("once", () => {
   it("[G20] gives the waiters the result without a turn at the lock, and leaves no entry behind", async () => {
     const { other, proxy, namespace } = await createFixture();
@@ -88,6 +110,60 @@ describe("once", () => {
     onTestFinished(() => [now, wall].forEach((one) => one.mockRestore()));
     for (const key of ["a", "b"]) expect(await client.once(key, options, () => key)).toBe(key);
     expect(refuse).toHaveBeenCalledOnce();
+  });
+
+  it.each([-60_000, 60_000])("[G20] corrects a clock that is set by %i ms during the work", async (offMs) => {
+    const { client, clock, freshMs } = await createClockFixture();
+    const first = await begin(client);
+    clock.offMs = offMs;
+    first.end.resolve("first");
+    expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
+  });
+
+  it("[G20] asks for the time again after a minute, and keeps its correction if it gets none", async () => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    clock.offMs = 3_600_000;
+    await client.once("a", options, () => 1);
+    clock.trueMs += 60_000;
+    time.mockImplementationOnce(unsynchronised);
+    await client.once("k", options, () => 2);
+    expect(await freshMs()).toBe(600_000);
+    expect(time).toHaveBeenCalledTimes(2);
+  });
+
+  it("does not hold the lock until Synod's clock is synchronised", async () => {
+    const { client, time } = await createClockFixture();
+    time.mockImplementationOnce(unsynchronised);
+    expect(await client.once("k", options, () => 1)).toBe(1);
+    expect(time).toHaveBeenCalledOnce();
+  });
+
+  it("[G20] corrects its clock after a call that was aborted while it asked for the time", async () => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    const caller = new AbortController();
+    clock.offMs = 3_600_000;
+    time.mockImplementationOnce(() => (caller.abort("gone"), unsynchronised()));
+    await expect(client.once("k", { ...options, signal: caller.signal }, never)).rejects.toBe("gone");
+    await client.once("k", options, () => 1);
+    expect(await freshMs()).toBe(600_000);
+  });
+
+  it("takes the lock for lockTtl seconds", async () => {
+    const { client, ask } = await createFixture();
+    const first = await begin(client);
+    expect(await ask("GET", "/locks/k:once")).toMatchObject({ holder: { ttl: 600 } });
+    first.end.resolve("first");
+    await first.result;
+  });
+
+  it("leaves no watch open after its work has failed", async () => {
+    const send = vi.fn(async (url: string, init: RequestInit) => fetch(url, init));
+    const { client } = await createFixture({ fetch: send });
+    await expect(client.once("k", options, async () => Promise.reject(new Error("no token")))).rejects.toThrow(
+      "no token",
+    );
+    const watches = send.mock.calls.filter(([url]) => url.includes("/watch?"));
+    expect(new Set(watches.map(([, init]) => init.signal?.aborted))).toEqual(new Set([true]));
   });
 
   it("[G20] gives a waiter without a watch the result when it gets the lock", async () => {
