@@ -50,12 +50,16 @@ export class CorrectedClock {
     return Date.now() + this.#offsetMs;
   }
 
-  /** Asks for Synod's time, unless it has done so recently. Never rejects: without a time the clock stays as it is. */
+  /**
+   * Asks for Synod's time, unless it has done so recently. Never rejects. Without a time, the last correction stays,
+   * unless the machine's clock has jumped since then.
+   */
   async check(signal: AbortSignal | undefined): Promise<void> {
     const before = moment();
     if (this.#checked !== null) {
       const [wallMs, steadyMs] = [before.wall - this.#checked.wall, before.steady - this.#checked.steady];
-      if (steadyMs < checkEveryMs && Math.abs(wallMs - steadyMs) < jumpMs) return;
+      if (Math.abs(wallMs - steadyMs) >= jumpMs) this.#offsetMs = 0;
+      else if (steadyMs < checkEveryMs) return;
     }
     const time = await timeOf(this.#transport, signal, ["rate-limited", "clock-unsynchronised"]).catch(() => null);
     if (signal?.aborted !== true) this.#checked = before;

@@ -104,8 +104,11 @@ export class Once {
       const run = async (): Promise<unknown> =>
         this.#until(lock.signal, async () => callUser(async () => work(lock.signal)));
       const result = await this.#until(signal, run);
+      const ended = performance.now();
       await this.#clock.check(signal);
-      const text = textOf(key, { freshUntil: this.#clock.now() + ttl * 1000, result });
+      // The check can take as long as the client's timeout, and the ttl counts from the end of the work.
+      const ageMs = Math.round(performance.now() - ended);
+      const text = textOf(key, { freshUntil: this.#clock.now() - ageMs + ttl * 1000, result });
       await lock.put(key, text, { ttl, signal });
       // This caller gets the same value as the others, such as a string in the place of a `Date`.
       return (JSON.parse(text) as Stored).result;

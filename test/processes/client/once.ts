@@ -131,6 +131,26 @@ describe("once", () => {
     expect(time).toHaveBeenCalledTimes(2);
   });
 
+  it.each([-3_600_000, 3_600_000])("[G20] drops its correction by %i ms when the clock is set", async (offMs) => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    clock.offMs = offMs;
+    await client.once("a", options, () => 1);
+    clock.offMs = 0;
+    time.mockImplementation(unsynchronised);
+    expect(await client.once("a", options, never)).toBe(1);
+    await client.once("k", options, () => 2);
+    expect(await freshMs()).toBe(600_000);
+  });
+
+  it("[G20] counts the ttl from the end of the work, also if the request for the time is slow", async () => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    const first = await begin(client);
+    clock.trueMs += 60_000;
+    time.mockImplementationOnce(() => ((clock.trueMs += 4_000), unsynchronised()));
+    first.end.resolve("first");
+    expect([await first.result, await freshMs()]).toEqual(["first", 596_000]);
+  });
+
   it("does not hold the lock until Synod's clock is synchronised", async () => {
     const { client, time } = await createClockFixture();
     time.mockImplementationOnce(unsynchronised);
