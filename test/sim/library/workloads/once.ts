@@ -11,8 +11,8 @@ const ttl = 3;
 const skewMs = 500;
 
 /**
- * A simulated gateway stamps `/time` with the real clock, so no client may get that time. The refusal must be Synod's own.
- * The library retries after any other refusal (G8), and the caller would hold the lock for its whole timeout without working.
+ * A simulated gateway stamps `/time` with the real clock, so no client may get that time. `once` does not retry after
+ * `rate-limited`. It would retry after a proxy's 403 (G8), and hold the lock for its whole timeout without working.
  */
 const refusedTime = (): Response =>
   Response.json(problemDocument(new Problem("rate-limited", "too many time requests"), "GET"), { status: 429 });
@@ -29,14 +29,15 @@ function clientOf({ link }: Program, watches: boolean): Synod {
 export function once(stage: Stage): Workload {
   const { truth, world } = stage;
   const holder = (revision?: number): string | undefined => truth.keys("lresult:once\0", revision)[0]?.key;
-  /** For the mark of each run of the work: the lock's holder at its start, and the time of its end. */
-  const runs = new Map<string, { readonly holder: string | undefined; endedAt: number }>();
+  /** For the mark of each run of the work: its program, the lock's holder at its start, and the time of its end. */
+  const runs = new Map<string, { readonly program: Program; readonly holder: string | undefined; endedAt: number }>();
   /** For each stored result: the revision that has deleted or replaced it. */
   const storedUntil = new Map<string, number>();
   const clients = new Map<Program, Synod>();
   const storedAt = new Map<string, number>();
-  /** A caller whose clock is wrong may misjudge a result's age. */
-  const areClocksRight = (): boolean => world.counts["process-clock-set"] === undefined;
+  /** A caller may misjudge a result's age if its clock is wrong, or that of the program that stored the result. */
+  const areClocksRight = (mark: string, caller: Program | undefined): boolean =>
+    [runs.get(mark)?.program, caller].every((one) => (one?.process.clockSetAt ?? -Infinity) === -Infinity);
   const isFresh = (mark: string): boolean => world.now < (runs.get(mark)?.endedAt ?? 0) + ttl * 1000 - skewMs;
 
   truth.listeners.push(({ key, mark, before, revision }) => {
@@ -48,7 +49,7 @@ export function once(stage: Stage): Workload {
     }
     if (holder(revision) === undefined || holder(revision) !== runs.get(mark)?.holder)
       violated("G21", `${mark} was stored after its caller had lost the lock`);
-    if (before !== null && isFresh(before) && areClocksRight())
+    if (before !== null && isFresh(before) && areClocksRight(before, runs.get(mark)?.program))
       violated("G20", `${mark} has replaced the fresh result ${before}`);
     storedUntil.set(mark, Infinity);
     storedAt.set(mark, world.now);
@@ -64,7 +65,7 @@ export function once(stage: Stage): Workload {
     let own: string | undefined;
     const work = async (): Promise<string> => {
       if (own !== undefined) violated("G20", `one call has run its work again after ${own}`);
-      const [mark, run] = [program.mark(), { holder: holder(), endedAt: Infinity }];
+      const [mark, run] = [program.mark(), { program, holder: holder(), endedAt: Infinity }];
       own = mark;
       runs.set(mark, run);
       // A careless program does not look at the signal.
@@ -78,7 +79,8 @@ export function once(stage: Stage): Workload {
     if (result instanceof Error) return world.count(result === gaveUp ? "work-failed" : "once-failed");
     if ((storedUntil.get(result) ?? 0) <= from) violated("G20", `${result} was not stored at any time during its call`);
     const isStale = began > (storedAt.get(result) ?? 0) + ttl * 1000 + skewMs;
-    if (isStale && areClocksRight()) violated("G20", `${result} was no longer fresh when its call began`);
+    if (isStale && areClocksRight(result, program))
+      violated("G20", `${result} was no longer fresh when its call began`);
     world.count(result === own ? "result-computed" : "result-shared");
   }
 
