@@ -151,6 +151,39 @@ describe("once", () => {
     expect([await first.result, await freshMs()]).toEqual(["first", 596_000]);
   });
 
+  it.each([
+    [999, 1],
+    [1000, 2],
+  ])("[G20] after a step of its clock by %i ms, has asked for the time %i times", async (stepMs, requests) => {
+    const { client, clock, time } = await createClockFixture();
+    await client.once("a", options, () => 1);
+    clock.offMs = stepMs;
+    await client.once("k", options, () => 2);
+    expect(time).toHaveBeenCalledTimes(requests);
+  });
+
+  it("[G20] corrects a clock that is set while it asks for the time before the work", async () => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    time.mockImplementationOnce((t1) => ((clock.offMs = 60_000), time(t1)));
+    await client.once("k", { ...options, lockTtl: 600 }, () => 1);
+    expect(await freshMs()).toBe(600_000);
+  });
+
+  it("[G20] does not lengthen the ttl if its clock is set back while it asks for the time after the work", async () => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    const first = await begin(client);
+    clock.trueMs += 60_000;
+    time.mockImplementationOnce((t1) => ((clock.offMs = -60_000), time(t1)));
+    first.end.resolve("first");
+    expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
+  });
+
+  it("stores freshUntil in whole milliseconds", async () => {
+    const { client, other } = await createFixture();
+    await client.once("k", options, () => 1);
+    expect((await other.get("k"))?.text()).toMatch(/^\{"freshUntil":\d+,/);
+  });
+
   it("does not hold the lock until Synod's clock is synchronised", async () => {
     const { client, time } = await createClockFixture();
     time.mockImplementationOnce(unsynchronised);
