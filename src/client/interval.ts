@@ -35,10 +35,14 @@ const checkEveryMs = 60_000;
 /** If the wall clock and the monotonic clock move apart by this much, the clock was set or the machine slept. */
 const jumpMs = 1000;
 
+/** How much further the wall clock has moved than the monotonic clock, in ms. */
+const jumpBetween = (from: Moment, to: Moment): number => to.wall - from.wall - (to.steady - from.steady);
+
 /** This machine's clock, moved only as far as Synod's time proves it wrong. A slow response leaves a right clock as it is. */
 export class CorrectedClock {
   readonly #transport: Transport;
-  #offsetMs = 0;
+  /** What had to be added to the wall clock at the moment `at`. */
+  #correction: { readonly ms: number; readonly at: Moment } | null = null;
   #checked: Moment | null = null;
 
   constructor(transport: Transport) {
@@ -47,24 +51,27 @@ export class CorrectedClock {
 
   /** In ms since 1970. */
   now(): number {
-    return Date.now() + this.#offsetMs;
+    if (this.#correction === null) return Date.now();
+    const { ms, at } = this.#correction;
+    const now = moment();
+    // A jump towards Synod's time replaces that much of the correction. The correction never grows, because a
+    // sleep of the machine looks like a jump too.
+    const leftMs = Math.round(ms - jumpBetween(at, now));
+    const [least, most] = [Math.min(0, ms), Math.max(0, ms)];
+    return now.wall + Math.min(Math.max(leftMs, least), most);
   }
 
-  /**
-   * Asks for Synod's time, unless it has done so recently. Never rejects. Without a time, the last correction stays,
-   * unless the machine's clock has jumped since then.
-   */
+  /** Asks for Synod's time, unless it has done so recently. Never rejects: without a time the last correction stays. */
   async check(signal: AbortSignal | undefined): Promise<void> {
     const before = moment();
     if (this.#checked !== null) {
-      const [wallMs, steadyMs] = [before.wall - this.#checked.wall, before.steady - this.#checked.steady];
-      if (Math.abs(wallMs - steadyMs) >= jumpMs) this.#offsetMs = 0;
-      else if (steadyMs < checkEveryMs) return;
+      const hasJumped = Math.abs(jumpBetween(this.#checked, before)) >= jumpMs;
+      if (!hasJumped && before.steady - this.#checked.steady < checkEveryMs) return;
     }
     const time = await timeOf(this.#transport, signal, ["rate-limited", "clock-unsynchronised"]).catch(() => null);
     if (signal?.aborted !== true) this.#checked = before;
     if (time === null) return;
     const [behindMs, aheadMs] = [time.earliest - Date.now(), before.wall - time.latest];
-    this.#offsetMs = Math.round(Math.max(0, behindMs) - Math.max(0, aheadMs));
+    this.#correction = { ms: Math.round(Math.max(0, behindMs) - Math.max(0, aheadMs)), at: before };
   }
 }

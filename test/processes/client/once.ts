@@ -19,7 +19,7 @@ async function begin(synod: Synod, signal?: AbortSignal) {
 /** A client whose clocks stand still until the test moves them. `time` responds to `/time` in the place of Synod. */
 async function createClockFixture() {
   const clock = { trueMs: Date.now(), offMs: 0 };
-  const time = vi.fn((t1: string | null) =>
+  const time = vi.fn((t1: string | null): Response | Promise<Response> =>
     Response.json({ t1, t2: clock.trueMs, t3: clock.trueMs, tick_ms: 0, radius_ms: 0 }),
   );
   const send = async (url: string, init: RequestInit) =>
@@ -140,6 +140,57 @@ describe("once", () => {
     expect(await client.once("a", options, never)).toBe(1);
     await client.once("k", options, () => 2);
     expect(await freshMs()).toBe(600_000);
+  });
+
+  it.each([
+    { offMs: 3_600_000, stepMs: 2_000, expectedMs: 602_000 },
+    { offMs: 3_600_000, stepMs: -2_000, expectedMs: 600_000 },
+    { offMs: 3_600_000, stepMs: -3_602_000, expectedMs: 598_000 },
+    { offMs: -3_600_000, stepMs: 2_000, expectedMs: 600_000 },
+    { offMs: -3_600_000, stepMs: -2_000, expectedMs: 598_000 },
+    { offMs: -3_600_000, stepMs: 3_602_000, expectedMs: 602_000 },
+  ])("[G20] without a time, only shrinks its correction of $offMs ms after a jump of $stepMs ms", async (row) => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    clock.offMs = row.offMs;
+    await client.once("a", options, () => 1);
+    clock.offMs += row.stepMs;
+    time.mockImplementation(unsynchronised);
+    await client.once("k", options, () => 2);
+    expect(await freshMs()).toBe(row.expectedMs);
+  });
+
+  it("[G20] keeps its correction while another call asks for the time", async () => {
+    const { client, clock, time } = await createClockFixture();
+    clock.offMs = -3_600_000;
+    await client.once("a", options, () => 1);
+    await client.put("k", `{"freshUntil":${clock.trueMs - 1},"result":"old"}`);
+    clock.offMs += 2_000;
+    const [asked, response] = [Promise.withResolvers<void>(), Promise.withResolvers<Response>()];
+    time.mockImplementationOnce(async () => (asked.resolve(), response.promise));
+    const slow = client.once("b", options, () => 2);
+    await asked.promise;
+    const result = await client.once("k", options, () => "new");
+    response.resolve(unsynchronised());
+    expect([result, await slow]).toEqual(["new", 2]);
+  });
+
+  it("[G20] does not return a stale result after its clock was set right", async () => {
+    const { client, clock } = await createClockFixture();
+    clock.offMs = 3_600_000;
+    await client.once("a", options, () => 1);
+    await client.put("k", `{"freshUntil":${clock.trueMs - 1},"result":"old"}`);
+    clock.offMs = 0;
+    expect(await client.once("k", options, () => "new")).toBe("new");
+  });
+
+  it("[G20] stores the right end if its clock is set right while it asks for the time after the work", async () => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    clock.offMs = 3_600_000;
+    const first = await begin(client);
+    clock.trueMs += 60_000;
+    time.mockImplementationOnce((t1) => ((clock.offMs = 0), time(t1)));
+    first.end.resolve("first");
+    expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
   });
 
   it("[G20] counts the ttl from the end of the work, also if the request for the time is slow", async () => {
