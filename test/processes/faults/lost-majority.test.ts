@@ -9,7 +9,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { bundleCommand } from "../../../scripts/package/bundles.ts";
+import type { Line } from "../../../src/backup/lines.ts";
 import { Synod } from "../../../src/client/index.ts";
+import type { BackupPageJson } from "../../../src/client/json-types.ts";
 import { startCluster } from "../../../src/launcher/cluster.ts";
 import { servedSynod } from "../../support/served.ts";
 import { ask, eventually, statusOf, urlOf } from "../../support/processes/gateway.ts";
@@ -68,6 +70,18 @@ async function settled(url: string, namespaces: readonly string[]): Promise<void
   }
 }
 
+/** Waits until the acceptor of a region has voted for a decision. The decision's response waits only for a majority. */
+async function voted(namespaceUrl: string, region: string, id: string): Promise<void> {
+  await eventually(`the vote of ${region} for ${id}`, async () => {
+    for (let query: string | null = `replica=${region}&votes=true`; query !== null;) {
+      const { lines, cursor } = (await (await ask(`${namespaceUrl}/backup?${query}`)).json()) as BackupPageJson;
+      if ((lines as readonly Line[]).some((line) => line.type === "decision" && line.id === id)) return true;
+      query = cursor === null ? null : new URLSearchParams({ cursor }).toString();
+    }
+    return null;
+  });
+}
+
 it(
   "[Y1, Y13] the manual's command recovers each namespace and the API tokens from the newest source",
   async () => {
@@ -93,6 +107,7 @@ it(
     const created = await secretOf("created");
     const { token } = await post(`${url}/locks/deploy`, { ttl: 600 });
     await settled(url, ["behind", "default", "late"]);
+    for (const region of survivors) await voted(url, region, "winner");
     // Only a backup has these, and nothing has the last write.
     for (const region of survivors) await cluster.kill(region);
     await behind.put("size", "large");
@@ -171,6 +186,7 @@ it("[Y13] regions that are gone for good: the survivor is saved, and a new deplo
   await clientOf(url, "shop").decide("winner", "ada");
   const { secret } = await post(`${url}/tokens`, { name: "t", rules: [{ ns: "shop", on: "keys", may: ["read"] }] });
   await settled(url, ["shop"]);
+  await voted(`${url}/ns/shop`, "weur", "winner");
   for (const region of ["wnam", "enam"]) await cluster.kill(region);
 
   const saved = await run(url, "synod recover gone --yes");

@@ -137,9 +137,11 @@ async function run(
     const sentIn = phase;
     for (const { to, body } of step.send) {
       if (body.type === "accept") onValue(body.value);
-      void askAcceptor(context, set, to, body, until)
+      const call = askAcceptor(context, set, to, body, until)
         .then((reply) => answered(to, sentIn, reply))
         .catch(reject);
+      // P5: the response leaves after a majority's votes, and the runtime would then cancel the remaining calls.
+      if (body.type === "accept") context.afterwards(call);
     }
     if (step.result !== null) {
       over = true;

@@ -87,6 +87,17 @@ export const decisions: readonly Twin[] = [
     expected: /\[U1\] reports a decision made just before the deadline/,
   },
   {
+    name: "abandons-the-slowest-accept",
+    area,
+    rule: "P5",
+    wrong: "A working region never gets the vote, so a recovery from that region loses the decision.",
+    file,
+    find: `if (body.type === "accept") context.afterwards(call);`,
+    replace: "void call;",
+    check: "test/unit/workers/features/decisions/decide.test.ts",
+    expected: /\[P5\] a decision does not wait for a slow acceptor/,
+  },
+  {
     name: "takes-one-missing-vote-for-no-decision",
     area,
     rule: "C1",
