@@ -140,7 +140,7 @@ async function run(
       const call = askAcceptor(context, set, to, body, until)
         .then((reply) => answered(to, sentIn, reply))
         .catch(reject);
-      // P5: the response leaves after a majority's votes, and the runtime would then cancel the remaining calls.
+      // P5: the response leaves after a majority's votes, and the runtime may then cancel the remaining calls.
       if (body.type === "accept") context.afterwards(call);
     }
     if (step.result !== null) {

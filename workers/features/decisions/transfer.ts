@@ -189,6 +189,8 @@ async function askSet(
     if (waitFor === "majority" && hasMajority()) resolve([...replies]);
     else if (set.sealed) resolve(null);
   });
-  void Promise.all(calls).then(() => resolve(hasMajority() ? replies : null), reject);
+  const ended = Promise.all(calls).then(() => resolve(hasMajority() ? replies : null), reject);
+  // P5: the response leaves after a majority's replies, and the runtime may then cancel the remaining calls.
+  if (body.type === "load") context.afterwards(ended);
   return promise;
 }

@@ -94,8 +94,8 @@ export const decisions: readonly Twin[] = [
     file,
     find: `if (body.type === "accept") context.afterwards(call);`,
     replace: "void call;",
-    check: "test/unit/workers/features/decisions/decide.test.ts",
-    expected: /\[P5\] a decision does not wait for a slow acceptor/,
+    check: "test/unit/workers/features/decisions/slow-acceptor.test.ts",
+    expected: /\[P5\] the response does not wait/,
   },
   {
     name: "takes-one-missing-vote-for-no-decision",

@@ -1,5 +1,4 @@
-/** Decisions at the gateway: retries after a rejection, a slow acceptor, and replies that violate the protocol. */
-import { setImmediate as nextTurn } from "node:timers/promises";
+/** Decisions at the gateway: retries after a rejection, and acceptor replies that violate the protocol. */
 import { expect, it } from "vitest";
 import { slot } from "../../../../../src/support/brand.ts";
 import { ballot } from "../../../../../src/paxos/ballot.ts";
@@ -8,8 +7,6 @@ import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../../../src/w
 import { decisionSubject, type AcceptorReply } from "../../../../../src/paxos/messages.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { inquire, propose } from "../../../../../workers/features/decisions/decide.ts";
-import { votePage } from "../../../../../workers/features/decisions/transfer.ts";
-import { AcceptorObjects } from "../../../../support/acceptor-objects.ts";
 import { enrolledStorage, MemoryAcceptor, namespace } from "../../../../support/memory-acceptor.ts";
 import { regions, contextWith } from "../../../../support/gateway/context.ts";
 
@@ -53,31 +50,3 @@ it("[P2] an attempt that was refused is followed by one above the refusal", asyn
   expect(decided.proposal.id).toBe("p");
   expect([...rounds]).toEqual([1, 8]);
 });
-
-it.each(regions)(
-  "[P5] a decision does not wait for a slow acceptor in %s, but stays alive for its vote",
-  async (slow) => {
-    const objects = new AcceptorObjects();
-    const delay = Promise.withResolvers<void>();
-    const background: Promise<unknown>[] = [];
-    let hasEnded = false;
-    const context = contextWith(async (port, address, ...rest) => {
-      if (address.region === slow) await delay.promise;
-      // Like the runtime, drop the calls that have not left when their request ends.
-      return hasEnded ? null : objects.transport(port, address, ...rest);
-    });
-    const request = { ...context, afterwards: (work: Promise<unknown>) => void background.push(work) };
-    // After one decision, the acceptors know that their set is in use, so a lookup needs only one of them (F3).
-    await propose(contextWith(objects.transport), "earlier", { id: "e", value: utf8("v") }, Infinity);
-
-    await propose(request, "d", { id: "p", value: utf8("v") }, context.now() + 1_000);
-    const ended = Promise.all(background).then(() => (hasEnded = true));
-    await nextTurn();
-    delay.resolve();
-    await ended;
-    await nextTurn();
-
-    const { decisions } = await votePage(contextWith(objects.transport), slow, null);
-    expect(decisions.map(({ id }) => id)).toContain("d");
-  },
-);
