@@ -54,11 +54,19 @@ export class CorrectedClock {
     if (this.#correction === null) return Date.now();
     const { ms, at } = this.#correction;
     const now = moment();
-    // A jump towards Synod's time replaces that much of the correction. The correction never grows, because a
-    // sleep of the machine looks like a jump too.
+    // A jump towards Synod's time replaces that much of the correction. The correction never exceeds its measured
+    // size, because a sleep of the machine looks like a jump too.
     const leftMs = Math.round(ms - jumpBetween(at, now));
     const [least, most] = [Math.min(0, ms), Math.max(0, ms)];
     return now.wall + Math.min(Math.max(leftMs, least), most);
+  }
+
+  /** Like `now`, but after a jump it is the later of two times: with the measured correction, and without it. */
+  latest(): number {
+    if (this.#correction === null) return Date.now();
+    const { ms, at } = this.#correction;
+    const now = moment();
+    return now.wall + (Math.abs(jumpBetween(at, now)) < jumpMs ? ms : Math.max(0, ms));
   }
 
   /** Asks for Synod's time, unless it has done so recently. Never rejects: without a time the last correction stays. */
@@ -71,7 +79,10 @@ export class CorrectedClock {
     const time = await timeOf(this.#transport, signal, ["rate-limited", "clock-unsynchronised"]).catch(() => null);
     if (signal?.aborted !== true) this.#checked = before;
     if (time === null) return;
-    const [behindMs, aheadMs] = [time.earliest - Date.now(), before.wall - time.latest];
-    this.#correction = { ms: Math.round(Math.max(0, behindMs) - Math.max(0, aheadMs)), at: before };
+    // The clock may have jumped during the request, so the correction names the moment that it was measured against.
+    const after = moment();
+    const [behindMs, aheadMs] = [time.earliest - after.wall, before.wall - time.latest];
+    this.#correction =
+      behindMs > 0 ? { ms: Math.round(behindMs), at: after } : { ms: -Math.round(Math.max(0, aheadMs)), at: before };
   }
 }

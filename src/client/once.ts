@@ -74,7 +74,7 @@ export class Once {
     checkArgument("once: the work", work, is.function);
     const { signal } = options;
     for (;;) {
-      const fresh = this.#freshIn(await this.#store.get(key, { signal }));
+      const fresh = freshIn(await this.#store.get(key, { signal }), this.#clock.latest());
       if (fresh !== null) return fresh.result as Result;
       const earlier = this.#calls.get(key);
       if (earlier === undefined) break;
@@ -98,15 +98,16 @@ export class Once {
     try {
       await this.#clock.check(signal);
       // The previous holder may have stored its result after this call's first read.
-      const stored = this.#freshIn(await this.#store.get(key, { signal }));
+      const stored = freshIn(await this.#store.get(key, { signal }), this.#clock.now());
       if (stored !== null) return stored.result;
       // The work gets the lock's signal. If the caller gives up, the release below aborts that signal.
       const run = async (): Promise<unknown> =>
         this.#until(lock.signal, async () => callUser(async () => work(lock.signal)));
       const result = await this.#until(signal, run);
       const ended = performance.now();
-      await this.#clock.check(signal);
-      // The check can take as long as the client's timeout, and the ttl counts from the end of the work.
+      // The ttl counts from the end of the work, so a slow check may use only half of it.
+      const halfTtl = { lifetime: this.#transport.lifetime, signal, ms: (ttl * 1000) / 2, late: () => undefined };
+      await limited(halfTtl, async (own) => this.#clock.check(own)).catch(() => undefined);
       const ageMs = Math.round(performance.now() - ended);
       const text = textOf(key, { freshUntil: this.#clock.now() - ageMs + ttl * 1000, result });
       await lock.put(key, text, { ttl, signal });
@@ -117,12 +118,6 @@ export class Once {
     }
   }
 
-  /** @returns the entry's value if it is fresh. */
-  #freshIn(entry: Entry | null): Stored | null {
-    const stored = entry === null ? null : storedIn(entry);
-    return stored !== null && this.#clock.now() < stored.freshUntil ? stored : null;
-  }
-
   /** Waits until this call holds the lock, or another one has stored a fresh result. */
   async #lockOrResult(key: string, { lockTtl, signal }: OnceOptions): Promise<Lock | Stored> {
     signal?.throwIfAborted();
@@ -131,7 +126,7 @@ export class Once {
     let stored = null as Stored | null;
     const watch = async (): Promise<void> => {
       for await (const change of this.#store.watch({ key }, { initial: true, relist: true, signal: waiting.signal })) {
-        stored = this.#freshIn(change.type === "put" ? change.entry : null);
+        stored = freshIn(change.type === "put" ? change.entry : null, this.#clock.latest());
         if (stored !== null) return waiting.abort();
       }
     };
@@ -156,6 +151,16 @@ export class Once {
   ): Promise<Result> {
     return limited({ lifetime: this.#transport.lifetime, signal, ms: Infinity, late: () => undefined }, task);
   }
+}
+
+/**
+ * @param now a caller without the lock passes the latest possible time. If that time is too late, the caller only takes
+ * the lock, corrects its clock and reads again.
+ * @returns the entry's value if it is fresh.
+ */
+function freshIn(entry: Entry | null, now: number): Stored | null {
+  const stored = entry === null ? null : storedIn(entry);
+  return stored !== null && now < stored.freshUntil ? stored : null;
 }
 
 /** @throws {SynodError} `invalid-value` */

@@ -18,7 +18,7 @@ async function begin(synod: Synod, signal?: AbortSignal) {
 
 /** A client whose clocks stand still until the test moves them. `time` responds to `/time` in the place of Synod. */
 async function createClockFixture() {
-  const clock = { trueMs: Date.now(), offMs: 0 };
+  const clock = { trueMs: Date.now(), offMs: 0, sleptMs: 0 };
   const time = vi.fn((t1: string | null): Response | Promise<Response> =>
     Response.json({ t1, t2: clock.trueMs, t3: clock.trueMs, tick_ms: 0, radius_ms: 0 }),
   );
@@ -26,7 +26,7 @@ async function createClockFixture() {
     url.includes("/time?") ? time(new URL(url).searchParams.get("t1")) : fetch(url, init);
   const { client, other } = await createFixture({ fetch: send });
   const steadyOffMs = Math.ceil(performance.now()) - clock.trueMs;
-  const steady = vi.spyOn(performance, "now").mockImplementation(() => clock.trueMs + steadyOffMs);
+  const steady = vi.spyOn(performance, "now").mockImplementation(() => clock.trueMs + steadyOffMs - clock.sleptMs);
   const wall = vi.spyOn(Date, "now").mockImplementation(() => clock.trueMs + clock.offMs);
   onTestFinished(() => [steady, wall].forEach((one) => one.mockRestore()));
   /** For how many ms the stored result is fresh by the true time. */
@@ -227,6 +227,62 @@ describe("once", () => {
     time.mockImplementationOnce((t1) => ((clock.offMs = -60_000), time(t1)));
     first.end.resolve("first");
     expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
+  });
+
+  it.each([
+    { offMs: -3_600_000, stepMs: 1_800_000 },
+    { offMs: 3_600_000, stepMs: -7_200_000 },
+  ])("[G20] stores the right end if a clock $offMs ms off jumps by $stepMs ms during the last request", async (row) => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    clock.offMs = row.offMs;
+    const first = await begin(client);
+    clock.trueMs += 60_000;
+    time.mockImplementationOnce((t1) => ((clock.offMs += row.stepMs), time(t1)));
+    first.end.resolve("first");
+    expect([await first.result, await freshMs()]).toEqual(["first", 600_000]);
+  });
+
+  it.each([
+    { offMs: -3_600_000, stepMs: 0 },
+    { offMs: 3_600_000, stepMs: -3_600_000 },
+  ])("[G20] returns no stale result after a sleep, if a clock $offMs ms off was set by $stepMs ms", async (row) => {
+    const { client, clock } = await createClockFixture();
+    clock.offMs = row.offMs;
+    await client.once("a", options, () => 1);
+    clock.offMs += row.stepMs;
+    clock.trueMs += 7_200_000;
+    clock.sleptMs += 7_200_000;
+    await client.put("k", `{"freshUntil":${clock.trueMs - 1},"result":"old"}`);
+    expect(await client.once("k", options, () => "new")).toBe("new");
+  });
+
+  it("[G20] a corrected clock that is ahead reads a fresh result without taking the lock", async () => {
+    const { client, clock } = await createClockFixture();
+    clock.offMs = 3_600_000;
+    await client.once("k", options, () => 1);
+    await client.lock("k:once", { ttl: 600 });
+    expect(await client.once("k", { ...options, signal: AbortSignal.timeout(20_000) }, never)).toBe(1);
+  });
+
+  it("[G20] stores its result although the request for the time after the work hangs", async () => {
+    const { client, clock, time, freshMs } = await createClockFixture();
+    const work = (): number => {
+      clock.trueMs += 60_000;
+      time.mockImplementation(async () => new Promise(() => undefined));
+      return 1;
+    };
+    const timer = vi.spyOn(globalThis, "setTimeout");
+    onTestFinished(() => timer.mockRestore());
+    expect(await client.once("k", { ttl: 7, lockTtl: 600 }, work)).toBe(1);
+    expect(timer.mock.calls.map(([, ms]) => ms)).toContain(3_500);
+    expect(await freshMs()).toBe(7_000);
+  });
+
+  it("rounds a correction that has shrunk by a fraction of a millisecond", async () => {
+    const { client, clock, freshMs } = await createClockFixture();
+    clock.offMs = 3_600_000;
+    await client.once("k", options, () => (clock.sleptMs -= 0.25));
+    expect(await freshMs()).toBe(600_000);
   });
 
   it("stores freshUntil in whole milliseconds", async () => {

@@ -66,7 +66,7 @@ const twins: readonly Omit<Twin, "area">[] = [
     rule: "G20",
     wrong: "A result counts as fresh while its key exists, although its lease ends late.",
     file: "src/client/once.ts",
-    find: " && this.#clock.now() < stored.freshUntil",
+    find: " && now < stored.freshUntil",
     replace: "",
     check: "library simulation",
     expected: /\[G20\] .* was no longer fresh/,
