@@ -1,4 +1,5 @@
 /** `synod.once`. The simulator checks it under faults. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Synod, SynodError } from "../../../src/client/index.ts";
 import { createFixture } from "./fixture.ts";
@@ -276,6 +277,19 @@ describe("once", () => {
     expect(await client.once("k", { ttl: 7, lockTtl: 600 }, work)).toBe(1);
     expect(timer.mock.calls.map(([, ms]) => ms)).toContain(3_500);
     expect(await freshMs()).toBe(7_000);
+  });
+
+  it("stops at once if it is aborted while it asks for the time after the work", async () => {
+    const { client, clock, time } = await createClockFixture();
+    const [caller, asked] = [new AbortController(), Promise.withResolvers<void>()];
+    const first = await begin(client, caller.signal);
+    clock.trueMs += 60_000;
+    time.mockImplementation(async () => (asked.resolve(), new Promise(() => undefined)));
+    first.end.resolve("first");
+    await asked.promise;
+    caller.abort("gone");
+    // Without the abort, the request would run until the client's timeout of 15 s.
+    expect(await Promise.race([first.result, sleep(10_000, "still waiting", { ref: false })])).toBe("gone");
   });
 
   it("rounds a correction that has shrunk by a fraction of a millisecond", async () => {
