@@ -57,7 +57,7 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
       return Response.json({ queues: serves(namespace) ? queues : {} });
     }
 
-    async run({ namespace, body, hops }: HandlerCall, stopped: () => Promise<void>): Promise<HandlerReply> {
+    async run({ namespace, body, hops, cf }: HandlerCall, stopped: () => Promise<void>): Promise<HandlerReply> {
       const { env, ctx } = this;
       const stop = new AbortController();
       // The call also fails if the replica restarts. Then nobody renews the job's lease.
@@ -68,7 +68,7 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
         const { binding, token } = synod(env, ctx);
         // W2: the handler's requests continue the chain of calls that has brought the job.
         const headers = { "cf-ew-via": String(Math.max(0, limits.log.chainInvocations - hops)) };
-        return new Synod(binding, { token, namespace, headers });
+        return new Synod(binding, { token, namespace, headers, near: { cf } });
       };
       const request = new Request("https://jobs.invalid/", { method: "POST", body, signal: stop.signal });
       const response = runPushed(request, {

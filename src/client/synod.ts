@@ -32,7 +32,7 @@ import { read, readPages, readRules, type ReadOptions } from "./reads.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
 import { Service, type ServiceOptions } from "./services/service.ts";
-import { deploymentOf } from "./transport/binding.ts";
+import { deploymentOf, locationOf, nearRule } from "./transport/binding.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
 
@@ -68,6 +68,12 @@ export interface SynodOptions {
    * pass `fetch`.
    */
   readonly share?: boolean | undefined;
+  /**
+   * The request that your Worker is handling, which is `c.req.raw` in Hono. Calls through `local` or a service binding
+   * then go to the region nearest to the visitor. A client with an address ignores this option. Default: calls through a
+   * binding go to the first of Synod's regions.
+   */
+  readonly near?: Request | { readonly cf?: unknown } | undefined;
 }
 
 /** The address together with the options of the constructor, for `new Synod({ url, token })`. */
@@ -453,6 +459,7 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
     fetch: is.function,
     headers: is.strings,
     share: is.boolean,
+    near: nearRule,
   };
   const options = knownOptions("Synod", given, rules);
   if (target instanceof URL) return new Transport(target.href, options);
@@ -461,10 +468,11 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
     throw invalid(
       "the binding has no fetch: pass an address, { url, token }, local(env, ctx), or a service binding such as env.SYNOD",
     );
-  // Called through a wrapper, because the binding's `fetch` needs the binding as `this`.
   const { share = true } = options;
   const binding = deploymentOf(target);
-  return new Transport(bindingUrl, { ...options, share, binding, fetch: async (url, init) => target.fetch(url, init) });
+  const location = locationOf(options.near);
+  const fetch: Fetch = async (url, init) => target.fetch(url, { ...init, ...location });
+  return new Transport(bindingUrl, { ...options, share, binding, fetch });
 }
 
 function decisionOf({ value, encoding, yours = false }: DecisionJson): Decision {

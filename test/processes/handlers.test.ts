@@ -1,41 +1,12 @@
 /** `jobs()` of `synod/worker` in the real runtime: with Synod inside the Worker, and behind service bindings. */
 import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Synod } from "../../src/client/index.ts";
-import { compatibilityDate, gatewayEntry } from "../../src/launcher/bundle.ts";
-import { withConsole } from "../../src/launcher/console.ts";
+import { gatewayEntry } from "../../src/launcher/bundle.ts";
+import { durableObjects, token, workerOf } from "../support/processes/app-worker.ts";
 
-const token = "r".repeat(32);
 const app = fileURLToPath(new URL("../strict/worker/with-jobs.ts", import.meta.url));
-const classes = ["Acceptor", "Replica", "Clock", "Checker"];
-const durableObjects = Object.fromEntries(
-  classes.map((name) => [name.toUpperCase(), { className: name, useSQLite: true }]),
-);
-
-async function workerOf(name: string, entry: string, isSeparate: boolean) {
-  const { outputFiles } = await build({
-    entryPoints: [entry],
-    write: false,
-    bundle: true,
-    format: "esm",
-    conditions: ["workerd", "worker", "browser"],
-    external: ["cloudflare:*"],
-    define: isSeparate ? { SEPARATE: "true" } : {},
-    plugins: [withConsole],
-  });
-  return {
-    name,
-    modulesRoot: "/",
-    modules: outputFiles.map(({ text }) => ({ type: "ESModule" as const, path: `/${name}.js`, contents: text })),
-    compatibilityDate: compatibilityDate(),
-    bindings: {
-      ...{ SYNOD_REGIONS: "wnam,enam,weur", SYNOD_CLUSTER: "synod", SYNOD_TOKEN: token, SYNOD_TRACE_URL: "" },
-      ...{ GREETING: "hello", SYNOD_JOBS_NOTE: "a variable, not a Worker" },
-    },
-  };
-}
 
 const arrangements = {
   Jobs: async () => [

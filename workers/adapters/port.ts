@@ -43,6 +43,8 @@ export interface HandlerCall {
   readonly body: string;
   /** The length of the chain of calls, with the handler's own invocation (SPEC W2). */
   readonly hops: number;
+  /** The location of the calling replica, in the form of `request.cf`. Absent before version 0.5.0. */
+  readonly cf?: unknown;
 }
 
 /**

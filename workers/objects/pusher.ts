@@ -179,7 +179,7 @@ export class Pusher {
    * no longer pushes, or if the attempt must stop.
    */
   async #deliver({ queue, job, token }: Attempt, { signal, leaseMs, timeoutMs }: PushStop): Promise<AttemptUpdate> {
-    const { store, namespace } = this.#platform;
+    const { store, namespace, region } = this.#platform;
     const [settings, entry] = [settingsKey(queue), recordKey(queue, job)].map((key) => store.get(key)?.value);
     const [claimed] = store.claimedJobs(queue, [job], token);
     const view = { settings: settings === undefined ? defaultSettings : readSettings(settings) };
@@ -189,6 +189,7 @@ export class Pusher {
     if (signal.aborted) return { type: "released" };
     const pushed = {
       namespace,
+      region,
       queue,
       job,
       record,

@@ -24,6 +24,8 @@ const middles: Readonly<Record<string, Point>> = {
   me: point(25, 52),
 };
 
+export const middleOf = (region: string): Point | undefined => middles[region];
+
 /** The assumed origin of requests if only the continent is known. */
 const continents: Readonly<Record<string, Point>> = {
   AF: point(5, 20),

@@ -1,4 +1,8 @@
-/** Tells which bindings lead to the same deployment. `local` of `synod/worker` makes a new binding for each request. */
+/**
+ * What a binding does not say by itself: to which deployment it leads, and where its caller is. `local` of
+ * `synod/worker` makes a new binding for each request.
+ */
+import type { Rule } from "../options.ts";
 
 /** A registered symbol, because `synod` and `synod/worker` are separate bundles. */
 const mark = Symbol.for("synod.deployment");
@@ -10,3 +14,16 @@ export const withDeployment = <Binding extends object>(deployment: object, bindi
 /** A service binding stays the same between requests, so it stands for itself. */
 export const deploymentOf = (binding: object): object =>
   (Object.getOwnPropertyDescriptor(binding, mark)?.value as object | undefined) ?? binding;
+
+export const nearRule: Rule = [
+  "a Request (in Hono: c.req.raw)",
+  (value) => ["cf", "headers"].some((name) => name in Object(value)),
+];
+
+/** The options of `fetch` that give the gateway the location of a request. A binding passes `cf` on as `request.cf`. */
+export function locationOf(near: object | undefined): { readonly cf?: Record<string, unknown> } {
+  const { cf } = Object(near) as { readonly cf?: Readonly<Record<string, unknown>> };
+  if (!cf) return {};
+  const { latitude, longitude, continent, colo } = cf;
+  return { cf: { latitude, longitude, continent, colo } };
+}

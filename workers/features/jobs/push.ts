@@ -16,6 +16,7 @@ import type { HandlerReply, HandlerSource } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
 import { chunksOf } from "../../http/bodies/bodies.ts";
 import { strictJson } from "../../http/bodies/strict-json.ts";
+import { middleOf } from "../../replica-client/regions.ts";
 import { claimedJobOf, claimedToJson } from "./claimed-job.ts";
 import type { FoundJob } from "./jobs.ts";
 import { signatureHeaders } from "./push-signature.ts";
@@ -86,6 +87,8 @@ const refusingStatuses: ReadonlySet<number> = new Set([403, 408, 425, 429, 503])
 
 export interface PushedJob extends FoundJob {
   readonly namespace: string;
+  /** The region of the replica that pushes the job. A handler's client calls that replica first. */
+  readonly region?: string;
   /** The queue's lease and timeout, from the result of the claim. */
   readonly leaseMs: number;
   readonly timeoutMs: number | undefined;
@@ -166,7 +169,7 @@ export async function deliverToHandler(
   const timers = [after(seconds * 1000, () => interrupt(tooLong, limits.jobs.jobStopAfterTimeoutMs))];
   const onStop = (): void => interrupt({ type: "released" }, job.leaseMs);
   stop.addEventListener("abort", onStop);
-  const call = { namespace: job.namespace, body: bodyOf(job, seconds * 1000), hops };
+  const call = { namespace: job.namespace, body: bodyOf(job, seconds * 1000), hops, cf: middleOf(job.region ?? "") };
   let reply: (Promise<HandlerReply> & Partial<Disposable>) | undefined;
   try {
     reply = entrypoint.run(call, async () => stopped.promise);

@@ -1,0 +1,49 @@
+/** Runs `deployed-app.ts` in the real runtime for the tests of a suite. */
+import { fileURLToPath } from "node:url";
+import { convertV4MiniflareOptions, Miniflare } from "miniflare";
+import { afterAll, beforeAll } from "vitest";
+import { Synod } from "../../../src/client/index.ts";
+import { durableObjects, token, workerOf } from "../../support/processes/app-worker.ts";
+
+const entry = fileURLToPath(new URL("../../strict/worker/deployed-app.ts", import.meta.url));
+const frankfurt = { latitude: "50.11", longitude: "8.68", continent: "EU", colo: "FRA" };
+
+/** The names under which Synod reaches the handlers: as an export, and through a service binding. */
+export const sources = ["Jobs", "SYNOD_JOBS"] as const;
+
+export interface App {
+  readonly logged: readonly string[];
+  /** The address of Synod's API. All requests come from Frankfurt. */
+  url(): string;
+  client(namespace: string): Synod;
+  /** Requests one of the app's own routes. */
+  ask(path: string): Promise<unknown>;
+}
+
+export function useApp(source: (typeof sources)[number]): App {
+  let miniflare: Miniflare;
+  let origin: string;
+  const logged: string[] = [];
+  beforeAll(async () => {
+    const serviceBindings = { SYNOD: "app", SYNOD_JOBS: { name: "app", entrypoint: "Jobs" } };
+    const isSeparate = source === "SYNOD_JOBS";
+    const app = {
+      ...(await workerOf("app", entry, isSeparate)),
+      durableObjects,
+      ...(isSeparate && { serviceBindings }),
+    };
+    miniflare = new Miniflare({
+      ...convertV4MiniflareOptions({ workers: [app], host: "127.0.0.1", port: 0, cf: frankfurt }),
+      handleStructuredLogs: ({ message }) => void logged.push(message),
+      telemetry: { enabled: false },
+    });
+    ({ origin } = await miniflare.ready);
+  });
+  afterAll(async () => miniflare.dispose());
+  return {
+    logged,
+    url: () => `${origin}/synod`,
+    client: (namespace) => new Synod(`${origin}/synod`, { token, namespace, timeout: 120 }),
+    ask: async (path) => (await fetch(origin + path)).json(),
+  };
+}
