@@ -1,6 +1,7 @@
 /**
  * Goes a new user's way outside of the repository: installs the packed package, runs `synod init`, and then the
- * project's own commands. Drives the app under `wrangler dev`, also across a restart. Needs the npm registry.
+ * project's own commands. Drives the app under `wrangler dev`, also across a restart. The project of each release must
+ * work unchanged with the current package. Needs the npm registry.
  *
  *   npx node scripts/check-init.ts
  */
@@ -8,7 +9,9 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tarballPath } from "../src/cli/init/project.ts";
 import { Synod } from "../src/client/index.ts";
+import { releasesWithProject, unpackProject } from "../test/released/project.ts";
 import { run, until, userEnvironment, whileServing } from "./package/new-project.ts";
 import { pack } from "./package/pack.ts";
 
@@ -135,6 +138,15 @@ const app = join(scratch, "My App");
 checkCommands(app);
 await driveApp(app);
 await driveWorkerOfReadme(app);
+
+for (const version of releasesWithProject) {
+  console.log(`the project of ${version}`);
+  const project = join(scratch, version);
+  unpackProject(version, join(app, tarballPath), project);
+  renameSync(join(app, "node_modules"), join(project, "node_modules"));
+  checkCommands(project);
+  renameSync(join(project, "node_modules"), join(app, "node_modules"));
+}
 
 run(app, env, command, "init", "../synod", "--standalone");
 const standalone = join(scratch, "synod");

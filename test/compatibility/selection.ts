@@ -14,6 +14,9 @@ const folders = ["test/unit/client", "test/processes"];
 
 const serverSources = /^(workers|bench|scripts|src\/launcher)\//;
 
+/** A file with one of these names bundles the release's Worker or library. */
+const ownBuilds = ["workers/gateway.ts", "bundleClient"];
+
 const browser = "playwright-core";
 
 export interface TestFile {
@@ -41,18 +44,20 @@ export function testFilesOf(checkout: string): readonly TestFile[] {
 
 function reasonAgainst(used: readonly string[]): string | null {
   if (!used.some((path) => entryPoints.includes(path))) return "uses neither the public library nor the command";
-  const own = used.find((path) => serverSources.test(path) && ![...entryPoints, ...launchers].includes(path));
+  const own = used.find(
+    (path) => ownBuilds.includes(path) || (serverSources.test(path) && ![...entryPoints, ...launchers].includes(path)),
+  );
   if (own !== undefined) return `builds on the release's own ${own}`;
   return used.includes(browser) ? "drives a browser" : null;
 }
 
-/** Adds the files that a test file and its helpers import at run time, and the command or the browser if they name it. */
+/** Adds the files that a test file and its helpers import at run time, and the command, browser or build that they name. */
 function usedBy(checkout: string, path: string, found: Set<string>): ReadonlySet<string> {
   if (found.has(path)) return found;
   found.add(path);
   if (!path.startsWith("test/") || !existsSync(join(checkout, path))) return found;
   const text = readFileSync(join(checkout, path), "utf8");
-  for (const name of ["src/cli/main.ts", browser]) if (text.includes(name)) found.add(name);
+  for (const name of ["src/cli/main.ts", browser, ...ownBuilds]) if (text.includes(name)) found.add(name);
   for (const [, target = ""] of text.matchAll(/^(?:import|export) (?!type )(?:[^;"]+ from )?"(\.[^"]+)"/gm)) {
     usedBy(checkout, join(dirname(path), target), found);
   }

@@ -2,7 +2,8 @@
  * The current code reads all data that released versions stored: keys, history, leases, locks with queues, elections,
  * decisions, services, checks, outcomes, sessions, jobs, runs, schedules and a trimmed log. Two sets are from a process
  * that was killed under load, and one from a cluster with a lagging region. From 0.3.0 on, one set has API tokens and
- * changed regions, and one is a backup that the current command restores.
+ * changed regions, and one is a backup that the current command restores. From 0.4.0 on, a set and a backup have
+ * counters, rate limits, keys with a ttl, results of `once` and declared queues.
  */
 import { resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

@@ -3,8 +3,8 @@
  * Usage: npm run released -- --version 0.2.0
  * The release is built from the git history, or from the directory `--checkout`.
  * `--runs N` sets the repetitions (5). Values that vary are recorded by type, so use a busy machine to make them vary.
- * `--only NAME` records only `api` or one data set. `--group NAME` records one group of `api`, and keeps the others.
- * `--stored` reads the existing data sets.
+ * `--only NAME` records only `api`, `project` or one data set.
+ * `--group NAME` records one group of `api`, and keeps the others. `--stored` reads the existing data sets.
  */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,6 +16,7 @@ import { checkoutOf } from "./checkout.ts";
 import { launch } from "./launch.ts";
 import { open, start } from "./opened.ts";
 import { playAll } from "./play.ts";
+import { releasesWithProject, storeProject } from "./project.ts";
 import { readRecording, recordingOf, writeRecording } from "./recording.ts";
 import { readSet, serveChecked, setOf, setsOf, type SetName } from "./stored-sets.ts";
 import { folderOf, released, type Release } from "./versions.ts";
@@ -79,6 +80,7 @@ mkdirSync(folderOf(version), { recursive: true });
 const runs = Number(values.runs);
 const isWanted = (name: string): boolean => (values.group === undefined ? (values.only ?? name) : "api") === name;
 if (isWanted("api")) await recordApi(version, checkout, runs, values.group);
+if (isWanted("project") && releasesWithProject.includes(version)) storeProject(version, checkout);
 const stopServing = await serveChecked();
 for (const name of setsOf(version)) {
   if (!isWanted(name)) continue;

@@ -5,12 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
+import type * as Library from "../../src/client/index.ts";
 import type * as ClusterLauncher from "../../src/launcher/cluster.ts";
 import type * as SingleLauncher from "../../src/launcher/single.ts";
 import { unpack, type Archive } from "./archive.ts";
 
-/** As `npm start` runs it, or as `npm run cluster` does. */
-export type Shape = "single" | "cluster";
+/** As `npm start` runs it, as `npm run cluster` does, or inside a Worker with handlers of jobs. */
+export type Shape = "single" | "cluster" | "app";
 
 export interface Running {
   /** One URL, or one for each region. */
@@ -20,20 +21,33 @@ export interface Running {
   readonly stop: () => Promise<void>;
   /** Runs the command of the same checkout against the first URL. @throws if it fails. */
   readonly synod: (...args: readonly string[]) => Promise<void>;
+  /** Connects the library of the same checkout to the first URL. */
+  readonly connect: (namespace: string) => Promise<Library.Synod>;
 }
 
-/** @param entry the Worker, if it is not the deployed one. */
-export async function start(checkout: string, shape: Shape, dataDir: string, entry?: string): Promise<Running> {
+/** Writes the Worker's entry file beside `dataDir`. @param stoppedAt see `entryOf`. */
+export async function start(
+  checkout: string,
+  shape: Shape,
+  dataDir: string,
+  stoppedAt: number | null = null,
+): Promise<Running> {
   // The releases have their launcher in `scripts`.
   const folder = existsSync(join(checkout, "src/launcher")) ? "src/launcher" : "scripts/runtime";
   const load = async (launcher: string): Promise<unknown> =>
     import(pathToFileURL(join(checkout, folder, launcher)).href);
   // Health checks may ask this machine, where the test answers them.
-  const options = { dataDir, checkPrivate: true, ...(entry === undefined ? {} : { entry }) };
+  const options = { dataDir, checkPrivate: true };
   const commandAt =
     (url = ""): Running["synod"] =>
     async (...args) => {
       await promisify(execFile)(process.execPath, [join(checkout, "src/cli/main.ts"), ...args, "--url", url]);
+    };
+  const libraryAt =
+    (url = ""): Running["connect"] =>
+    async (namespace) => {
+      const { Synod } = (await import(pathToFileURL(join(checkout, "src/client/index.ts")).href)) as typeof Library;
+      return new Synod(url, { namespace, timeout: 120 });
     };
   if (shape === "cluster") {
     const { startCluster } = (await load("cluster.ts")) as typeof ClusterLauncher;
@@ -43,10 +57,13 @@ export async function start(checkout: string, shape: Shape, dataDir: string, ent
       kill: async (at) => void (await kill(regions[at]?.region ?? "")),
       stop,
       synod: commandAt(regions[0]?.url),
+      connect: libraryAt(regions[0]?.url),
     };
   }
   const { startSingle } = (await load("single.ts")) as typeof SingleLauncher;
-  const { url, pid, ended, stop } = await startSingle({ ...options, port: 0 });
+  const entry = `${dataDir}-entry.ts`;
+  writeFileSync(entry, entryOf(checkout, shape, stoppedAt));
+  const { url, pid, ended, stop } = await startSingle({ ...options, entry, port: 0 });
   return {
     urls: [url],
     async kill() {
@@ -55,6 +72,7 @@ export async function start(checkout: string, shape: Shape, dataDir: string, ent
     },
     stop,
     synod: commandAt(url),
+    connect: libraryAt(url),
   };
 }
 
@@ -65,9 +83,7 @@ export async function open(checkout: string, shape: Shape, archive: Archive): Pr
   try {
     const data = join(directory, "data");
     unpack(archive, data);
-    const entry = join(directory, "entry.ts");
-    writeFileSync(entry, entryOf(checkout, archive.stoppedAt));
-    const running = await start(checkout, shape, data, shape === "single" ? entry : undefined);
+    const running = await start(checkout, shape, data, archive.stoppedAt);
     return {
       ...running,
       async stop() {
@@ -81,16 +97,27 @@ export async function open(checkout: string, shape: Shape, archive: Archive): Pr
   }
 }
 
-/** The production Worker with the slow clock. */
-function entryOf(checkout: string, stoppedAt: number): string {
+/**
+ * The Worker of a single process.
+ * @param stoppedAt the time at which the slow clock begins. Null: the Worker writes the data, by the machine's clock.
+ */
+function entryOf(checkout: string, shape: Shape, stoppedAt: number | null): string {
   const clock = JSON.stringify(fileURLToPath(new URL("./slow-clock.ts", import.meta.url)));
-  const gateway = JSON.stringify(join(checkout, "workers/gateway.ts"));
+  const worker = JSON.stringify(join(checkout, shape === "app" ? "workers/package.ts" : "workers/gateway.ts"));
   const classes = ["Acceptor", "Checker", "Clock", "Replica"];
-  return `import { bySlowClock, setClock } from ${clock};
-import * as gateway from ${gateway};
+  const slowed = `import { bySlowClock, setClock } from ${clock};
 setClock(${stoppedAt});
-export * from ${gateway};
-export { default } from ${gateway};
-${classes.map((name) => `export const ${name} = bySlowClock(gateway.${name});`).join("\n")}
+${classes.map((name) => `export const ${name} = bySlowClock(worker.${name});`).join("\n")}`;
+  // The reader drops a setting of `reports`. That setting gets its default only if the stored declaration is read.
+  const app = `const handler = (job) => "handled " + job.data;
+export const Jobs = worker.jobs({
+  mail: { handler, attempts: 5, concurrency: 2 },
+  reports: { handler, attempts: 4, ${stoppedAt === null ? "concurrency: 1" : ""} },
+});`;
+  return `import * as worker from ${worker};
+export { default } from ${worker};
+export * from ${worker};
+${shape === "app" ? app : ""}
+${stoppedAt === null ? "" : slowed}
 `;
 }

@@ -24,11 +24,11 @@ const unsteady: ReadonlySet<string> = new Set([
     "clockLeadMs",
   ],
   ...["hash", "digest", "confirmed", "cursor", "Revision", "dbSize", "raftIndex", "raftAppliedIndex"],
-  ...["usedBytes", "storedBytes"],
+  ...["usedBytes", "storedBytes", "retryAfter", "retryAfterMs", "resetAfterMs", "reservedMs", "recent"],
 ]);
 
 /** Members that vary and may also be null temporarily. */
-const passing: ReadonlySet<string> = new Set(["leader", "promised", "alarmAt", "lastUsed"]);
+const passing: ReadonlySet<string> = new Set(["leader", "promised", "alarmAt", "lastUsed", "ageMs"]);
 
 /** Text for people: its wording may improve. Clients look at `code`. */
 const wording: ReadonlySet<string> = new Set(["about", "detail", "title", "Comment"]);
@@ -52,6 +52,10 @@ export function steady(value: Json, name = ""): Json {
   if (typeof value === "string") return steadyText(value);
   if (isList(value)) return value.map((item) => steady(item));
   if (!isObject(value)) return value;
+  // These reasons follow each other as time passes without a claim.
+  if (name === "waiting" && ["ready", "workers-busy", "no-worker"].some((reason) => reason === value["reason"])) {
+    return { reason: "~string", message: "~string" };
+  }
   // The message of a failed attempt is the worker's own text.
   const nameOf = (member: string): string => (member === "message" && Object.hasOwn(value, "attempt") ? "" : member);
   const members = Object.entries(value).map(([member, inner]) => [member, steady(inner, nameOf(member))] as const);
@@ -66,6 +70,8 @@ export function steady(value: Json, name = ""): Json {
 function wordedMembers(value: JsonObject): readonly string[] {
   // Next to `grantedTTL`, etcd's `TTL` is the remaining time.
   if (Object.hasOwn(value, "grantedTTL")) return ["TTL"];
+  // Any replica may serve `/attention`.
+  if (Object.hasOwn(value, "ageMs")) return ["region"];
   // The planned times of a schedule depend on the date.
   if (Object.hasOwn(value, "local")) return ["at", "local"];
   // The version of a host check is opaque.

@@ -16,7 +16,10 @@ export function recordingOf(runs: readonly ReadonlyMap<string, Json>[]): Recordi
   return new Map(names.map((name) => [name, common(runs.map((run) => plain(name, run.get(name) ?? null)))]));
 }
 
-/** The revision of `_system` counts the namespaces and the secrets that were used, so it depends on all other requests. */
+/**
+ * The revision of `_system` counts the namespaces and the secrets that were used, so it depends on all other requests.
+ * That of an app depends on when its replica stores the declarations.
+ */
 function withoutRevisions(answer: Json): Json {
   const text = JSON.stringify(answer)
     .replaceAll(/"revision":\d+/g, '"revision":"~number"')
@@ -27,7 +30,7 @@ function withoutRevisions(answer: Json): Json {
 
 /** Compares only the parts of an error text that clients depend on. */
 function plain(request: string, given: Json): Json {
-  const answer = /(^|: )tokens[:,]/.test(request) ? withoutRevisions(given) : given;
+  const answer = /(^|: )tokens[:,]|^app(-backup)?:/.test(request) ? withoutRevisions(given) : given;
   const isError = Number(memberOf(answer, "status")) >= 400;
   // The headers of an empty claim depend on how recently the queue had jobs.
   const isEmptyClaim = JSON.stringify(memberOf(answer, "body")).startsWith('{"jobs":[],"lease"');

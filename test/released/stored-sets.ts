@@ -7,6 +7,7 @@ import { createServer } from "node:http";
 import { Client } from "./client.ts";
 import { isObject, listIn, memberOf, numberIn, type Json } from "./json.ts";
 import type { Running, Shape } from "./opened.ts";
+import { readApp, writeApp } from "./stored-app.ts";
 import { readRestoredJobs, readRestoredKinds, restoreBackup, takeBackup } from "./stored-backup.ts";
 import { readAgents, readJobs, readTimers, writeAgents, writeJobs, writeTimers } from "./stored-jobs.ts";
 import { checkedPort, readKinds, waitInQueue, writeKinds } from "./stored-kinds.ts";
@@ -211,6 +212,27 @@ const backup: StoredSet = {
   },
 };
 
+const app: StoredSet = {
+  since: "0.4.0",
+  shape: "app",
+  write: async (running) => writeApp(at(running, "default"), await running.connect("default")),
+  async read(running, notes) {
+    const client = at(running, "default");
+    await readApp(client, await running.connect("default"), notes);
+    return new Map(plain(client));
+  },
+};
+
+const appBackup: StoredSet = {
+  ...app,
+  opensEmpty: true,
+  write: async (running) => ({ app: await app.write(running), files: await takeBackup(running) }),
+  async read(running, notes) {
+    await restoreBackup(running, listIn(notes, "files"));
+    return app.read(running, memberOf(notes, "app"));
+  },
+};
+
 const sets = {
   kinds,
   killed,
@@ -219,6 +241,8 @@ const sets = {
   "killed-workers": killedWorkers,
   operated,
   backup,
+  app,
+  "app-backup": appBackup,
 } as const satisfies Readonly<Record<string, StoredSet>>;
 
 export type SetName = keyof typeof sets;

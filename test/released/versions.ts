@@ -2,13 +2,14 @@
 import { join } from "node:path";
 
 /** Oldest first. */
-export const released = ["0.1.0", "0.2.0", "0.3.0"] as const;
+export const released = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"] as const;
 export type Release = (typeof released)[number];
 
 export const commits: Readonly<Record<Release, string>> = {
   "0.1.0": "88dc57a4fd30d00bf73df597319b2957ba7aafbc",
   "0.2.0": "77b1c59addf5cbbcef39cc6b72eaaa4bcf5bf4f1",
   "0.3.0": "223e9909b5ec054279e710f01920032f7deb2f00",
+  "0.4.0": "df7a1b758a0a07e6a550d11b19dabaa90b4f5cc2",
 };
 
 /** Whether `version` has what was new in `since`. */

@@ -7,7 +7,9 @@ import type { Release } from "../versions.ts";
 import { additions } from "./additions.ts";
 import { consulKeys, consulSessions } from "./consul.ts";
 import { consulRegistry } from "./consul-services.ts";
+import { counters, rateLimits } from "./counting.ts";
 import { decisions } from "./decisions.ts";
+import { diagnosis } from "./diagnosis.ts";
 import { dns } from "./dns.ts";
 import { etcdKeys, etcdLeases } from "./etcd.ts";
 import { status, time, withoutNamespace } from "./general.ts";
@@ -84,6 +86,7 @@ export const requestsSince: GroupsByRelease = {
   "0.1.0": first,
   "0.2.0": second,
   "0.3.0": third,
+  "0.4.0": { counters, "rate limits": rateLimits, diagnosis },
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */
@@ -91,4 +94,5 @@ export const requestsWithoutNamespace: GroupsByRelease = {
   "0.1.0": { "without namespace": withoutNamespace },
   "0.2.0": {},
   "0.3.0": { tokens },
+  "0.4.0": {},
 };
