@@ -48,6 +48,7 @@ const targets: Readonly<Record<Need["scope"], readonly Target[]>> = {
   query: [
     dnsName,
     [/^keys/, "on every key that the query can select, including keys that do not exist yet"],
+    [/^decisions/, "on the whole `prefix` in the query, or on all decisions if the query has no prefix"],
     [/^limits/, "on the whole `prefix` in the query, or on all rate limits if the query has no prefix"],
     [/^services/, "on the whole `prefix` in the query, or on all services if the query has no prefix"],
   ],
@@ -59,6 +60,7 @@ const targets: Readonly<Record<Need["scope"], readonly Target[]>> = {
     [/^keys:write kv\/deleterange$|kv\/range$/, "on the key or the whole range in the request"],
     [/^keys:read kv\/(put|deleterange)$/, "on each key that the request can change", "With `prev_kv`"],
     ...keyOperations,
+    [/^decisions/, "on each decision in the request"],
     [/^limits/, "on each rate limit in the request"],
     [/^jobs:work/, "on the queue of each reported job, and on the queue in `claim`"],
     [/^jobs:add .*\/attempts/, "on the queue of each follow-up job"],

@@ -66,6 +66,13 @@ export function stepAcceptor(view: AcceptorView, request: ProtocolRequest, clock
   }
 }
 
+/** P7: adds the acceptor's vote to a refusal that concerns a decision. */
+export function withVote(view: AcceptorView, subject: Subject, reply: ProtocolReply): ProtocolReply {
+  if (reply.type !== "outranked" || subject === LOG) return reply;
+  const [vote] = view.votes(subject, slot(1), 1, limits.log.messagePageBytes).votes;
+  return vote === undefined ? reply : { ...reply, vote };
+}
+
 const extentOf = (subjectState: SubjectState): Extent => ({ floor: subjectState.floor, highest: subjectState.highest });
 const refuse = (reply: ProtocolReply): AcceptorOutcome => ({ persist: [], reply });
 

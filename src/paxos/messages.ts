@@ -4,7 +4,7 @@
  */
 import type { AbandonedPlan, ChangeReply, ChangeRequest } from "./change/messages.ts";
 import type { AcceptorSet, Members } from "./membership.ts";
-import type { ProtocolReply, ProtocolRequest } from "./protocol.ts";
+import type { ProtocolReply, ProtocolRequest, Subject } from "./protocol.ts";
 
 export * from "./protocol.ts";
 
@@ -70,6 +70,8 @@ export interface IdentityReply {
   readonly identity: Identity;
   /** The acceptor's version can take part in a change of the set (M19). */
   readonly changes?: true;
+  /** The acceptor's version knows groups (P6). */
+  readonly groups?: true;
 }
 
 /** The acceptor's set is replaced. `successor` is a chosen later set, and may itself be replaced (M3). */
@@ -95,8 +97,27 @@ export interface Address {
   readonly seen: number;
 }
 
+/** Gateway to one acceptor: another region may lack the chosen values of these decisions (P10). */
+export interface Missed {
+  readonly type: "missed";
+  readonly region: string;
+  readonly subjects: readonly Subject[];
+  /** The region did not answer. Otherwise its votes may only have been late. */
+  readonly wasSilent: boolean;
+}
+
+/** A message about several decisions. Each of the `steps` concerns another one (P6). */
+export type GroupRequest = { readonly type: "steps"; readonly steps: readonly ProtocolRequest[] } | Missed;
+
 export type AcceptorRequest =
-  | { readonly type: "protocol"; readonly address: Address; readonly body: ProtocolRequest }
+  | {
+      readonly type: "protocol";
+      readonly address: Address;
+      readonly body: ProtocolRequest;
+      /** For an inquiry about a decision: how long the acceptor may delay it while it has no vote (P9). */
+      readonly holdMs?: number;
+    }
+  | { readonly type: "group"; readonly address: Address; readonly body: GroupRequest }
   | {
       readonly type: "founding";
       readonly namespace: string;
@@ -105,17 +126,31 @@ export type AcceptorRequest =
     }
   | { readonly type: "change"; readonly namespace: string; readonly region: string; readonly body: ChangeRequest };
 
+/** The subjects for which the request asks the acceptor to store a vote, apart from inherited pages. */
+export function subjectsVotedBy({ body }: AcceptorRequest): readonly Subject[] {
+  if (body.type === "load") return body.decisions.map(({ subject }) => subject);
+  return (body.type === "steps" ? body.steps : [body]).flatMap((step) =>
+    step.type === "accept" ? [step.subject] : [],
+  );
+}
+
+/** What an acceptor says of itself when it answers Paxos messages. */
+interface Answered {
+  /** Counts the acceptor's writes. It was stored in the same event as this answer (D2). */
+  readonly counter: number;
+  /** For decisions only: the acceptor is full. It still votes, but gateways must propose no new decisions (O9). */
+  readonly full?: true;
+  /** A change of the set whose process seems to have died. The caller should complete the change (M26). */
+  readonly abandoned?: AbandonedPlan;
+}
+
 export type AcceptorReply =
-  /** `counter` counts the acceptor's writes. It was stored in the same event as this answer (D2). */
-  | {
-      readonly type: "protocol";
-      readonly counter: number;
-      readonly body: ProtocolReply;
-      /** For decisions only: the acceptor is full. It still votes, but gateways must propose no new decisions (O9). */
-      readonly full?: true;
-      /** A change of the set whose process seems to have died. The caller should complete the change (M26). */
-      readonly abandoned?: AbandonedPlan;
-    }
+  | (Answered & { readonly type: "protocol"; readonly body: ProtocolReply })
+  /**
+   * The replies to the first steps. The acceptor has not handled the others, because the reply would be too large.
+   * Null stands for a decision that the acceptor has not inherited yet (M8).
+   */
+  | (Answered & { readonly type: "group"; readonly replies: readonly (ProtocolReply | null)[] })
   | NotMember
   | IdentityReply
   | Sealed

@@ -94,6 +94,8 @@ export interface AcceptorState extends Extent {
 export interface Outranked extends Extent {
   readonly type: "outranked";
   readonly promised: Ballot;
+  /** For a decision: the acceptor's vote, so that a refused proposer can learn the chosen value at once (P7). */
+  readonly vote?: Vote;
 }
 
 /** The slot's vote was deleted. The proposer has missed a chosen value and must not fill the slot (L6). */
@@ -108,3 +110,9 @@ export interface StampAhead {
 }
 
 export type ProtocolReply = PromiseReply | Accepted | AcceptorState | Outranked | Trimmed | StampAhead;
+
+/** The vote that a reply about a decision reports, or null. */
+export function voteIn(reply: ProtocolReply | null): Vote | null {
+  if (reply?.type === "outranked") return reply.vote ?? null;
+  return reply?.type === "promise" || reply?.type === "standing" ? (reply.votes[0] ?? null) : null;
+}

@@ -5,6 +5,7 @@
  */
 import { backupLimits } from "./limits/backup.ts";
 import { compatLimits } from "./limits/compat.ts";
+import { decisionLimits } from "./limits/decisions.ts";
 import { digestLimits } from "./limits/digests.ts";
 import { gatewayLimits } from "./limits/gateway.ts";
 import { jobLimits } from "./limits/jobs.ts";
@@ -28,6 +29,7 @@ export const limits = {
   renewals: renewalLimits,
   jobs: jobLimits,
   log: logLimits,
+  decisions: decisionLimits,
   regions: regionLimits,
   digests: digestLimits,
   memory: memoryLimits,

@@ -65,8 +65,34 @@ const initializationRequest = v.variant("type", [
 
 const address = v.strictObject({ namespace: name, region: regionSchema, set: name, incarnation: name, seen: whole });
 
+const decisionSchema = v.pipe(
+  subjectSchema,
+  v.check((subject) => subject !== "log", "not a decision"),
+);
+
+const groupRequest = v.variant("type", [
+  v.strictObject({
+    type: v.literal("steps"),
+    steps: v.pipe(
+      v.array(protocolRequest),
+      v.maxLength(limits.log.messagePageRows),
+      v.check(
+        (steps) => new Set(["log", ...steps.map(({ subject }) => subject)]).size > steps.length,
+        "each step must concern another decision",
+      ),
+    ),
+  }),
+  v.strictObject({
+    type: v.literal("missed"),
+    region: regionSchema,
+    subjects: v.pipe(v.array(decisionSchema), v.maxLength(limits.log.messagePageRows)),
+    wasSilent: v.boolean(),
+  }),
+]);
+
 export const requestSchema = v.variant("type", [
   v.strictObject({ type: v.literal("protocol"), address, body: protocolRequest }),
+  v.strictObject({ type: v.literal("group"), address, body: groupRequest }),
   v.strictObject({ type: v.literal("founding"), namespace: name, region: regionSchema, body: initializationRequest }),
   v.strictObject({
     type: v.literal("change"),
@@ -83,7 +109,12 @@ const protocolReply = v.variant("type", [
   v.strictObject({ type: v.literal("promise"), ballot: ballotSchema, clock: whole, ...page, ...extent }),
   v.strictObject({ type: v.literal("accepted"), ballot: ballotSchema, slot: slotSchema }),
   v.strictObject({ type: v.literal("standing"), promised: v.nullable(ballotSchema), ...page, ...extent }),
-  v.strictObject({ type: v.literal("outranked"), promised: ballotSchema, ...extent }),
+  v.strictObject({
+    type: v.literal("outranked"),
+    promised: ballotSchema,
+    vote: v.exactOptional(voteSchema),
+    ...extent,
+  }),
   v.strictObject({ type: v.literal("trimmed"), ...extent }),
   v.strictObject({ type: v.literal("stamp-ahead"), clock: whole }),
 ]);
@@ -104,6 +135,7 @@ const identity = v.variant("type", [
 
 export const replySchema = v.variant("type", [
   v.strictObject({ type: v.literal("protocol"), counter: whole, body: protocolReply }),
+  v.strictObject({ type: v.literal("group"), counter: whole, replies: v.array(v.nullable(protocolReply)) }),
   v.strictObject({
     type: v.literal("not-member"),
     why: v.picklist(["unfounded", "wrong-address", "wrong-set", "wrong-incarnation", "retired"]),
@@ -118,7 +150,10 @@ const protocolMore = v.object({
   full: v.exactOptional(v.literal(true)),
   abandoned: v.exactOptional(v.strictObject({ set: setSchema, round: whole })),
 });
-const identityMore = v.object({ changes: v.literal(true) });
+const refusalMore = v.object({ vote: voteSchema });
+const identityMore = v.object({ changes: v.literal(true), groups: v.exactOptional(v.literal(true)) });
+const inquiryMore = v.object({ holdMs: whole });
+const listMore = v.object({ bounds: v.object({ prefix: decisionSchema, rows: v.pipe(whole, v.minValue(1)) }) });
 
 const packBallot = (b: Ballot) => [b.round, b.proposer, b.incarnation];
 const packVote = (vote: Vote) =>
@@ -127,11 +162,12 @@ const packVote = (vote: Vote) =>
     : [vote.slot, packBallot(vote.ballot), vote.value];
 
 /** Encodes ballots and votes as short arrays. Other members are left as they are. */
-function packFields(body: object): object {
+function packFields(body: object): Record<string, unknown> {
   const fields: Record<string, unknown> = { ...body };
   if ("ballot" in body) fields["ballot"] = packBallot(body.ballot as Ballot);
   if ("promised" in body && body.promised !== null) fields["promised"] = packBallot(body.promised as Ballot);
   if ("votes" in body) fields["votes"] = (body.votes as readonly Vote[]).map(packVote);
+  if ("vote" in body) fields["vote"] = packVote(body.vote as Vote);
   return fields;
 }
 
@@ -154,29 +190,55 @@ function packChange(body: ChangeRequest | ChangeReply): object {
   return "page" in body ? { ...body, page: packPage(body.page) } : body;
 }
 
-export const encodeAcceptorRequest = (request: AcceptorRequest): string =>
-  encode({ ...request, body: request.type === "change" ? packChange(request.body) : packFields(request.body) });
-export const decodeAcceptorRequest = (message: unknown): Decoded<AcceptorRequest> =>
-  decode<AcceptorRequest>(requestSchema, message, decodeFastAcceptorRequest);
+export function encodeAcceptorRequest(request: AcceptorRequest): string {
+  if (request.type === "protocol") {
+    const { type, address: to, body, holdMs } = request;
+    const encoded = encode({ type, address: to, body: packFields(body) });
+    return holdMs === undefined ? encoded : withMore(encoded, { holdMs });
+  }
+  const { body } = request;
+  if (body.type === "steps") return encode({ ...request, body: { ...body, steps: body.steps.map(packFields) } });
+  if (body.type === "list") {
+    const { bounds, ...released } = body;
+    return withMore(encode({ ...request, body: released }), bounds === undefined ? {} : { bounds });
+  }
+  return encode(request.type === "change" ? { ...request, body: packChange(request.body) } : request);
+}
+
+export function decodeAcceptorRequest(message: unknown): Decoded<AcceptorRequest> {
+  const decoded = decode<AcceptorRequest>(requestSchema, message, decodeFastAcceptorRequest);
+  if (!decoded.ok || decoded.more === undefined) return decoded;
+  const request = decoded.body;
+  if (request.type === "protocol" && request.body.type === "inquire")
+    return { ...decoded, body: { ...request, ...moreIn(decoded, inquiryMore) } };
+  if (request.type !== "change" || request.body.type !== "list") return decoded;
+  return { ...decoded, body: { ...request, body: { ...request.body, ...moreIn(decoded, listMore) } } };
+}
 
 /** @param clock the acceptor's clock, in ms. */
 export function encodeAcceptorReply(reply: AcceptorReply, clock: number | null = null): string {
   if (reply.type === "protocol") {
-    const { type, counter, body, full, abandoned } = reply;
-    const encoded = encode({ type, counter, body: packFields(body) }, clock);
-    return full === undefined && abandoned === undefined ? encoded : withMore(encoded, { full, abandoned });
+    const { type, counter, body, ...more } = reply;
+    const { vote, ...released } = packFields(body);
+    return withMore(encode({ type, counter, body: released }, clock), vote === undefined ? more : { ...more, vote });
+  }
+  if (reply.type === "group") {
+    const { type, counter, replies, ...more } = reply;
+    return withMore(encode({ type, counter, replies: replies.map((one) => one && packFields(one)) }, clock), more);
   }
   if (reply.type === "change") return encode({ ...reply, body: packChange(reply.body) }, clock);
   if (reply.type !== "identity") return encode(reply, clock);
-  const { changes, ...released } = reply;
-  return withMore(encode(released, clock), changes === undefined ? {} : { changes });
+  const { type, identity: released, ...more } = reply;
+  return withMore(encode({ type, identity: released }, clock), more);
 }
 
 export function decodeAcceptorReply(message: unknown): Decoded<AcceptorReply> {
   const decoded = decode<AcceptorReply>(replySchema, message, decodeFastAcceptorReply);
   if (!decoded.ok || decoded.more === undefined) return decoded;
-  if (decoded.body.type === "protocol")
-    return { ...decoded, body: { ...decoded.body, ...moreIn(decoded, protocolMore) } };
-  if (decoded.body.type !== "identity") return decoded;
-  return { ...decoded, body: { ...decoded.body, ...moreIn(decoded, identityMore) } };
+  const reply = decoded.body;
+  if (reply.type === "identity") return { ...decoded, body: { ...reply, ...moreIn(decoded, identityMore) } };
+  if (reply.type === "group") return { ...decoded, body: { ...reply, ...moreIn(decoded, protocolMore) } };
+  if (reply.type !== "protocol") return decoded;
+  const body = reply.body.type === "outranked" ? { ...reply.body, ...moreIn(decoded, refusalMore) } : reply.body;
+  return { ...decoded, body: { ...reply, body, ...moreIn(decoded, protocolMore) } };
 }

@@ -121,7 +121,7 @@ export class MemoryAcceptor {
       if (outcome.persist !== null) this.storage = persist(this.storage, outcome.persist, []);
       return { type: "identity", identity: outcome.identity };
     }
-    if (request.type === "change") throw new Error("this acceptor takes no part in changes");
+    if (request.type !== "protocol") throw new Error("this acceptor knows neither changes nor groups");
     const admission = admit(storedIdentity, counter, request.address);
     if (!admission.admitted) {
       if (admission.persist !== null) this.storage = persist(this.storage, admission.persist, []);

@@ -2,11 +2,12 @@
  * Handles one message to an acceptor, the voter of Paxos: checks the acceptor's identity, runs the pure voting logic,
  * stores the result, and answers. It never awaits between reading and writing (D3). Contains no protocol logic.
  */
-import { stepAcceptor } from "../../src/paxos/acceptor.ts";
+import { stepAcceptor, withVote } from "../../src/paxos/acceptor.ts";
 import { abandonedPlan, stepChange, stillInheriting } from "../../src/paxos/change/acceptor.ts";
-import { isComplete, nothingMissing } from "../../src/paxos/change/pages.ts";
+import { BEFORE_DECISIONS, isComplete, nothingMissing } from "../../src/paxos/change/pages.ts";
+import { stepGroupAcceptor } from "../../src/paxos/group-acceptor.ts";
 import { admit, reportedIdentity, stepIdentity } from "../../src/paxos/identity.ts";
-import type { AcceptorReply, AcceptorRequest } from "../../src/paxos/messages.ts";
+import type { AcceptorReply, AcceptorRequest, GroupRequest } from "../../src/paxos/messages.ts";
 import type { AcceptorStorage } from "./acceptor-storage.ts";
 
 export interface AcceptorEvent {
@@ -28,7 +29,7 @@ export function handleAcceptorMessage(
     const { namespace, region, body } = request;
     const outcome = stepIdentity(storage.storedIdentity, { namespace, region }, body, fresh);
     if (outcome.persist !== null) storage.enrol(outcome.persist, object);
-    return { type: "identity", identity: outcome.identity, changes: true };
+    return { type: "identity", identity: outcome.identity, changes: true, groups: true };
   }
   if (request.type === "change") {
     const { namespace, region, body } = request;
@@ -41,10 +42,36 @@ export function handleAcceptorMessage(
   const admission = admit(storage.storedIdentity, storage.counter, request.address);
   if (admission.persist !== null) storage.enrol(admission.persist, object);
   if (!admission.admitted) return admission.reply;
+  if (!storage.backlog.hasTables) startComparison(storage);
+  if (request.type === "group") return withAbandoned(storage, handleGroup(storage, request.body, now), now);
   const inheriting = stillInheriting(storage, storage.storedIdentity, request.body.subject);
   if (inheriting !== null) return inheriting;
   const outcome = stepAcceptor(storage, request.body, now);
-  const reply = { type: "protocol", counter: storage.save(outcome.persist), body: outcome.reply } as const;
+  const body = withVote(storage, request.body.subject, outcome.reply);
+  return withAbandoned(storage, { type: "protocol", counter: storage.save(outcome.persist), body }, now);
+}
+
+type Answer = Extract<AcceptorReply, { counter: number }>;
+
+function handleGroup(storage: AcceptorStorage, request: GroupRequest, now: number): Answer {
+  if (request.type === "missed") {
+    const counter = storage.save([]);
+    storage.backlog.add(request, counter);
+    return { type: "group", counter, replies: [] };
+  }
+  const { persist, replies } = stepGroupAcceptor(storage, storage.storedIdentity, request.steps, now);
+  return { type: "group", counter: storage.save(persist), replies };
+}
+
+/** P10: versions before 0.5.0 kept no record of missed decisions, so the first use after an upgrade compares all. */
+function startComparison(storage: AcceptorStorage): void {
+  const own = storage.storedIdentity;
+  const others = (own?.members ?? []).map(({ region }) => region).filter((region) => region !== own?.region);
+  const { rows } = storage.decisions(BEFORE_DECISIONS, { prefix: BEFORE_DECISIONS, rows: 1 });
+  storage.backlog.create(rows.length > 0 ? others : []);
+}
+
+function withAbandoned(storage: AcceptorStorage, reply: Answer, now: number): Answer {
   const abandoned = abandonedPlan(storage, storage.storedIdentity, now);
   return abandoned === null ? reply : { ...reply, abandoned };
 }
@@ -66,6 +93,7 @@ export function acceptorStatusOf(storage: AcceptorStorage, region: string, dataC
     dataCentre,
     identity,
     inheriting: !isComplete(storage.storedIdentity?.missing ?? nothingMissing),
+    behind: storage.backlog.behind(),
     counter: storage.counter,
     promised,
     floor,

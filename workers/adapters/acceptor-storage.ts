@@ -13,9 +13,10 @@ import { numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../sr
 import { emptySubjectState, type AcceptorChange, type SubjectState } from "../../src/paxos/acceptor.ts";
 import { ballot, higherBallot, type Ballot } from "../../src/paxos/ballot.ts";
 import type { ChangeView } from "../../src/paxos/change/acceptor.ts";
-import type { DecisionRow, DecisionsPage } from "../../src/paxos/change/messages.ts";
+import type { DecisionRow, DecisionsPage, PageBounds } from "../../src/paxos/change/messages.ts";
 import type { StoredIdentity } from "../../src/paxos/identity.ts";
 import type { Subject, Vote } from "../../src/paxos/messages.ts";
+import { BacklogStorage } from "./backlog-storage.ts";
 
 /**
  * The storage formats. All formats after 1 are used only when needed, so that older versions can open the rows as long
@@ -83,6 +84,7 @@ interface StoredState {
 }
 
 export class AcceptorStorage implements ChangeView {
+  readonly backlog: BacklogStorage;
   readonly #sql: Sql;
   readonly #longVotes: LongTexts;
   #state: StoredState | null;
@@ -92,6 +94,7 @@ export class AcceptorStorage implements ChangeView {
     this.#sql = sql;
     this.#longVotes = new LongTexts(sql, "vote_pieces");
     this.#state = this.#load();
+    this.backlog = new BacklogStorage(sql);
   }
 
   #load(): StoredState | null {
@@ -142,7 +145,8 @@ export class AcceptorStorage implements ChangeView {
     return this.#sql.all("SELECT promised, ballot, value FROM decisions WHERE id = ?", subject)[0];
   }
 
-  decisions(after: Subject): DecisionsPage {
+  decisions(after: Subject, bounds?: PageBounds): DecisionsPage {
+    const mostRows = Math.min(limits.log.messagePageRows, bounds?.rows ?? Infinity);
     const rows: DecisionRow[] = [];
     let bytes = 0;
     for (let at = after; ;) {
@@ -152,9 +156,10 @@ export class AcceptorStorage implements ChangeView {
         AFTER_DECISIONS,
       );
       for (const row of read) {
+        if (!textIn(row, "id").startsWith(bounds?.prefix ?? "")) return { kind: "decisions", after, upTo: null, rows };
         const vote = row["ballot"] === null ? null : voteIn({ ...row, slot: 1 });
         bytes += vote?.value.length ?? 0;
-        if (rows.length >= limits.log.messagePageRows || (rows.length > 0 && bytes > limits.log.messagePageBytes))
+        if (rows.length >= mostRows || (rows.length > 0 && bytes > limits.log.messagePageBytes))
           return { kind: "decisions", after, upTo: at, rows };
         at = textIn(row, "id") as Subject;
         rows.push({ subject: at, promised: unpackBallot(textIn(row, "promised")), vote });
@@ -196,6 +201,7 @@ export class AcceptorStorage implements ChangeView {
   /** Stores the acceptor's identity. The first call creates the tables. */
   enrol(storedIdentity: StoredIdentity, object: string): void {
     if (this.#state === null) for (const statement of schema) this.#sql.all(statement);
+    if (this.#state === null && !this.backlog.hasTables) this.backlog.create([]);
     const format = this.#formatWith(storedIdentity);
     if (this.#state === null || format !== this.#formatWith(this.storedIdentity))
       recordFormat(this.#sql, { ...acceptorKind, format });

@@ -38,17 +38,17 @@ export class AcceptorExecutor {
 
   /**
    * Reads, compares and writes in one transaction, so an error changes nothing (D3). An `inquire` message needs no
-   * transaction, because each of its SQL statements leaves a valid state.
+   * transaction, because each of its SQL statements leaves a valid state, except at the first use after an upgrade.
    */
   receive(request: AcceptorRequest): AcceptorReply {
     const { object, random, sql } = this.#platform;
     const handle = (): AcceptorReply => {
       const event = { storage: this.#storage, object, now: this.#platform.now(), fresh: randomIdentity(random) };
       const reply = handleAcceptorMessage(event, request);
-      return reply.type === "protocol" && this.#isFullFor(request) ? { ...reply, full: true } : reply;
+      return "counter" in reply && this.#isFullFor(request) ? { ...reply, full: true } : reply;
     };
     try {
-      return request.type === "protocol" && request.body.type === "inquire"
+      return request.type === "protocol" && request.body.type === "inquire" && this.#storage.backlog.hasTables
         ? handle()
         : this.#platform.transaction(handle);
     } catch (error) {
@@ -59,7 +59,7 @@ export class AcceptorExecutor {
   }
 
   #isFullFor(request: AcceptorRequest): boolean {
-    const isDecision = request.type === "protocol" && "subject" in request.body && request.body.subject !== LOG;
+    const isDecision = request.type === "group" || (request.type === "protocol" && request.body.subject !== LOG);
     return isDecision && (this.#platform.usedBytes?.() ?? 0) >= limits.store.fullAcceptorBytes;
   }
 }

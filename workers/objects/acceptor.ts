@@ -1,8 +1,9 @@
 /**
- * The acceptor as a Durable Object: provides the platform for its executor (`acceptor-executor.ts`). Each call is one
- * synchronous event. The platform sends the answer after all writes are durable (D1).
+ * The acceptor as a Durable Object: provides the platform for its executor (`acceptor-executor.ts`). Each message is
+ * handled in one synchronous event. The platform sends the answer after all writes are durable (D1).
  */
 import { DurableObject } from "cloudflare:workers";
+import type { AcceptorRequest } from "../../src/paxos/messages.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../src/wire/acceptor-codec.ts";
 import { acceptorStatusOf } from "../adapters/acceptor-handler.ts";
 import { dataCentre } from "../adapters/data-centre.ts";
@@ -11,11 +12,17 @@ import { Connection } from "../adapters/connections.ts";
 import { platformRandom } from "../adapters/random.ts";
 import { sqlOf } from "../adapters/sql.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
+import { ObjectTimers } from "../adapters/timers.ts";
+import { contextFrom } from "../arrival.ts";
 import type { Bindings } from "../bindings.ts";
 import { AcceptorExecutor } from "./acceptor-executor.ts";
+import { BacklogWorker } from "./backlog-worker.ts";
+import { HeldInquiries } from "./held-inquiries.ts";
 
 export class Acceptor extends DurableObject<Bindings> {
   readonly #executor: AcceptorExecutor;
+  readonly #held: HeldInquiries;
+  readonly #backlog: BacklogWorker;
 
   constructor(ctx: DurableObjectState, env: Bindings) {
     super(ctx, env);
@@ -27,17 +34,42 @@ export class Acceptor extends DurableObject<Bindings> {
       usedBytes: () => databaseBytes(ctx.storage),
       transaction: (work) => ctx.storage.transactionSync(work),
     });
+    const { after } = new ObjectTimers();
+    this.#held = new HeldInquiries(this.#executor, after);
+    this.#backlog = new BacklogWorker(
+      {
+        now: () => Date.now(),
+        setAlarm: (at) => ctx.waitUntil(ctx.storage.setAlarm(at)),
+        contextOf: (address) => ({ ...contextFrom(this.env, address, ctx, after), coalesces: false }),
+      },
+      this.#executor,
+    );
   }
 
   /**
    * Handles one message: of Paxos, of a namespace's initialization, or of a change of its set of acceptors.
    * @throws {Error} for an invalid message. Nothing is changed then.
    */
-  receive(_address: ObjectAddress, message: string): string {
+  receive(_address: ObjectAddress, message: string): string | Promise<string> {
     const decoded = decodeAcceptorRequest(message);
     if (!decoded.ok) throw new Error(`not understood: ${JSON.stringify(decoded.why)}`);
-    const reply = this.#executor.receive(decoded.body);
-    const { type } = decoded.body.body;
+    const request = decoded.body;
+    if (!this.#held.mayHold(request)) return this.#handle(request);
+    const released = new Promise<void>((resolve) => {
+      this.#held.hold(request.body.subject, request.holdMs, resolve);
+    });
+    return released.then(() => this.#handle(request));
+  }
+
+  override async alarm(): Promise<void> {
+    await this.#backlog.alarm();
+  }
+
+  #handle(request: AcceptorRequest): string {
+    const reply = this.#executor.receive(request);
+    this.#held.releaseAfter(request);
+    this.#backlog.resumeAfter(request);
+    const { type } = request.body;
     if (type === "enrol" || type === "join") this.ctx.waitUntil(this.#recordLocation());
     return encodeAcceptorReply(reply, Date.now());
   }
@@ -54,6 +86,7 @@ export class Acceptor extends DurableObject<Bindings> {
   }
 
   async status({ region }: ObjectAddress): Promise<string> {
+    this.#backlog.resume();
     // The data centre is looked up again, because the object may have moved. If that fails, the stored one is used.
     const recorded = await this.#recordLocation();
     const location = this.#executor.storage.dataCentre ?? recorded;

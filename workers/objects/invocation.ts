@@ -5,7 +5,7 @@
  * one invocation, and uses up its subrequests.
  *
  * Near a limit, outgoing calls wait for the next invocation. An alarm starts one if no call arrives. To the protocol
- * that is only a delay. Calls to acceptors never wait, because acceptors call nobody. Upholds W2.
+ * that is only a delay. Calls to acceptors never wait, because acceptors answer without a call. Upholds W2.
  */
 import type { PeerRequest } from "../../src/replica/messages.ts";
 import { limits } from "../../src/support/limits.ts";

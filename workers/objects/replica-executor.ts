@@ -366,15 +366,12 @@ export class ReplicaExecutor {
 
   #send(running: Running, { call, to, message, timeoutMs }: Send): void {
     const address = withPlan({ namespace: running.row.namespace, region: to.region }, to.plan ?? null);
-    if (
-      to.kind === "acceptor" &&
-      (message.type === "protocol" || message.type === "founding" || message.type === "change")
-    ) {
+    if (to.kind === "acceptor" && "body" in message) {
       this.invocation.countCall();
       this.#platform.call("acceptor", address, encodeAcceptorRequest(message), timeoutMs, (text) => {
         this.#step(running, { type: "acceptor-answer", call, ...answerIn(this.#decoded(text, decodeAcceptorReply)) });
       });
-    } else if (message.type !== "protocol" && message.type !== "founding" && message.type !== "change") {
+    } else if (!("body" in message)) {
       const clock = message.type === "forward" ? this.#platform.now() : null;
       const encoded = withSet(encodePeerRequest(running.row.region, message, clock), this.#set);
       this.invocation.callPeer(to.region, message.type, (hops) => {

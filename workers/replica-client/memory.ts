@@ -28,6 +28,10 @@ export interface KnownSet {
   readonly seen: Map<string, number>;
   /** The regions whose acceptor has last reported that it has no room for new decisions (write-once values). */
   readonly full: Set<string>;
+  /** The regions whose acceptor has said that it is no member, because it has lost its storage. */
+  readonly lost: Set<string>;
+  /** By region: when the last request was sent that the acceptor has answered as a member of this set (P11). */
+  readonly confirmedAt: Map<string, number>;
   /** An acceptor has reported another set, so the set must be read again before its next use. */
   stale: boolean;
   /** An acceptor has reported that a later set of acceptors replaces this one. */
@@ -36,6 +40,12 @@ export interface KnownSet {
   inheriting: number;
   /** Until this time, the gateway makes no further background attempt to finish a change of acceptors (`heal`). */
   healsUntil: number;
+}
+
+/** The requests that share one wait for a decision (`features/decisions/waiting.ts`). */
+interface DecisionWatch {
+  readonly until: number;
+  readonly waiters: Set<(learned: (Decided & { readonly set: KnownSet }) | null) => void>;
 }
 
 /** What the replicas have reported of a namespace's regions. */
@@ -57,6 +67,10 @@ export class Memory {
   readonly sets = new Lru<KnownSet>(limits.gateway.rememberedObjects);
   /** Write-once values that are known to be decided, by cluster, set, namespace and id. */
   readonly decisions = new Lru<Decided>(limits.gateway.cachedDecisions, limits.gateway.cachedDecisionBytes);
+  /** The waits for decisions, by cluster, namespace and id. */
+  readonly decisionWatches = new Lru<DecisionWatch>(limits.gateway.rememberedObjects);
+  /** The acceptors that have announced that they know groups of decisions, by name. */
+  readonly groupAcceptors = new Lru<true>(limits.gateway.rememberedObjects);
   /** The replicated log's time minus this gateway's clock, in ms, by namespace. */
   readonly logLeads = new Lru<number>(limits.gateway.rememberedObjects);
   /** Until when a replica that did not answer is tried after all others, by namespace and region. */

@@ -28,6 +28,8 @@ const acceptor = v.object({
     set: v.optional(setSchema),
   }),
   inheriting: v.optional(v.boolean()),
+  /** The regions that this acceptor knows to have missed decisions. */
+  behind: v.optional(v.array(v.string())),
   counter: v.number(),
   promised: v.nullable(v.object({ round: v.number(), proposer: v.string(), incarnation: v.string() })),
   floor: v.number(),

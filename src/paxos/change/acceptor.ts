@@ -23,13 +23,14 @@ import type {
   DecisionsPage,
   LogPage,
   Page,
+  PageBounds,
   Part,
 } from "./messages.ts";
 import { compareSubjects, isComplete, nothingMissing, BEFORE_DECISIONS } from "./pages.ts";
 
 export interface ChangeView extends AcceptorView {
   /** One page of the decisions after this subject, by `compareSubjects`. Leaves out the vote on the successor (M1). */
-  decisions(after: Subject): DecisionsPage;
+  decisions(after: Subject, bounds?: PageBounds): DecisionsPage;
   /** True if a vote of the log or a decision is stored. */
   holdsVotes(): boolean;
 }
@@ -169,7 +170,7 @@ export function stepChange(
       if (refusal !== null) return { identity: stored, persist: [], reply: refusal };
       if (memberOf(stored) !== request.set) return report(stored);
       if (request.type === "load") return load(view, stored, request);
-      return answer(stored, { type: "page", page: view.decisions(request.after), previous: null });
+      return answer(stored, { type: "page", page: view.decisions(request.after, request.bounds), previous: null });
     }
     default:
       return assertNever(request, "change request");

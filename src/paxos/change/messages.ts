@@ -60,6 +60,12 @@ export interface LoadedDecision {
   readonly ballot?: Ballot;
 }
 
+/** Ends a page of decisions early. An acceptor before version 0.5.0 ignores this. */
+export interface PageBounds {
+  readonly prefix: Subject;
+  readonly rows: number;
+}
+
 export type ChangeRequest =
   /** Asks for the object's state, a `Report`. */
   | { readonly type: "inspect" }
@@ -89,8 +95,8 @@ export type ChangeRequest =
   | { readonly type: "inherit"; readonly set: string; readonly page: Page }
   /** Like `point`, and deletes some of the votes, which no acceptor needs any more (M10). */
   | { readonly type: "discard"; readonly set: AcceptorSet }
-  /** For a backup: asks an acceptor of the current set for a page of decisions. */
-  | { readonly type: "list"; readonly set: string; readonly after: Subject }
+  /** Asks an acceptor of the current set for a page of decisions. */
+  | { readonly type: "list"; readonly set: string; readonly after: Subject; readonly bounds?: PageBounds }
   /** For a restore: stores these values as inherited votes unless the acceptor has an equal or higher vote (M18). */
   | { readonly type: "load"; readonly set: string; readonly decisions: readonly LoadedDecision[] };
 

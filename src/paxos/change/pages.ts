@@ -75,10 +75,10 @@ export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[]):
 }
 
 /**
- * Y8: the value of a decision that no proposer can change any more, or null if these rows do not show one.
+ * Y8: the vote for the value of a decision that no proposer can change any more, or null if these rows do not show one.
  * @param rows the rows of one decision, each from another acceptor of the same set.
  */
-export function settledValue(rows: readonly DecisionRow[], majority: number): string | null {
+export function settledVote(rows: readonly DecisionRow[], majority: number): Vote | null {
   // M7: an inherited vote below its acceptor's promise does not count. Another acceptor may have inherited a higher
   // vote, and the inherited promise (M6) is the only sign of that.
   const votes = rows.flatMap(({ promised, vote }) => {
@@ -88,7 +88,18 @@ export function settledValue(rows: readonly DecisionRow[], majority: number): st
   });
   const holders = ({ ballot, value }: Vote): number =>
     votes.filter((other) => sameBallot(ballot, other.ballot) && value === other.value).length;
-  return votes.find((vote) => holders(vote) >= majority)?.value ?? null;
+  return votes.find((vote) => holders(vote) >= majority) ?? null;
+}
+
+/** P10: the decisions for which another acceptor's page has a higher vote, and where the comparison has ended. */
+export function lackingIn(
+  page: DecisionsPage,
+  others: readonly DecisionsPage[],
+): { readonly subjects: readonly Subject[]; readonly upTo: Subject | null } {
+  const own = new Map(page.rows.map(({ subject, vote }) => [subject, vote?.ballot]));
+  const { rows, upTo } = mergeDecisions(page.after, [page, ...others]);
+  const lacking = rows.filter(({ subject, vote }) => vote !== null && outranks(vote.ballot, own.get(subject) ?? null));
+  return { subjects: lacking.map(({ subject }) => subject), upTo };
 }
 
 /**

@@ -6,8 +6,6 @@ export const backupLimits = {
   backupPageRows: 4000,
   /** The bytes of one page, unless a single row is larger. A page fits a batch of the log beside other commands. */
   backupPageBytes: 640 * KiB,
-  /** The open decisions (write-once values) that one page completes. At nine calls each, they fit `reservedCalls`. */
-  backupOpenDecisions: 10,
   /** The decisions in one request of a restore. */
   restoredDecisions: 500,
   /** The body with a page of a restore, in bytes. JSON can make a value of 512 KiB six times as long. */

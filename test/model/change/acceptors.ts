@@ -5,6 +5,7 @@
 import { slot } from "../../../src/support/brand.ts";
 import { stepAcceptor } from "../../../src/paxos/acceptor.ts";
 import { stepChange, stillInheriting, type ChangeView } from "../../../src/paxos/change/acceptor.ts";
+import { stepGroupAcceptor } from "../../../src/paxos/group-acceptor.ts";
 import { admit, stepIdentity } from "../../../src/paxos/identity.ts";
 import { firstSet, membersOf, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import { decisionSubject } from "../../../src/paxos/messages.ts";
@@ -61,6 +62,13 @@ export function receive(
   }
   const admission = admit(storedIdentity, 0, request.address);
   if (!admission.admitted) return [storage, admission.reply];
+  if (request.type === "group") {
+    const group = stepGroupAcceptor(view, storedIdentity, request.body.type === "steps" ? request.body.steps : [], 0);
+    return [
+      { ...persist(storage, null, group.persist), counter: 0 },
+      { type: "group", counter: 0, replies: group.replies },
+    ];
+  }
   const inheriting = stillInheriting(view, storedIdentity, request.body.subject);
   if (inheriting !== null) return [storage, inheriting];
   const { persist: changes, reply: body } = stepAcceptor(view, request.body, 0);

@@ -5,7 +5,7 @@
  */
 import { ballot, outranks } from "../../../src/paxos/ballot.ts";
 import type { ChangeRequest, DecisionRow, LoadedDecision, Page } from "../../../src/paxos/change/messages.ts";
-import { BEFORE_DECISIONS, mergePages, settledValue } from "../../../src/paxos/change/pages.ts";
+import { BEFORE_DECISIONS, mergePages, settledVote } from "../../../src/paxos/change/pages.ts";
 import { setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import type { ProtocolRequest, Vote } from "../../../src/paxos/messages.ts";
 import { slot } from "../../../src/support/brand.ts";
@@ -41,7 +41,8 @@ function rowsOf({ subjectStates, votes }: AcceptorStorage): readonly DecisionRow
 
 const some = (all: readonly AcceptorStorage[], chosen: readonly number[]): readonly AcceptorStorage[] =>
   all.filter((_, at) => chosen.includes(at));
-const settledIn = (read: readonly AcceptorStorage[]): string | null => settledValue(read.flatMap(rowsOf), 2);
+const settledIn = (read: readonly AcceptorStorage[]): string | null =>
+  settledVote(read.flatMap(rowsOf), 2)?.value ?? null;
 
 /** P3. If the highest ballot has two values, a proposer may adopt either. */
 function adoptable(promising: readonly AcceptorStorage[]): readonly string[] {

@@ -78,7 +78,7 @@ class FillsHolesWithCommands extends Log {
     const event = super.answered(step, call, reply, applied);
     for (const [index, send] of step.sends.entries()) {
       const { message } = send;
-      if (!("address" in message) || message.body.type !== "accept" || message.body.value !== "[1,0,[]]") continue;
+      if (message.type !== "protocol" || message.body.type !== "accept" || message.body.value !== "[1,0,[]]") continue;
       const { ballot, slot: at } = message.body;
       const value = `[1,0,["${ballot.round}.${ballot.proposer}.${ballot.incarnation}/${at}"]]`;
       step.sends[index] = { ...send, message: { ...message, body: { ...message.body, value } } };

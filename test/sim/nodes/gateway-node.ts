@@ -8,7 +8,8 @@ import type { EventPosition } from "../../../src/store/engine/history/events.ts"
 import type { KeyRange } from "../../../src/store/shared/transaction.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { Decided, Proposal } from "../../../src/wire/decision-value.ts";
-import { decisionDeadline, inquire, propose } from "../../../workers/features/decisions/decide.ts";
+import { decisionDeadline, inquire } from "../../../workers/features/decisions/decide.ts";
+import { decide } from "../../../workers/features/decisions/decisions.ts";
 import { Memory } from "../../../workers/replica-client/memory.ts";
 import { Problem } from "../../../workers/http/responses/problems.ts";
 import { mixingLeader } from "../../../workers/replica-client/stages/choose-lane.ts";
@@ -172,7 +173,7 @@ export class GatewayNode {
   }
 
   propose(id: string, proposal: Proposal, received: (reply: ClientResult<Decided>) => void): void {
-    this.serve(async (context) => propose(context, id, proposal, decisionDeadline(context)), received);
+    this.serve(async (context) => decide(context, id, proposal), received);
   }
 
   inquire(id: string, received: (reply: ClientResult<Decided | null>) => void): void {

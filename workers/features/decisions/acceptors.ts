@@ -1,19 +1,13 @@
 /**
- * Finds and calls the acceptors (the Paxos voters) of a namespace. Together they are its "set", which the first write
- * initializes; a read never does (SPEC F6). Messages carry the addresses that F3-F5 require. When a new set replaces
- * the old one, the gateway follows it (M3), and helps it to finish copying the old set's votes.
+ * Finds the acceptors (the Paxos voters) of a namespace. Together they are its "set", which the first write
+ * initializes; a read never does (SPEC F6). When a new set replaces the old one, the gateway follows it (M3),
+ * and helps it to finish copying the old set's votes.
  */
 import { startInitialization, stepInitialization } from "../../../src/paxos/initialization.ts";
 import type { Initialization, InitializationResult, InitializationStep } from "../../../src/paxos/initialization.ts";
-import { firstSet, incarnationOf, isLater, latestOf, setDigest } from "../../../src/paxos/membership.ts";
+import { firstSet, isLater, latestOf, setDigest } from "../../../src/paxos/membership.ts";
 import type { AcceptorSet } from "../../../src/paxos/membership.ts";
-import type {
-  AcceptorReply,
-  InitializationRequest,
-  Identity,
-  ProtocolReply,
-  ProtocolRequest,
-} from "../../../src/paxos/messages.ts";
+import type { AcceptorReply, InitializationRequest, Identity } from "../../../src/paxos/messages.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { Problem, withRecovery } from "../../http/responses/problems.ts";
 import type { RequestContext } from "../../context.ts";
@@ -97,6 +91,8 @@ export function followSet(context: RequestContext, current: AcceptorSet): KnownS
     members,
     seen: new Map(),
     full: new Set<string>(),
+    lost: new Set<string>(),
+    confirmedAt: new Map(),
     stale: false,
     sealed: false,
     inheriting: 0,
@@ -131,44 +127,22 @@ async function search(
   return promise;
 }
 
-async function askIdentity(
+/** @param plan null for the region's original acceptor. @returns null if the acceptor did not answer in time. */
+export async function askIdentity(
   context: RequestContext,
   region: string,
   body: InitializationRequest,
   until: number,
+  plan: string | null = null,
 ): Promise<Identity | null> {
   const reply = await callAcceptor(
     context,
     region,
-    null,
+    plan,
     { type: "founding", namespace: context.namespace, region, body },
     until,
   );
   return reply?.type === "identity" ? reply.identity : null;
-}
-
-/** Sends one Paxos message to an acceptor of the set. @returns null if it did not answer in time, or refused. */
-export async function askAcceptor(
-  context: RequestContext,
-  set: KnownSet,
-  region: string,
-  body: ProtocolRequest,
-  until: number,
-): Promise<ProtocolReply | null> {
-  const { members, seen } = set;
-  const incarnation = incarnationOf(members, region);
-  if (incarnation === null) return null;
-  const address = { ...context.address(region), set: setDigest(members), incarnation, seen: seen.get(region) ?? 0 };
-  const reply = await callAcceptor(context, region, set.current.plan, { type: "protocol", address, body }, until);
-  if (reply?.type === "protocol") {
-    seen.set(region, Math.max(reply.counter, seen.get(region) ?? 0));
-    if (reply.full === true) set.full.add(region);
-    else set.full.delete(region);
-    if (reply.abandoned !== undefined) heal(context, set, reply.abandoned);
-    return reply.body;
-  }
-  noteRefusal(context, set, reply);
-  return null;
 }
 
 /** Updates what this gateway knows of the set after an acceptor has refused a request. */

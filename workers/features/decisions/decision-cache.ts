@@ -2,7 +2,7 @@
  * Caches decisions (write-once values) in this isolate's memory and in the platform's cache. The key contains the
  * lineage, an id that survives changes of the acceptors but differs for a new namespace with the same name. Entries in
  * the platform's cache have a host name that no client can request, and are read only after authentication. Missing
- * decisions are never cached.
+ * decisions are never cached. `confirming.ts` says when a cached decision may be used.
  */
 import { utf8 } from "../../../src/support/bytes.ts";
 import { decodeDecided, encodeDecided, type Decided } from "../../../src/wire/decision-value.ts";
@@ -24,22 +24,32 @@ function keyOf({ config, namespace }: RequestContext, { current }: KnownSet, id:
   return JSON.stringify([config.cluster, current.lineage, namespace, id]);
 }
 
+/** Looks only in this isolate's memory. Most proposals are for new ids, so the platform's cache would only slow them. */
+export function rememberedDecision(context: RequestContext, set: KnownSet, id: string): Decided | null {
+  return counted(context, context.memory.decisions.get(keyOf(context, set, id)));
+}
+
 export async function cachedDecision(context: RequestContext, set: KnownSet, id: string): Promise<Decided | null> {
-  const { decisions, counters } = context.memory;
   const key = keyOf(context, set, id);
-  const kept = decisions.get(key) ?? (await fromPlatform(key));
+  const kept = context.memory.decisions.get(key) ?? (await fromPlatform(key));
+  if (kept !== null) rememberDecision(context, set, id, kept);
+  return counted(context, kept);
+}
+
+function counted({ memory: { counters } }: RequestContext, kept: Decided | null): Decided | null {
   if (kept === null) counters.decisionCacheMisses += 1;
-  else {
-    counters.decisionCacheHits += 1;
-    decisions.set(key, kept, weightOf(kept));
-  }
+  else counters.decisionCacheHits += 1;
   return kept;
 }
 
+export function rememberDecision(context: RequestContext, set: KnownSet, id: string, decided: Decided): void {
+  context.memory.decisions.set(keyOf(context, set, id), decided, weightOf(decided));
+}
+
+/** Like `rememberDecision`, and also stores the decision in the platform's cache. */
 export function keepDecision(context: RequestContext, set: KnownSet, id: string, decided: Decided): void {
-  const key = keyOf(context, set, id);
-  context.memory.decisions.set(key, decided, weightOf(decided));
-  context.afterwards(toPlatform(key, decided));
+  rememberDecision(context, set, id, decided);
+  context.afterwards(toPlatform(keyOf(context, set, id), decided));
 }
 
 const weightOf = ({ proposal }: Decided): number => proposal.value.length + 1024;

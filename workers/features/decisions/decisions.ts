@@ -2,46 +2,120 @@
  * Proposes and looks up decisions (write-once values), with this gateway's cache in front of the acceptors. A failure
  * after the value was chosen does not change the response (SPEC U1).
  */
+import { decisionSubject } from "../../../src/paxos/messages.ts";
 import { sizeText } from "../../../src/store/settings/usage.ts";
+import { assert } from "../../../src/support/assert.ts";
 import { limits } from "../../../src/support/limits.ts";
-import type { Decided, Proposal } from "../../../src/wire/decision-value.ts";
-import type { RequestContext } from "../../context.ts";
+import { jsonOfNeed, onName } from "../../../src/tokens/needs.ts";
+import { encodeProposal, type Decided, type Proposal } from "../../../src/wire/decision-value.ts";
+import type { RequestContext, Wait } from "../../context.ts";
+import { audit } from "../../http/permissions/audit.ts";
 import { Problem } from "../../http/responses/problems.ts";
+import type { KnownSet } from "../../replica-client/memory.ts";
 import { knownSet } from "./acceptors.ts";
-import { decisionDeadline, inquire, propose, type Learned } from "./decide.ts";
-import { cachedDecision, keepDecision } from "./decision-cache.ts";
+import { mayUseCache } from "./confirming.ts";
+import { decisionDeadline, inquire, inquireAll, type Learned } from "./decide.ts";
+import { cachedDecision, keepDecision, rememberDecision, rememberedDecision } from "./decision-cache.ts";
+import { propose } from "./sharing.ts";
+import { awaitDecision } from "./waiting.ts";
 
-/** @returns the chosen value. @throws {Problem} like `propose`. */
-export async function decide(context: RequestContext, id: string, proposal: Proposal): Promise<Decided> {
-  const until = decisionDeadline(context);
-  const set = await knownSet(context, "initialize", until);
-  const kept = set === null ? null : await cachedDecision(context, set, id);
-  if (kept !== null) return kept;
-  // O9: a full acceptor gets no new decision, as the log needs its space too. `inquire` also refreshes `set.full`.
-  const learned = set !== null && set.full.size > 0 ? await inquire(context, id, until) : null;
-  if (learned === null && set !== null && set.full.size > 0) {
-    const detail = `the decisions of the namespace take ${sizeText(limits.store.fullAcceptorBytes)}: use another namespace for new ones`;
-    throw new Problem("quota-exceeded", detail, { outcome: "not-applied" });
-  }
-  return keep(context, id, learned ?? (await propose(context, id, proposal, until)));
+/** A proposal, and the id of its decision. */
+export interface Proposed {
+  readonly id: string;
+  readonly proposal: Proposal;
 }
 
-/** @returns null if no value was chosen. @throws {Problem} if it is unknown whether a value was chosen. */
+/** @returns the chosen value. @throws {Problem} whose outcome says if the proposal may still be chosen. */
+export async function decide(context: RequestContext, id: string, proposal: Proposal): Promise<Decided> {
+  const proposed = { id, proposal };
+  const result = (await decideAll(context, [proposed])).get(proposed);
+  assert(result !== undefined, "each proposal has a result");
+  if (result instanceof Error) throw result;
+  return result;
+}
+
+/**
+ * @param all at most `groupDecisions` proposals. @returns for each the chosen value, or its failure.
+ * @throws {Problem} only before any value was sent.
+ */
+export async function decideAll(
+  context: RequestContext,
+  all: readonly Proposed[],
+): Promise<ReadonlyMap<Proposed, Decided | Error>> {
+  const results = new Map<Proposed, Decided | Error>();
+  if (all.length === 0) return results;
+  const until = decisionDeadline(context);
+  const set = await knownSet(context, "initialize", until);
+  assert(set !== null, "an initialization ends with a set");
+  for (const one of all) {
+    const kept = rememberedDecision(context, set, one.id);
+    if (kept !== null) results.set(one, kept);
+  }
+  if (results.size > 0 && !(await mayUseCache(context, set))) results.clear();
+  const unanswered = (): readonly Proposed[] => all.filter((one) => !results.has(one));
+  if (noRoomIn(set) !== null) {
+    // O9: an earlier decision is still returned. Reading it also refreshes what `noRoomIn` knows.
+    const earlier = await inquireAll(context, [...new Set(unanswered().map(({ id }) => id))], until);
+    for (const one of unanswered()) {
+      const result = earlier.get(one.id) ?? noRoomIn(set);
+      if (result !== null) results.set(one, result instanceof Error ? result : remember(context, one.id, result));
+    }
+  }
+  const open = unanswered();
+  const offers = open.map(({ id, proposal }) => ({ subject: decisionSubject(id), own: encodeProposal(proposal) }));
+  const proposed = await propose(context, set, offers, until);
+  open.forEach((one, at) => {
+    const result = proposed[at];
+    assert(result !== undefined, "each offer has a result");
+    auditProposal(context, one.id, result);
+    results.set(one, result instanceof Error ? result : remember(context, one.id, result));
+  });
+  return results;
+}
+
+/** O9: a full acceptor gets no new decision, as the log needs its space too. @returns the refusal, or null. */
+function noRoomIn(set: KnownSet): Problem | null {
+  if (set.full.size === 0) return null;
+  const detail = `the decisions of the namespace take ${sizeText(limits.store.fullAcceptorBytes)}: use another namespace for new ones`;
+  return new Problem("quota-exceeded", detail, { outcome: "not-applied" });
+}
+
+function auditProposal(context: RequestContext, id: string, result: Learned | Error): void {
+  if (context.client?.isAudited !== true) return;
+  const resources = [jsonOfNeed(context.namespace, onName("decisions:write", id))];
+  const failure = result instanceof Problem ? (result.options.outcome ?? "not-applied") : "unknown";
+  const outcome = result instanceof Error ? failure : "applied";
+  audit(context, { audit: "write", operation: "propose", resources, outcome });
+}
+
+/**
+ * @param wait how long to wait for a value.
+ * @returns null if no value was chosen. @throws {Problem} if it is unknown whether a value was chosen.
+ */
 export async function lookUp(
   context: RequestContext,
   id: string,
+  wait?: Wait,
 ): Promise<{ readonly decided: Decided; readonly wasKept: boolean } | null> {
-  const until = decisionDeadline(context);
+  let until = decisionDeadline(context);
   const set = await knownSet(context, "lookup", until);
-  if (set === null) return null;
-  const kept = await cachedDecision(context, set, id);
-  if (kept !== null) return { decided: kept, wasKept: true };
-  const learned = await inquire(context, id, until);
-  return learned === null ? null : { decided: keep(context, id, learned), wasKept: false };
+  if (set === null && wait === undefined) return null;
+  const kept = set === null ? null : await cachedDecision(context, set, id);
+  if (set !== null && kept !== null && (await mayUseCache(context, set))) return { decided: kept, wasKept: true };
+  let learned: Learned | null = null;
+  if (wait !== undefined) {
+    learned = await awaitDecision(context, id, wait);
+    until = decisionDeadline(context);
+  }
+  learned ??= await inquire(context, id, until);
+  if (learned === null) return null;
+  const { set: chosenBy, ...decided } = learned;
+  keepDecision(context, chosenBy, id, decided);
+  return { decided, wasKept: false };
 }
 
 /** Caches the decision under the set of acceptors that chose it. The gateway may know another set by now. */
-function keep(context: RequestContext, id: string, { set, ...decided }: Learned): Decided {
-  keepDecision(context, set, id, decided);
+function remember(context: RequestContext, id: string, { set, ...decided }: Learned): Decided {
+  rememberDecision(context, set, id, decided);
   return decided;
 }

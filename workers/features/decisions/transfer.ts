@@ -1,18 +1,20 @@
-/** Reads all decisions (write-once values) of a namespace for a backup, and writes them in a restore (SPEC M18, Y8). */
+/** Reads pages of decisions (write-once values) for lists and backups, and writes them in a restore (SPEC M18, Y8). */
 import { limits } from "../../../src/support/limits.ts";
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import type { ChangeReply, ChangeRequest, DecisionsPage } from "../../../src/paxos/change/messages.ts";
-import { fitting, mergeDecisions, settledValue } from "../../../src/paxos/change/pages.ts";
+import { fitting, lackingIn, mergeDecisions, settledVote } from "../../../src/paxos/change/pages.ts";
+import type { Chosen } from "../../../src/paxos/learner.ts";
 import { isLater, majorityOf, setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import { decisionSubject, type AcceptorReply, type Subject } from "../../../src/paxos/messages.ts";
-import { encodeProposal } from "../../../src/wire/decision-value.ts";
+import { encodeProposal, type Decided } from "../../../src/wire/decision-value.ts";
 import { pauseAfter } from "../../../src/support/back-off.ts";
 import { pause, type RequestContext } from "../../context.ts";
 import { Problem, withRecovery } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { doubtSet, knownSet, noteRefusal, requireUnused, setKnownIn, silentAcceptor } from "./acceptors.ts";
-import { decisionDeadline, inquire } from "./decide.ts";
+import { decidedBy, decisionDeadline, inquireAll } from "./decide.ts";
 import { callAcceptor } from "./driving.ts";
+import { reportMissed } from "./missed.ts";
 
 /** `value` is the text that acceptors store (`src/wire/decision-value.ts`). */
 export interface StoredDecision {
@@ -21,9 +23,6 @@ export interface StoredDecision {
   /** Present if the value is only one acceptor's vote, and not known to be chosen: the ballot of that vote. */
   readonly ballot?: Ballot;
 }
-
-/** Which acceptors' replies a request waits for. The request succeeds with a majority in both cases. */
-type WaitFor = "majority" | "all";
 
 const idOf = (subject: Subject): string => subject.slice(decisionSubject("").length);
 
@@ -36,56 +35,76 @@ export interface DecisionPage {
 const pagesIn = (replies: readonly (ChangeReply | null)[]): readonly DecisionsPage[] =>
   replies.flatMap((reply) => (reply?.type === "page" && reply.page.kind === "decisions" ? [reply.page] : []));
 
+/** One page of a backup. @param after the `next` of the previous page, or null. @throws {Problem} like `chosenPage`. */
+export async function decisionPage(context: RequestContext, after: string | null): Promise<DecisionPage> {
+  const { found, next } = await chosenPage(context, after ?? "", "", limits.log.messagePageRows);
+  return { decisions: found.map(({ id, decided }) => ({ id, value: encodeProposal(decided.proposal) })), next };
+}
+
+export interface ChosenPage {
+  /** May be empty before the last page. */
+  readonly found: readonly { readonly id: string; readonly decided: Decided }[];
+  readonly next: string | null;
+  /** The acceptors that have listed the page. Null if the namespace was never written. */
+  readonly set: KnownSet | null;
+}
+
 /**
- * Y8: one page of decisions. It has every value that was chosen before the call, and no value that can still change.
- * Like a client's read, it completes a proposal that only some acceptors have accepted.
- * @param after the `next` of the previous page, or null for the first.
+ * Y8, P12: one page of decisions. It has every value that was chosen before the call, and no value that can still
+ * change. Like a client's read, it completes proposals that only some acceptors have accepted.
  * @throws {Problem} without a majority.
  */
-export async function decisionPage(context: RequestContext, after: string | null): Promise<DecisionPage> {
-  const quick = await listDecisions(context, after, "majority");
-  // The page is cut short if this majority leaves many values unconfirmed. The slower acceptors may confirm them.
-  const { rows, next } = quick.isCut ? await listDecisions(context, after, "all") : quick;
-  const until = decisionDeadline(context);
-  const found = await Promise.all(
-    rows.map(async ({ id, value }) => {
-      if (value !== null) return [{ id, value }];
-      const learned = await inquire(context, id, until);
-      return learned === null ? [] : [{ id, value: encodeProposal(learned.proposal) }];
-    }),
+export async function chosenPage(
+  context: RequestContext,
+  after: string,
+  prefix: string,
+  mostRows: number,
+): Promise<ChosenPage> {
+  const [first, bounds] = [decisionSubject(after), { prefix: decisionSubject(prefix), rows: mostRows }];
+  const answer = await askMajority(context, "lookup", (set) => ({ type: "list", set, after: first, bounds }));
+  if (answer === null) return { found: [], next: null, set: null };
+  const merged = mergeDecisions(first, pagesIn([...answer.replies.values()]));
+  const settled = settledIn(answer);
+  const voted = merged.rows.flatMap(({ subject, vote }) =>
+    vote !== null && subject.startsWith(bounds.prefix) ? [subject] : [],
   );
-  return { decisions: found.flat(), next };
+  // The page ends before the first unsettled decision that does not fit into one group.
+  const beyond = voted.filter((subject) => !settled.has(subject))[limits.decisions.groupDecisions];
+  const taken = voted.slice(0, Math.min(mostRows, beyond === undefined ? Infinity : voted.indexOf(beyond)));
+  const open = taken.filter((subject) => !settled.has(subject)).map(idOf);
+  const completed = await inquireAll(context, open, decisionDeadline(context));
+  const found = taken.flatMap((subject) => {
+    const [id, chosen] = [idOf(subject), settled.get(subject)];
+    const decided = chosen === undefined ? completed.get(id) : decidedBy(chosen);
+    return decided === undefined ? [] : [{ id, decided }];
+  });
+  const last = taken.length < voted.length ? taken.at(-1) : merged.upTo;
+  return { found, next: last?.startsWith(bounds.prefix) === true ? idOf(last) : null, set: answer.set };
 }
 
-interface Listed {
-  /** The decisions that have a vote. The value is null if the votes do not show that it is chosen. */
-  readonly rows: readonly { readonly id: string; readonly value: string | null }[];
-  readonly next: string | null;
-  /** True if the page ends early, because more than `limits.backup.backupOpenDecisions` rows would have no value. */
-  readonly isCut: boolean;
+/** The decisions whose value the acceptors' pages show. */
+function settledIn({ set, replies }: MajorityAnswer): ReadonlyMap<Subject, Chosen> {
+  const all = [...replies].flatMap(([region, reply]) =>
+    pagesIn([reply]).flatMap((page) => page.rows.map((row) => ({ ...row, region }))),
+  );
+  const settled = new Map<Subject, Chosen>();
+  for (const [subject, rows] of Map.groupBy(all, (row) => row.subject)) {
+    const vote = settledVote(rows, majorityOf(set.members.length));
+    const acceptors = rows.filter((row) => row.vote?.value === vote?.value).map(({ region }) => region);
+    if (vote !== null) settled.set(subject, { ...vote, acceptors });
+  }
+  return settled;
 }
 
-async function listDecisions(context: RequestContext, after: string | null, from: WaitFor): Promise<Listed> {
-  const first = decisionSubject(after ?? "");
-  const { replies, majority } = await askMajority(
-    context,
-    "lookup",
-    (set) => ({ type: "list", set, after: first }),
-    from,
-  );
-  const pages = pagesIn(replies);
-  const { rows: merged, upTo } = mergeDecisions(first, pages);
-  const bySubject = Map.groupBy(
-    pages.flatMap((page) => page.rows),
-    ({ subject }) => subject,
-  );
-  const rows = merged
-    .filter(({ vote }) => vote !== null)
-    .map(({ subject }) => ({ id: idOf(subject), value: settledValue(bySubject.get(subject) ?? [], majority) }));
-  const beyond = rows.filter(({ value }) => value === null)[limits.backup.backupOpenDecisions];
-  if (beyond === undefined) return { rows, next: upTo === null ? null : idOf(upTo), isCut: false };
-  const taken = rows.slice(0, rows.indexOf(beyond));
-  return { rows: taken, next: taken.at(-1)?.id ?? null, isCut: true };
+/** One page of the decisions of one acceptor of the set. Null if it refuses, or does not answer. */
+export async function pageOf(
+  context: RequestContext,
+  set: KnownSet,
+  region: string,
+  after: Subject,
+): Promise<DecisionsPage | null> {
+  const body = { type: "list", set: setDigest(set.members), after } as const;
+  return pagesIn([await askMember(context, set, region, body, Infinity)])[0] ?? null;
 }
 
 /**
@@ -131,7 +150,8 @@ export async function loadDecisions(
     const next = stored.slice(at, at + limits.log.messagePageRows);
     const page = next.slice(0, fitting(next.map(({ value }) => value)));
     const decisions = page.map(({ id, ...vote }) => ({ subject: decisionSubject(id), ...vote }));
-    const { replies } = await askMajority(context, "initialize", (set) => ({ type: "load", set, decisions }));
+    const answer = await askMajority(context, "initialize", (set) => ({ type: "load", set, decisions }));
+    const replies = [...(answer?.replies.values() ?? [])];
     for (const subject of replies.flatMap((reply) => (reply.type === "loaded" ? reply.kept : [])))
       kept.add(idOf(subject));
     at += page.length;
@@ -149,19 +169,24 @@ export async function confirmEmpty(context: RequestContext): Promise<void> {
   await askMajority(context, "lookup", (set) => ({ type: "list", set, after }));
 }
 
-/** @returns the replies of a majority of the acceptors, or no replies if the namespace was never written (F7). */
+interface MajorityAnswer {
+  readonly set: KnownSet;
+  /** By region. */
+  readonly replies: ReadonlyMap<string, ChangeReply>;
+}
+
+/** @returns the replies of a majority of the acceptors, or null if the namespace was never written (F7). */
 async function askMajority(
   context: RequestContext,
   mode: "lookup" | "initialize",
   requestFor: (digest: string) => ChangeRequest,
-  waitFor: WaitFor = "majority",
-): Promise<{ readonly replies: readonly ChangeReply[]; readonly majority: number }> {
+): Promise<MajorityAnswer | null> {
   const until = decisionDeadline(context);
   for (let failures = 0; context.now() < until; failures += 1) {
     const set = await knownSet(context, mode, until);
-    if (set === null) return requireUnused(context).then(() => ({ replies: [], majority: 1 }));
-    const replies = await askSet(context, set, requestFor(setDigest(set.members)), until, waitFor);
-    if (replies !== null) return { replies, majority: majorityOf(set.members.length) };
+    if (set === null) return requireUnused(context).then(() => null);
+    const replies = await askSet(context, set, requestFor(setDigest(set.members)), until);
+    if (replies !== null) return { set, replies };
     if (!set.sealed) await pause(context, pauseAfter(failures, limits.log.backOffMinMs, until - context.now()));
   }
   doubtSet(context);
@@ -176,21 +201,46 @@ async function askSet(
   set: KnownSet,
   body: ChangeRequest,
   until: number,
-  waitFor: WaitFor,
-): Promise<readonly ChangeReply[] | null> {
-  const { promise, resolve, reject } = Promise.withResolvers<readonly ChangeReply[] | null>();
-  const replies: ChangeReply[] = [];
-  const hasMajority = (): boolean => replies.length >= majorityOf(set.members.length);
+): Promise<MajorityAnswer["replies"] | null> {
+  const { promise, resolve, reject } = Promise.withResolvers<MajorityAnswer["replies"] | null>();
+  const replies = new Map<string, ChangeReply>();
+  const hasMajority = (): boolean => replies.size >= majorityOf(set.members.length);
   const calls = set.members.map(async ({ region }) => {
-    const request = { type: "change", namespace: context.namespace, region, body } as const;
-    const reply = await callAcceptor(context, region, set.current.plan, request, until);
-    if (reply?.type === "change" && reply.body.type !== "report") replies.push(reply.body);
-    else noteRefusal(context, set, reply);
-    if (waitFor === "majority" && hasMajority()) resolve([...replies]);
+    const reply = await askMember(context, set, region, body, until);
+    if (reply !== null) replies.set(region, reply);
+    if (hasMajority()) resolve(new Map(replies));
     else if (set.sealed) resolve(null);
   });
-  const ended = Promise.all(calls).then(() => resolve(hasMajority() ? replies : null), reject);
+  const ended = async (): Promise<void> =>
+    hasMajority() ? reportGaps(context, body, { set, replies }) : resolve(null);
   // P5: the response leaves after a majority's replies, and the runtime may then cancel the remaining calls.
-  if (body.type === "load") context.afterwards(ended);
+  context.afterwards(Promise.all(calls).then(ended, reject));
   return promise;
+}
+
+async function askMember(
+  context: RequestContext,
+  set: KnownSet,
+  region: string,
+  body: ChangeRequest,
+  until: number,
+): Promise<ChangeReply | null> {
+  const request = { type: "change", namespace: context.namespace, region, body } as const;
+  const reply = await callAcceptor(context, region, set.current.plan, request, until);
+  if (reply?.type !== "change") noteRefusal(context, set, reply);
+  else if (reply.body.type === "report") set.lost.add(region);
+  else return reply.body;
+  return null;
+}
+
+/** P10: reports the regions that have missed a part of a restore, or whose page lacks a vote of another page. */
+async function reportGaps(context: RequestContext, body: ChangeRequest, answer: MajorityAnswer): Promise<void> {
+  const { set, replies } = answer;
+  const loaded = body.type === "load" ? body.decisions.map(({ subject }) => subject) : [];
+  const pages = pagesIn([...replies.values()]);
+  for (const { region } of set.members) {
+    const reply = replies.get(region) ?? null;
+    const subjects = reply === null ? loaded : pagesIn([reply]).flatMap((page) => lackingIn(page, pages).subjects);
+    await reportMissed(context, set, { region, subjects, wasSilent: reply === null });
+  }
 }

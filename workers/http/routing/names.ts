@@ -36,8 +36,10 @@ export function checkKeySize(bytes: Uint8Array, what: string): void {
 }
 
 /** Parses the id of a decision (a write-once value). It must be text, because it is sent in JSON messages. */
-export function decisionIdIn(rest: string): string {
-  const bytes = pathBytes(rest);
+export const decisionIdIn = (rest: string): string => decisionIdOf(pathBytes(rest));
+
+/** @throws {Problem} unless the bytes are a decision's id. */
+export function decisionIdOf(bytes: Uint8Array): string {
   const id = textOf(bytes);
   if (
     id === null ||

@@ -39,37 +39,55 @@ export class PendingRequest implements EncodedRequest {
   }
 }
 
-/**
- * A lane: the queue of requests of one kind that wait to share a call to one replica. Each kind has its own lane,
- * because every reply waits for the slowest request of its call.
- */
-export class Lane {
-  readonly kind: Kind;
-  waiting: PendingRequest[] = [];
-  bytes = 0;
+/** The calls of a lane that are in progress, and when the next one may be sent. */
+export class PacedCalls {
   readonly pace = new CallPacing(limits.gateway.coalescingMs);
   /** For each open call, the time at which it is given up. */
   readonly #underWay = new Set<{ readonly until: number }>();
 
+  /** @param waiting the requests for the next call. */
+  protected nextCallAt(now: number, waiting: number): number {
+    // Drops expired calls. If the request that made a call was cancelled, the end of that call is never reported.
+    for (const call of this.#underWay) if (call.until < now) this.#underWay.delete(call);
+    return this.pace.nextAt(this.#underWay.size, waiting);
+  }
+
+  /** @param count the number of requests in the call. @returns a function to call when the call has ended. */
+  protected beginCall(now: number, timeoutMs: number, count: number): (now: number, waiting: number) => void {
+    const call = { until: now + timeoutMs };
+    this.#underWay.add(call);
+    this.pace.callSent(now, count);
+    return (endedAt, waiting) => {
+      this.#underWay.delete(call);
+      this.pace.callAnswered(endedAt, endedAt - now, waiting);
+    };
+  }
+}
+
+/**
+ * A lane: the queue of requests of one kind that wait to share a call to one replica. Each kind has its own lane,
+ * because every reply waits for the slowest request of its call.
+ */
+export class Lane extends PacedCalls {
+  readonly kind: Kind;
+  waiting: PendingRequest[] = [];
+  bytes = 0;
+
   constructor(kind: Kind) {
+    super();
     this.kind = kind;
   }
 
   /** @param more requests that would join the waiting ones. @returns when the next call may be sent. */
   nextAt(now: number, more: number): number {
-    // Drops expired calls. If the request that made a call was cancelled, the end of that call is never reported.
-    for (const call of this.#underWay) if (call.until < now) this.#underWay.delete(call);
-    return this.pace.nextAt(this.#underWay.size, this.waiting.length + more);
+    return this.nextCallAt(now, this.waiting.length + more);
   }
 
-  /** @param count the number of requests in the call. @returns a function to call when the call has ended. */
+  /** Like `beginCall`. The end of the call wakes the first waiting request. */
   begin(now: number, timeoutMs: number, count: number): (now: number) => void {
-    const call = { until: now + timeoutMs };
-    this.#underWay.add(call);
-    this.pace.callSent(now, count);
+    const ended = this.beginCall(now, timeoutMs, count);
     return (endedAt) => {
-      this.#underWay.delete(call);
-      this.pace.callAnswered(endedAt, endedAt - now, this.waiting.length);
+      ended(endedAt, this.waiting.length);
       this.waiting[0]?.wake();
     };
   }

@@ -6,7 +6,7 @@ import { textOf, utf8 } from "../../../../src/support/bytes.ts";
 import { decodeAcceptorRequest } from "../../../../src/wire/acceptor-codec.ts";
 import type { Decided } from "../../../../src/wire/decision-value.ts";
 import type { AcceptorRequest } from "../../../../src/paxos/messages.ts";
-import { decisionDeadline, inquire, propose } from "../../../../workers/features/decisions/decide.ts";
+import { decisionDeadline, inquire } from "../../../../workers/features/decisions/decide.ts";
 import { decide as decideOnce } from "../../../../workers/features/decisions/decisions.ts";
 import { Problem } from "../../../../workers/http/responses/problems.ts";
 import type { RequestContext } from "../../../../workers/context.ts";
@@ -42,7 +42,7 @@ const proposal = (value: string) => ({ id: `random/${value}`, value: utf8(value)
 const valueOf = (decided: Decided | null): string | null => (decided === null ? null : textOf(decided.proposal.value));
 
 async function decide(context: RequestContext, value: string): Promise<string | null> {
-  return valueOf(await propose(context, "d", proposal(value), decisionDeadline(context)));
+  return valueOf(await decideOnce(context, "d", proposal(value)));
 }
 const ask = async (context: RequestContext): Promise<string | null> =>
   valueOf(await inquire(context, "d", decisionDeadline(context)));
@@ -59,7 +59,7 @@ async function problemOf(run: Promise<unknown>): Promise<unknown> {
 async function founded(): Promise<string> {
   const ns = freshNamespace();
   const { context } = losing(ns, nothingLost);
-  await propose(context, "other", proposal("x"), decisionDeadline(context));
+  await decideOnce(context, "other", proposal("x"));
   return ns;
 }
 

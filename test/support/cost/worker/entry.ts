@@ -95,9 +95,13 @@ export class Acceptor extends A {
     super(ctx, env);
     this.#awake = awakeOf("acceptor", ctx);
   }
-  override receive(address: ObjectAddress, message: string): string {
+  override receive(address: ObjectAddress, message: string): string | Promise<string> {
     add(called("acceptor", "receive"));
     return this.#awake.call(() => super.receive(address, message));
+  }
+  override async alarm(): Promise<void> {
+    add(called("acceptor", "alarm"));
+    return this.#awake.call(async () => super.alarm());
   }
   override async status(address: ObjectAddress): Promise<string> {
     add(called("acceptor", "status"));

@@ -1,21 +1,21 @@
 /** Decisions: `/decisions/{id}`. A value is chosen once by single-decree Paxos without a leader, and never changes. */
-import * as v from "valibot";
-import { limits } from "../../../../src/support/limits.ts";
-import { randomIdentity } from "../../../../src/support/random.ts";
-import { bytesBody } from "../../../http/bodies/bodies.ts";
-import { about, base64Mark, fields, integer, named } from "../../../http/bodies/schemas.ts";
-import { jsonResponse } from "../../../http/responses/responses.ts";
-import { bytesField } from "../../../../src/wire/bytes-field.ts";
-import { isKnown, knownTags } from "../../../http/conditions.ts";
-import { decisionCacheControl } from "../decision-cache.ts";
-import { encodeProposal, type Decided } from "../../../../src/wire/decision-value.ts";
-import { decide, lookUp } from "../decisions.ts";
-import { hexDigest, idempotencyKey, ownName } from "../../../http/identity.ts";
-import { decisionIdIn } from "../../../http/routing/names.ts";
-import { needs } from "../../../http/routing/permissions.ts";
-import { Problem } from "../../../http/responses/problems.ts";
-import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { encodeProposal } from "../../../../src/wire/decision-value.ts";
+import { bytesBody } from "../../../http/bodies/bodies.ts";
+import { isKnown, knownTags } from "../../../http/conditions.ts";
+import { hexDigest, idempotencyKey } from "../../../http/identity.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+import { jsonResponse } from "../../../http/responses/responses.ts";
+import { decisionIdIn } from "../../../http/routing/names.ts";
+import { wholeParameter } from "../../../http/routing/parameters.ts";
+import { needs } from "../../../http/routing/permissions.ts";
+import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import { decisionCacheControl } from "../decision-cache.ts";
+import { decide, lookUp } from "../decisions.ts";
+import { codes, decisionSchema, example, isChosen, proposalOf, toJson } from "./decision-json.ts";
+import { listServed } from "./list.ts";
+import { proposalsServed } from "./proposals.ts";
 
 const path = "/decisions/{+id}";
 const segments = {
@@ -25,35 +25,21 @@ const segments = {
     resource: (id: string) => id,
   },
 };
-const decisionSchema = named(
-  "Decision",
-  fields({
-    id: about("The decision's id", v.string()),
-    value: about("The chosen value", v.string()),
-    encoding: base64Mark("value"),
-    ballot: about(
-      "Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. The field is only for diagnosis, and can differ between two responses for the same decision",
-      fields({ round: integer, proposer: v.string() }),
-    ),
-    acceptors: about(
-      "The regions whose votes for the value Synod has seen. They are at least a majority of the regions",
-      v.array(v.string()),
-    ),
-    yours: about(
-      "True if your own proposal was chosen. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal",
-      v.optional(v.boolean()),
-    ),
-  }),
+const waitParameter = wholeParameter(
+  "wait",
+  "Delays the response until a value is chosen, for at most this many seconds",
+  0,
+  limits.decisions.waitSeconds,
 );
-const codes = ["no-quorum", "wrong-regions", "founding-incomplete", "founding-conflict", "awaits-restore"] as const;
 
 const getRoute = route({
   id: "getDecision",
   method: "GET",
   path,
   segments,
-  about: "read the chosen value",
+  about: "read the chosen value, or wait for it",
   permission: needs("path", "decisions:read"),
+  parameters: [waitParameter],
   headers: ["If-None-Match"],
   responses: {
     200: { about: "The chosen value", json: decisionSchema, headers: ["ETag", "Synod-Cache"] },
@@ -64,12 +50,7 @@ const getRoute = route({
     after: ["decide"],
     url: "/decisions/colour",
     status: 200,
-    response: {
-      id: "colour",
-      value: "blue",
-      ballot: { round: 1, proposer: "q1t216jnhzynvk5d02tab7vre8" },
-      acceptors: ["enam", "weur"],
-    },
+    response: example,
   },
 });
 
@@ -92,24 +73,16 @@ const putRoute = route({
     url: "/decisions/colour",
     body: "blue",
     status: 201,
-    response: {
-      id: "colour",
-      value: "blue",
-      ballot: { round: 1, proposer: "acm5p59e3vjhzmpq05hbasck73" },
-      acceptors: ["enam", "weur"],
-      yours: true,
-    },
+    response: { ...example, yours: true },
   },
 });
 
-export const decisionRoutes: readonly Served[] = [served(getRoute, get), served(putRoute, put)];
-
-const toJson = (id: string, { proposal, ballot, acceptors }: Decided) => ({
-  id,
-  ...bytesField("value", "encoding", proposal.value),
-  ballot,
-  acceptors,
-});
+export const decisionRoutes: readonly Served[] = [
+  served(getRoute, get),
+  served(putRoute, put),
+  listServed,
+  proposalsServed,
+];
 
 async function put({
   params: { id },
@@ -117,23 +90,18 @@ async function put({
   body: value,
   context,
 }: Call<typeof putRoute>): Responds<typeof putRoute> {
-  const proposal = {
-    id: key === null ? `random/${randomIdentity(context.random)}` : `key/${ownName(context, key)}`,
-    value,
-  };
+  const proposal = proposalOf(context, key, value);
   const decided = await decide(context, id, proposal);
-  const yours = decided.proposal.id === proposal.id;
-  // The same proposal id with another value means that the client has reused its idempotency key.
-  if (yours && encodeProposal(decided.proposal) !== encodeProposal(proposal)) {
-    throw new Problem("idempotency-key-reused", "the chosen proposal has the same key and another value");
-  }
+  const yours = isChosen(proposal, decided);
   return jsonResponse({ ...toJson(id, decided), yours }, yours ? 201 : 200, { "cache-control": "no-store" });
 }
 
-async function get({ request, params, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
+async function get({ request, params, query, context }: Call<typeof getRoute>): Responds<typeof getRoute> {
   const { id } = params;
   const known = knownTags(request.headers);
-  const found = await lookUp(context, id);
+  const waitMs = 1000 * (query.get(waitParameter) ?? 0);
+  const wait = waitMs === 0 ? undefined : { until: context.now() + waitMs, signal: request.signal };
+  const found = await lookUp(context, id, wait);
   if (found === null) throw new Problem("decision-not-found", "no value was chosen for this decision");
   const { decided, wasKept } = found;
   const headers = {

@@ -130,6 +130,7 @@ export async function namespaceStatus(
       ...accountWarnings(reports.map(({ accountLimits }) => accountLimits)),
       ...warningsOf(acceptors, replicas),
       ...setWarnings(set),
+      ...backlogWarnings(found.acceptors),
       ...rowWarnings(replicas, context.clock()),
       ...fullDiskWarnings(reports.map(({ fullDisks }) => fullDisks)),
       ...(context.open ? [] : freePlanWarnings(storage)),
@@ -142,6 +143,13 @@ export async function namespaceStatus(
     ],
     counters: context.memory.counters,
   };
+}
+
+function backlogWarnings(acceptors: readonly (AcceptorStatus | null)[]): readonly string[] {
+  return [...new Set(acceptors.flatMap((one) => one?.behind ?? []))].map(
+    (region) =>
+      `${region} has missed decisions, and catches up by itself while it answers. Until then, a recovery from ${region} alone would lose them. To save them now, run \`synod backup DIR\``,
+  );
 }
 
 function acceptor(region: string, answer: AcceptorStatus | null) {

@@ -6,7 +6,8 @@ import { membersOf } from "../../../../../src/paxos/membership.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../../../src/wire/acceptor-codec.ts";
 import { decisionSubject, type AcceptorReply } from "../../../../../src/paxos/messages.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
-import { inquire, propose } from "../../../../../workers/features/decisions/decide.ts";
+import { inquire } from "../../../../../workers/features/decisions/decide.ts";
+import { decide } from "../../../../../workers/features/decisions/decisions.ts";
 import { enrolledStorage, MemoryAcceptor, namespace } from "../../../../support/memory-acceptor.ts";
 import { regions, contextWith } from "../../../../support/gateway/context.ts";
 
@@ -46,7 +47,7 @@ it("[P2] an attempt that was refused is followed by one above the refusal", asyn
     return Promise.resolve(reply === undefined ? null : encodeAcceptorReply(reply));
   });
   const there = { ...context, namespace, address: (region: string) => ({ namespace, region }) };
-  const decided = await propose(there, "d", { id: "p", value: utf8("v") }, context.now() + 1_000);
+  const decided = await decide(there, "d", { id: "p", value: utf8("v") });
   expect(decided.proposal.id).toBe("p");
   expect([...rounds]).toEqual([1, 8]);
 });

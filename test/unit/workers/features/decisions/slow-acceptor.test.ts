@@ -9,14 +9,14 @@ import { limits } from "../../../../../src/support/limits.ts";
 import { decodeAcceptorRequest } from "../../../../../src/wire/acceptor-codec.ts";
 import { encodeProposal } from "../../../../../src/wire/decision-value.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
-import { decisionDeadline, propose } from "../../../../../workers/features/decisions/decide.ts";
+import { decide } from "../../../../../workers/features/decisions/decisions.ts";
 import { decisionPage, loadDecisions, votePage } from "../../../../../workers/features/decisions/transfer.ts";
 import { AcceptorObjects } from "../../../../support/acceptor-objects.ts";
 import { contextWith, regions } from "../../../../support/gateway/context.ts";
 
 const proposal = (id: string) => ({ id, value: utf8(id) });
 const stored = (id: string): string => encodeProposal(proposal(id));
-const proposeOwn = async (context: RequestContext) => propose(context, "d", proposal("own"), decisionDeadline(context));
+const proposeOwn = async (context: RequestContext) => decide(context, "d", proposal("own"));
 const earlier = ballot(7, "rival", "rival");
 
 function typeOf(message: string): string {
@@ -68,7 +68,9 @@ describe.each(regions)("[P5] the response does not wait for %s, but that region 
 
   it("a value that was adopted from another proposer", async () => {
     const objects = new AcceptorObjects();
-    objects.vote(objects.first, others, decisionSubject("d"), 1, ballot(1, "0", "0"), stored("adopted"));
+    // Different ballots, so that the promises prove no choice.
+    for (const other of others)
+      objects.vote(objects.first, [other], decisionSubject("d"), 1, ballot(1, "0", other), stored("adopted"));
     expect(await votesAfter(objects, accept, proposeOwn)).toEqual([stored("adopted")]);
   });
 
@@ -115,7 +117,7 @@ it.each(regions)("[Y6] a restore reports a decision that keeps its value, althou
 
 it("a backup waits for the slow acceptor if the others leave many decisions unconfirmed", async () => {
   const objects = new AcceptorObjects();
-  const count = 2 * limits.backup.backupOpenDecisions;
+  const count = limits.decisions.groupDecisions;
   for (let at = 0; at < count; at += 1)
     objects.vote(objects.first, ["weur", "wnam"], decisionSubject(`d${at}`), 1, earlier, stored("chosen"));
   const context = contextWith(async (port, address, message, timeoutMs) => {

@@ -135,10 +135,10 @@ it("[Y8] a backup has no value that can still change", async () => {
 
 it("[Y8] a backup has all decisions that one of its two acceptors has missed", async () => {
   const { deployment } = await initialized();
-  const ids = Array.from({ length: 2 * limits.backup.backupOpenDecisions + 1 }, (_, at) => `d${at + 10}`);
+  const ids = Array.from({ length: 2 * limits.decisions.groupDecisions + 1 }, (_, at) => `d${at + 10}`);
   for (const id of ids) await without(deployment, ["enam"], async () => decide(deployment, id, id));
   const backup = await without(deployment, ["weur"], async () => backUp(deployment));
-  expect(decisionsIn(backup).map(({ value }) => value)).toEqual(ids);
+  expect(decisionsIn(backup).map(({ value }) => value)).toEqual(ids.toSorted());
 });
 
 it("[Y8] a backup writes no vote for decisions that a change has handed over", async () => {

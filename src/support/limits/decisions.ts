@@ -1,0 +1,33 @@
+/** Limits of decisions: the values that Paxos chooses once, outside of the log. */
+import { MiB } from "./sizes.ts";
+
+export const decisionLimits = {
+  /**
+   * The decisions in one group, and the proposals in one request. Their audit lines fit a request's log. With acceptors
+   * that know no groups they take 768 calls, and the free plan allows a request 1,000.
+   */
+  groupDecisions: 128,
+  /** An acceptor leaves the rest of a group unanswered once its reply has this many bytes of values. */
+  groupReplyBytes: 1 * MiB,
+  /** The values of other clients' proposals in one response of `POST /decisions`. */
+  responseBytes: 2 * MiB,
+  /** A refused proposer starts a new ballot once no rival has started one for between once and twice this time. */
+  rivalMs: 300,
+  /** A gateway uses its cache for this long after a majority has confirmed the set. A recovery waits as long. */
+  confirmedMs: 5_000,
+
+  /** The longest `?wait=`. */
+  waitSeconds: 60,
+  /** How long an acceptor holds one inquiry. Other requests share it, and a request outlives its client by 30 s. */
+  holdMs: 20_000,
+  /** The inquiries that one acceptor holds. It answers further ones at once, and their gateways poll. */
+  heldInquiries: 4096,
+  /** A waiting gateway asks again at most this often. It completes a proposal that stays unfinished for this long. */
+  pollMs: 1_000,
+
+  /** The first and the longest pause between two tries to bring a region up to date. */
+  catchUpMinMs: 1_000,
+  catchUpMaxMs: 30_000,
+  /** After this many failed tries, about 13 minutes, only a use of the namespace causes another. */
+  catchUpTries: 30,
+} as const;

@@ -1,0 +1,52 @@
+/**
+ * Gives a region the decisions that it has missed (SPEC P10). An acceptor's alarm calls this as an ordinary proposer
+ * without a value of its own. So catching up needs no further safety rule, and no leader.
+ */
+import { lackingIn } from "../../../src/paxos/change/pages.ts";
+import type { Subject } from "../../../src/paxos/messages.ts";
+import type { RequestContext } from "../../context.ts";
+import type { KnownSet } from "../../replica-client/memory.ts";
+import { requireRestored } from "./restoring.ts";
+import { inquiryOf, Rounds, type Finding, type Listener } from "./rounds.ts";
+import { pageOf } from "./transfer.ts";
+
+/** @returns the decisions that need nothing more: the region has the chosen value, or none is chosen. */
+export async function catchUp(
+  context: RequestContext,
+  set: KnownSet,
+  region: string,
+  subjects: readonly Subject[],
+): Promise<readonly Subject[]> {
+  const rounds = new Rounds(context, set, Infinity);
+  // While the region is down, this is the only call.
+  const replies = await rounds.ask(region, subjects.map(inquiryOf));
+  const answered = subjects.filter((_, at) => replies[at] !== null);
+  if (answered.length === 0) return [];
+  await requireRestored(context, set);
+  const findings = new Map<Subject, Finding>();
+  const listener: Listener = { found: (subject, finding) => void findings.set(subject, finding) };
+  const isDone = (subject: Subject): boolean => {
+    const finding = findings.get(subject);
+    return finding !== undefined && (finding.type === "nothing" || rounds.holds(region, subject, finding.ballot));
+  };
+  await rounds.read(answered, listener);
+  const motions = answered.filter((subject) => !isDone(subject)).map((subject) => ({ subject, own: null }));
+  await rounds.ballot(motions, "vote-again", listener);
+  await rounds.ended();
+  return answered.filter(isDone);
+}
+
+/**
+ * Compares one page of the decisions of two regions.
+ * @returns what `region` lacks, and the last decision that was compared: null at the end. Null if one does not answer.
+ */
+export async function comparePage(
+  context: RequestContext,
+  set: KnownSet,
+  [region, other]: readonly [string, string],
+  after: Subject,
+): Promise<ReturnType<typeof lackingIn> | null> {
+  const page = await pageOf(context, set, region, after);
+  const otherPage = page === null ? null : await pageOf(context, set, other, after);
+  return page === null || otherPage === null ? null : lackingIn(page, [otherPage]);
+}

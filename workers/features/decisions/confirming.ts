@@ -1,0 +1,65 @@
+/**
+ * Keeps cached decisions from outliving their acceptors (SPEC P11). A recovery after a lost majority can lose a
+ * decision, which may then get another value. So a gateway trusts its cache only for a short time after a majority has
+ * confirmed the set, and a recovery waits as long.
+ */
+import { isMajority, setDigest } from "../../../src/paxos/membership.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { pause, type RequestContext } from "../../context.ts";
+import { Problem } from "../../http/responses/problems.ts";
+import type { KnownSet } from "../../replica-client/memory.ts";
+import { askIdentity, doubtSet, followSet, knownSet } from "./acceptors.ts";
+import { decisionDeadline } from "./decide.ts";
+
+function isConfirmed(context: RequestContext, { members, confirmedAt }: KnownSet): boolean {
+  const since = context.now() - limits.decisions.confirmedMs;
+  const recent = [...confirmedAt].flatMap(([region, at]) => (at > since ? [region] : []));
+  return isMajority(members, recent);
+}
+
+/** False if the set's decisions may have been replaced. True also if no object that answers knows of a replacement. */
+export async function mayUseCache(context: RequestContext, set: KnownSet): Promise<boolean> {
+  if (isConfirmed(context, set) || (await confirm(context, set))) return true;
+  // A later set is known, so the caller reads the decision from there.
+  if (set.sealed) return false;
+  doubtSet(context);
+  const latest = await knownSet(context, "lookup", context.now() + limits.log.statusMs).catch((error: unknown) => {
+    if (error instanceof Problem) return null;
+    throw error;
+  });
+  return latest === set;
+}
+
+/** Asks the acceptors whether they still belong to the set. That writes no row. */
+async function confirm(context: RequestContext, set: KnownSet): Promise<boolean> {
+  const { promise, resolve, reject } = Promise.withResolvers<boolean>();
+  const sentAt = context.now();
+  const calls = set.members.map(async ({ region }) => {
+    const until = sentAt + limits.log.statusMs;
+    const identity = await askIdentity(context, region, { type: "identify" }, until, set.current.plan);
+    if (identity?.type === "moved") followSet(context, identity.set);
+    if (identity?.type === "enrolled" && setDigest(identity.members) === setDigest(set.members))
+      set.confirmedAt.set(region, sentAt);
+    if (set.sealed || isConfirmed(context, set)) resolve(!set.sealed);
+  });
+  Promise.all(calls).then(() => resolve(false), reject);
+  return promise;
+}
+
+/** When this gateway first saw that a set waits for its restore. The lost set has confirmed nothing since. */
+const closedAt = new WeakMap<KnownSet, number>();
+
+/** Call this for a namespace that waits for a restore. @returns when no gateway trusts the lost set any more. */
+export async function noteClosed(context: RequestContext): Promise<number> {
+  doubtSet(context);
+  const set = await knownSet(context, "lookup", decisionDeadline(context));
+  const since = (set && closedAt.get(set)) ?? context.now();
+  if (set !== null) closedAt.set(set, since);
+  return since + limits.decisions.confirmedMs;
+}
+
+/** Waits until a namespace that was restarted may be opened again. */
+export async function outlastCaches(context: RequestContext): Promise<void> {
+  const leftMs = (await noteClosed(context)) - context.now();
+  if (leftMs > 0) await pause(context, leftMs);
+}

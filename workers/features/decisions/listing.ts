@@ -1,0 +1,36 @@
+/** Lists decisions (write-once values) for clients (SPEC P12). */
+import { utf8 } from "../../../src/support/bytes.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { RequestContext } from "../../context.ts";
+import { decisionDeadline } from "./decide.ts";
+import { openSet, requireRestored } from "./restoring.ts";
+import { chosenPage, type ChosenPage } from "./transfer.ts";
+
+/** @param after the `next` of the previous page, or null for the first. @throws {Problem} without a majority. */
+export async function listDecisions(
+  context: RequestContext,
+  prefix: string,
+  after: string | null,
+  rows: number,
+): Promise<Omit<ChosenPage, "set">> {
+  const isUnused = (await openSet(context, "lookup", decisionDeadline(context))) === null;
+  // No id has a zero byte, and `justBefore` cannot go below it.
+  if (isUnused || prefix.includes("\0")) return { found: [], next: null };
+  const page = await chosenPage(context, after ?? justBefore(prefix), prefix, rows);
+  // The acceptors may have led this gateway to a new set, which lacks the decisions of the backup until its restore.
+  if (page.set !== null) await requireRestored(context, page.set);
+  return page;
+}
+
+/**
+ * A text below the prefix, with no possible id in between. Acceptors list what comes after a text, and an id may equal
+ * the prefix. For `ab` it is `aa`, filled with the highest character up to the greatest length of an id.
+ */
+function justBefore(prefix: string): string {
+  const codes = Array.from(prefix, (character) => character.codePointAt(0) ?? 0);
+  const last = codes.pop();
+  if (last === undefined) return "";
+  // The codes between 0xd7ff and 0xe000 are no characters.
+  const start = String.fromCodePoint(...codes, last === 0xe000 ? 0xd7ff : last - 1);
+  return start + "\u{10FFFF}".repeat(Math.ceil((limits.requests.decisionIdBytes - utf8(start).length) / 4));
+}

@@ -1,0 +1,184 @@
+/**
+ * The two kinds of exchange with the acceptors about a group of decisions: running a ballot, and reading the votes.
+ * Neither waits long for a silent acceptor once a majority has answered (SPEC P8). Also records which acceptor is known
+ * to have which vote, so that the others can catch up (P10).
+ */
+import { ballot, higherBallot, outranks, type Ballot } from "../../../src/paxos/ballot.ts";
+import { isAwaited, startGroup, stepGroup } from "../../../src/paxos/decision-group.ts";
+import type { Group, GroupStep, Motion } from "../../../src/paxos/decision-group.ts";
+import type { AttemptResult } from "../../../src/paxos/decision.ts";
+import { countVote, type Tallies } from "../../../src/paxos/learner.ts";
+import { majorityOf } from "../../../src/paxos/membership.ts";
+import { voteIn, type Accept, type Inquire, type ProtocolRequest, type Subject } from "../../../src/paxos/messages.ts";
+import { slot } from "../../../src/support/brand.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { randomIdentity } from "../../../src/support/random.ts";
+import type { RequestContext } from "../../context.ts";
+import type { KnownSet } from "../../replica-client/memory.ts";
+import { askGroup, type Replies } from "./calls.ts";
+
+/** What a round has found out about a decision: its value, or that it has none. */
+export type Finding = Exclude<AttemptResult, { type: "refused" }>;
+
+export interface Listener {
+  found(subject: Subject, finding: Finding): void;
+  /** Called with each value before it is sent. */
+  sending?(accept: Accept): void;
+}
+
+export const inquiryOf = (subject: Subject): Inquire => ({ type: "inquire", subject, above: slot(0) });
+
+export class Rounds {
+  readonly set: KnownSet;
+  /** The highest ballot that an acceptor has reported as its promise. */
+  promised: Ballot | null = null;
+  /** The regions whose acceptor has left a call unanswered. */
+  readonly silent = new Set<string>();
+  readonly #context: RequestContext;
+  readonly #until: number;
+  readonly #calls: Promise<unknown>[] = [];
+  /** The highest ballot under which an acceptor is known to have voted, by region and decision. */
+  readonly #voted = new Map<string, Map<Subject, Ballot>>();
+  #round = 0;
+
+  constructor(context: RequestContext, set: KnownSet, until: number) {
+    this.#context = context;
+    this.set = set;
+    this.#until = until;
+  }
+
+  /** Resolves when all calls so far have ended, also those that a round did not wait for. */
+  async ended(): Promise<void> {
+    await Promise.allSettled(this.#calls);
+  }
+
+  /** Whether the region is known to have the value that was chosen under this ballot. Later ballots carry it too. */
+  holds(region: string, subject: Subject, chosenUnder: Ballot): boolean {
+    return !outranks(chosenUnder, this.#voted.get(region)?.get(subject) ?? null);
+  }
+
+  ask(region: string, requests: readonly ProtocolRequest[], holdMs = 0): Promise<Replies> {
+    const call = askGroup(this.#context, this.set, region, requests, this.#until, holdMs).then((replies) => {
+      this.#record(region, requests, replies);
+      return replies;
+    });
+    this.#calls.push(call.then(ignore, ignore));
+    return call;
+  }
+
+  #record(region: string, requests: readonly ProtocolRequest[], replies: Replies): void {
+    if (!isAnswer(replies)) this.silent.add(region);
+    const voted = this.#voted.get(region) ?? new Map<Subject, Ballot>();
+    this.#voted.set(region, voted);
+    requests.forEach(({ subject }, at) => {
+      const reply = replies[at] ?? null;
+      if (reply !== null && "promised" in reply) this.promised = higherBallot(this.promised, reply.promised);
+      const under = reply?.type === "accepted" ? reply.ballot : voteIn(reply)?.ballot;
+      if (under !== undefined && outranks(under, voted.get(subject) ?? null)) voted.set(subject, under);
+    });
+  }
+
+  /**
+   * Runs one ballot, with a new proposer id (B2) and above all known ballots (P2).
+   * @returns true if a rival's higher ballot has ended an attempt.
+   */
+  async ballot(motions: readonly Motion[], purpose: Group["purpose"], listener: Listener): Promise<boolean> {
+    const { members } = this.set;
+    const fresh = randomIdentity(this.#context.random);
+    this.#round = Math.max(this.#round, this.promised?.round ?? 0) + 1;
+    const first = startGroup(motions, members, ballot(this.#round, fresh, fresh), purpose);
+    let { state } = first;
+    let hasRival = false;
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const follow = (step: GroupStep): void => {
+      ({ state } = step);
+      for (const [subject, result] of step.results) {
+        if (result.type === "refused") hasRival ||= result.above !== null;
+        else listener.found(subject, result);
+      }
+      if (step.send.length > 0) send(step.send).catch(reject);
+      if (state.unfinished.size === 0) resolve();
+    };
+    const send = async (requests: readonly ProtocolRequest[]): Promise<void> => {
+      for (const request of requests) if (request.type === "accept") listener.sending?.(request);
+      await this.#askAll(requests, 0, (region, replies) => {
+        follow(stepGroup(state, region, requests, replies));
+        return !requests.some((request) => isAwaited(state, request));
+      });
+      // The attempts that still wait for these replies have failed.
+      for (const { region } of members) {
+        if (requests.some((request) => isAwaited(state, request))) follow(stepGroup(state, region, requests, []));
+      }
+    };
+    follow(first);
+    await promise;
+    return hasRival;
+  }
+
+  /**
+   * Reads the votes, which interrupts no proposer. A proposal that is in progress, or was left so, gives no finding.
+   * @param holdMs how long an acceptor without a vote may delay its reply (P9). Only for a single subject.
+   */
+  async read(subjects: readonly Subject[], listener: Listener, holdMs = 0): Promise<void> {
+    const { members } = this.set;
+    const majority = majorityOf(members.length);
+    const open = new Map<Subject, { tallies: Tallies; without: number }>();
+    for (const subject of subjects) open.set(subject, { tallies: new Map(), without: 0 });
+    const end = (subject: Subject, finding: Finding): void => {
+      open.delete(subject);
+      listener.found(subject, finding);
+    };
+    await this.#askAll(subjects.map(inquiryOf), holdMs, (acceptor, replies) => {
+      subjects.forEach((subject, at) => {
+        const [count, reply] = [open.get(subject), replies[at]];
+        if (count === undefined || reply?.type !== "standing") return;
+        const vote = voteIn(reply);
+        if (vote === null) {
+          count.without += 1;
+          if (count.without >= majority) end(subject, { type: "nothing" });
+          return;
+        }
+        const counted = countVote(count.tallies, members, acceptor, vote);
+        count.tallies = counted.tallies;
+        if (counted.chosen !== null) end(subject, { type: "chosen", ...counted.chosen });
+      });
+      return open.size === 0;
+    });
+  }
+
+  /** Sends the requests to every acceptor. @param answered returns true if no further reply is needed. */
+  async #askAll(
+    requests: readonly ProtocolRequest[],
+    holdMs: number,
+    answered: (region: string, replies: Replies) => boolean,
+  ): Promise<void> {
+    const { members } = this.set;
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    // Once `enough` acceptors have answered, the others get `restMs`. A held inquiry ends with the first vote.
+    const [enough, restMs] =
+      holdMs > 0 ? [1, limits.decisions.pollMs] : [majorityOf(members.length), limits.log.openSlotWaitMs];
+    let [ended, answers, isOver] = [0, 0, false];
+    let cancel = ignore;
+    const finish = (): void => {
+      isOver = true;
+      cancel();
+      resolve();
+    };
+    for (const { region } of members) {
+      const handle = (replies: Replies): void => {
+        if (isOver) return;
+        ended += 1;
+        // `sealed` means that new acceptors have replaced these, so the remaining replies cannot help.
+        if (answered(region, replies) || ended === members.length || this.set.sealed) return finish();
+        if (!isAnswer(replies)) return;
+        answers += 1;
+        if (answers === enough) cancel = this.#context.after(restMs, finish);
+      };
+      this.ask(region, requests, holdMs).then(handle).catch(reject);
+    }
+    return promise;
+  }
+}
+
+const ignore = (): void => undefined;
+const isAnswer = (replies: Replies): boolean => replies.some((reply) => reply !== null);

@@ -1,0 +1,64 @@
+/** Decisions as JSON, and what the routes of decisions share. */
+import * as v from "valibot";
+import { randomIdentity } from "../../../../src/support/random.ts";
+import { bytesField } from "../../../../src/wire/bytes-field.ts";
+import { encodeProposal, type Decided, type Proposal } from "../../../../src/wire/decision-value.ts";
+import type { RequestContext } from "../../../context.ts";
+import { about, base64Mark, fields, integer, named, type Json } from "../../../http/bodies/schemas.ts";
+import { ownName } from "../../../http/identity.ts";
+import { Problem } from "../../../http/responses/problems.ts";
+
+export const decisionFields = {
+  id: about("The decision's id", v.string()),
+  value: about("The chosen value", v.string()),
+  encoding: base64Mark("value"),
+  ballot: about(
+    "Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. The field is only for diagnosis, and can differ between two responses for the same decision",
+    fields({ round: integer, proposer: v.string() }),
+  ),
+  acceptors: about(
+    "The regions whose votes for the value Synod has seen. They are at least a majority of the regions",
+    v.array(v.string()),
+  ),
+  yours: about(
+    "True if your own proposal was chosen. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal",
+    v.optional(v.boolean()),
+  ),
+};
+export const decisionSchema = named("Decision", fields(decisionFields));
+type DecisionJson = Json<typeof decisionSchema>;
+
+export const codes = [
+  "no-quorum",
+  "wrong-regions",
+  "founding-incomplete",
+  "founding-conflict",
+  "awaits-restore",
+] as const;
+
+export const example = {
+  id: "colour",
+  value: "blue",
+  ballot: { round: 1, proposer: "acm5p59e3vjhzmpq05hbasck73" },
+  acceptors: ["enam", "weur"],
+};
+
+export const toJson = (id: string, { proposal, ballot, acceptors }: Decided): DecisionJson => ({
+  id,
+  ...bytesField("value", "encoding", proposal.value),
+  ballot,
+  acceptors,
+});
+
+/** @param key the client's idempotency key. It gives the same proposal in `PUT` and in `POST`. */
+export const proposalOf = (context: RequestContext, key: string | null, value: Uint8Array): Proposal => ({
+  id: key === null ? `random/${randomIdentity(context.random)}` : `key/${ownName(context, key)}`,
+  value,
+});
+
+/** Whether this proposal was chosen. @throws {Problem} if the client has reused its idempotency key. */
+export function isChosen(proposal: Proposal, decided: Decided): boolean {
+  if (decided.proposal.id !== proposal.id) return false;
+  if (encodeProposal(decided.proposal) === encodeProposal(proposal)) return true;
+  throw new Problem("idempotency-key-reused", "the chosen proposal has the same key and another value");
+}

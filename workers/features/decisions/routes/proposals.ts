@@ -1,0 +1,110 @@
+/** `POST /decisions`: several proposals in one request. Each has the result that `PUT /decisions/{id}` would give. */
+import * as v from "valibot";
+import { assert } from "../../../../src/support/assert.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { onName } from "../../../../src/tokens/needs.ts";
+import type { RequestContext } from "../../../context.ts";
+import { jsonBody } from "../../../http/bodies/bodies.ts";
+import { bytesFrom, encodingSchema } from "../../../http/bodies/fields.ts";
+import { about, fields, named, type Json } from "../../../http/bodies/schemas.ts";
+import { isKeyText, keyText } from "../../../http/identity.ts";
+import { chargeMore } from "../../../http/permissions/token-limits.ts";
+import { failureFields } from "../../../http/responses/problem-schema.ts";
+import { Problem, problemDocument, problemOf } from "../../../http/responses/problems.ts";
+import { jsonResponse } from "../../../http/responses/responses.ts";
+import { decisionIdOf } from "../../../http/routing/names.ts";
+import { needs } from "../../../http/routing/permissions.ts";
+import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
+import { decideAll, type Proposed } from "../decisions.ts";
+import { codes, decisionFields, example, isChosen, proposalOf, toJson } from "./decision-json.ts";
+
+const { groupDecisions, responseBytes } = limits.decisions;
+const { decisionValueBytes } = limits.requests;
+
+const proposalSchema = v.strictObject({
+  id: about("The decision's id, which is a text of 1 to 256 bytes", v.string()),
+  value: about("The proposed value", v.string()),
+  encoding: about("With `base64`, `value` is the Base64 of the value's bytes", encodingSchema),
+  idempotencyKey: about(
+    "A unique text for this proposal, like the header `Idempotency-Key`. A retry with the same text gets the same `yours`",
+    v.optional(v.pipe(v.string(), v.check(isKeyText, `must have ${keyText}`))),
+  ),
+});
+const most = `must have 1 to ${groupDecisions} proposals`;
+const proposalsSchema = v.pipe(v.array(proposalSchema), v.minLength(1, most), v.maxLength(groupDecisions, most));
+const resultSchema = named(
+  "DecisionResult",
+  v.union([fields({ status: v.picklist([200, 201]), ...decisionFields }), fields(failureFields)]),
+);
+
+const proposeRoute = route(
+  {
+    id: "decideMany",
+    method: "POST",
+    path: "/decisions",
+    about: `propose values for up to ${groupDecisions} decisions in one request. Each proposal has its own result`,
+    permission: needs("body", "decisions:write"),
+    body: jsonBody(v.strictObject({ proposals: proposalsSchema }), limits.requests.keysBodyBytes),
+    responses: {
+      200: {
+        about: "The result of each proposal, in the order of the request",
+        json: fields({ results: v.array(resultSchema) }),
+      },
+    },
+    problems: codes,
+    example: {
+      url: "/decisions",
+      body: { proposals: [{ id: "colour", value: "blue" }] },
+      status: 200,
+      response: { results: [{ status: 201, ...example, yours: true }] },
+    },
+  },
+  undefined,
+  ({ body }) => body.value.proposals.map(({ id }) => [onName("decisions:write", id)]),
+);
+
+export const proposalsServed: Served = served(proposeRoute, proposeMany);
+
+function orProblem<Result>(work: () => Result): Result | Problem {
+  try {
+    return work();
+  } catch (error) {
+    return problemOf(error);
+  }
+}
+
+function proposedIn(context: RequestContext, json: v.InferOutput<typeof proposalSchema>, at: string): Proposed {
+  const id = decisionIdOf(bytesFrom(json.id, undefined, `${at}.id`));
+  const value = bytesFrom(json.value, json.encoding, `${at}.value`);
+  if (value.length > decisionValueBytes)
+    throw new Problem("body-too-large", `${at}.value: a value may have at most ${decisionValueBytes} bytes`);
+  return { id, proposal: proposalOf(context, json.idempotencyKey ?? null, value) };
+}
+
+async function proposeMany({ body, refusals, context }: Call<typeof proposeRoute>): Responds<typeof proposeRoute> {
+  const items = body.value.proposals.map(
+    (json, at) => refusals[at] ?? orProblem(() => proposedIn(context, json, `proposals.${at}`)),
+  );
+  chargeMore(context, items.length - 1);
+  const decided = await decideAll(
+    context,
+    items.filter((item) => "proposal" in item),
+  );
+  let foreignBytes = 0;
+  const resultOf = (item: Proposed): Json<typeof resultSchema> => {
+    const result = decided.get(item);
+    assert(result !== undefined, "each proposal has a result");
+    if (result instanceof Error) throw result;
+    if (isChosen(item.proposal, result)) return { status: 201, ...toJson(item.id, result), yours: true };
+    foreignBytes += result.proposal.value.length;
+    if (foreignBytes <= responseBytes) return { status: 200, ...toJson(item.id, result), yours: false };
+    throw new Problem("too-large", "another proposal was chosen, but its value does not fit the response: ask again");
+  };
+  const results = items.map((item) => {
+    const result = item instanceof Problem ? item : orProblem(() => resultOf(item));
+    if (!(result instanceof Problem)) return result;
+    const problem = problemDocument(result, "POST");
+    return { status: problem.status, problem };
+  });
+  return jsonResponse({ results }, 200, { "cache-control": "no-store" });
+}

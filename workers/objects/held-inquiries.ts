@@ -1,0 +1,64 @@
+/**
+ * Delays inquiries about decisions for which this acceptor has no vote (SPEC P9). To Paxos, a held inquiry is only a
+ * message that arrives late. Nothing is stored: if the object restarts, the calls fail and the gateways ask again.
+ */
+import { admit, sealedBy } from "../../src/paxos/identity.ts";
+import { stillInheriting } from "../../src/paxos/change/acceptor.ts";
+import { subjectsVotedBy, type AcceptorRequest, type Subject } from "../../src/paxos/messages.ts";
+import { limits } from "../../src/support/limits.ts";
+import type { After } from "../adapters/timers.ts";
+import type { AcceptorExecutor } from "./acceptor-executor.ts";
+
+export class HeldInquiries {
+  readonly #executor: AcceptorExecutor;
+  readonly #after: After;
+  readonly #held = new Map<Subject, Set<() => void>>();
+  #count = 0;
+
+  constructor(executor: AcceptorExecutor, after: After) {
+    this.#executor = executor;
+    this.#after = after;
+  }
+
+  /** Whether to `hold` the request instead of handling it now. A refusal is never delayed. */
+  mayHold(request: AcceptorRequest): request is AcceptorRequest & { type: "protocol"; holdMs: number } {
+    if (request.type !== "protocol" || request.holdMs === undefined) return false;
+    const { storage } = this.#executor;
+    const { subject } = request.body;
+    return (
+      this.#count < limits.decisions.heldInquiries &&
+      admit(storage.storedIdentity, storage.counter, request.address).admitted &&
+      stillInheriting(storage, storage.storedIdentity, subject) === null &&
+      !this.#hasVote(subject)
+    );
+  }
+
+  /** Calls `handle` once the decision has a vote, the acceptor is sealed, or the time is up. */
+  hold(subject: Subject, holdMs: number, handle: () => void): void {
+    const held = this.#held.get(subject) ?? new Set();
+    const release = (): void => {
+      cancel();
+      held.delete(release);
+      if (held.size === 0) this.#held.delete(subject);
+      this.#count -= 1;
+      handle();
+    };
+    const cancel = this.#after(Math.min(holdMs, limits.decisions.holdMs), release);
+    this.#held.set(subject, held.add(release));
+    this.#count += 1;
+  }
+
+  /** Call this after the acceptor has handled a request. */
+  releaseAfter(request: AcceptorRequest): void {
+    if (this.#count === 0) return;
+    const isSealed = sealedBy(this.#executor.storage.storedIdentity) !== null;
+    for (const subject of isSealed ? this.#held.keys() : subjectsVotedBy(request)) {
+      const held = this.#held.get(subject);
+      if (held !== undefined && (isSealed || this.#hasVote(subject))) for (const release of held) release();
+    }
+  }
+
+  #hasVote(subject: Subject): boolean {
+    return this.#executor.storage.subjectState(subject).highest > 0;
+  }
+}
