@@ -40,6 +40,9 @@ const kindOf = (value: unknown): string => Object.prototype.toString.call(value)
 /** True for a plain object, and for a module namespace such as the result of `import * as config`. */
 const isObject = (value: unknown): boolean => ["Object", "Module"].includes(kindOf(value));
 
+const withoutUndefined = (map: object): object =>
+  Object.fromEntries(Object.entries(map).filter(([, one]) => one !== undefined));
+
 export const is = {
   string: typed("string"),
   boolean: orNull(typed("boolean")),
@@ -49,6 +52,7 @@ export const is = {
   strings: [
     "an object of strings",
     (value) => isObject(value) && Object.values(value as object).every((one) => typeof one === "string"),
+    (value) => (isObject(value) ? withoutUndefined(value as object) : value),
   ] as Rule,
   bytes: ["a string or a Uint8Array", (value) => typeof value === "string" || value instanceof Uint8Array] as Rule,
   /** Also accepts signals of other realms and of polyfills, and null, which `fetch` takes for "no signal". */

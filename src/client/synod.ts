@@ -32,7 +32,7 @@ import { read, readPages, readRules, type ReadOptions } from "./reads.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
 import { Service, type ServiceOptions } from "./services/service.ts";
-import { deploymentOf, locationOf, nearRule } from "./transport/binding.ts";
+import { deploymentOf, locationOf, nearRule, treatsCallersAlike } from "./transport/binding.ts";
 import { Stream } from "./transport/stream.ts";
 import { segment, Transport, type Fetch } from "./transport/transport.ts";
 
@@ -65,7 +65,7 @@ export interface SynodOptions {
   /**
    * If true, the library combines concurrent calls of `get`, `put`, `add`, `delete`, `enqueue` and `limit` into few
    * HTTP requests, which is faster and cheaper. Each call still gets its own result. Default: true, or false if you
-   * pass `fetch`.
+   * pass your own `fetch`, as an option or in the place of a binding.
    */
   readonly share?: boolean | undefined;
   /**
@@ -135,7 +135,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    */
   constructor(target: string | URL | Binding | SynodSettings, options: SynodOptions = {}) {
     const transport = isSettings(target)
-      ? transportTo(target.url, { ...target, ...options })
+      ? transportTo(target.url, { ...target, fetch: fetchOf(target), ...options })
       : transportTo(target, options);
     super(transport);
     this.#transport = transport;
@@ -451,6 +451,13 @@ function isSettings(target: unknown): target is SynodSettings {
   return typeof given.fetch !== "function" || (isPlain && /^https?:/.test(String(given.url)));
 }
 
+/** A program's `fetch` may be a method that needs its object as `this`. The platform's `fetch` refuses such a `this`. */
+function fetchOf(settings: SynodSettings): Fetch | undefined {
+  const { fetch: given } = settings;
+  const isOwn = typeof given === "function" && given !== globalThis.fetch && !String(given).includes("[native code]");
+  return isOwn ? given.bind(settings) : given;
+}
+
 function transportTo(target: string | URL | Binding, given: SynodOptions): Transport {
   const rules = {
     token: is.string,
@@ -468,8 +475,9 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
     throw invalid(
       "the binding has no fetch: pass an address, { url, token }, local(env, ctx), or a service binding such as env.SYNOD",
     );
-  const { share = true } = options;
-  const binding = deploymentOf(target);
+  const isAlike = treatsCallersAlike(target);
+  const { share = isAlike } = options;
+  const binding = isAlike || share ? deploymentOf(target) : undefined;
   const location = locationOf(options.near);
   const fetch: Fetch = async (url, init) => target.fetch(url, { ...init, ...location });
   return new Transport(bindingUrl, { ...options, share, binding, fetch });

@@ -18,6 +18,14 @@ const removedCandidate =
 
 export const differing: readonly Differing[] = [
   {
+    versions: ["0.4.0"],
+    file: "test/unit/client/sharing.test.ts",
+    tests: [
+      "concurrent calls > do not share through a program's own fetch, which sees each caller's context, but through a binding",
+    ],
+    wrong: "The calls of `new Synod({ fetch })` shared requests, so one caller could get another tenant's value.",
+  },
+  {
     versions: ["0.1.0", "0.2.0"],
     file: "test/processes/cli.test.ts",
     tests: [

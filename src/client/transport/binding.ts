@@ -27,3 +27,7 @@ export function locationOf(near: object | undefined): { readonly cf?: Record<str
   const { latitude, longitude, continent, colo } = cf;
   return { cf: { latitude, longitude, continent, colo } };
 }
+
+/** True for `local` and for the platform's bindings. Any other object's `fetch` may depend on its caller. */
+export const treatsCallersAlike = (binding: object): boolean =>
+  Object.hasOwn(binding, mark) || /(Fetcher|ServiceStub)\]$/.test(Object.prototype.toString.call(binding));

@@ -26,7 +26,7 @@ async function queueWith(room: number, first: (deliver: Deliver) => Promise<Resp
     {
       fetch: async (url, init) => (copy === undefined ? first((copy = async () => send(url, init))) : send(url, init)),
     },
-    { timeout: 600 },
+    { timeout: 600, share: true },
   );
   const waiting = async (): Promise<unknown[]> => {
     const names: unknown[] = [];

@@ -69,7 +69,7 @@ it.each([
 
 it("[K14] concurrent calls share a request, and refused calls send none until retryAfter", async () => {
   const server = new Server();
-  const synod = new Synod(server);
+  const synod = new Synod(server, { share: true });
   expect([await many(64, synod, five), server.requests]).toEqual([5, 1]);
   server.pass(59_000);
   expect([await synod.limit("a", five), server.requests]).toMatchObject([{ allowed: false, retryAfter: 1 }, 1]);
@@ -84,7 +84,7 @@ it.each([1, 3])("[K15] %i calls whose response is lost take their permits once",
   server.afterwards = () => {
     if (server.requests === 1) throw new Error("the connection was reset");
   };
-  const synod = new Synod(server);
+  const synod = new Synod(server, { share: true });
   expect([await many(count, synod, five), server.requests]).toEqual([count, 2]);
   expect(await synod.peekLimit("a", five)).toMatchObject({ remaining: 5 - count });
 });
@@ -153,7 +153,7 @@ describe("while Synod cannot be reached", () => {
     [507, "quota-exceeded", true],
   ])("[K16] an answer with %i is an error in any case", async (status, code, retryable) => {
     const problem = { ...problemOf(status, code), retryable, outcome: "not-applied" };
-    const synod = new Synod({ fetch: async () => Response.json(problem, { status }) });
+    const synod = new Synod({ fetch: async () => Response.json(problem, { status }) }, { share: true });
     for (const count of [1, 2])
       await expect(many(count, synod, { ...five, ifUnreachable: "allow" })).rejects.toMatchObject({ code });
   });
@@ -179,15 +179,17 @@ describe("in a Worker", () => {
     ];
     for (const other of [...others, own(), own()]) await other.limit("a", options);
     expect(server.requests).toBe(8);
+    // A program's own object may send each caller to another tenant.
+    for (const other of [new Synod(server), new Synod(server)]) await other.limit("a", options);
+    expect(server.requests).toBe(10);
   });
 
   it("[G14] a call does not wait for the reserve that an earlier call has asked for", async () => {
     const server = new Server();
     let calls = 0;
-    const binding = {
-      fetch: async (url: string, init: RequestInit) =>
-        (calls += 1) === 1 ? new Promise<Response>(() => undefined) : server.fetch(url, init),
-    };
+    const fetch = async (url: string, init: RequestInit): Promise<Response> =>
+      (calls += 1) === 1 ? new Promise<Response>(() => undefined) : server.fetch(url, init);
+    const binding = withDeployment({}, { fetch });
     const [first, options] = [new Synod(binding), { limit: 100, per: 60, reserve: 10 }];
     const stuck = first.limit("a", options).catch(() => undefined);
     await expect.poll(() => calls).toBe(1);

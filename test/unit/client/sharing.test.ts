@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
+import { withDeployment } from "../../../src/client/transport/binding.ts";
 import { sharingLimits } from "../../../src/support/limits/sharing.ts";
 import { batchOf, broken, problemOf, refuse, scripted, ScriptedServer, silent, slow } from "./scripted-server.ts";
 import { useVirtualTime, within, written, type Received, type Script } from "./scripted-server.ts";
@@ -64,16 +65,30 @@ describe("concurrent calls", () => {
     expect(sent(server)).toEqual(["a", "b"]);
   });
 
-  it("do not share through a program's own fetch, which sees each caller's context, but through a binding", async () => {
+  it("do not share through a program's own fetch, which sees each caller's context, but through `local` or on request", async () => {
     const user = new AsyncLocalStorage<string>();
     const seen: unknown[] = [];
     const fetch = async (_url: string, { body }: RequestInit): Promise<Response> => {
       seen.push(user.getStore());
       return Response.json({ results: (JSON.parse(body as string) as Body).operations?.map(() => written) });
     };
-    for (const client of [new Synod("http://synod.test", { fetch }), new Synod({ fetch })])
+    const callersSeenBy = async (client: Synod): Promise<unknown[]> => {
       await Promise.all(["a", "b"].map(async (name) => user.run(name, async () => client.put(name, ""))));
-    expect(seen).toEqual(["a", "b", "a"]);
+      return seen.splice(0);
+    };
+    class Fetcher {
+      readonly fetch = fetch;
+    }
+    const url = "http://synod.test";
+    for (const client of [
+      new Synod(url, { fetch }),
+      new Synod({ fetch }),
+      new Synod({ url, fetch }),
+      new Synod(new Fetcher()),
+    ])
+      expect(await callersSeenBy(client)).toEqual(["a", "b"]);
+    for (const client of [new Synod(withDeployment({}, { fetch })), new Synod({ fetch }, { share: true })])
+      expect(await callersSeenBy(client)).toEqual(["a"]);
   });
 
   it("divide calls whose JSON is too long for one request", async () => {
@@ -341,4 +356,21 @@ describe("[G14] in a Worker", () => {
     expect(await within(0, all([server.client.put("c", ""), server.client.enqueue("q", "x")]))).toMatchObject([ok, {}]);
     expect(sent(server)).toEqual(["-", "c", "x"]);
   });
+});
+
+it("[G12] a write in doubt stays `unknown` behind one that was not applied", async () => {
+  const server = scripted(batchOf(failed(503, "overloaded"), failed(503, "no-quorum", { outcome: "unknown" })));
+  const results = await within(20_000, all([server.client.put("a", "1"), server.client.put("b", "1")]));
+  expect(results).toMatchObject([{ code: "overloaded" }, { code: "no-quorum", outcome: "unknown" }]);
+});
+
+it("the fetch of an object with a url gets that object as `this`", async () => {
+  const target = {
+    url: "http://synod.test",
+    results: [written],
+    async fetch(): Promise<Response> {
+      return Response.json({ results: this.results });
+    },
+  };
+  expect(await within(0, new Synod(target).put("a", "1"))).toMatchObject(ok);
 });
