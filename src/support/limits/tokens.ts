@@ -36,6 +36,8 @@ export const tokenLimits = {
   /** The token records in a gateway's cache, and their bytes. */
   cachedTokens: 10_000,
   cachedTokenBytes: 8 * MiB,
+  /** How long a batch beyond a token's rate delays its next request, in seconds: a third of the library's timeout. */
+  rateDebtSeconds: 5,
   /** `lastUsed` of a secret is written at most this often, in ms. Otherwise every read would be a write. */
   lastUsedMs: 3_600_000,
   /** The unknown secrets and refused JWTs that one address may send at once, and per second. Each costs a read. */

@@ -1,10 +1,12 @@
 /** Enforces an API token's allowed addresses, rate and size limit (SPEC Z14, Z15). The root token has no limits. */
+import { limits } from "../../../src/support/limits.ts";
 import type { TokenRecord } from "../../../src/tokens/token-record.ts";
 import type { RequestContext } from "../../context.ts";
 import { Problem } from "../responses/problems.ts";
+import { partsOf } from "../routing/paths.ts";
 import { isInRanges } from "./addresses.ts";
 import { auditRefusal } from "./audit.ts";
-import { tooOften } from "./rates.ts";
+import { tooOften, type Rate } from "./rates.ts";
 import { isStored, tokenMemoryOf } from "./token-memory.ts";
 
 /** @throws {Problem} if the token does not allow the client's address, or if that is unknown. */
@@ -20,7 +22,7 @@ export function charge(context: RequestContext, bytes: number): Problem | null {
   const tooLarge = refusalOfSize(context, bytes);
   const { id = "", rate = null } = tokenOf(context) ?? {};
   if (tooLarge !== null || rate === null) return tooLarge;
-  const waitMs = tokenMemoryOf(context).rates.waitMs(id, { perSecond: rate, burst: rate }, context.now());
+  const waitMs = tokenMemoryOf(context).rates.waitMs(bucketOf(context, id), rateOf(rate), context.now());
   if (waitMs > 0) return auditRefusal(context, tooOften(`this API token may send ${rate} requests per second`, waitMs));
   chargeMore(context, 1);
   return null;
@@ -37,7 +39,29 @@ export function refusalOfSize(context: RequestContext, bytes: number): Problem |
 export function chargeMore(context: RequestContext, operations: number): void {
   const { id = "", rate = null } = tokenOf(context) ?? {};
   if (rate !== null)
-    tokenMemoryOf(context).rates.charge(id, { perSecond: rate, burst: rate }, context.now(), operations);
+    tokenMemoryOf(context).rates.charge(bucketOf(context, id), rateOf(rate), context.now(), operations);
+}
+
+const rateOf = (rate: number): Rate => ({
+  perSecond: rate,
+  burst: rate,
+  debt: rate * limits.tokens.rateDebtSeconds - 1,
+});
+
+/**
+ * The routes that keep locks and leases, attempts at jobs, and service instances alive. Each of the three kinds has a
+ * bucket of its own, so that a burst of other requests lets nothing expire.
+ */
+const renewalRoutes: readonly RegExp[] = [
+  /^(PUT|DELETE) \/(locks|elections|leases|v1\/session\/renew)\/|^POST \/v3\w*\/lease\/keepalive$/,
+  /^POST \/attempts$/,
+  /^(PUT|POST) \/(services|nodes)(\/|$)|^\w+ \/v1\/agent\/check\/(pass|warn|fail|update)\//,
+];
+
+function bucketOf({ client }: RequestContext, id: string): string {
+  const line = client === undefined ? "" : `${client.request.method} ${partsOf(client.request.url).path}`;
+  const kind = renewalRoutes.findIndex((routes) => routes.test(line));
+  return kind < 0 ? id : `${id} renewals ${kind}`;
 }
 
 /** The most recently read record of the request's API token, so that changed limits apply to open WebSockets too. */

@@ -1,7 +1,8 @@
 /** API tokens over HTTP, in a deployment that asks for a token. */
 import { createExecutionContext, waitOnExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { Buckets } from "../../../../workers/http/permissions/rates.ts";
 import type { Rule } from "../../../../src/tokens/rules.ts";
 import { drawSecret } from "../../../../src/tokens/secrets.ts";
 import { systemKey } from "../../../../src/store/shared/key-space.ts";
@@ -263,6 +264,21 @@ it("only root reaches the system namespace, and none of its keys", async () => {
 });
 
 describe("[Z15] a limit", () => {
+  const charge = Reflect.get(Buckets.prototype, "charge");
+  // The bucket must not refill while a slow machine runs the test.
+  beforeEach(() => {
+    const charged = vi.spyOn(Buckets.prototype, "charge").mockImplementation(function (
+      this: Buckets,
+      name,
+      rate,
+      now,
+      units,
+    ) {
+      charge.call(this, name, rate, now + 3_600_000, units);
+    });
+    return () => charged.mockRestore();
+  });
+
   it("of the rate counts each operation of a batch, and gives 429 with Retry-After in every API", async () => {
     const ns = freshNamespace();
     const { secret } = await createToken([keysIn(ns)], { rate: 1 });
@@ -270,8 +286,9 @@ describe("[Z15] a limit", () => {
     expect(await statusAt(`POST ${ns}/batch`, secret, json({ operations }))).toBe(200);
     for (const line of [`GET ${ns}/kv/a`, `GET ${ns}/v1/kv/a`, `POST ${ns}/v3/kv/range`]) {
       const { status, headers } = await at(line, secret);
-      expect([status, Number(headers.get("retry-after")) > 100]).toEqual([429, true]);
+      expect([status, headers.get("retry-after")]).toEqual([429, "5"]);
     }
+    expect(await statusAt(`PUT ${ns}/leases/7`, secret)).toBe(404);
   });
 
   it("of the rate counts each instance of a request for many", async () => {
@@ -280,7 +297,7 @@ describe("[Z15] a limit", () => {
     const renew = Array.from({ length: 300 }, (_, n) => ({ service: "web", instance: `web-${n}` }));
     expect(await statusAt(`POST ${ns}/services`, secret, json({ renew }))).toBe(200);
     const refused = await at(`POST ${ns}/services`, secret, json({ renew }));
-    expect([refused.status, Number(refused.headers.get("retry-after")) > 100]).toEqual([429, true]);
+    expect([refused.status, refused.headers.get("retry-after")]).toEqual([429, "5"]);
   });
 
   it("of the size holds for a body of unknown length too", async () => {

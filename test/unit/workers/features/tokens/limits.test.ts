@@ -94,6 +94,41 @@ describe("[Z15] a token", () => {
     expect(charge(context, 0)).toBeNull();
   });
 
+  it.each([1, 15])("with a rate of %i waits 5 s after the largest batch", async (rate) => {
+    const synod = new Deployment();
+    const context = await synod.as((await synod.create({ rate })).secret);
+    chargeMore(context, 1000);
+    expect(charge(context, 0)?.options.headers).toEqual({ "retry-after": "5" });
+    synod.store.skip(5000);
+    expect(charge(context, 0)).toBeNull();
+  });
+
+  it.each([
+    ["PUT /locks/a/2", "POST /batch"],
+    ["PUT /ns/shop/locks/a/2", "POST /locks/b"],
+    ["DELETE /locks/a/2", "PUT /kv/locks/a"],
+    ["PUT /elections/a/2", "POST /attempts"],
+    ["PUT /leases/7", "POST /services"],
+    ["POST /attempts", "POST /limits"],
+    ["POST /services", "GET /services/web"],
+    ["PUT /services/web/a/checks/alive", "POST /batch"],
+    ["POST /nodes/a/results", "POST /batch"],
+    ["PUT /v1/session/renew/a", "PUT /v1/kv/a"],
+    ["GET /v1/agent/check/pass/a", "GET /v1/kv/a"],
+    ["POST /v3/lease/keepalive", "POST /v3/kv/range"],
+  ])("has its rate for %s after a burst of %s", async (renewal, burst) => {
+    const synod = new Deployment();
+    const context = await synod.as((await synod.create({ rate: 2 })).secret);
+    const sending = (line: string): typeof context => {
+      const [method = "", path] = line.split(" ");
+      const request = { method, url: `http://synod.test${path}` };
+      return { ...context, client: { request, isAudited: false, address: () => null } };
+    };
+    chargeMore(sending(burst), 200);
+    const accepted = [burst, renewal, renewal, renewal].map((line) => charge(sending(line), 0) === null);
+    expect(accepted).toEqual([false, true, true, false]);
+  });
+
   it("sends at most maxBytes, and a larger request does not use its rate", async () => {
     const synod = new Deployment();
     const context = await synod.as((await synod.create({ rate: 1, maxBytes: 100 })).secret);
