@@ -7,7 +7,7 @@ import { hasHiddenValue, hidden } from "../../support/hidden-values.ts";
 import { limits } from "../../support/limits.ts";
 import { isForbidden, targetFault, unreachable, type Allowed } from "./check-target.ts";
 import { checkDefinition } from "./checks.ts";
-import { unitlessNames, withPlainDurations } from "./unitless-durations.ts";
+
 import { expiredState } from "../health.ts";
 import { agentNode, sameNode } from "../keys.ts";
 import type { CheckDefinition, CheckState, CheckView, NodeName, Probe } from "../model.ts";
@@ -25,7 +25,7 @@ const notCalled = "not called: ";
 export function asRegistered(definition: CheckDefinition) {
   const { check, name, notes } = definition;
   const probe = probeOf(definition);
-  return withPlainDurations(probe === null ? definition : { check, name, notes, ...probe });
+  return probe === null ? definition : { check, name, notes, ...probe };
 }
 
 /** Validates a client's check. It becomes a host check if this deployment cannot run it. */
@@ -82,17 +82,10 @@ function reasonOf(probe: Probe, allowed: Allowed): string {
 }
 
 /** The output of a check as clients see it. A host check does not show "TTL expired", because its client set no ttl. */
-export function outputOf({ definition, status, output }: CheckView): string {
+export function outputOf({ definition, output }: CheckView): string {
   const isExpired = definition.kind === "ttl" && output === expiredState.output;
   if (isExpired && definition.probe !== undefined) {
     return `no result from \`synod check\` for ${definition.ttlMs / 1000} s: it has stopped, or its host is down`;
   }
-  const sent = probeOf(definition) ?? definition;
-  if ("timeoutMs" in sent && sent.timeoutMs === 1 && /no answer within [\d.]+ m?s$/.test(output)) {
-    return `${output}. In Consul's API a Timeout without quotes is in nanoseconds: write "5s" for 5 seconds`;
-  }
-  // The hint about units is added only to outputs that Synod wrote, not to those that a client reported.
-  const names = isExpired || (status === "critical" && "timeoutMs" in sent) ? unitlessNames(sent) : [];
-  if (names.length === 0 || output === "") return output;
-  return `${output}. In Consul's API ${names.join(" or ")} without quotes is in nanoseconds: write "30s" for 30 seconds`;
+  return output;
 }

@@ -2,7 +2,6 @@
 import { limits } from "../../../../src/support/limits.ts";
 import { nodeName } from "../../../../src/services/keys.ts";
 import type { NodeName } from "../../../../src/services/model.ts";
-import { storedMs } from "../../../../src/services/checks/unitless-durations.ts";
 import { millisecondsOf } from "../durations.ts";
 import { ConsulError } from "../errors.ts";
 import type { Fields } from "../json.ts";
@@ -48,7 +47,7 @@ export function kindOf(from: Fields, node: NodeName): object {
   if (isAlias && ttl !== 0n) throw bad("Invalid check: TTL must be not be set for Alias checks");
   if (!isAlias && !isActive && ttl <= 0n) throw bad("Invalid check: TTL must be > 0 for TTL checks");
   if (isActive) return { ...target, ...activeOf(from, interval) };
-  if (!isAlias) return { kind: "ttl", ttlMs: storedMs("ttlMs", millisecondsOf(ttl)) };
+  if (!isAlias) return { kind: "ttl", ttlMs: Math.max(1000, millisecondsOf(ttl)) };
   const alias = aliasNode === "" ? node : nodeName(aliasNode);
   if (alias === null) throw bad(`Invalid AliasNode ${JSON.stringify(aliasNode.slice(0, 80))}`);
   return { kind: "alias", node: alias, instance: aliasService === "" ? null : aliasService };
@@ -88,7 +87,7 @@ function activeOf(from: Fields, requested: bigint) {
     throw bad("Invalid check: FailuresBeforeWarning other than FailuresBeforeCritical is not supported");
   }
   return {
-    intervalMs: storedMs("intervalMs", millisecondsOf(requested)),
+    intervalMs: Math.max(1000, millisecondsOf(requested)),
     timeoutMs: Math.min(millisecondsOf(within < interval ? within : interval), limits.services.checkTimeoutMs),
     successBeforePassing: from.whole("SuccessBeforePassing") ?? 0,
     failuresBeforeCritical: critical,

@@ -30,7 +30,6 @@ import type {
   NodeName,
 } from "../../../../src/services/model.ts";
 import { kindOf } from "./check-kinds.ts";
-import { storedMs } from "../../../../src/services/checks/unitless-durations.ts";
 import { millisecondsOf } from "../durations.ts";
 import { ConsulError } from "../errors.ts";
 import { isMeant, type Fields } from "../json.ts";
@@ -276,7 +275,7 @@ function commonOf(from: Fields, { node, id, name }: CheckOwner) {
     name: called === "" ? name : called,
     notes: from.text("Notes") ?? "",
     // A value below a second is usually a number without a unit. It is raised to Consul's minimum of one minute.
-    deregisterAfterMs: after === 0n ? null : storedMs("deregisterAfterMs", millisecondsOf(after)),
+    deregisterAfterMs: after === 0n ? null : millisecondsOf(after) < 1000 ? 60_000 : millisecondsOf(after),
   };
 }
 

@@ -115,12 +115,13 @@ describe("a duration without a unit", () => {
   const HTTP = "https://example.org/";
 
   it.each([
-    [{ TTL: 30 }, "TTL expired", /^TTL expired\. .* TTL without quotes is in nanoseconds/],
-    [{ TTL: "9s", DeregisterCriticalServiceAfter: 600 }, "TTL expired", /ServiceAfter without quotes/],
-    [{ HTTP, Interval: 10 }, "GET: no answer within 1 s", /Interval without quotes/],
-    [{ TTL: "1s" }, "TTL expired", /^TTL expired$/],
-    [{ TTL: 30 }, "the disk is full", /^the disk is full$/],
-  ])("in %j is named by the check that fails with %j, unless that would mislead", async (Check, output, shown) => {
+    [{ TTL: "1001ms" }, "TTL expired", { ttlMs: 1001 }],
+    [{ TTL: 30 }, "TTL expired", { ttlMs: 1000 }],
+    [{ TTL: "9s", DeregisterCriticalServiceAfter: "60001ms" }, "TTL expired", { deregisterAfterMs: 60_001 }],
+    [{ TTL: "9s", DeregisterCriticalServiceAfter: 600 }, "TTL expired", { deregisterAfterMs: 60_000 }],
+    [{ HTTP, Interval: 10 }, "GET: no answer within 1 s", { intervalMs: 1000 }],
+    [{ HTTP, Interval: "1s", Timeout: "1ms" }, "GET: no answer within 1 ms", { timeoutMs: 1 }],
+  ])("is not guessed from the stored form of %j when the check fails with %j", async (Check, output, stored) => {
     const consul = new ConsulGateway();
     await consul.put(register, { Name: "web", Check });
     const { instance } = findInstance(consul.store.driver.store, agentNode, instanceOf("web"));
@@ -128,8 +129,9 @@ describe("a duration without a unit", () => {
     if (instance === null || check === undefined) throw new Error("not registered");
     consul.store.do(setState(instance, check, { status: "critical", output }));
     const json = (await consul.get<ById>("/v1/agent/checks"))["service:web"];
+    expect(check.definition).toMatchObject(stored);
     expect(json).toMatchObject({
-      Output: expect.stringMatching(shown) as unknown,
+      Output: output,
       Interval: "HTTP" in Check ? "1s" : "",
     });
   });
@@ -137,6 +139,8 @@ describe("a duration without a unit", () => {
   it.each([
     ["session/create", { LockDelay: 15_000 }, "LockDelay is 15000 nanoseconds"],
     ["session/create", { LockDelay: 15 }, null],
+    ["agent/service/register", { Name: "web", Check: { TTL: 30 } }, "TTL is 30 nanoseconds"],
+    ["agent/service/register", { Name: "web", Check: { TTL: "1001ms" } }, null],
     [
       "catalog/register",
       { Node: "n", Address: "10.0.0.1", Check: { Name: "c", DeregisterCriticalServiceAfter: 9 } },
