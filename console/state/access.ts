@@ -21,9 +21,9 @@ function forgetRefusals(): void {
   refusals.update({ of: new Map() });
 }
 
-/** Loads the rules after each sign-in. */
+/** Loads the rules at the start and after each sign-in. A page without a token may get one from a proxy. */
 export function followAccess(): void {
-  let loadedFor: string | null = null;
+  let loadedFor: string | null | undefined;
   const load = (): void => {
     const { token, refusal } = session.value;
     if (token === loadedFor || refusal !== null) return;
@@ -31,7 +31,7 @@ export function followAccess(): void {
     own.update({ rules: null });
     forgetRefusals();
     // After a failure the view reports its own error, and the next view tries again.
-    if (token !== null) loadRules(token).catch(() => (loadedFor = null));
+    loadRules(token).catch(() => (loadedFor = undefined));
   };
   session.listen(load);
   address.listen(forgetRefusals);
@@ -39,7 +39,7 @@ export function followAccess(): void {
   load();
 }
 
-async function loadRules(token: string): Promise<void> {
+async function loadRules(token: string | null): Promise<void> {
   const self = await send<CurrentTokenJson>({ method: "GET", path: "/tokens/self" });
   if (self.root || session.value.token !== token) return;
   const rules = self.rules as readonly Rule[];

@@ -174,3 +174,16 @@ it("switches the namespace from a list or by name, and keeps it in links", async
   await sees("This namespace has no keys.synod kv put greeting hello --namespace unused");
   expect(page.url()).toBe(`${url}/#/keys?ns=unused`);
 });
+
+it("says that a list is filtered if a proxy adds the token", async () => {
+  const fixture = await createFixture();
+  const { url, namespace, page, sees, ask } = fixture;
+  await ask("POST", "/locks/deploy", { ttl: 600 });
+  await page.setExtraHTTPHeaders({
+    authorization: `Bearer ${await tokenFor(fixture, [{ on: "keys", may: ["read"] }])}`,
+  });
+  await page.goto(`${url}${guardedPrefix}/ns/${namespace}/#/locks`);
+  await sees("lacks locks:read");
+  await loaded(page);
+  expect(await page.locator("main").innerText()).not.toContain("No lock is held");
+});
