@@ -1,6 +1,9 @@
-/** The text that the reader of a service gets in place of a check's credentials (SPEC Z28). Pure. */
+/** The text that a reader gets in place of the credentials of a check or a push URL (SPEC Z28). Pure. */
 
 export const hidden = "<hidden>";
+
+/** Hides the query string, which often holds a secret. */
+export const maskedUrl = (url: string): string => url.replace(/\?.+/, `?${hidden}`);
 
 /** The parts of a check that can be hidden. Other kinds of checks have none of them. */
 interface Target {

@@ -5,6 +5,8 @@ import { isQueueName } from "../../../src/store/jobs/storage/keys.ts";
 import { readSteps } from "../../../src/store/jobs/workflows/definition.ts";
 import { queuesOf, type QueueScope } from "../../../src/store/jobs/workflows/queue-scope.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
+import { maskedUrl } from "../../../src/support/hidden-values.ts";
+import type { QueueSettings } from "../../../src/store/jobs/storage/record.ts";
 import type { RequestContext } from "../../context.ts";
 import { demand, may } from "../../http/permissions/permit.ts";
 import { read } from "../../replica-client/reads.ts";
@@ -59,4 +61,11 @@ export async function demandTarget(context: RequestContext, schedule: string): P
   // Z30: a start can cancel or reveal the schedule's last job. That job may be in another queue, so check that too.
   const lastIn = record.overlap === "allow" ? null : ownerOfLast(record);
   if (lastIn !== null) demand(context, [onName("jobs:add", lastIn)]);
+}
+
+/** Hides the query string of the push URL from an API token without `jobs:push` on the queue. */
+export function visibleSettings(context: RequestContext, queue: string, settings: QueueSettings): QueueSettings {
+  const { push } = settings;
+  if (push === null || may(context, onName("jobs:push", queue))) return settings;
+  return { ...settings, push: { ...push, url: maskedUrl(push.url) } };
 }

@@ -4,6 +4,7 @@
  */
 import { utf8Length } from "../../../src/support/bytes.ts";
 import { clippedStack } from "../../../src/support/clipped-stack.ts";
+import { hidden } from "../../../src/support/hidden-values.ts";
 import { keepDigits } from "../../../src/support/json-numbers.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { checkTarget, type Allowed } from "../../../src/services/checks/check-target.ts";
@@ -108,6 +109,14 @@ const bodyOf = (job: PushedJob, pushTimeoutMs: number): string =>
 /** The same for all attempts at a job, as the specification demands. The queue is left out, as it may contain dots. */
 const webhookIdOf = ({ namespace, job }: PushedJob): string => `job_${namespace}_${jobId("", job).slice(1)}`;
 
+/** Error pages often quote the URL, and every reader of the queue sees a job's errors. */
+function withoutQuery(update: AttemptUpdate, { url }: Push): AttemptUpdate {
+  const { search } = new URL(url);
+  if (search === "" || !("message" in update)) return update;
+  const message = update.message.replaceAll(search, `?${hidden}`);
+  return { ...update, message: message.slice(0, limits.jobs.jobErrorCharacters).toWellFormed() };
+}
+
 /** Sends the job to the queue's URL, and returns the report. Never throws. @param stop aborts the attempt. */
 export async function deliver(
   push: Push,
@@ -131,9 +140,11 @@ export async function deliver(
       const signed = await signatureHeaders(push.secrets, { id: webhookIdOf(job), nowMs: Date.now(), body });
       for (const [name, value] of Object.entries(signed)) headers.set(name, value);
     }
-    return await reportOf(await fetch(push.url, { method: "POST", headers, body, redirect: "manual", signal }));
+    const response = await fetch(push.url, { method: "POST", headers, body, redirect: "manual", signal });
+    return withoutQuery(await reportOf(response), push);
   } catch (error) {
-    return stop.aborted ? { type: "released" } : failure(whySilent(error, timeout.signal, push.timeoutMs), true);
+    if (stop.aborted) return { type: "released" };
+    return withoutQuery(failure(whySilent(error, timeout.signal, push.timeoutMs), true), push);
   } finally {
     cancel();
   }

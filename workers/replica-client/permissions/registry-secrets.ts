@@ -3,7 +3,7 @@
  * passes every result for a limited API token through here, so no API can show them or filter by them. Upholds Z28.
  */
 import { onAll, onName } from "../../../src/tokens/needs.ts";
-import { hidden } from "../../../src/support/hidden-values.ts";
+import { hidden, maskedUrl } from "../../../src/support/hidden-values.ts";
 import { asRegistered, probeOf } from "../../../src/services/checks/probes.ts";
 import type {
   CheckDefinition,
@@ -92,8 +92,6 @@ function withoutCredentials(view: CheckView): CheckView {
   const output = sent.kind === "http" ? maskedOutput(view.output, sent.url) : view.output;
   return { ...view, output, definition: maskedCheck(view.definition) };
 }
-
-const maskedUrl = (url: string): string => url.replace(/\?.+/, `?${hidden}`);
 
 /** Masks the query in a check's output. The output begins with the last URL, which may be that of a redirection. */
 const maskedOutput = (output: string, url: string): string =>

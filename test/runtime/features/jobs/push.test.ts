@@ -46,15 +46,15 @@ describe("a queue with a URL", () => {
 
   it("[J28] shows that its URL refuses the secret, and keeps the job", async () => {
     const path = `${freshNamespace()}/queues/mail`;
-    const { url } = await target({ status: 401, body: "who?" });
-    await putJson(path, { attempts: 1, push: { url } });
+    const { url } = await target({ status: 401, body: "who is /?key=secret" });
+    await putJson(path, { attempts: 1, push: { url: `${url}/?key=secret` } });
     await postJson(`${path}/jobs`, {});
     const queue = await until("a refusal", async () =>
       get(path)
         .then(jsonIn)
         .then((one) => ("pushBackoff" in one ? one : null)),
     );
-    expect(queue).toMatchObject({ pushBackoff: { message: "push: HTTP 401 who?" }, jobs: { dead: 0 } });
+    expect(queue).toMatchObject({ pushBackoff: { message: "push: HTTP 401 who is /?<hidden>" }, jobs: { dead: 0 } });
     expect((await putJson(path, { ...queue, paused: true })).status).toBe(200);
   });
 

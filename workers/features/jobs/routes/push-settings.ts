@@ -1,5 +1,6 @@
 /** The field `push` in the settings of a queue: validates it, and makes sure that a new URL answers. */
 import * as v from "valibot";
+import { hidden } from "../../../../src/support/hidden-values.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { isReservedHeader } from "../../../../src/services/checks/check-target.ts";
 import type { Push } from "../../../../src/store/jobs/storage/record.ts";
@@ -66,6 +67,8 @@ export async function pushIn(
   sent: v.InferOutput<typeof pushSchema>,
   unnamed: "keep" | "replace",
 ): Promise<Push> {
+  if (sent.url.endsWith(`?${hidden}`))
+    throw invalid("push.url", `has ${hidden} in place of its query: read it with an API token that has jobs:push`);
   const { push: stored } = (await queueNamed(context, { type: "linearizable" }, queue)).settings;
   // Stored headers may be secrets, so they are kept only if the URL stays the same.
   const secrets = new Map(Object.entries(stored?.url === sent.url ? stored.headers : {}));
@@ -116,7 +119,10 @@ function secretsIn(
 }
 
 export const pushResponseSchema = fields({
-  url: about("The URL that receives each job in a POST request", v.string()),
+  url: about(
+    "The URL that receives each job in a POST request. Its query string is hidden from an API token without `jobs:push`",
+    v.string(),
+  ),
   headerNames: about(
     "The names of the headers that Synod adds to each request. Synod never shows their values",
     v.array(v.string()),

@@ -21,6 +21,7 @@ import {
   writeCodes,
   writeHeaders,
 } from "../../../replica-client/route-parts.ts";
+import type { RequestContext } from "../../../context.ts";
 import { pushIn } from "./push-settings.ts";
 import { configuredSchema, queuePageSchema, queueSchema } from "./queue-schemas.ts";
 import { changesIn, settingsSchema, settingsToJson } from "./queue-settings.ts";
@@ -28,7 +29,7 @@ import { cursorOf, resourceSegment, pageIn, pageParameters, requestPartsOf } fro
 import { throughputParameter, throughputToJson } from "./throughput-json.ts";
 import { onName } from "../../../../src/tokens/needs.ts";
 import { visiblePage, type PageWanted } from "../visible-pages.ts";
-import { lookingUpQueues } from "../permissions.ts";
+import { lookingUpQueues, visibleSettings } from "../permissions.ts";
 import { whyQueuesWait } from "../waiting.ts";
 
 const path = "/queues/{queue}";
@@ -183,13 +184,16 @@ export const queueRoutes: readonly Served[] = [
 ];
 
 /** A queue with a handler is shown with the settings that its next job will get (J45). */
-function queueToJson({ name, settings, state }: QueueView, { byQueue }: Declarations) {
+function queueToJson(context: RequestContext, { name, settings, state }: QueueView, { byQueue }: Declarations) {
   const declared = settings.push === null ? byQueue.get(name) : undefined;
   const { waiting, running, done, dead, cancelled, bytes, bulk, pushBackoff } = state;
   const pending = bulk.map(({ action, state: which }) => ({ action, state: which }));
   return {
     queue: name,
-    ...settingsToJson({ ...settings, ...(declared && changesFor(settings, declared.settings)) }),
+    ...settingsToJson({
+      ...visibleSettings(context, name, settings),
+      ...(declared && changesFor(settings, declared.settings)),
+    }),
     ...(declared && { handler: declared.source.name }),
     jobs: { waiting, running, done, dead, cancelled },
     bytes,
@@ -213,7 +217,7 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
   const declarations = await declarationsIn(context);
   const waits = await whyQueuesWait(context, revision, queues, declarations);
   const listed = queues.map((one) => ({
-    ...queueToJson(one, declarations),
+    ...queueToJson(context, one, declarations),
     waiting: waits.get(one.name),
     ...(query.get(throughputParameter) === true && { throughput: throughputToJson(one.state, context.clock()) }),
     ...(times && { oldestReadyAt: times.get(one.name) ?? null }),
@@ -228,7 +232,7 @@ async function show({ params: { queue }, query, context }: Call<typeof showRoute
   const declarations = await declarationsIn(context);
   const waits = await whyQueuesWait(context, revision, [found], declarations);
   const shown = {
-    ...queueToJson(found, declarations),
+    ...queueToJson(context, found, declarations),
     waiting: waits.get(queue),
     ...(query.get(throughputParameter) === true && { throughput: throughputToJson(found.state, context.clock()) }),
   };
@@ -284,5 +288,6 @@ async function configured(
   const { answer, revision, headers } = await jobs.change(context, request.headers, requested, command, "configured");
   // The result of version 0.2.0 has no settings, so they are then taken from the command.
   const settings = answer.settings ?? (command.type === "configure" ? command.settings : defaultSettings);
-  return jsonResponse({ queue: params.queue, ...settingsToJson(settings), revision }, 200, headers);
+  const shown = settingsToJson(visibleSettings(context, params.queue, settings));
+  return jsonResponse({ queue: params.queue, ...shown, revision }, 200, headers);
 }
