@@ -10,9 +10,9 @@ import { access, mkdir, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { Synod } from "synod";
-import type { Job, StepData } from "synod";
+import type { RunningJob, StepData } from "synod";
 
-type FilmJob = Job<StepData<{ source: string; folder: string }, string>>;
+type FilmJob = RunningJob<StepData<{ source: string; folder: string }, string>>;
 
 const synod = new Synod(process.env["SYNOD_URL"] ?? "http://127.0.0.1:8787", { token: process.env["SYNOD_TOKEN"] });
 

@@ -9,9 +9,9 @@ import { createReadStream } from "node:fs";
 import { mkdtemp, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Synod } from "synod";
-import type { Job, StepData } from "synod";
+import type { RunningJob, StepData } from "synod";
 
-type CountJob = Job<StepData<{ source: string; folder: string }, number>>;
+type CountJob = RunningJob<StepData<{ source: string; folder: string }, number>>;
 type Counts = Map<string, { count: number }>;
 
 const synod = new Synod(process.env["SYNOD_URL"] ?? "http://127.0.0.1:8787", { token: process.env["SYNOD_TOKEN"] });

@@ -9,7 +9,9 @@ export interface Doc {
 
 /** @throws {Error} that names the place, if the item has no description. */
 export function docOf({ comment, place, name }: Item): Doc {
-  const [text = "", ...tags] = comment.split(/(?:^|\s)@(?=param|returns|throws)/);
+  const [text = "", ...tags] = comment
+    .replace("@deprecated", "**Deprecated.**")
+    .split(/(?:^|\s)@(?=param|returns|throws)/);
   if (text === "") throw new Error(`${place}: ${name} is public, and needs a comment that describes it`);
   return { paragraphs: text.trim().split("\n\n").map(oneLine), tags: tags.map(oneLine) };
 }

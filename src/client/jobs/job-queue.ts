@@ -61,6 +61,7 @@ type ListedJob = JobPageJson["jobs"][number];
 /**
  * The type for a fake `QueueClient` that you write for your tests. The fake needs only the methods `get`, `put` and
  * `add`.
+ * @deprecated Use `QueueClient`, or a `Pick` of it for a fake. The optional members here have the type `any`.
  */
 export type JobQueue = Buildable<QueueClient, "get" | "put" | "add">;
 

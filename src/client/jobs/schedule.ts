@@ -24,6 +24,7 @@ export type ScheduleShown = ScheduleSettings &
 /**
  * The type for a fake `ScheduleClient` that you write for your tests. The fake needs only the methods `get`, `put` and
  * `delete`.
+ * @deprecated Use `ScheduleClient`, or a `Pick` of it for a fake. The optional members here have the type `any`.
  */
 export type Schedule = Buildable<ScheduleClient, "get" | "put" | "delete">;
 

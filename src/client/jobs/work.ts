@@ -83,6 +83,7 @@ export interface RunningJob<Data = unknown> {
 /**
  * The type for a fake `RunningJob` that you pass to a handler in your tests. The fake may leave out `deadline`,
  * `lease`, `withResult` and `keepResult`.
+ * @deprecated Use `RunningJob`, or a `Pick` of it for a fake. The optional members here have the type `any`.
  */
 export type Job<Data = unknown> = Buildable<
   RunningJob<Data>,

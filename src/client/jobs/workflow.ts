@@ -93,6 +93,7 @@ type Steps = Readonly<Record<string, Step>>;
 /**
  * The type for a fake `WorkflowClient` that you write for your tests. The fake may leave out the methods `find` and
  * `runs`.
+ * @deprecated Use `WorkflowClient`, or a `Pick` of it for a fake. The optional members here have the type `any`.
  */
 export type Workflow = Buildable<WorkflowClient, "get" | "put" | "delete" | "start">;
 
