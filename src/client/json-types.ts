@@ -1120,7 +1120,7 @@ export interface ListedQueueJson {
   readonly startWithin: number;
   /** Present if Synod sends the queue's jobs to a URL. `timeout` is the time in seconds that the URL has to respond. Synod hides secret values, so `headerNames` has only the names of the headers, and `secrets` has only the number of signing secrets. */
   readonly push?: {
-    /** The URL that receives each job in a POST request. */
+    /** The URL that receives each job in a POST request. Its query string is hidden from an API token without `jobs:push`. */
     readonly url: string;
     /** The names of the headers that Synod adds to each request. Synod never shows their values. */
     readonly headerNames: readonly string[];
@@ -1363,6 +1363,8 @@ export interface ProblemJson {
   readonly token?: number;
   /** For the error `lock-held`, the name of the current holder. The field is null if the holder gave no name, or if your API token may not read the lock. */
   readonly owner?: string | null;
+  /** With `lock-held` or `not-elected`: true if the client's entry stays in the wait list for a retry, as `Synod-Wait-Left` has asked. */
+  readonly kept?: boolean;
   /** For the error `lock-lost`, why a waiting request lost its entry in the wait list. True means that a client deleted the entry. False means that the entry may have expired. The field is present only if the request had an `Idempotency-Key`. */
   readonly removed?: boolean;
   /** For the error `not-elected`, the value that the current leader has published. The field is absent if your API token may not read the election. */
@@ -1534,7 +1536,7 @@ export interface QueueJson {
   readonly startWithin: number;
   /** Present if Synod sends the queue's jobs to a URL. `timeout` is the time in seconds that the URL has to respond. Synod hides secret values, so `headerNames` has only the names of the headers, and `secrets` has only the number of signing secrets. */
   readonly push?: {
-    /** The URL that receives each job in a POST request. */
+    /** The URL that receives each job in a POST request. Its query string is hidden from an API token without `jobs:push`. */
     readonly url: string;
     /** The names of the headers that Synod adds to each request. Synod never shows their values. */
     readonly headerNames: readonly string[];

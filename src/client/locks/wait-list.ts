@@ -1,8 +1,9 @@
 /**
  * Takes a lock, or stands for an election. Both add an entry to a wait list on the server, whose first entry is the
  * holder. A request keeps its idempotency key through an outage, so a retry finds its own entry instead of waiting
- * behind it. The server waits at most 60 s. After that, or if its entry has expired, the client starts again at the end
- * of the wait list. A client whose entry was removed by someone else gives up.
+ * behind it. The server waits at most 60 s, and then keeps the entry for a retry. If the entry has expired, or a server
+ * before 0.5.0 has not kept it, the client starts again at the end of the wait list. A client whose entry was removed
+ * by someone else gives up.
  */
 import { newIdentity } from "../transport/identity.ts";
 import { SynodError } from "../error.ts";
@@ -79,6 +80,13 @@ export async function stand(transport: Transport, name: string, given: StandOpti
   return new Seat(transport, await transport.track(acquire(transport, "election", name, fields, options, headers)));
 }
 
+/** An entry that the server has kept after a wait. */
+interface Kept {
+  readonly idempotencyKey: string;
+  /** The server has renewed the entry at this moment or later. */
+  readonly renewed: Moment;
+}
+
 async function acquire(
   transport: Transport,
   kind: Kind,
@@ -92,19 +100,26 @@ async function acquire(
   const first = performance.now();
   const waitUntil = first + wait * 1000;
   const until = waitUntil + transport.timeoutMs;
-  for (;;) {
-    signal?.throwIfAborted();
-    const seconds = Math.min(longestWait, Math.max(0, Math.ceil((waitUntil - performance.now()) / 1000)));
+  for (let kept: Kept | null = null; ;) {
+    if (kept === null) signal?.throwIfAborted();
+    const left = Math.min(Number.MAX_SAFE_INTEGER, Math.max(0, Math.ceil((waitUntil - performance.now()) / 1000)));
+    // A retry must have the body of the first request, so only the header can shorten the last wait.
+    const seconds: number = kept === null ? Math.min(longestWait, left) : longestWait;
+    const idempotencyKey: string = kept?.idempotencyKey ?? newIdentity();
     const waited = Math.floor((performance.now() - first) / 1000);
     const request = {
       method: "POST",
       path,
       ...jsonBody(
         { ...fields, ttl, wait: seconds },
-        { ...headers, ...(waited > 0 && { "synod-waited": String(waited) }) },
+        {
+          ...headers,
+          ...(waited > 0 && { "synod-waited": String(waited) }),
+          ...(left !== seconds && { "synod-wait-left": String(left) }),
+        },
       ),
       repeatable: "once",
-      idempotencyKey: newIdentity(),
+      idempotencyKey,
       final: ["lock-held", "not-elected"],
       waitMs: seconds * 1000,
     } as const;
@@ -117,15 +132,23 @@ async function acquire(
       const grant = { title, path: `${path}/${token}`, lost: "lock-lost", ttlMs: ttl * 1000, sent } as const;
       return { kind, name, token, hold: new Hold(transport, await refreshed(transport, grant, signal, until)) };
     } catch (error) {
+      if (SynodError.is(error) && error.details["kept"] === true) {
+        const { waitMs } = request;
+        kept = { idempotencyKey, renewed: { steady: began.steady + waitMs, wall: began.wall + waitMs } };
+        continue;
+      }
       const hasEnded = SynodError.is(error, "lock-lost") || SynodError.is(error, "lock-not-found");
       const wasRefused = token === undefined && SynodError.is(error) && error.outcome === "not-applied";
-      const hasNoEntry = hasEnded || wasRefused || SynodError.is(error, "not-synod");
+      const isOver = SynodError.is(error, "lock-held") || SynodError.is(error, "not-elected");
+      // Any other refusal of a retry leaves the kept entry in the wait list.
+      const hasNoEntry = hasEnded || (wasRefused && (kept === null || isOver)) || SynodError.is(error, "not-synod");
       if (signal?.aborted === true || !hasNoEntry) {
         const withdrawal = withdraw(transport, path, token ?? `requests/${request.idempotencyKey}`, fields["owner"]);
         if (awaitsWithdrawal) await withdrawal;
       }
       signal?.throwIfAborted();
-      if (hasEnded && wasRemoved(error, ttl, began)) throw error;
+      if (hasEnded && wasRemoved(error, ttl, kept?.renewed ?? began)) throw error;
+      kept = null;
       const mayGoOn = hasEnded ? performance.now() < until : transport.mayRetry(error) && performance.now() < waitUntil;
       if (!mayGoOn) throw error;
       // Pause before the retry, because the server may refuse at once instead of letting the client wait.

@@ -36,7 +36,7 @@ export async function timesOf(
   const byKey = new Map(entries.map(({ key }, index) => [key, found?.entries[index]]));
   return ({ key, joinedAt, waitedMs = 0 }, isFirst) => {
     const times = byKey.get(key);
-    // Once the history is cleared, the holder counts from its last request, which has waited for at most a minute.
+    // Once the history is cleared, the holder counts from the request that created its entry.
     const since = isFirst ? (times?.firstAt ?? joinedAt) : joinedAt && joinedAt - waitedMs;
     return { ...(since !== undefined && { since }), ...(times && { remaining: times.remainingMs / 1000 }) };
   };

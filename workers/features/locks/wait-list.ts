@@ -94,6 +94,8 @@ export interface Wanted {
   readonly waitList: WaitList;
   readonly value: EntryValue;
   readonly waitMs: number;
+  /** How long the client will still wait, with this request and its retries together. Needs an idempotency key. */
+  readonly leftMs?: number | undefined;
   /** The client's request, for its `Idempotency-Key`. */
   readonly parts: RequestParts;
   readonly headers: Headers;
@@ -109,21 +111,23 @@ export type Acquired =
       /** Removes the entry if the client misses the response. Null if the request did not wait or can be retried. */
       readonly leave: (() => Promise<unknown>) | null;
     }
-  /** The wait is over and the entry was removed. `first` is the first entry of the wait list now, if there is one. */
-  | { readonly type: "taken"; readonly first: WaitListEntry | null };
+  /** The wait is over. The entry was removed, unless it is `kept` for a retry. `first` is the first entry now, if any. */
+  | { readonly type: "taken"; readonly first: WaitListEntry | null; readonly kept?: true };
 
 /**
  * Creates a wait list entry and waits until it is the first.
  *
  * Under an `Idempotency-Key` the request has one entry at a time (SPEC K3). A retry finds the entry and continues to
  * wait, or gets the same fencing token. So if the client disconnects, the entry is kept until its time to live is over.
- * If the entry was removed because the wait was over, the retry creates another one.
+ * If the entry was removed because the wait was over, the retry creates another one. A client that will wait for longer
+ * than this request keeps its entry, and so its place.
  *
  * @throws {Problem} `lock-lost` if the entry ended while it waited, or was removed before a retry came.
  */
 export async function acquire(context: RequestContext, wanted: Wanted): Promise<Acquired> {
-  const until = context.now() + wanted.waitMs;
   const key = ownKey(context, wanted.headers);
+  const leftMs = key === null || wanted.waitMs === 0 ? wanted.waitMs : (wanted.leftMs ?? wanted.waitMs);
+  const until = context.now() + Math.min(wanted.waitMs, leftMs);
   const lease =
     key === null ? leaseOf(wanted.waitList, randomIdentity(context.random)) : await leaseUnder(wanted.waitList, key);
   if (wanted.waitMs === 0) {
@@ -139,7 +143,7 @@ export async function acquire(context: RequestContext, wanted: Wanted): Promise<
     const left = key === null ? null : stepIdentity(identity, "left", token);
     const waiter = new Waiter(context, wanted, { token, lease, until, left });
     try {
-      return await waiter.wait();
+      return await waiter.wait(leftMs > wanted.waitMs);
     } catch (error) {
       if (key === null) void waiter.giveBack();
       if (key === null || !(error instanceof Problem)) throw error;
@@ -275,11 +279,12 @@ class Waiter {
     return waitingTtl(this.#wanted.value) / 3;
   }
 
-  async wait(): Promise<Acquired> {
+  /** @param keeps whether the entry stays in the wait list when the wait is over. */
+  async wait(keeps: boolean): Promise<Acquired> {
     for (let seen = this.#token; ;) {
       const found = await this.#look(seen).catch(ignoreUnavailable);
       if (found?.ahead === null) return this.#confirm();
-      if (this.#context.now() >= this.#until) return this.#giveUp();
+      if (this.#context.now() >= this.#until) return keeps ? this.#keep(seen) : this.#giveUp();
       this.#hasWaited = true;
       const news = found === null ? null : this.#gone(found.ahead, found.revision).catch(ignoreUnavailable);
       seen = found?.revision ?? seen;
@@ -348,9 +353,22 @@ class Waiter {
   async #giveUp(): Promise<Acquired> {
     const { outcome } = await this.#leave();
     if (this.#left !== null && !outcome.existed) throw lostEntry();
-    const seen = { type: "session", atLeast: outcome.revision } as const;
-    const [first = null] = (await entriesOf(this.#context, seen, this.#wanted.waitList, 1)).entries;
-    return { type: "taken", first };
+    return { type: "taken", first: await this.#first(outcome.revision) };
+  }
+
+  /** Renews the entry, so that it lasts until the client's retry. */
+  async #keep(seen: Revision): Promise<Acquired> {
+    try {
+      await this.#write({ guard: null, operation: { type: "renew", lease: this.#lease } }, "renewed");
+    } catch (error) {
+      throw error instanceof Problem && error.code === "lease-not-found" ? lostEntry() : error;
+    }
+    const first = await this.#first(seen);
+    return first?.token === this.#token ? this.#confirm() : { type: "taken", first, kept: true };
+  }
+
+  async #first(atLeast: Revision): Promise<WaitListEntry | null> {
+    return (await entriesOf(this.#context, { type: "session", atLeast }, this.#wanted.waitList, 1)).entries[0] ?? null;
   }
 
   /** True if the entry was removed at the end of an earlier wait. Then its request may create another one. */

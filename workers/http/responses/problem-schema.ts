@@ -77,6 +77,10 @@ export const problemSchema = named(
       "For the error `lock-held`, the name of the current holder. The field is null if the holder gave no name, or if your API token may not read the lock",
       v.optional(v.nullable(v.string())),
     ),
+    kept: about(
+      "With `lock-held` or `not-elected`: true if the client's entry stays in the wait list for a retry, as `Synod-Wait-Left` has asked",
+      v.optional(v.boolean()),
+    ),
     removed: about(
       "For the error `lock-lost`, why a waiting request lost its entry in the wait list. True means that a client deleted the entry. False means that the entry may have expired. The field is present only if the request had an `Idempotency-Key`",
       v.optional(v.boolean()),

@@ -84,6 +84,11 @@ const meanings = {
       "The number of whole seconds that the client has already waited for this lock or election in earlier requests. Synod uses the number only to show in the field `since` when the client began to wait",
     code: null,
   },
+  "Synod-Wait-Left": {
+    about:
+      "The number of whole seconds that the client will still wait for this lock or election, with this request and its retries together. If the number exceeds `wait`, the client keeps its place in the wait list after a 409. The header has no effect without an `Idempotency-Key`",
+    code: "invalid-header",
+  },
   "Synod-Owner": {
     about:
       "The percent-encoded name of a candidate in an election, which other clients see as `owner`. Synod keeps the first 256 characters",

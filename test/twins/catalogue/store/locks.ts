@@ -90,6 +90,17 @@ export const locks: readonly Twin[] = [
     expected: /\[K4\]/,
   },
   {
+    name: "sends-a-long-waiter-to-the-end",
+    area,
+    rule: "K3",
+    wrong: "A client that has waited for more than a minute is overtaken by later ones.",
+    file: "workers/features/locks/wait-list.ts",
+    find: "waiter.wait(leftMs > wanted.waitMs)",
+    replace: "waiter.wait(false)",
+    check: "test/unit/client/with-gateway.test.ts",
+    expected: /\[K3\]/,
+  },
+  {
     name: "uses-a-key-up-by-waiting",
     area,
     rule: "K3",

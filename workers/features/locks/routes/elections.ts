@@ -178,7 +178,15 @@ const campaignRoute = route({
   segments: waitListSegments,
   about: "become the leader, or wait as a candidate until it is your turn",
   permission: needs("path", "locks:write"),
-  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Owner", "Synod-Waited"],
+  headers: [
+    "If-Lock",
+    "If-Election",
+    "If-Attempt",
+    "Idempotency-Key",
+    "Synod-Owner",
+    "Synod-Waited",
+    "Synod-Wait-Left",
+  ],
   body: jsonBody(campaignSchema),
   responses: {
     201: {

@@ -144,7 +144,7 @@ const takeRoute = route({
   segments: waitListSegments,
   about: "take a lock, or wait for it. Waiting clients get the lock in the order of their requests",
   permission: needs("path", "locks:write"),
-  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Waited"],
+  headers: ["If-Lock", "If-Election", "If-Attempt", "Idempotency-Key", "Synod-Waited", "Synod-Wait-Left"],
   body: jsonBody(bodySchema),
   responses: {
     201: {

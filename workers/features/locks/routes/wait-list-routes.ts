@@ -98,17 +98,28 @@ function waitedIn(headers: Headers): number | undefined {
   return /^[1-9]\d{0,7}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
 }
 
+function waitLeftIn(headers: Headers): number | undefined {
+  const seconds = headers.get("synod-wait-left");
+  if (seconds === null) return undefined;
+  if (/^\d+$/.test(seconds)) return Number(seconds) * 1000;
+  throw new Problem("invalid-header", "the header Synod-Wait-Left must be a whole number of seconds");
+}
+
 /** Acquires the lock or the leadership, and builds the response. @throws {Problem} from `taking.taken`. */
 export async function take<Json extends object>({ request, context }: Call, taking: Taking<Json>) {
   const { headers, signal } = request;
   const { waitList, ttl, wait, owner, value } = taking;
   const parts = requestPartsOf("POST", waitList, undefined, taking.body);
   const entry = { ttlMs: ttl * 1000, owner, value, joinedAt: Math.floor(context.clock()), waitedMs: waitedIn(headers) };
-  const acquiring = acquire(context, { waitList, value: entry, waitMs: wait * 1000, parts, headers, signal });
+  const leftMs = waitLeftIn(headers);
+  const acquiring = acquire(context, { waitList, value: entry, waitMs: wait * 1000, leftMs, parts, headers, signal });
   // Keep `acquire` running if the client disconnects, so that it can still remove the client's entry.
   context.afterwards(acquiring.catch(() => undefined));
   const acquired = await acquiring;
-  if (acquired.type === "taken") throw taking.taken(acquired.first, may(context, onName("locks:read", waitList.name)));
+  if (acquired.type === "taken") {
+    const { code, message, options } = taking.taken(acquired.first, may(context, onName("locks:read", waitList.name)));
+    throw new Problem(code, message, acquired.kept ? { ...options, extra: { ...options.extra, kept: true } } : options);
+  }
   const { token, headers: answerHeaders, leave } = acquired;
   const json = { ...nameToJson(waitList), token, ttl, ...taking.json };
   return leave === null

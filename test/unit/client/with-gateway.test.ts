@@ -1,0 +1,139 @@
+/** The library against the gateway's routes and one store, all on the same virtual time. */
+import { afterAll, describe, expect, it, vi } from "vitest";
+import { Synod, type SynodOptions } from "../../../src/client/index.ts";
+import { requestTimer } from "../../../workers/adapters/timers.ts";
+import { digestAtOnce, responseTo } from "../../support/gateway/http.ts";
+import { OneStore } from "../../support/gateway/one-store.ts";
+import { problemOf, useVirtualTime, within } from "./scripted-server.ts";
+
+useVirtualTime();
+afterAll(digestAtOnce());
+
+type Network = (request: Request, send: () => Promise<Response>) => Promise<Response>;
+
+function deployment(): (network?: Network, options?: SynodOptions) => Synod {
+  const store = new OneStore();
+  vi.setSystemTime(store.now);
+  const catchUp = (): void => store.skip(Date.now() - store.now);
+  store.endsLeases = true;
+  store.before = () => (catchUp(), "answered");
+  store.pass = async (ms) => pause(ms).then(catchUp);
+  const context = { ...store.context, now: () => Date.now(), clock: () => Date.now(), after: requestTimer };
+  return (network = async (_, send) => send(), options = {}) => {
+    const fetch = async (url: string, init: RequestInit): Promise<Response> => {
+      const request = new Request(url, init);
+      return network(request, async () => responseTo(context, request));
+    };
+    return new Synod({ fetch }, options);
+  };
+}
+
+const pause = async (ms: number): Promise<void> => new Promise((resolve) => void setTimeout(resolve, ms));
+const isRetry = ({ headers }: Request): boolean => headers.has("synod-waited");
+
+describe("a client that waits for longer than one request", () => {
+  const forever = { wait: Infinity };
+  async function heldLock() {
+    const client = deployment();
+    const holder = await client().lock("a", { ttl: 600 });
+    const waiting = async (): Promise<readonly number[]> =>
+      (await client().lockInfo("a"))?.waiting.map(({ token }) => token) ?? [];
+    return { client, holder, waiting };
+  }
+
+  it.each([
+    ["lock", async (synod: Synod) => synod.lock("a", forever)],
+    ["lock with a wait of 130 s", async (synod: Synod) => synod.lock("a", { wait: 130, ttl: 3 })],
+    ["election", async (synod: Synod) => synod.stand("a", { value: "" })],
+  ])("[K3] keeps its place: %s", async (_, take) => {
+    const client = deployment();
+    const holder = await take(client());
+    const early = take(client());
+    await within(30_000, early);
+    const late = take(client());
+    await within(97_000, late);
+    await holder.release();
+    expect([await within(1000, early), await within(0, late)]).toMatchObject([{ token: holder.token + 1 }, "pending"]);
+  });
+
+  it("[G4] leaves at the end of its wait", async () => {
+    const { client, waiting } = await heldLock();
+    const taking = client().lock("a", { wait: 70 });
+    expect(await within(69_000, taking)).toBe("pending");
+    expect([await within(2000, taking), await waiting()]).toMatchObject([
+      { code: "lock-held", outcome: "not-applied" },
+      [],
+    ]);
+  });
+
+  it.each(["aborted", "refused"])("[G4] leaves if its next request is %s", async (how) => {
+    const [{ client, waiting }, stop] = [await heldLock(), new AbortController()];
+    const taking = client(async (request, send) => {
+      if (!isRetry(request)) return send();
+      if (how === "aborted") stop.abort();
+      return Response.json(problemOf(403, "forbidden"), { status: 403 });
+    }).lock("a", { ...forever, signal: stop.signal });
+    expect([await within(61_000, taking), await waiting()]).toEqual([expect.any(Error), []]);
+  });
+
+  it("[G4] gives up if its entry is removed between two requests", async () => {
+    const { client, holder } = await heldLock();
+    const taking = client(async (request, send) => {
+      if (isRetry(request)) await client().breakLock("a", { token: holder.token + 1 });
+      return send();
+    }).lock("a", forever);
+    expect(await within(61_000, taking)).toMatchObject({ code: "lock-lost" });
+  });
+
+  it("[G4] waits again if its entry expires while the response is on its way", async () => {
+    const { client, holder, waiting } = await heldLock();
+    const slow: Network = async (request, send) => send().finally(async () => isRetry(request) || pause(4900));
+    expect(await within(75_000, client(slow).lock("a", { ...forever, ttl: 1 }))).toBe("pending");
+    expect(await waiting()).toEqual([holder.token + 3]);
+  });
+
+  it("has one entry if its next request reaches a gateway that ignores the header", async () => {
+    const { client, holder, waiting } = await heldLock();
+    const taking = client(async (request, send) => {
+      if (isRetry(request)) request.headers.delete("synod-wait-left");
+      return send();
+    }).lock("a", forever);
+    expect([await within(125_000, taking), await waiting()]).toEqual(["pending", [holder.token + 3]]);
+  });
+});
+
+it("leaves out the undefined members of `meta` and `headers`", async () => {
+  const map = { zone: "a", version: undefined as unknown as string };
+  const names = new Set<string>();
+  const noting: Network = async ({ headers }, send) => (headers.forEach((_, name) => names.add(name)), send());
+  const synod = deployment()(noting, { headers: map });
+  await synod.register("web", { instance: "web-1", address: "127.0.0.1", port: 80, meta: map });
+  const found = await synod.service("web", { meta: map }).instances();
+  expect([found.map(({ meta }) => meta), names.has("zone"), names.has("version")]).toEqual([
+    [{ zone: "a" }],
+    true,
+    false,
+  ]);
+});
+
+it.each([
+  [1, { max: 0 }],
+  [-1, { min: 0 }],
+])("[V6] refuses to add %i to a new counter with %j", async (by, bound) => {
+  const synod = deployment()();
+  expect(await synod.add("n", by, bound)).toBeNull();
+  expect(await synod.get("n")).toBeNull();
+});
+
+it("the result of `once` is deleted after its ttl", async () => {
+  const synod = deployment()();
+  expect(
+    await within(
+      50_000,
+      synod.once("report", { ttl: 60 }, () => 1),
+    ),
+  ).toBe(1);
+  expect(await synod.get("report")).not.toBeNull();
+  await vi.advanceTimersByTimeAsync(70_000);
+  expect(await synod.get("report")).toBeNull();
+});
