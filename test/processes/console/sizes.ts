@@ -19,7 +19,8 @@ it("5: shows the first of 50,000 keys at once, turns pages, and lets the server 
   }
   await show("decisions");
   expect(await processorMs(page, async () => show("keys"))).toBeLessThan(1_000);
-  expect(new Set(requests.map((one) => new URL(one.url()).search))).toEqual(
+  const lists = requests.filter((one) => !one.url().endsWith("/tokens/self"));
+  expect(new Set(lists.map((one) => new URL(one.url()).search))).toEqual(
     new Set(["?separator=%2F&keysOnly=true&limit=200"]),
   );
   expect(await rows.count()).toBe(200);

@@ -87,7 +87,11 @@ describe("a client that waits for longer than one request", () => {
 
   it("[G4] waits again if its entry expires while the response is on its way", async () => {
     const { client, holder, waiting } = await heldLock();
-    const slow: Network = async (request, send) => send().finally(async () => isRetry(request) || pause(4900));
+    const slow: Network = async (request, send) => {
+      const response = await send();
+      if (!isRetry(request)) await pause(4900);
+      return response;
+    };
     expect(await within(75_000, client(slow).lock("a", { ...forever, ttl: 1 }))).toBe("pending");
     expect(await waiting()).toEqual([holder.token + 3]);
   });

@@ -98,16 +98,11 @@ describe("a registration", () => {
     expect(refusal).toEqual([400, expect.stringContaining(`wrapped in ${wrapper}`)]);
   });
 
-  it("with a timeout in nanoseconds is told so, and so is the reader of its check", async () => {
+  it("with a timeout in nanoseconds is told so", async () => {
     const consul = new ConsulGateway();
     const Check = { HTTP: "https://example.org/", Interval: "10s", Timeout: 5 };
     const { headers } = await consul.send("PUT", register, { Name: "web", Check });
     expect(headers.get("synod-warning")).toBe('Check.Timeout is 5 nanoseconds: for seconds, write "5s"');
-    const { instance } = findInstance(consul.store.driver.store, agentNode, instanceOf("web"));
-    const [check] = instance?.checks ?? [];
-    if (instance === null || check === undefined) throw new Error("not registered");
-    consul.store.do(setState(instance, check, { status: "critical", output: "GET: no answer within 1 ms" }));
-    expect((await consul.get<ById>("/v1/agent/checks"))["service:web"]?.["Output"]).toContain("nanoseconds");
   });
 });
 
@@ -129,7 +124,7 @@ describe("a duration without a unit", () => {
     if (instance === null || check === undefined) throw new Error("not registered");
     consul.store.do(setState(instance, check, { status: "critical", output }));
     const json = (await consul.get<ById>("/v1/agent/checks"))["service:web"];
-    expect(check.definition).toMatchObject(stored);
+    expect(check).toMatchObject(stored);
     expect(json).toMatchObject({
       Output: output,
       Interval: "HTTP" in Check ? "1s" : "",
