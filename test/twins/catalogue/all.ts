@@ -11,6 +11,7 @@ import { decisions } from "./paxos/decisions.ts";
 import { etcdWatch } from "./etcd-watch.ts";
 import { etcdBridge } from "./etcd-bridge.ts";
 import { expiry } from "./replica/expiry.ts";
+import { gatewayDecisions } from "./gateway/decisions.ts";
 import { gateway } from "./gateway/gateway.ts";
 import { grace } from "./grace.ts";
 import { checkers } from "./services/checkers.ts";
@@ -90,6 +91,7 @@ export const catalogue: readonly Twin[] = [
   ...watches,
   ...compaction,
   ...gateway,
+  ...gatewayDecisions,
   ...decisions,
   ...clocks,
   ...wire,

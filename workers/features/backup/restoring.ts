@@ -19,6 +19,7 @@ import { read } from "../../replica-client/reads.ts";
 import { changeRecords, putRecord } from "../../replica-client/system.ts";
 import { writeAs } from "../../replica-client/writes.ts";
 import { forceSuccessor } from "../decisions/change.ts";
+import { noteRestart, outlastCaches } from "../decisions/confirming.ts";
 import { decisionPage, loadDecisions } from "../decisions/transfer.ts";
 import { addNamespace, listNamespaces } from "../tokens/namespaces.ts";
 import { tellReplicas } from "../regions/replicas.ts";
@@ -95,6 +96,7 @@ export async function replaceLostAcceptors(
   const set = await forceSuccessor(context, regionsOf(context), closingBatch);
   // Tell the replicas of the new acceptors. Otherwise an idle replica would keep serving local reads of the lost log.
   if (set !== null) await tellReplicas(context, set);
+  if (set !== null) noteRestart(context, set);
   return { closed: set !== null, revision: 1 };
 }
 
@@ -163,6 +165,7 @@ export async function restoreDecisions(context: RequestContext, body: Uint8Array
 
 export async function finishRestore(context: RequestContext, id: string, pages: number): Promise<Revision> {
   if (context.namespace === systemNamespace) return finishInSystem(context, id, pages);
+  await outlastCaches(context);
   // S9: wake the Checkers (the objects that run health checks), so that they poll and find the restored checks.
   await armAllCheckers(context);
   // List the namespace even if this gateway remembers it as listed: the list may have been lost. A failure is ignored.

@@ -3,11 +3,14 @@
  * decision, which may then get another value. So a gateway trusts its cache only for a short time after a majority has
  * confirmed the set, and a recovery waits as long.
  */
-import { isMajority, setDigest } from "../../../src/paxos/membership.ts";
+import { isMajority, setDigest, type AcceptorSet } from "../../../src/paxos/membership.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { pause, type RequestContext } from "../../context.ts";
+import { actingAs } from "../../http/permissions/permit.ts";
+import { system } from "../../http/permissions/principal.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
+import { read } from "../../replica-client/reads.ts";
 import { askIdentity, doubtSet, followSet, knownSet } from "./acceptors.ts";
 import { decisionDeadline } from "./decide.ts";
 
@@ -46,20 +49,20 @@ async function confirm(context: RequestContext, set: KnownSet): Promise<boolean>
   return promise;
 }
 
-/** When this gateway first saw that a set waits for its restore. The lost set has confirmed nothing since. */
-const closedAt = new WeakMap<KnownSet, number>();
+/** When this gateway has finished the restart that began a set. The lost set has confirmed nothing since. */
+const restartedAt = new WeakMap<KnownSet, number>();
 
-/** Call this for a namespace that waits for a restore. @returns when no gateway trusts the lost set any more. */
-export async function noteClosed(context: RequestContext): Promise<number> {
-  doubtSet(context);
-  const set = await knownSet(context, "lookup", decisionDeadline(context));
-  const since = (set && closedAt.get(set)) ?? context.now();
-  if (set !== null) closedAt.set(set, since);
-  return since + limits.decisions.confirmedMs;
+export function noteRestart(context: RequestContext, set: AcceptorSet): void {
+  restartedAt.set(followSet(context, set), context.now());
 }
 
-/** Waits until a namespace that was restarted may be opened again. */
+/** If the namespace was restarted and waits for its restore, waits until no gateway trusts the lost set any more. */
 export async function outlastCaches(context: RequestContext): Promise<void> {
-  const leftMs = (await noteClosed(context)) - context.now();
-  if (leftMs > 0) await pause(context, leftMs);
+  const { result } = await read(actingAs(context, system), { type: "linearizable" }, { type: "position" }, "position");
+  if (!result.isClosed) return;
+  // The restart that this gateway remembers may be an earlier one.
+  doubtSet(context);
+  const set = await knownSet(context, "lookup", decisionDeadline(context));
+  const since = (set && restartedAt.get(set)) ?? context.now();
+  await pause(context, Math.max(0, since + limits.decisions.confirmedMs - context.now()));
 }

@@ -136,8 +136,8 @@ async function resultsOf(
 ): Promise<void> {
   let wake = (): void => undefined;
   for (const entry of entries) entry.wakes.push(() => wake());
-  // A group has the deadline of its latest proposal.
-  const endsAt = until + limits.gateway.coalescingWaitMs;
+  // A group has the deadline of its latest proposal, which may have joined a moment after these entries.
+  const endsAt = Math.min(until, Math.max(...entries.map((entry) => entry.until))) + limits.gateway.coalescingWaitMs;
   while (entries.some(({ result }) => result === null)) {
     const now = context.now();
     const dueAt = lane.dueAt(now, entries);

@@ -13,6 +13,8 @@ import { objectName, type ObjectAddress, type Port } from "../../../../../worker
 import { configOf, replicaIdentityOf, type Config, type LocationHint } from "../../../../../workers/config.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
 import { AcceptorExecutor } from "../../../../../workers/objects/acceptor-executor.ts";
+import { BacklogWorker } from "../../../../../workers/objects/backlog-worker.ts";
+import { HeldInquiries } from "../../../../../workers/objects/held-inquiries.ts";
 import { CheckerExecutor } from "../../../../../workers/objects/checker-executor.ts";
 import { ReplicaExecutor } from "../../../../../workers/objects/replica-executor.ts";
 import { Memory } from "../../../../../workers/replica-client/memory.ts";
@@ -35,7 +37,7 @@ export const five = [...first, "eeur", "apac"];
 export const elsewhere = ["eeur", "apac", "oc"];
 
 export interface Call {
-  /** `gateway`, `replica` or `checker`. */
+  /** `gateway`, `acceptor`, `replica` or `checker`. */
   readonly by: string;
   readonly from: string;
   readonly port: Port;
@@ -56,11 +58,17 @@ export const isOfType = ({ message }: Call, type: string): boolean => message.in
 const configFor = (regions: string, home: string): Config =>
   configOf({ SYNOD_REGIONS: regions, SYNOD_CLUSTER: "c", SYNOD_HOME: home, SYNOD_CHECK_ADDRESSES: "true" });
 
+interface AcceptorParts {
+  readonly executor: AcceptorExecutor;
+  readonly inquiries: HeldInquiries;
+  readonly backlog: BacklogWorker;
+}
+
 /** One object. Its `instance` ends with a restart, and with it all its timers and calls. */
 interface Held {
   readonly region: string;
   readonly sql: NodeSql;
-  instance: AcceptorExecutor | ReplicaExecutor | CheckerExecutor | null;
+  instance: AcceptorParts | ReplicaExecutor | CheckerExecutor | null;
   alarm: { readonly at: number; readonly cancel: () => void } | null;
 }
 
@@ -151,6 +159,11 @@ export class Deployment {
     return this.#replica({ namespace: "n", region }).begin({ namespace: "n", region });
   }
 
+  /** The database of a region's first acceptor. */
+  acceptorSql(region: string): NodeSql {
+    return this.#held("acceptor", { namespace: "n", region }).sql;
+  }
+
   /** The objects of a region that have an alarm. */
   alarmsIn(region: string): readonly string[] {
     return [...this.#objects].filter(([, held]) => held.region === region && held.alarm !== null).map(([name]) => name);
@@ -201,10 +214,16 @@ export class Deployment {
       case "acceptor": {
         const decoded = decodeAcceptorRequest(message);
         if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
-        return reply(encodeAcceptorReply(this.#acceptor(to).receive(decoded.body), this.now));
+        const [{ executor, inquiries, backlog }, request] = [this.#acceptor(to), decoded.body];
+        const handle = (): void => {
+          reply(encodeAcceptorReply(executor.receive(request), this.now));
+          inquiries.releaseAfter(request);
+          backlog.resumeAfter(request);
+        };
+        return inquiries.mayHold(request) ? inquiries.hold(request.body.subject, request.holdMs, handle) : handle();
       }
       case "acceptor-status":
-        return reply(JSON.stringify(acceptorStatusOf(this.#acceptor(to).storage, to.region, dataCentre)));
+        return reply(JSON.stringify(acceptorStatusOf(this.#acceptor(to).executor.storage, to.region, dataCentre)));
       case "client":
         return this.#replica(to).client(to, message, (text) => reply(text()));
       case "peer":
@@ -246,15 +265,24 @@ export class Deployment {
     return { sql: held.sql, now: () => this.now, isHere: () => true, transaction, after, setAlarm };
   }
 
-  #acceptor(address: ObjectAddress): AcceptorExecutor {
+  #acceptor(address: ObjectAddress): AcceptorParts {
     const held = this.#held("acceptor", address);
-    if (held.instance instanceof AcceptorExecutor) return held.instance;
+    if (held.instance !== null && "backlog" in held.instance) return held.instance;
     const platform = this.#platform(
       held,
-      () => true,
-      () => undefined,
+      () => held.instance === parts,
+      () => void this.#acceptor(address).backlog.alarm(),
     );
-    return (held.instance = new AcceptorExecutor({ ...platform, random: this.#random, object: objectName(address) }));
+    const executor = new AcceptorExecutor({ ...platform, random: this.#random, object: objectName(address) });
+    let context: RequestContext | undefined;
+    const contextOf = (): RequestContext =>
+      (context ??= inNamespace(this.#context("acceptor", address.region, platform.after), address.namespace));
+    const parts: AcceptorParts = {
+      executor,
+      inquiries: new HeldInquiries(executor, platform.after),
+      backlog: new BacklogWorker({ ...platform, contextOf }, executor),
+    };
+    return (held.instance = parts);
   }
 
   #replica(address: ObjectAddress): ReplicaExecutor {

@@ -1,0 +1,110 @@
+/** A region gets the decisions that it has missed (SPEC P10). Times are virtual. */
+import { expect, it } from "vitest";
+import { first, five, initialized, isOfType, type Deployment, type Gateway } from "../regions/deployment.ts";
+import { decideEach, idsOf, votesIn, warmed } from "./observing.ts";
+
+const isWarnedOf = async (gateway: Gateway, region: string): Promise<boolean> =>
+  (await gateway.must("GET /attention")).text.includes(`${region} has missed decisions`);
+
+async function expectSilence(deployment: Deployment): Promise<void> {
+  const calls = await deployment.callsOf(async () => deployment.pass(1_800_000));
+  expect(calls.filter(({ by }) => by === "acceptor")).toEqual([]);
+  expect(first.flatMap((region) => deployment.alarmsIn(region))).toEqual([]);
+}
+
+/** weur is down, and has missed these decisions. */
+async function missing(ids: readonly string[], reports: "lost" | 0 = 0) {
+  const { deployment, gateway } = await warmed();
+  deployment.down.add("weur");
+  deployment.fate = (call) => (isOfType(call, "missed") ? reports : 0);
+  await decideEach(gateway, ids);
+  await deployment.pass(500);
+  deployment.fate = () => 0;
+  return { deployment, gateway };
+}
+
+it("[P10] a region catches up without a request, and /attention warns until then", async () => {
+  const ids = idsOf(300);
+  const { deployment, gateway } = await missing(ids);
+  expect(await isWarnedOf(gateway, "weur")).toBe(true);
+  await deployment.pass(100_000);
+  for (const region of first) deployment.restart(region);
+  deployment.down.clear();
+  await deployment.pass(35_000);
+  expect(await votesIn(deployment, "weur")).toEqual(ids);
+  expect(await isWarnedOf(gateway, "weur")).toBe(false);
+  await expectSilence(deployment);
+});
+
+it("[P10] a losing vote is replaced", async () => {
+  const { deployment, gateway } = await warmed();
+  deployment.fate = (call) => (isOfType(call, "accept") && call.to.region !== "weur" ? "lost" : 0);
+  expect((await deployment.gateway("weur").send("PUT /decisions/d", "loser")).status).toBe(503);
+  deployment.fate = ({ to }) => (to.region === "weur" ? "lost" : 0);
+  await gateway.must("PUT /decisions/d", "winner");
+  deployment.fate = () => 0;
+  await deployment.pass(5_000);
+  expect(await votesIn(deployment, "weur")).toEqual(["winner"]);
+});
+
+it("[P10] a decision that every region has got sets no alarm", async () => {
+  const { deployment, gateway } = await warmed();
+  await decideEach(gateway, idsOf(3));
+  await expectSilence(deployment);
+});
+
+it("[P10] the tries end while a region stays down, and the next write resumes them", async () => {
+  const { deployment, gateway } = await missing(["a"]);
+  await deployment.gateway("enam").must("PUT /decisions/b", "b");
+  await deployment.pass(1_000_000);
+  await expectSilence(deployment);
+  deployment.down.clear();
+  await gateway.must("PUT /kv/a", "2");
+  await deployment.pass(5_000);
+  expect(await votesIn(deployment, "weur")).toEqual(["a", "b"]);
+});
+
+it("[P10] a region that stays down does not hold up another", async () => {
+  const { deployment, gateway } = await initialized({ regions: five.join() });
+  deployment.down.add("weur").add("apac");
+  await decideEach(gateway, ["a"]);
+  await deployment.pass(5_000);
+  deployment.down.delete("weur");
+  await deployment.pass(35_000);
+  expect(await votesIn(deployment, "weur")).toEqual(["a"]);
+  expect([await isWarnedOf(gateway, "weur"), await isWarnedOf(gateway, "apac")]).toEqual([false, true]);
+});
+
+it("[P10] a list finds what no gateway has reported", async () => {
+  const { deployment, gateway } = await missing(["a"], "lost");
+  deployment.down.clear();
+  await deployment.pass(60_000);
+  expect(await votesIn(deployment, "weur")).toEqual([]);
+  await gateway.must("GET /decisions");
+  await deployment.pass(5_000);
+  expect(await votesIn(deployment, "weur")).toEqual(["a"]);
+});
+
+it("[P10] the first use after an upgrade compares all decisions", async () => {
+  const ids = idsOf(600);
+  const { deployment, gateway } = await missing(ids, "lost");
+  deployment.down.clear();
+  for (const region of first) {
+    for (const table of ["backlogs", "missed_decisions"]) deployment.acceptorSql(region).all(`DROP TABLE ${table}`);
+    deployment.restart(region);
+  }
+  await gateway.must("GET /kv/a");
+  await deployment.pass(60_000);
+  expect(await votesIn(deployment, "weur")).toEqual(ids);
+  await expectSilence(deployment);
+});
+
+it("[P10] the report on a region that has lost its storage is dropped, and its replacement has the decision", async () => {
+  const { deployment, gateway } = await missing(["a"]);
+  deployment.wipe("weur");
+  deployment.down.clear();
+  await deployment.pass(10_000);
+  expect(await isWarnedOf(gateway, "weur")).toBe(false);
+  await gateway.change(first);
+  expect(await votesIn(deployment, "weur")).toEqual(["a"]);
+});

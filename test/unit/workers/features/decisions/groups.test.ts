@@ -1,0 +1,142 @@
+/** Proposals that share calls, and rivals for one decision. Times are virtual. */
+import { describe, expect, it } from "vitest";
+import { limits } from "../../../../../src/support/limits.ts";
+import { first, Gateway, isOfType, tripMs } from "../regions/deployment.ts";
+import { decideEach, hanging, idsOf, post, warmed, warmGateway } from "./observing.ts";
+
+describe("[P6] a group", () => {
+  it("takes one call for each phase and acceptor", async () => {
+    const { deployment, gateway } = await warmed();
+    expect(await deployment.callsOf(async () => decideEach(gateway, idsOf(100)))).toHaveLength(6);
+  });
+
+  it("forms from concurrent requests, and does not delay a lone one", async () => {
+    const { deployment, gateway } = await warmed();
+    expect((await gateway.must("PUT /decisions/lone", "v")).tookMs).toBe(2 * tripMs);
+    const ids = idsOf(300);
+    const all = Promise.all(ids.map(async (id) => gateway.start(`PUT /decisions/${id}`, id)));
+    const calls = await deployment.callsOf(async () => deployment.until(all));
+    expect((await all).map(({ json }) => [json["value"], json["yours"]])).toEqual(ids.map((id) => [id, true]));
+    expect(calls).toHaveLength(4 * 6);
+  });
+
+  it("gives each proposal its own result", async () => {
+    const { deployment, gateway } = await warmed();
+    await post(deployment.gateway("weur"), [{ id: "old", value: "first", idempotencyKey: "k" }]);
+    const results = await post(gateway, [
+      { id: "new", value: "/w==", encoding: "base64" },
+      { id: "new", value: "/w==", encoding: "base64" },
+      { id: "old", value: "second" },
+      { id: "old", value: "first", idempotencyKey: "k" },
+      { id: "old", value: "other", idempotencyKey: "k" },
+      { id: "", value: "v" },
+      { id: "large", value: "x".repeat(limits.requests.decisionValueBytes + 1) },
+    ]);
+    expect(results).toMatchObject([
+      { status: 201, yours: true, value: "/w==", encoding: "base64" },
+      { status: 200, yours: false },
+      { status: 200, yours: false, value: "first" },
+      { status: 201, yours: true },
+      { problem: { code: "idempotency-key-reused" } },
+      { problem: { code: "invalid-name" } },
+      { problem: { code: "body-too-large" } },
+    ]);
+  });
+
+  it("[U1] gives each proposal its own outcome", async () => {
+    const { deployment, gateway } = await warmed();
+    await deployment.gateway("weur").must("PUT /decisions/old", "first");
+    deployment.fate = (call) => (isOfType(call, "accept") && call.to.region !== "wnam" ? "lost" : 0);
+    const results = await post(gateway, [
+      { id: "d", value: "sent" },
+      { id: "d", value: "never sent" },
+      { id: "old", value: "second" },
+    ]);
+    expect(results.map(({ problem, value }) => problem?.outcome ?? value)).toEqual(["unknown", "not-applied", "first"]);
+  });
+
+  it("learns the largest values in several replies, and bounds the response", async () => {
+    const { deployment, gateway } = await warmed();
+    const [ids, value] = [idsOf(40), "x".repeat(limits.requests.decisionValueBytes)];
+    await post(
+      gateway,
+      ids.map((id) => ({ id, value })),
+    );
+    const results = await post(
+      deployment.gateway("enam"),
+      ids.map((id) => ({ id, value: "late" })),
+    );
+    expect(results.map((one) => one.problem?.code ?? one.value === value)).toEqual(
+      ids.map((_, at) => at < 32 || "too-large"),
+    );
+  });
+
+  it("is sent by another request if the first in the queue is cancelled", async () => {
+    const { deployment, gateway } = await warmed();
+    // The runtime ends the calls and timers of a cancelled request.
+    const call = async (): Promise<never> => new Promise(() => undefined);
+    const cancelled = new Gateway(deployment, {
+      ...gateway.context,
+      transport: { call },
+      after: () => () => undefined,
+    });
+    void cancelled.start("PUT /decisions/running", "lost");
+    void cancelled.start("PUT /decisions/queued", "v");
+    await deployment.pass(1);
+    expect((await gateway.must("PUT /decisions/d", "v")).tookMs).toBeLessThan(500);
+    await deployment.pass(1_000);
+    expect((await gateway.must("PUT /decisions/running", "own")).json["value"]).toBe("own");
+  });
+
+  it("costs one call for each phase in a region that is down", async () => {
+    const { deployment, gateway } = await warmed();
+    deployment.down.add("weur");
+    await decideEach(gateway, idsOf(2, "before"));
+    const calls = await deployment.callsOf(async () => decideEach(gateway, idsOf(100)));
+    expect(calls.filter(({ to }) => to.region === "weur")).toHaveLength(2);
+  });
+});
+
+describe("rivals", () => {
+  it("[P6] at one gateway share one attempt", async () => {
+    const { deployment, gateway } = await warmed();
+    const all = Promise.all(idsOf(100).map(async (value) => gateway.start("PUT /decisions/d", value)));
+    expect(await deployment.callsOf(async () => deployment.until(all))).toHaveLength(6);
+    expect((await all).filter(({ status }) => status === 201)).toHaveLength(1);
+  });
+
+  it("[P7] need one phase for a decision that has its value", async () => {
+    const { deployment, gateway } = await warmed();
+    await gateway.must("PUT /decisions/d", "first");
+    // Some of these ballots are above the promise, and some below.
+    for (let count = 0; count < 10; count += 1) {
+      const late = await warmGateway(deployment, "enam");
+      const calls = await deployment.callsOf(async () => {
+        expect((await late.must("PUT /decisions/d", "late")).json["value"]).toBe("first");
+        await deployment.pass(5_000);
+      });
+      expect(calls).toHaveLength(3);
+    }
+  });
+
+  it.each([
+    { rivals: 2, hangs: true, mostMs: 500 },
+    { rivals: 100, hangs: false, mostMs: 1_000 },
+    { rivals: 100, hangs: true, mostMs: 1_500 },
+  ])("[P8] in $rivals isolates end within $mostMs ms (a region hangs: $hangs)", async ({ rivals, hangs, mostMs }) => {
+    const { deployment } = await warmed();
+    const gateways: Gateway[] = [];
+    for (let at = 0; at < rivals; at += 1) gateways.push(await warmGateway(deployment, first[at % 3] ?? ""));
+    if (hangs) deployment.fate = hanging("weur");
+    for (const gapMs of [0, 1, 5, 20]) {
+      const racing = gateways.map(async (gateway, at) => {
+        await deployment.sleep(at * gapMs);
+        return gateway.start(`PUT /decisions/race${gapMs}`, `v${at}`);
+      });
+      const results = await deployment.until(Promise.all(racing));
+      expect(new Set(results.map(({ json }) => json["value"])).size).toBe(1);
+      expect(results.filter(({ status }) => status === 201)).toHaveLength(1);
+      expect(Math.max(...results.map(({ tookMs }) => tookMs))).toBeLessThan(mostMs);
+    }
+  });
+});

@@ -1,0 +1,161 @@
+/** Lists of decisions, waiting reads, and the gateways' caches. Times are virtual. */
+import { describe, expect, it } from "vitest";
+import { utf8 } from "../../../../../src/support/bytes.ts";
+import { limits } from "../../../../../src/support/limits.ts";
+import { lookUp } from "../../../../../workers/features/decisions/decisions.ts";
+import { Deployment, first, isOfType, tripMs, type Gateway } from "../regions/deployment.ts";
+import { decideEach, hanging, idsOf, warmed, warmGateway, type Item } from "./observing.ts";
+
+async function pagesOf(gateway: Gateway, prefix: string, limit: number): Promise<readonly (readonly unknown[])[]> {
+  const [query, pages] = [new URLSearchParams({ prefix, limit: String(limit) }), new Array<unknown[]>()];
+  for (;;) {
+    const { json } = await gateway.must(`GET /decisions?${query.toString()}`);
+    const { decisions, cursor } = json as { decisions: Item[]; cursor: string | null };
+    pages.push(decisions.map(({ id }) => id));
+    if (cursor === null) return pages;
+    query.set("cursor", cursor);
+  }
+}
+
+describe("[P12] a list", () => {
+  it("has exactly the ids with the prefix, also the prefix itself", async () => {
+    const { gateway } = await warmed();
+    const ids = [
+      "a",
+      `a${"\u{10FFFF}".repeat(63)}`,
+      "b",
+      "b/1",
+      "b/2",
+      "b😀",
+      "c",
+      "x".repeat(256),
+      "\ud7ff",
+      "\ue000",
+      "😀",
+    ];
+    await decideEach(gateway, ids);
+    for (const prefix of ["", "b/", "bb", "\0", "\u0001", ...ids])
+      expect((await pagesOf(gateway, prefix, 3)).flat()).toEqual(ids.filter((id) => id.startsWith(prefix)));
+    expect(await pagesOf(gateway, "b", 2)).toEqual([
+      ["b", "b/1"],
+      ["b/2", "b😀"],
+    ]);
+  });
+
+  it("has the decisions that the answering majority does not prove", async () => {
+    const { deployment, gateway } = await warmed();
+    deployment.fate = (call) => (call.to.region === "enam" || isOfType(call, "missed") ? "lost" : 0);
+    await decideEach(gateway, idsOf(200));
+    deployment.fate = hanging("weur");
+    expect((await pagesOf(gateway, "", 1000)).flat()).toEqual(idsOf(200));
+  });
+
+  it("of an unused namespace is empty, and refuses the cursor of another list", async () => {
+    const gateway = new Deployment().gateway("wnam");
+    expect(await pagesOf(gateway, "", 1)).toEqual([[]]);
+    await decideEach(gateway, ["a", "b"]);
+    const cursor = String((await gateway.must("GET /decisions?limit=1")).json["cursor"]);
+    expect((await gateway.send(`GET /decisions?prefix=b&cursor=${cursor}`)).json["code"]).toBe("invalid-cursor");
+  });
+});
+
+describe("[P9] waiting reads", () => {
+  it.each([false, true])("share their calls, and end with the votes (a region hangs: %s)", async (hangs) => {
+    const { deployment, gateway } = await warmed();
+    const proposer = await warmGateway(deployment, "enam");
+    if (hangs) deployment.fate = hanging("weur");
+    const ended: unknown[] = [];
+    const calls = await deployment.callsOf(async () => {
+      for (let count = 0; count < 20; count += 1)
+        void lookUp(gateway.context, "d", { until: deployment.now + 60_000 }).then((found) =>
+          ended.push(found?.decided.proposal.value),
+        );
+      await deployment.pass(30_000);
+    });
+    expect([calls.length, ended]).toEqual([6, []]);
+    await proposer.must("PUT /decisions/d", "v");
+    await deployment.pass(tripMs);
+    expect(ended).toEqual(Array.from({ length: 20 }, () => utf8("v")));
+  });
+
+  it("each keep their own time", async () => {
+    const { deployment, gateway } = await warmed();
+    const waits = [3, 1, 7].map(async (seconds) => gateway.start(`GET /decisions/d?wait=${seconds}`));
+    const results = await deployment.until(Promise.all(waits));
+    expect(results.map(({ status, tookMs }) => [status, Math.floor(tookMs / 1000)])).toEqual([
+      [404, 3],
+      [404, 1],
+      [404, 7],
+    ]);
+  });
+
+  it("do not report 404 without a majority", async () => {
+    const { deployment, gateway } = await warmed();
+    deployment.down.add("enam").add("weur");
+    expect((await gateway.send("GET /decisions/d?wait=2")).json["code"]).toBe("no-quorum");
+  });
+
+  it("outlast the initialization and a change of the acceptors", async () => {
+    const deployment = new Deployment();
+    const [gateway, ended] = [deployment.gateway("wnam"), new Array<unknown>()];
+    void lookUp(deployment.gateway("weur").context, "d", { until: deployment.now + 60_000 }).then((found) =>
+      ended.push(found?.decided.proposal.value),
+    );
+    await deployment.pass(2_000);
+    await gateway.must("PUT /kv/a", "1");
+    await deployment.pass(2_000);
+    await gateway.change(first);
+    await gateway.must("PUT /decisions/d", "v");
+    await deployment.pass(2_000);
+    expect(ended).toEqual([utf8("v")]);
+  });
+});
+
+describe("[P11] a cached decision", () => {
+  it("needs no call at first, and later a confirmation that writes nothing", async () => {
+    const { deployment, gateway } = await warmed();
+    const again = async () => deployment.callsOf(async () => gateway.must("PUT /decisions/d", "v"));
+    await again();
+    expect(await again()).toEqual([]);
+    await deployment.pass(limits.decisions.confirmedMs);
+    expect((await again()).map((call) => isOfType(call, "identify"))).toEqual([true, true, true]);
+    expect(await again()).toEqual([]);
+  });
+
+  it("is returned by a gateway that is cut off", async () => {
+    const { deployment, gateway } = await warmed();
+    await gateway.must("PUT /decisions/d", "v");
+    await deployment.pass(60_000);
+    deployment.fate = () => 60_000;
+    expect((await gateway.must("GET /decisions/d")).json["value"]).toBe("v");
+  });
+
+  it.each(["GET", "PUT"])("is not returned to a %s after a recovery has lost it", async (method) => {
+    const { deployment, gateway } = await warmed();
+    deployment.fate = ({ to }) => (to.region === "weur" ? "lost" : 0);
+    await gateway.must("PUT /decisions/d", "lost");
+    await deployment.pass(tripMs);
+    for (const region of ["wnam", "enam"]) deployment.wipe(region);
+    deployment.fate = () => 0;
+    const operator = deployment.gateway("weur");
+    await operator.must("POST /restore/acceptors");
+    // As if the lost set had been confirmed just before its restart.
+    const known = gateway.context.memory.sets.get("c/n");
+    for (const region of first) known?.confirmedAt.set(region, deployment.now - tripMs);
+    await operator.must("PUT /restore/staged/r", { revision: 2, logTime: 0, replace: true });
+    await operator.must("POST /restore/staged/r/finish", { pages: 0 });
+    expect((await operator.must("PUT /decisions/d", "new")).status).toBe(201);
+    expect((await gateway.must(`${method} /decisions/d`, method === "PUT" ? "v" : undefined)).json["value"]).toBe(
+      "new",
+    );
+  });
+
+  it("is forgotten after all regions have lost their storage", async () => {
+    const { deployment, gateway } = await warmed();
+    await gateway.must("PUT /decisions/d", "lost");
+    for (const region of first) deployment.wipe(region);
+    await deployment.pass(limits.decisions.confirmedMs);
+    expect((await gateway.send("GET /decisions/d")).status).toBe(404);
+    expect((await gateway.must("PUT /decisions/d", "new")).status).toBe(201);
+  });
+});
