@@ -93,7 +93,7 @@ async function useApp(url: string, lastTicket: number) {
 
 async function driveApp(project: string): Promise<void> {
   const jobs = join(project, "src/jobs.ts");
-  writeFileSync(jobs, readFileSync(jobs, "utf8").replace("every: 60", "every: 3"));
+  writeFileSync(jobs, readFileSync(jobs, "utf8").replace('cron: "0 9 * * *"', "every: 3"));
   const before = await whileServing(project, env, async (url) => {
     const made = await useApp(url, 0);
     await checkConsole(url);

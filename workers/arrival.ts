@@ -144,7 +144,12 @@ function contextAt(
       call(port, address, payload, timeoutMs) {
         calls += 1;
         const message = hops > 0 && port === "client" ? withHops(payload, hops) : payload;
-        return transportOf(env, after).call(port, address, message, timeoutMs);
+        return transportOf(env, after).call(
+          port,
+          address,
+          port === "replica-plans" ? String(hops) : message,
+          timeoutMs,
+        );
       },
     },
     callsLeft: () => config.subrequests - calls,

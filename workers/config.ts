@@ -136,10 +136,13 @@ function wholeIn(
   return value;
 }
 
-/** The compatibility flags that Synod needs, each with what goes wrong without it. */
+/**
+ * The compatibility flags that Synod needs, each with what goes wrong without it. `global_fetch_strictly_public` changes
+ * an app's own requests, so only a push or a health check that fails without it asks for it.
+ */
 const neededFlags = {
   enable_request_signal: "a client that hangs up keeps its place in the wait list of a lock",
-  global_fetch_strictly_public: "pushes and health checks cannot reach Workers of the same zone",
+  durable_object_io_tasks_prevent_eviction: "Cloudflare may stop a replica while a job's handler is running",
 } as const;
 
 /** Whether the Worker has a compatibility flag. Undefined outside of Cloudflare's runtime. */

@@ -95,7 +95,7 @@ function objectsOf(given: Given, exports: unknown): Objects & Pick<Bindings, "SY
 
 const withoutExports =
   "Synod finds its classes in ctx.exports, which is missing. Pass the ctx of your handler (in Hono: c.executionCtx), " +
-  'and set this in wrangler.jsonc: "compatibility_date": "2026-11-01"';
+  'and add "enable_ctx_exports" to the compatibility_flags in wrangler.jsonc if the compatibility_date is before 2025-11-17';
 
 function adviceFor(missing: readonly string[], exported: Readonly<Record<string, unknown>>): string {
   const unexported = missing.filter((name) => exported[name] === undefined);

@@ -23,7 +23,13 @@ interface SynodAccess {
   readonly token?: string | undefined;
 }
 
-export interface JobsOptions<Env> {
+/** Synod validates these when it reads them (`features/jobs/routes/plans/declared.ts`). */
+interface DeclaredPlans {
+  readonly workflows?: object | undefined;
+  readonly schedules?: object | undefined;
+}
+
+export interface JobsOptions<Env> extends DeclaredPlans {
   readonly namespaces?: readonly string[];
   readonly synod?: (env: Env, ctx: ExecutionContext) => SynodAccess;
   readonly onFailure?: ((failure: JobFailure, env: Env) => unknown) | undefined;
@@ -39,6 +45,7 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
   namespaces: readonly string[] = ["default"],
   synod: NonNullable<JobsOptions<Env>["synod"]>,
   onFailure?: JobsOptions<Env>["onFailure"],
+  { workflows, schedules }: DeclaredPlans = {},
 ): JobsClass<Env, Handlers> {
   checkHandlers("jobs", handlers);
   if (!isNamespaceList(namespaces))
@@ -46,15 +53,17 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
   const queues = Object.fromEntries(
     Object.entries(handlers).map(([queue, one]) => [queue, settingsIn<Env>(queue, one)]),
   );
+  const declared = { queues, workflows: asJson(workflows), schedules: asJson(schedules) };
   const serves = (namespace: string): boolean => namespaces.some((one) => coversNamespace(one, namespace));
 
   return class Jobs extends WorkerEntrypoint<Env> {
     static readonly handlers = handlers;
 
-    /** The declared queues. This is HTTP, because only `fetch` can choose a version during a gradual deployment. */
+    /** The declarations. This is HTTP, because only `fetch` can choose a version during a gradual deployment. */
     override fetch(request: Request): Response {
       const namespace = new URL(request.url).searchParams.get("namespace") ?? "";
-      return Response.json({ queues: serves(namespace) ? queues : {} });
+      // With `cache.enabled`, Cloudflare also caches responses between the entrypoints of a Worker.
+      return Response.json(serves(namespace) ? declared : { queues: {} }, { headers: { "cache-control": "no-store" } });
     }
 
     async run({ namespace, body, hops, cf }: HandlerCall, stopped: () => Promise<void>): Promise<HandlerReply> {
@@ -95,6 +104,19 @@ async function replyOf(response: Response): Promise<HandlerReply> {
   const { message, stack } = failureIn(text);
   return { status, text: message, stack };
 }
+
+/** Replaces a plan that JSON cannot express by null, so that only this plan is refused. */
+const asJson = (plans: object | undefined): object =>
+  Object.fromEntries(
+    Object.entries(plans ?? {}).map(([name, plan]): [string, unknown] => {
+      try {
+        JSON.stringify(plan);
+        return [name, plan];
+      } catch {
+        return [name, null];
+      }
+    }),
+  );
 
 const isNamespaceList = (value: unknown): boolean =>
   Array.isArray(value) &&

@@ -94,7 +94,7 @@ export function local(
 /** Makes the entrypoint that runs these handlers. The main module must export it as `Jobs`. */
 export function jobs<Env, Handlers extends JobHandlers<Env>>(
   handlers: Handlers & JobHandlers<Env>,
-  { namespaces, synod, onFailure }: JobsOptions<Env> = {},
+  { namespaces, synod, onFailure, ...plans }: JobsOptions<Env> = {},
 ): JobsClass<Env, Handlers> {
   if (synod === undefined) noteHandlers();
   return entrypointFor<Env, Handlers>(
@@ -102,5 +102,6 @@ export function jobs<Env, Handlers extends JobHandlers<Env>>(
     namespaces,
     synod ?? ((env, ctx) => ({ binding: local(env as Given, ctx) })),
     onFailure,
+    plans,
   );
 }

@@ -66,11 +66,11 @@ const tsconfig = {
 
 export function templates(): Templates {
   const shared = {
-    ...read("worker", "wrangler.jsonc", "vitest.config.ts"),
+    ...read("worker", "vitest.config.ts"),
     "tsconfig.json": asJson(tsconfig),
     ".gitignore": "node_modules/\n.wrangler/\n.dev.vars*\n.env*\n/token\n",
   };
-  const common = ["README.md", "src/index.ts", "src/env.d.ts"];
+  const common = ["README.md", "wrangler.jsonc", "src/index.ts", "src/env.d.ts"];
   return {
     app: {
       ...shared,

@@ -5,7 +5,7 @@
  *   export { default } from "synod/worker";
  */
 import type { DurableObject, WorkerEntrypoint } from "cloudflare:workers";
-import type { Binding, HasHandlers, JobFailure, JobHandlers } from "../../src/client/index.ts";
+import type { Binding, HasHandlers, JobFailure, JobHandlers, ScheduleClient, Step } from "../../src/client/index.ts";
 
 /**
  * The variables and bindings that Synod reads from the Worker's `env`. The manual's page on settings lists further
@@ -141,6 +141,35 @@ export interface JobsOptions<Env> {
   readonly onFailure?: ((failure: JobFailure, env: Env) => unknown) | undefined;
 }
 
+/** A workflow in the option `workflows` of `jobs`. */
+export interface DeclaredWorkflow<Queue extends string = string> {
+  /** The steps by name, as for `workflow.put`. The `queue` of a step must have a handler. */
+  readonly steps: Readonly<Record<string, Step & { readonly queue?: Queue }>>;
+  /** A run fails if it has not ended this many seconds after its start. Default: no deadline. */
+  readonly deadline?: number | undefined;
+}
+
+/** A schedule in the option `schedules` of `jobs`. It has the settings of `schedule.put`. */
+export type DeclaredSchedule<Queue extends string = string, Name extends string = string> = Parameters<
+  ScheduleClient["put"]
+>[0] & {
+  /** The job that the schedule adds. Its queue must have a handler. Default: none, so `run` is required. */
+  readonly job?: { readonly queue: Queue };
+  /** The run that the schedule starts. Its workflow must be declared. Default: none, so `job` is required. */
+  readonly run?: { readonly workflow: Name };
+};
+
+/** Like `NoInfer`, which TypeScript has only from 5.4 on. */
+type Fixed<Name> = [Name][Name extends unknown ? 0 : never];
+
+/** The options of `jobs` that declare workflows and schedules. Synod stores them, and follows each deployment. */
+export interface DeclaredPlans<Queue extends string = string, Name extends string = string> {
+  /** The workflows by name. Runs that have started keep their steps when you change a workflow. Default: none. */
+  readonly workflows?: Readonly<Record<Name, DeclaredWorkflow<Queue>>> | undefined;
+  /** The schedules by name. A schedule stops when you remove it from this object. Default: none. */
+  readonly schedules?: Readonly<Record<string, DeclaredSchedule<Queue, Fixed<Name>>>> | undefined;
+}
+
 /**
  * Runs jobs in this Worker. Export the result from your main module under the name `Jobs`, as in
  * `export const Jobs = jobs({ mail: async (job, env) => sendMail(env, job.data) })`.
@@ -148,7 +177,7 @@ export interface JobsOptions<Env> {
  * runs the queue's jobs, or an object with that function in `handler` and with settings for the queue. By default, up
  * to 6 jobs of a queue run at once. The setting `concurrency` changes that number.
  */
-export declare function jobs<Env = Cloudflare.Env, Handlers = Record<string, unknown>>(
+export declare function jobs<Env = Cloudflare.Env, Handlers = Record<string, unknown>, Name extends string = string>(
   handlers: Handlers & JobHandlers<Env>,
-  options?: JobsOptions<Env>,
+  options?: JobsOptions<Env> & DeclaredPlans<Extract<keyof Handlers, string>, Name>,
 ): (new (ctx: ExecutionContext, env: Env) => WorkerEntrypoint<Env>) & HasHandlers<Handlers>;

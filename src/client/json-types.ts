@@ -2010,7 +2010,7 @@ export interface ScheduleJson {
     readonly local: string;
     readonly note?: string;
   }[];
-  /** Present if the cron pattern may not do what you expect, for example because daylight saving time skips one of its times. */
+  /** Present if the cron pattern may not do what you expect, for example because daylight saving time skips one of its times. Also present if you have changed a schedule that a Worker declares. */
   readonly warning?: string;
   /** The revision at which Synod read the data or applied the write. */
   readonly revision: number;

@@ -166,6 +166,10 @@ export class Replica {
   get servingSet(): AcceptorSet | null {
     return this.#succession.isOpening ? null : this.#succession.reported;
   }
+  /** The regions of the replicas. Null while the acceptor set is unknown. */
+  get regions(): readonly string[] | null {
+    return this.#group.set && this.#group.regions;
+  }
   /** M22: true if this region has left the acceptor set, so that callers must use other replicas. */
   get hasLeft(): boolean {
     return this.#succession.hasLeft;

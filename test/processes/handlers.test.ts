@@ -70,6 +70,14 @@ describe.each(Object.entries(arrangements))("handlers behind %s", (handler, work
     );
   });
 
+  it("[J64] a declared workflow starts in the first request, and the schedule is stored with it", async () => {
+    const synod = clientOf("shop-plans");
+    const run = await synod.workflow("once").start();
+    expect(await run.ended()).toMatchObject({ steps: { only: { result: "as planned" } } });
+    await eventually(async () => synod.schedule("rarely").get());
+    await expect(clientOf("unserved").workflow("once").start()).rejects.toThrow("there is no workflow once");
+  });
+
   it("jobs that succeed do not make the runtime log that the code has hung", async () => {
     const synod = clientOf("shop-5");
     await synod.enqueue("chain", 60);

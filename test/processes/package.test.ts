@@ -174,6 +174,17 @@ describe("its types", () => {
       mail: async (job: RunningJob<string>, env: SynodBindings) => new Synod<typeof Jobs>(job.id).enqueue("other", env),
       other: { attempts: 2, handler: async (job, env) => [job.data, env.SYNOD_TOKEN] },
     });
+    const ship = async () => null;
+    const workflows = { order: { steps: { a: { queue: "ship" }, b: { sleep: 1, after: ["a"] } } } } as const;
+    jobs({ ship }, { workflows, schedules: { a: { every: 9, run: { workflow: "order", input: 1 } } } });
+    jobs({ ship }, { schedules: { a: { cron: "@daily", zone: "UTC", job: { queue: "ship", data: 1 } } } });
+    jobs({ ship }, {} as import("synod/worker").JobsOptions<SynodBindings>);
+    // @ts-expect-error
+    jobs({ ship }, { workflows: { order: { steps: { a: { queue: "shipp" } } } } });
+    // @ts-expect-error
+    jobs({ ship }, { schedules: { a: { every: 9, job: { queue: "shipp" } } } });
+    // @ts-expect-error
+    jobs({ ship }, { workflows, schedules: { a: { every: 9, run: { workflow: "odrer" } } } });
     export const Explicit = jobs<SynodBindings>({ mail: async (job, env) => [job.data.to, env.SYNOD_TOKEN] });
     // @ts-expect-error
     export const unknown = async (typed: Synod<typeof Jobs>) => typed.enqueue("mial", "a");

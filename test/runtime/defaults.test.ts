@@ -44,7 +44,7 @@ it("takes numbers and lists as variables, and ignores an app's binding with one 
 it.each([
   ["is not exported", { ...declared, Clock: undefined }, 'export { Clock } from "synod/worker";'],
   ["is not declared", { ...declared, Replica: () => undefined }, '"new_sqlite_classes": ["Replica"]'],
-  ["cannot be found without ctx.exports", undefined, '"compatibility_date": "2026-11-01"'],
+  ["cannot be found without ctx.exports", undefined, 'add "enable_ctx_exports"'],
 ])("the first response has the line to add if a class %s", async (_, exports, line) => {
   const logged = vi.spyOn(console, "error").mockReturnValue();
   onTestFinished(() => logged.mockRestore());
@@ -86,7 +86,9 @@ it("the status names a missing compatibility flag", async () => {
   const flags = Cloudflare.compatibilityFlags;
   expect(flags).toMatchObject({ enable_request_signal: true, global_fetch_strictly_public: true });
   expect(await aboutFlags()).toEqual([]);
-  vi.stubGlobal("Cloudflare", { compatibilityFlags: { ...flags, enable_request_signal: false } });
+  vi.stubGlobal("Cloudflare", {
+    compatibilityFlags: { ...flags, enable_request_signal: false, global_fetch_strictly_public: false },
+  });
   onTestFinished(() => void vi.unstubAllGlobals());
   expect(await aboutFlags()).toEqual([expect.stringContaining('add "enable_request_signal"')]);
 });

@@ -7,6 +7,7 @@ export type Port =
   | "peer"
   | "client"
   | "replica-place"
+  | "replica-plans"
   | "clock"
   | "checker"
   | "checker-status";

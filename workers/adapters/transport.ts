@@ -13,7 +13,7 @@ import { endsWithInvocation, logRefusal } from "./refused-calls.ts";
 import type { After } from "./timers.ts";
 import { Unanswered } from "./unanswered.ts";
 
-type Method = "receive" | "status" | "fromPeer" | "fromClient" | "place" | "read" | "arm";
+type Method = "receive" | "status" | "fromPeer" | "fromClient" | "place" | "plans" | "read" | "arm";
 type Binding = "ACCEPTOR" | "REPLICA" | "CLOCK" | "CHECKER";
 const ports: Readonly<Record<Port, { readonly binding: Binding; readonly method: Method }>> = {
   acceptor: { binding: "ACCEPTOR", method: "receive" },
@@ -21,6 +21,7 @@ const ports: Readonly<Record<Port, { readonly binding: Binding; readonly method:
   peer: { binding: "REPLICA", method: "fromPeer" },
   client: { binding: "REPLICA", method: "fromClient" },
   "replica-place": { binding: "REPLICA", method: "place" },
+  "replica-plans": { binding: "REPLICA", method: "plans" },
   clock: { binding: "CLOCK", method: "read" },
   checker: { binding: "CHECKER", method: "arm" },
   "checker-status": { binding: "CHECKER", method: "status" },

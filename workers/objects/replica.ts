@@ -25,6 +25,9 @@ import { allowedIn } from "../features/services/checkers.ts";
 import { handlerSourcesIn, ownJobs } from "../adapters/handler-sources.ts";
 import { declarationsOf } from "../features/jobs/declarations.ts";
 import { deliver, deliverToHandler } from "../features/jobs/push.ts";
+import { keeperAmong } from "../features/jobs/routes/plans/changes.ts";
+import { plansOf } from "../features/jobs/routes/plans/declared.ts";
+import { PlanKeeper } from "./plan-keeper.ts";
 import { Pusher, type Handlers } from "./pusher.ts";
 import { ReplicaExecutor, type ReplicaPlatform, type Running } from "./replica-executor.ts";
 import { WatchSockets } from "./watch-sockets.ts";
@@ -46,6 +49,7 @@ export class Replica extends DurableObject<Bindings> {
   readonly #handlerSources: readonly HandlerSource[] = handlerSourcesIn(this.env);
   /** Without handlers, it is null until the first job has to be sent to a URL. */
   #pusher: Pusher | null = null;
+  #planKeeper: PlanKeeper | null = null;
   /** The log position (slot) up to which all watches were sent their events. */
   #sentSlot = 0;
   #willSendEvents = false;
@@ -101,7 +105,7 @@ export class Replica extends DurableObject<Bindings> {
       onStarted: ({ store }) => {
         // M23: a second start means that the rows were deleted. The pusher and the watches depended on those rows.
         if (this.#hasStarted) this.#sockets.closeAll("the namespace is being restored; reconnect");
-        [this.#hasStarted, this.#pusher] = [true, null];
+        [this.#hasStarted, this.#pusher, this.#planKeeper] = [true, null, null];
         if (!this.#hasRung && needsAlarm(store)) ctx.waitUntil(this.#noteIfAlarmIsLost());
         // Events are sent before more of the log is applied, which could delete history that the watches still need.
         this.#sentSlot = store.appliedSlot;
@@ -140,6 +144,18 @@ export class Replica extends DurableObject<Bindings> {
       alarm: this.#executor.durableAlarm.problem,
       lastAlarm: this.#executor.durableAlarm.last,
     });
+  }
+
+  /**
+   * Returns when the declared workflows and schedules are stored, or that has failed.
+   * @param hops how many Workers the request has passed through (W2).
+   */
+  async plans(address: ObjectAddress, hops: string): Promise<string> {
+    this.#executor.invocation.begin(Number(hops));
+    const checked = this.#planKeeperOf(this.#executor.begin(address)).check();
+    this.ctx.waitUntil(checked);
+    await checked;
+    return "";
   }
 
   /** Accepts a WebSocket from the gateway: `/watch/{namespace}/{region}?` and the encoded watch. */
@@ -282,10 +298,37 @@ export class Replica extends DurableObject<Bindings> {
     };
   }
 
+  #planKeeperOf({ core, store, row }: Running): PlanKeeper {
+    if (this.#planKeeper !== null) return this.#planKeeper;
+    const [sources, { namespace, region }] = [this.#handlerSources, row];
+    // After a restart, any configured list may be that of the namespace. The keeper's read finds the set before it writes.
+    const lists = (): readonly (readonly string[])[] =>
+      core.regions === null ? replicaIdentityOf(configOf(this.env), namespace, region).lists : [core.regions];
+    return (this.#planKeeper = new PlanKeeper({
+      namespace,
+      store,
+      random: platformRandom,
+      isOwnCode: sources.every(({ name }) => name === ownJobs),
+      isKeeper: () =>
+        core === this.#executor.running?.core && lists().some((regions) => keeperAmong(regions) === region),
+      plans: async () => {
+        await Promise.all(sources.map(async () => this.#executor.invocation.handlerTurn()));
+        return plansOf(sources, { namespace, after: this.#after, clock: () => Date.now() });
+      },
+      now: () => Date.now(),
+      ask: async (request) => this.#ask(row, request),
+      alarmAt: (at) => this.#executor.setAlarm(at),
+      afterwards: (work) => this.ctx.waitUntil(work),
+    }));
+  }
+
   #stepped(running: Running): void {
     if (running.core.hasLeft) return this.#sockets.closeAll("the namespace has left this region; reconnect");
     const mayPush = this.#handlerSources.length > 0 || running.store.firstTimer("pushTimers") < Infinity;
     if (mayPush) (this.#pusher ??= this.#newPusher(running)).look();
+    // Schedules also stop if the last Worker with handlers is gone.
+    const mayHavePlans = this.#handlerSources.length > 0 || running.store.firstTimer("scheduleTimers") < Infinity;
+    if (mayHavePlans) this.#planKeeperOf(running).look();
     if (this.#sockets.size === 0) return;
     this.#executor.setAlarm(this.#nextCheckAt);
     this.#retryForMemory(running);

@@ -94,6 +94,10 @@ export class Memory {
   readonly confirming = new Lru<number>(limits.gateway.rememberedObjects);
   /** The time until which a queue is expected to have ready jobs, by namespace and queue (`claims.ts`). */
   readonly busyQueues = new Lru<number>(limits.gateway.rememberedObjects);
+  /** The recent waits for declared workflows and schedules, by namespace and workflow (`jobs/routes/plans/requests.ts`). */
+  readonly plans = new Lru<{ readonly until: number; readonly work: Promise<string | undefined> }>(
+    limits.gateway.rememberedObjects,
+  );
   /** The recent refusals of rate limits, by cluster, namespace and name. */
   readonly limitRefusals = new RefusalMemory();
   /** The names of the recent calls of rate limits that were not refused, by cluster, namespace and idempotency key. */

@@ -47,7 +47,7 @@ export function WaitingNotice({ of }: Props): VNode | null {
       <Icon name={toneOf(of)} />
       <div>
         <bdi>{wordsOf(of)}</bdi>
-        {reason === "no-worker" && (
+        {reason === "no-worker" && !of.message.includes("Jobs has no handler") && (
           <p class="muted">
             Start a worker with <code>synod.work("{queue}", …)</code> or{" "}
             <code>{commandIn(namespace, `synod work ${queue} -- COMMAND`)}</code>.

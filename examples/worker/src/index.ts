@@ -2,7 +2,7 @@
 import { Hono } from "hono";
 import { json, Synod } from "synod";
 import { local, under } from "synod/worker";
-import { Jobs, storePlans } from "./jobs.ts";
+import { Jobs } from "./jobs.ts";
 import { rateLimit } from "./rate-limit.ts";
 
 // Synod's Durable Objects, and the handlers that they call.
@@ -14,9 +14,9 @@ const app = new Hono<{ Bindings: Cloudflare.Env; Variables: { synod: Synod<typeo
 // Synod's console and API. In a deployment, they need the token.
 app.use(async (c, next) => under("/synod", c.req.raw, c.env, c.executionCtx) ?? next());
 
+// Creating a client makes no call. With `near`, its calls go to the region that is nearest to the visitor.
 app.use(async (c, next) => {
-  c.set("synod", new Synod<typeof Jobs>(local(c.env, c.executionCtx)));
-  await storePlans(c.var.synod);
+  c.set("synod", new Synod<typeof Jobs>(local(c.env, c.executionCtx), { near: c.req.raw }));
   await next();
 });
 

@@ -6,7 +6,7 @@ import { local } from "synod/worker";
 /** @param nameOf says who is limited, such as `login/ada`. */
 export function rateLimit(nameOf: (c: Context) => string, options: LimitOptions): MiddlewareHandler {
   return async (c, next) => {
-    const synod = new Synod(local(c.env as Cloudflare.Env, c.executionCtx));
+    const synod = new Synod(local(c.env as Cloudflare.Env, c.executionCtx), { near: c.req.raw });
     const { allowed, retryAfter } = await synod.limit(nameOf(c), options);
     return allowed ? next() : c.text("Too many requests\n", 429, { "Retry-After": String(retryAfter) });
   };

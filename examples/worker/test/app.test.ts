@@ -40,7 +40,6 @@ it("charges for an order, and ships it", async () => {
 });
 
 it("writes a report", async () => {
-  await post("/tickets");
   await synod.schedule("report").start();
   await expect.poll(async () => synod.get("last-report"), { timeout: 60_000 }).not.toBeNull();
 });

@@ -26,6 +26,8 @@ export interface PrefixMove extends MoveRecord {
 }
 
 export const quotaKey = `${settingSpace}q` as ByteString;
+/** Followed by the name of a schedule that came from a Worker's code (SPEC J62). The store does not read these keys. */
+export const declaredSchedulesPrefix = `${settingSpace}d` as ByteString;
 export const movesPrefix = `${settingSpace}m` as ByteString;
 export const moveKey = (prefix: ByteString): ByteString => `${movesPrefix}${prefix}` as ByteString;
 

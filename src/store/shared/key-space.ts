@@ -15,7 +15,7 @@ const spaces = {
   /** What clients write under `/kv`. */
   k: "user",
   l: "locks",
-  /** The namespace's quota, and the prefixes that move to other namespaces. */
+  /** The namespace's quota, the prefixes that move to other namespaces, and the marks of declared schedules. */
   n: "settings",
   s: "services",
   /** Only in the system namespace. Divided further in `systemSpaces`. */

@@ -56,3 +56,24 @@ it("[J44] a delayed job runs by the alarm after its replicas have restarted", as
   await expect.poll(() => strict.log.some((line) => line.includes("the first attempt fails"))).toBe(true);
   await expect.poll(async () => countsOf(client, "flaky")).toMatchObject({ done: 1 });
 });
+
+it("[J63] only the version of the replica in enam decides about the declared schedule", async () => {
+  const client = new Client(strict, "shop-versions");
+  const found = async (): Promise<number> => (await client.once("GET", "/schedules/rarely")).status;
+  const removeJobsFrom = async (...regions: readonly string[]): Promise<void> => {
+    await strict.set({
+      versions: { "*": "app", ...Object.fromEntries(regions.map((one) => [`replica ${one}`, "current"])) },
+    });
+    await strict.evict("shop-versions");
+    for (const region of ["wnam", "enam", "weur"]) await client.in(region).write("PUT", "/kv/a", region);
+  };
+  await expect.poll(found).toBe(200);
+  await client.write("POST", "/schedules/rarely/start", {});
+  await removeJobsFrom("wnam", "weur");
+  // A schedule that was deleted and stored again would have lost its count.
+  expect(await client.ask("GET", "/schedules/rarely")).toMatchObject({ started: 1 });
+  await removeJobsFrom("enam");
+  await expect.poll(found).toBe(404);
+  await removeJobsFrom();
+  await expect.poll(found).toBe(200);
+});

@@ -50,12 +50,15 @@ const handlers: JobHandlers<Env> = {
   slow: { timeout: 2, attempts: 1, handler: untilStopped },
   keeps: keepsResult,
   huge: () => "x".repeat(40_000_000),
+  planned: () => "as planned",
   chain: countDown,
   wide: { concurrency: 32, handler: () => null },
 };
 
 export const Jobs = jobs<Env, typeof handlers>(handlers, {
   namespaces: ["default", "shop-*"],
+  workflows: { once: { steps: { only: { queue: "planned" } } } },
+  schedules: { rarely: { cron: "0 0 29 2 *", zone: "UTC", run: { workflow: "once" } } },
   ...(typeof SEPARATE === "boolean" && { synod: (env: Env) => ({ binding: env.SYNOD, token: env.SYNOD_TOKEN }) }),
 });
 

@@ -36,6 +36,7 @@ import { registering } from "./services/registering.ts";
 import { regions } from "./replica/regions.ts";
 import { registry } from "./services/registry.ts";
 import { renewals } from "./replica/renewals.ts";
+import { plans } from "./jobs/plans.ts";
 import { pushes } from "./jobs/pushes.ts";
 import { evidence } from "./jobs/evidence.ts";
 import { queues } from "./jobs/queues.ts";
@@ -82,6 +83,7 @@ export const catalogue: readonly Twin[] = [
   ...jobs,
   ...queues,
   ...evidence,
+  ...plans,
   ...pushes,
   ...claims,
   ...workflows,

@@ -30,7 +30,11 @@ it("each switch of the strict mode is described", () => {
   expect(Object.keys(allOff).filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
 });
 
-it.each(["wrangler.toml", "examples/worker/wrangler.jsonc", "docs/guides/worker.md"])(
+it.each(["wrangler.toml", "examples/standalone/wrangler.jsonc"])(
   "the Worker of %s may fetch Workers of its zone",
   (path) => expect(read(path)).toMatch(/compatibility_flags.*"global_fetch_strictly_public"/),
+);
+
+it.each(["examples/worker/wrangler.jsonc", "docs/guides/worker.md"])("the app of %s still reaches its origin", (path) =>
+  expect(read(path)).not.toContain("global_fetch_strictly_public"),
 );

@@ -33,7 +33,9 @@ export async function declarationsOf(
   namespace: string,
   after: RequestContext["after"],
 ): Promise<Declarations> {
-  const answers = await Promise.all(sources.map(async (source) => declaredBy(source, namespace, after)));
+  const answers = await Promise.all(
+    sources.map(async (source) => declaredBy(source, namespace, after, ({ queues }) => queuesIn(source, queues))),
+  );
   return { byQueue: new Map(answers.flatMap((one) => one ?? []).toReversed()), isComplete: !answers.includes(null) };
 }
 
@@ -41,11 +43,26 @@ export async function declarationsOf(
 export const declarationsIn = async (context: RequestContext): Promise<Declarations> =>
   declarationsOf(context.handlerSources?.() ?? [], context.namespace, (ms, then) => context.after(ms, then));
 
-async function declaredBy(
+const queuesIn = (source: HandlerSource, queues: object): readonly (readonly [string, Declaration])[] =>
+  Object.entries(queues).map(([queue, settings]: [string, unknown]) => {
+    if (!isDeclarable(settings)) throw new Error(`this version of Synod does not know a setting of ${queue}`);
+    return [queue, { source, settings }];
+  });
+
+/** The response of `Jobs`. That of version 0.4.0 has only `queues`. */
+interface Declared {
+  readonly queues: object;
+  readonly workflows?: object;
+  readonly schedules?: object;
+}
+
+/** Asks one Worker what it declares. @returns null if it does not answer, or if `read` throws. */
+export async function declaredBy<Found>(
   source: HandlerSource,
   namespace: string,
   after: RequestContext["after"],
-): Promise<readonly (readonly [string, Declaration])[] | null> {
+  read: (declared: Declared) => Found,
+): Promise<Found | null> {
   const timeout = new AbortController();
   const cancel = after(limits.jobs.pushProbeMs, () => timeout.abort());
   try {
@@ -53,13 +70,10 @@ async function declaredBy(
     const headers = { "cloudflare-workers-version-key": `synod/${namespace}` };
     const url = `https://jobs.invalid/queues?namespace=${namespace}`;
     const response = await source.entrypoint.fetch(url, { headers, signal: timeout.signal });
-    const { queues } = Object(parseJson(await response.text())) as { readonly queues?: unknown };
+    const { queues, ...plans } = Object(parseJson(await response.text())) as { readonly queues?: unknown };
     if (typeof queues !== "object" || queues === null)
       throw new Error('the Worker is not running, or the binding lacks "entrypoint": "Jobs"');
-    return Object.entries(queues).map(([queue, settings]: [string, unknown]) => {
-      if (!isDeclarable(settings)) throw new Error(`this version of Synod does not know a setting of ${queue}`);
-      return [queue, { source, settings }];
-    });
+    return read({ ...plans, queues });
   } catch (error) {
     const message = `the job handlers of ${source.name} cannot be used: their jobs wait, and Synod tries again`;
     console.error(JSON.stringify({ message, namespace, error: String(error) }));

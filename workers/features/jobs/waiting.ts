@@ -103,6 +103,8 @@ function withHandlers(wait: Wait, { byQueue, isComplete }: Declarations): Wait {
     const message = `The jobs of the queue ${wait.queue} are passed to its handler in turn.`;
     return { ...rest, reason: "delivery", message };
   }
-  if (isComplete || wait.reason !== "no-worker") return wait;
+  if (wait.reason !== "no-worker") return wait;
+  if (isComplete)
+    return byQueue.size === 0 ? wait : { ...wait, message: `Jobs has no handler ${wait.queue}. ${wait.message}` };
   return { ...wait, message: `A Worker with job handlers does not answer: see Synod's log. ${wait.message}` };
 }

@@ -166,7 +166,7 @@ export const previewFields = {
   ),
   warning: about(
     "Present if the cron pattern may not do what you expect, for example because daylight saving time skips one " +
-      "of its times",
+      "of its times. Also present if you have changed a schedule that a Worker declares",
     v.optional(v.string()),
   ),
 };

@@ -13,6 +13,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { readVisible } from "../job-records.ts";
 import { change } from "../jobs.ts";
+import { awaitPlans, takeFromCode } from "./plans/requests.ts";
 import { awaitMajorityApplied, read } from "../../../replica-client/reads.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import {
@@ -293,10 +294,14 @@ export const scheduleRoutes: readonly Served[] = [
   served(startRoute, start),
 ];
 
+const declaredWarning =
+  "A Worker has declared this schedule. While it does, Synod restores the settings from its code.";
+
 const noSchedule = (schedule: string, headers: Readonly<Record<string, string>>): Problem =>
   new Problem("schedule-not-found", `there is no schedule ${schedule}`, { headers });
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
+  await awaitPlans(context);
   const {
     items: entries,
     next,
@@ -311,6 +316,7 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const { schedule } = params;
+  await awaitPlans(context);
   const count = query.get(nextParameter) ?? previewedTimes;
   const request = { type: "get", key: scheduleKey(schedule) } as const;
   const { result, revision, headers } = await read(context, consistencyIn(query), request, "entry");
@@ -338,7 +344,9 @@ async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
   } = call;
   const sent = setCommandIn(schedule, body.value, context.clock());
   const { target } = sent.settings;
+  await awaitPlans(context, target.kind === "run" ? target.name : undefined);
   if (target.kind === "run") await demandSteps(context, workflowKey(target.name));
+  const wasDeclared = await takeFromCode(context, schedule);
   const scope = queueScopeOf(context);
   const settings = { ...sent.settings, target: { ...target, ...(target.kind === "run" && scope) } };
   const { verdict, settledTo, state, headers } = await changeSchedule(
@@ -350,7 +358,12 @@ async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
   await awaitMajorityApplied(context);
   const paused = state?.paused ?? false;
   const preview = previewOf(settings.cron, settings.zone, settledTo, null, paused ? 0 : previewedTimes);
-  const stored = { ...settingsToJson(schedule, settings, paused), ...state, ...preview };
+  const stored = {
+    ...settingsToJson(schedule, settings, paused),
+    ...state,
+    ...preview,
+    ...(wasDeclared && { warning: declaredWarning }),
+  };
   return jsonResponse(stored, verdict === "created" ? 201 : 200, headers);
 }
 
@@ -362,6 +375,7 @@ async function remove(call: Call<typeof deleteRoute>): Responds<typeof deleteRou
 
 async function setPaused(call: Call<typeof pauseRoute>, type: "pause" | "resume"): Responds<typeof pauseRoute> {
   const { schedule } = call.params;
+  await awaitPlans(call.context);
   if (type === "resume") await demandTarget(call.context, schedule);
   const { headers } = await changeSchedule(call, { type, schedule }, `/${type}`);
   const paused = type === "pause";
@@ -371,6 +385,7 @@ async function setPaused(call: Call<typeof pauseRoute>, type: "pause" | "resume"
 
 async function start(call: Call<typeof startRoute>): Responds<typeof startRoute> {
   const { schedule } = call.params;
+  await awaitPlans(call.context);
   await demandTarget(call.context, schedule);
   const { verdict, last, headers } = await changeSchedule(call, { type: "start", schedule }, "/start");
   if (verdict === "forbidden") {

@@ -15,6 +15,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { readVisible, readJobRecords } from "../job-records.ts";
 import { change } from "../jobs.ts";
+import { awaitPlans } from "./plans/requests.ts";
 import { defineWorkflow } from "../workflows.ts";
 import { listRuns, runWithKey } from "../runs.ts";
 import { waitOfRun, whyStepsWait } from "../waiting.ts";
@@ -273,12 +274,18 @@ export const workflowRoutes: readonly Served[] = [
   served(runsRoute, showRuns),
 ];
 
-export const noWorkflow = (workflow: string, headers: Readonly<Record<string, string>>): Problem =>
-  new Problem("workflow-not-found", `there is no workflow ${workflow}: PUT /workflows/${workflow} defines it`, {
-    headers,
-  });
+/** @param fault what is wrong with the declaration of the workflow. */
+export const noWorkflow = (workflow: string, headers: Readonly<Record<string, string>>, fault?: string): Problem =>
+  new Problem(
+    "workflow-not-found",
+    fault ?? `there is no workflow ${workflow}: PUT /workflows/${workflow} defines it`,
+    {
+      headers,
+    },
+  );
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
+  await awaitPlans(context);
   const {
     items: entries,
     next,
@@ -291,10 +298,11 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const { workflow } = params;
+  const fault = await awaitPlans(context, workflow);
   const keys = [workflowKey(workflow), runCountsKey(workflow)];
   const { entries, revision, headers } = await readJobRecords(context, consistencyIn(query), keys);
   const [stored, counts] = keys.map((key) => entries.get(key));
-  if (stored === undefined) throw noWorkflow(workflow, headers);
+  if (stored === undefined) throw noWorkflow(workflow, headers, fault);
   const { steps, deadlineMs } = readWorkflow(stored.value);
   const definition = { steps: stepsToJson(steps), ...(deadlineMs === null ? {} : { deadline: deadlineMs / 1000 }) };
   const runs = counts === undefined ? countsForm.defaults : countsForm.read(counts.value);
@@ -337,13 +345,14 @@ async function start({ request, params, body, context }: Call<typeof startRoute>
     ...deadline,
     ...queueScopeOf(context),
   } as const;
+  const fault = await awaitPlans(context, workflow);
   const requested = requestPartsOf("POST", `/workflows/${workflow}/runs`, bytes);
   const { answer, headers } = await change(context, request.headers, requested, { type: "run", command }, "run");
   if (answer.forbidden !== undefined) {
     const earlier = `under this idempotency key, the run was refused for the queue ${answer.forbidden}`;
     throw refusalOf(context, [onName("jobs:add", answer.forbidden)]) ?? new Problem("forbidden", earlier);
   }
-  if (answer.found === null) throw noWorkflow(workflow, headers);
+  if (answer.found === null) throw noWorkflow(workflow, headers, fault);
   const { run, state, verdict } = answer.found;
   const id = runId({ workflow, run });
   if (verdict !== "conflict") return jsonResponse({ id, state }, verdict === "changed" ? 201 : 200, headers);

@@ -22,6 +22,7 @@ import { namespaceStatusSchema, statusExample, type StatusJson } from "./schema.
 import { storageOf, storageWarnings } from "./storage.ts";
 import { alarmWarnings, lagOf, leaderOf, setWarnings, warningsOf } from "./summary.ts";
 import { trustWarnings } from "./trusts.ts";
+import { planWarnings } from "../../jobs/routes/plans/requests.ts";
 import { flagWarnings } from "../../../config.ts";
 import { rootTokenWarnings } from "../../../http/permissions/auth.ts";
 import type { Bindings } from "../../../bindings.ts";
@@ -65,9 +66,9 @@ async function status({ query, context, env }: Call<typeof statusRoute>): Respon
   return jsonResponse({ ...json, warnings: [...json.warnings, ...more] }, 200, { "cache-control": "no-store" });
 }
 
-/** The warnings that concern no single namespace. */
+/** The warnings about the Worker's code and configuration, and about its tokens. */
 export const deploymentWarnings = async (context: RequestContext, env: Bindings): Promise<readonly string[]> => [
-  ...(await trustWarnings(context)),
+  ...(await Promise.all([trustWarnings(context), planWarnings(context)])).flat(),
   ...flagWarnings(),
   ...(env.SYNOD_UNDECLARED === undefined ? [] : [env.SYNOD_UNDECLARED]),
   // Only the root token gets warnings about its weak secret. Other tokens must not learn that it can be guessed.

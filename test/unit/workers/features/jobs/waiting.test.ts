@@ -38,6 +38,8 @@ it("[J50] a queue with a handler blames no worker", async () => {
   const { gateway, root, run } = await withRun();
   gateway.store.skip(60_000);
   expect(await root.must(run)).toMatchObject({ waiting: { reason: "no-worker", stalled: true } });
+  declare(gateway, { queues: { mial: {} } });
+  expect(JSON.stringify(await root.must(run))).toContain("Step b: Jobs has no handler mail.");
   declare(gateway, { queues: { mail: {} } });
   for (const line of [run, "GET /queues/mail"]) {
     const { waiting } = await root.must(line);

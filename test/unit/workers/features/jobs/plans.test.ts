@@ -1,0 +1,263 @@
+/** Declared workflows and schedules, with the real routes and store. `test/processes/in-worker` has real Workers. */
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { limits } from "../../../../../src/support/limits.ts";
+import type { HandlerSource, Transport } from "../../../../../workers/adapters/port.ts";
+import { keeperAmong, markedSchedules } from "../../../../../workers/features/jobs/routes/plans/changes.ts";
+import { plansOf } from "../../../../../workers/features/jobs/routes/plans/declared.ts";
+import { planWarnings } from "../../../../../workers/features/jobs/routes/plans/requests.ts";
+import { PlanKeeper } from "../../../../../workers/objects/plan-keeper.ts";
+import { dueSchedules } from "../../../../../src/planning/plan.ts";
+import { regions } from "../../../../support/gateway/context.ts";
+import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
+import { backUp, newStore, restore } from "../../../store/restore/driver.ts";
+
+beforeEach(() => void vi.spyOn(console, "error").mockReturnValue());
+afterEach(() => void vi.restoreAllMocks());
+
+/** The options of `jobs`. Null: the Worker does not answer. */
+type Code = object | null;
+
+function sourcesOf(code: Code): readonly HandlerSource[] {
+  const fetch = async (): Promise<Response> => Response.json(code && { queues: {}, ...code });
+  return [{ name: "Jobs", entrypoint: { fetch } } as unknown as HandlerSource];
+}
+
+class App extends Gateway {
+  readonly keepers = new Map<string, PlanKeeper>();
+  alarmAt = Infinity;
+  writes = 0;
+  /** The number of the keepers' write that fails. */
+  failing = 0;
+
+  deploy(code: Code): this {
+    for (const region of regions) this.restart(region, code);
+    return this.serve(code);
+  }
+
+  /** Gives the gateway a version of the code. */
+  serve(code: Code): this {
+    const call: Transport["call"] = async (port, address, ...rest) => {
+      if (port !== "replica-plans") return this.store.context.transport.call(port, address, ...rest);
+      return (await this.keepers.get(address.region)?.check()) ?? null;
+    };
+    this.context = { ...this.context, handlerSources: () => sourcesOf(code), transport: { call } };
+    return this;
+  }
+
+  restart(region: string, code: Code): void {
+    const { context, driver } = this.store;
+    const keeper = new PlanKeeper({
+      ...context,
+      store: driver.store,
+      isOwnCode: true,
+      isKeeper: () => region === keeperAmong(regions),
+      plans: async () => plansOf(sourcesOf(code), context),
+      alarmAt: (at) => void (this.alarmAt = Math.min(this.alarmAt, at)),
+      ask: async (request) => {
+        const { revision } = driver.store;
+        if (request.type !== "write")
+          return { type: "result", result: { type: "entry", entry: null }, revision, ageMs: 0 };
+        this.writes += 1;
+        if (this.writes === this.failing)
+          return { type: "failed", failure: "overloaded", outcome: "not-applied", detail: "" };
+        return { type: "outcome", outcome: this.store.do(request.operation), revision };
+      },
+    });
+    this.keepers.set(region, keeper);
+  }
+
+  /** Some time later, each replica takes a step. */
+  async step(): Promise<void> {
+    this.store.skip(limits.jobs.declarationsMs);
+    for (const keeper of this.keepers.values()) keeper.look();
+    await this.store.quiet();
+  }
+
+  async schedules(): Promise<readonly string[]> {
+    const { schedules } = (await this.root.must("GET /schedules")) as { schedules: { schedule: string }[] };
+    return schedules.map(({ schedule }) => schedule);
+  }
+}
+
+const daily = { cron: "0 3 * * *", zone: "Europe/Berlin", job: { queue: "report" } };
+const workflowOf = (queue: string): object => ({ steps: { [queue]: { queue } } });
+const older = { workflows: { order: workflowOf("charge") }, schedules: { old: daily } };
+const newer = {
+  workflows: { order: workflowOf("ship") },
+  schedules: { new: { every: 900, run: { workflow: "order" } } },
+};
+
+async function deployed(code: Code): Promise<App> {
+  const app = new App().deploy(code);
+  await app.schedules();
+  return app;
+}
+
+it("[J62] plans follow a deployment and a rollback, and a started run keeps its steps", async () => {
+  const app = await deployed(older);
+  const start = async (): Promise<string> =>
+    `GET /runs/${String((await app.root.must("POST /workflows/order/runs", {}))["id"])}`;
+  const first = await start();
+  app.deploy(newer);
+  expect(await app.root.must(await start())).toHaveProperty("steps.ship");
+  expect(await app.root.must(first)).toHaveProperty("steps.charge");
+  expect(await app.schedules()).toEqual(["new"]);
+  expect(await app.deploy(older).schedules()).toEqual(["old"]);
+  expect(await app.root.must(await start())).toHaveProperty("steps.charge");
+  expect(await app.deploy({}).schedules()).toEqual([]);
+});
+
+it("[J62] deploying the same plans writes nothing", async () => {
+  const app = await deployed(newer);
+  const { writes } = app;
+  await app.deploy(newer).step();
+  expect(app.writes).toBe(writes);
+});
+
+it("[J62] a paused schedule stays paused through a change, its removal and a rollback", async () => {
+  const app = new App().deploy(older);
+  await app.root.must("POST /schedules/old/pause");
+  for (const code of [{ schedules: { old: { ...daily, zone: "UTC" } } }, {}, older]) await app.deploy(code).step();
+  expect(await app.root.must("GET /schedules/old")).toMatchObject({ paused: true, zone: daily.zone });
+});
+
+it("[J62] plans that the API has stored are never removed", async () => {
+  const app = await deployed(older);
+  await app.root.must("PUT /workflows/own", workflowOf("a"));
+  expect(await app.root.must("PUT /schedules/own", daily)).not.toHaveProperty("warning");
+  expect(await app.root.must("PUT /schedules/old", daily)).toHaveProperty("warning");
+  expect(await app.deploy(newer).schedules()).toEqual(["new", "old", "own"]);
+  await app.root.must("GET /workflows/own");
+});
+
+it("[J62] the code wins over an old version that stores the same name through the API", async () => {
+  const app = await deployed(older);
+  await app.root.must("PUT /schedules/old", { every: 60, job: daily.job });
+  expect(await app.root.must("GET /schedules/old")).toMatchObject(daily);
+});
+
+it("[J62] a backup keeps the marks", async () => {
+  const { driver } = (await deployed(older)).store;
+  expect([...markedSchedules(restore(newStore(), backUp(driver)).store)]).toEqual(["old"]);
+});
+
+it("[J62] a Worker that does not answer keeps its schedules", async () => {
+  expect(await (await deployed(older)).deploy(null).schedules()).toEqual(["old"]);
+});
+
+it.each([1, 2, 3, 4, 5])(
+  "[J62] a check whose write %i fails leaves no schedule behind, and sets an alarm",
+  async (at) => {
+    for (const [code, expected] of [
+      [newer, ["new"]],
+      [older, ["old"]],
+      [{}, []],
+    ] as const) {
+      const app = await deployed(older);
+      [app.failing, app.alarmAt] = [app.writes + at, Infinity];
+      await app.deploy(newer).step();
+      expect(app.writes).toBeGreaterThanOrEqual(app.failing);
+      expect(app.alarmAt).toBeLessThanOrEqual(app.store.now + limits.jobs.plansRetryMs);
+      expect(await app.deploy(code).schedules()).toEqual(expected);
+    }
+  },
+);
+
+it("[J62] an idle namespace wakes in time to remove a schedule, and then sets no alarm", async () => {
+  const app = await deployed(older);
+  const { store } = app.store.driver;
+  for (const command of dueSchedules(store, app.store.now))
+    app.store.do({ type: "jobs", command: { type: "schedule", command } });
+  app.alarmAt = Infinity;
+  await app.deploy(older).step();
+  expect(app.alarmAt).toBe(store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs);
+  app.store.skip(app.alarmAt - app.store.now);
+  await app.deploy({}).step();
+  app.alarmAt = Infinity;
+  await app.step();
+  expect([store.firstTimer("scheduleTimers"), app.alarmAt]).toEqual([Infinity, Infinity]);
+});
+
+it("[J62] an empty namespace gets its plans with its first write, and Synod's own get none", async () => {
+  const app = new App().deploy(older);
+  await app.step();
+  expect(app.writes).toBe(0);
+  await app.root.must("PUT /kv/a", "1");
+  await app.step();
+  expect(app.writes).toBe(3);
+  for (const namespace of ["_system", "synod-doctor-2"])
+    expect((await plansOf(sourcesOf(older), { ...app.context, namespace })).schedules.size).toBe(0);
+});
+
+it.each(regions)("[J63] two versions side by side do not write in turns, with the new one in %s", async (region) => {
+  const app = await deployed(older);
+  for (const code of [newer, older, newer, older]) {
+    app.deploy(older).serve(code).restart(region, newer);
+    await app.root.must("POST /workflows/order/runs", {});
+    await app.step();
+  }
+  const [version, schedule] = region === "enam" ? [2, "new"] : [1, "old"];
+  expect(await app.root.must("GET /workflows/order")).toMatchObject({ version });
+  expect(await app.schedules()).toEqual([schedule]);
+});
+
+it.each(["new", "old", "down"])("[J64] the first request starts a workflow if the replica is %s", async (state) => {
+  const app = new App().deploy(state === "new" ? older : {}).serve(older);
+  if (state === "down") app.keepers.clear();
+  expect((await app.token(rule("keys", "read")).send("POST /workflows/order/runs", {})).status).toBe(403);
+  expect(app.store.asked).toEqual([]);
+  await app.token(rule("jobs", "add")).must("POST /workflows/order/runs", {});
+});
+
+it("[J64] a burst of starts asks the Worker once", async () => {
+  const app = await deployed(older);
+  const sources = sourcesOf(older);
+  const [asked] = sources.map(({ entrypoint }) => vi.spyOn(entrypoint, "fetch"));
+  app.context = { ...app.context, handlerSources: () => sources, coalesces: true };
+  await Promise.all(Array.from({ length: 40 }, async () => app.root.must("POST /workflows/order/runs", {})));
+  expect(asked).toHaveBeenCalledOnce();
+});
+
+it.each([
+  ["zone: Europe/Berln is not a known time zone; did you mean Europe/Berlin?", { ...daily, zone: "Europe/Berln" }],
+  ["overlapp: this field is not known here", { ...daily, overlapp: "skip" }],
+  ["run.workflow: no valid workflow odrer", { every: 9, run: { workflow: "odrer" } }],
+  ["job.data has", { ...daily, job: { queue: "a", data: "x".repeat(limits.jobs.jobDataBytes) } }],
+  ["it must be an object", null],
+])("[J65] a wrong schedule keeps the stored one, and stops no other: %s", async (why, old) => {
+  const app = await deployed(older);
+  expect(await app.deploy({ schedules: { old, other: daily } }).schedules()).toEqual(["old", "other"]);
+  const message: unknown = expect.stringContaining(`Jobs declares schedules.old, which Synod cannot store: ${why}`);
+  expect(await planWarnings(app.root.context)).toEqual([message]);
+  expect(await planWarnings(app.token(rule("store", "read")).context)).toEqual([]);
+  await app.step();
+  expect(console.error).toHaveBeenCalledExactlyOnceWith(message);
+});
+
+it("[J65] the start of a wrong workflow names the place", async () => {
+  const app = new App().deploy({ workflows: { order: { steps: { ship: { queue: "ship", after: ["pay"] } } } } });
+  const { text } = await app.root.send("POST /workflows/order/runs", {});
+  expect(text).toMatch(/workflows\.order.+steps\.ship: there is no step pay/);
+});
+
+it("[J65] a workflow that is too large for the log is refused", async () => {
+  const names = Array.from({ length: limits.jobs.workflowSteps }, (_, at) =>
+    `s${at}`.padEnd(limits.jobs.queueNameCharacters, "x"),
+  );
+  const equals = '"'.repeat(limits.jobs.conditionBytes / 2 - 1);
+  const steps = Object.fromEntries(
+    names.map((name, at) => [
+      name,
+      { queue: name, if: `input.${"\u0001".repeat(limits.jobs.jobKeyBytes - 6)}`, equals, after: names.slice(0, at) },
+    ]),
+  );
+  const app = await deployed({ workflows: { large: { steps } } });
+  expect(await planWarnings(app.root.context)).toEqual([expect.stringContaining("its steps have more than")]);
+});
+
+it("the status warns of the schedule in the project of 0.4.0, until the code declares it", async () => {
+  const [app, report] = [new App().deploy({}), { every: 60, job: { queue: "report" } }];
+  await app.root.must("PUT /schedules/report", report);
+  expect(await planWarnings(app.root.context)).toEqual([expect.stringContaining("fires every minute")]);
+  expect(await planWarnings(app.deploy({ schedules: { report } }).root.context)).toEqual([]);
+});

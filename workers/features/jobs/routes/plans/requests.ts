@@ -1,0 +1,106 @@
+/**
+ * The gateway's part in declared workflows and schedules. Requests about them wait until the replica that keeps them
+ * (`objects/plan-keeper.ts`) has stored them (SPEC J64). A gateway never replaces a plan, because its code may be old.
+ */
+import { scheduleCodec, scheduleKey } from "../../../../../src/store/jobs/schedules/record.ts";
+import { workflowKey } from "../../../../../src/store/jobs/workflows/keys.ts";
+import { declaredSchedulesPrefix } from "../../../../../src/store/settings/records.ts";
+import type { Operation } from "../../../../../src/store/shared/command.ts";
+import type { Entry } from "../../../../../src/store/shared/entry.ts";
+import type { ByteString } from "../../../../../src/support/brand.ts";
+import { limits } from "../../../../../src/support/limits.ts";
+import { onAll } from "../../../../../src/tokens/needs.ts";
+import type { HandlerSource } from "../../../../adapters/port.ts";
+import type { RequestContext } from "../../../../context.ts";
+import { freshIdentity } from "../../../../http/identity.ts";
+import { actingAs, may } from "../../../../http/permissions/permit.ts";
+import { system } from "../../../../http/permissions/principal.ts";
+import { Problem } from "../../../../http/responses/problems.ts";
+import { regionsOf } from "../../../../replica-client/current-regions.ts";
+import { read } from "../../../../replica-client/reads.ts";
+import { writeAs } from "../../../../replica-client/writes.ts";
+import { define, holdsWorkflow, keeperAmong, markKey, unmark } from "./changes.ts";
+import { faultsOf, plansOf } from "./declared.ts";
+
+const sourcesOf = (context: RequestContext): readonly HandlerSource[] => context.handlerSources?.() ?? [];
+
+/** The plans come from the code, so the request's API token needs no permission to store them. */
+const asSynod = (context: RequestContext): RequestContext => actingAs({ ...context, client: undefined }, system);
+
+const local = { type: "local", maxAgeMs: null } as const;
+
+const entryAt = async (context: RequestContext, key: ByteString): Promise<Entry | null> =>
+  (await read(context, { type: "linearizable" }, { type: "get", key }, "entry")).result.entry;
+
+const send = async (context: RequestContext, operation: Operation, type: "jobs" | "deleted"): Promise<unknown> =>
+  writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, type);
+
+/**
+ * Waits until the declared plans are stored, as far as that is possible now. Requests share the work for a few seconds.
+ * @param workflow the only plan that the request needs. @returns what is wrong with the declaration of that workflow.
+ */
+export async function awaitPlans(context: RequestContext, workflow = ""): Promise<string | undefined> {
+  if (sourcesOf(context).length === 0) return undefined;
+  const [{ plans }, key] = [context.memory, `${context.namespace}/${workflow}`];
+  const known = plans.get(key);
+  if (known !== null && context.now() < known.until) return known.work;
+  const work = (workflow === "" ? storeAll(asSynod(context)) : storeOne(asSynod(context), workflow)).catch(
+    (error: unknown) => {
+      plans.delete(key);
+      // The request's own read or write reports an outage, with the right outcome.
+      if (error instanceof Problem) return undefined;
+      throw error;
+    },
+  );
+  // Only a gateway that shares calls may let one request await the promise of another.
+  if (context.coalesces) plans.set(key, { until: context.now() + limits.jobs.declarationsMs, work });
+  context.afterwards(work);
+  return work;
+}
+
+async function askKeeper(context: RequestContext): Promise<void> {
+  const address = context.address(keeperAmong(regionsOf(context)));
+  await context.transport.call("replica-plans", address, "", limits.jobs.plansWaitMs);
+}
+
+async function storeAll(context: RequestContext): Promise<undefined> {
+  const query = { type: "list", prefix: declaredSchedulesPrefix, after: null, limit: 1, revision: null } as const;
+  const [plans, marks] = await Promise.all([plansOf(sourcesOf(context), context), read(context, local, query, "page")]);
+  if (plans.workflows.size + plans.schedules.size + marks.result.entries.length > 0) await askKeeper(context);
+}
+
+async function storeOne(context: RequestContext, workflow: string): Promise<string | undefined> {
+  const plan = (await plansOf(sourcesOf(context), context)).workflows.get(workflow);
+  if (typeof plan !== "object") return plan;
+  const entry = await entryAt(context, workflowKey(workflow));
+  if (!holdsWorkflow(entry, plan)) await askKeeper(context);
+  // The keeper may be unreachable, or still run the previous version.
+  const isMissing = (entry ?? (await entryAt(context, workflowKey(workflow)))) === null;
+  if (isMissing) await send(context, define(workflow, plan), "jobs");
+  return undefined;
+}
+
+/** J62: keeps a deployment from removing a schedule that the API has stored. @returns true if it was a declared one. */
+export async function takeFromCode(context: RequestContext, schedule: string): Promise<boolean> {
+  if (sourcesOf(context).length === 0 || (await entryAt(asSynod(context), markKey(schedule))) === null) return false;
+  await send(asSynod(context), unmark(schedule), "deleted");
+  return true;
+}
+
+const everyMinute =
+  "the schedule report of the project template of 0.4.0 fires every minute, and so writes more rows than Cloudflare's " +
+  "free plan allows. Remove it from storePlans, deploy, and run `synod schedule delete report`. To keep it, declare " +
+  "it in the option schedules of jobs()";
+
+/** For `/status`: wrong declarations, and the expensive schedule that `synod init` of 0.4.0 wrote. */
+export async function planWarnings(context: RequestContext): Promise<readonly string[]> {
+  if (sourcesOf(context).length === 0 || !may(context, onAll("jobs:read"))) return [];
+  const [plans, found] = await Promise.all([
+    plansOf(sourcesOf(context), context),
+    read(asSynod(context), local, { type: "get", key: scheduleKey("report") }, "entry").catch(() => null),
+  ]);
+  const entry = plans.schedules.has("report") ? null : (found?.result.entry ?? null);
+  const report = entry === null ? null : scheduleCodec.read(entry.value);
+  const isOfTemplate = report?.cron === "@every 60s" && report.target.name === "report" && !report.paused;
+  return [...faultsOf(plans), ...(isOfTemplate ? [everyMinute] : [])];
+}

@@ -1,0 +1,103 @@
+/**
+ * Makes a namespace's stored workflows and schedules follow the deployed code (SPEC J62). Only the replica of one fixed
+ * region does so. An object runs one version at a time, so two versions cannot overwrite each other in turns (J63).
+ * Each check compares the store with the code, and so also finishes an interrupted one.
+ */
+import type { Operation } from "../../src/store/shared/command.ts";
+import type { Store } from "../../src/store/store.ts";
+import { limits } from "../../src/support/limits.ts";
+import { markedSchedules, markKey, planChanges } from "../features/jobs/routes/plans/changes.ts";
+import { faultsOf, type Plans } from "../features/jobs/routes/plans/declared.ts";
+import { freshIdentity } from "../http/identity.ts";
+import type { PushPlatform } from "./pusher.ts";
+
+export interface KeeperPlatform extends Pick<PushPlatform, "namespace" | "random" | "now" | "ask" | "afterwards"> {
+  readonly store: Pick<Store, "get" | "list" | "firstTimer" | "revision">;
+  /** True if the plans come only from the replica's own Worker, so that they cannot change without a restart. */
+  readonly isOwnCode: boolean;
+  /** True while this replica is the one that stores the plans. */
+  isKeeper(): boolean;
+  plans(): Promise<Plans>;
+  /** Sets the durable alarm, unless an earlier one is set. */
+  alarmAt(at: number): void;
+}
+
+export class PlanKeeper {
+  readonly #platform: KeeperPlatform;
+  #plans: Plans | null = null;
+  #checking: Promise<void> | null = null;
+  #checkedAt = -Infinity;
+  /** Whether a schedule is declared, or was when this object started. */
+  #hasSchedules: boolean | null = null;
+  /** True from the finding of a difference until all of its writes are applied. */
+  #isBehind = false;
+
+  constructor(platform: KeeperPlatform) {
+    this.#platform = platform;
+  }
+
+  /** Called after each step of the replica. It leaves an empty namespace empty, so that a backup can be restored there. */
+  look(): void {
+    const platform = this.#platform;
+    if (platform.store.revision <= 1 || !platform.isKeeper()) return;
+    this.#setAlarm();
+    const isDue = Math.abs(platform.now() - this.#checkedAt) >= limits.jobs.declarationsMs;
+    if (isDue && this.#checking === null) platform.afterwards(this.check());
+  }
+
+  /** Settles when the plans are stored, or that has failed. */
+  async check(): Promise<void> {
+    if (!this.#platform.isKeeper()) return;
+    await (this.#checking ??= this.#follow().finally(() => {
+      [this.#checking, this.#checkedAt] = [null, this.#platform.now()];
+    }));
+  }
+
+  #setAlarm(): void {
+    const platform = this.#platform;
+    if (this.#isBehind) platform.alarmAt(platform.now() + limits.jobs.plansRetryMs);
+    // A deployment wakes no object. Without this alarm, a schedule that has left the code would fire once more.
+    const earlyAt = platform.store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs;
+    if (earlyAt <= platform.now() || earlyAt === Infinity) return;
+    this.#hasSchedules ??= markedSchedules(platform.store).size > 0;
+    if (this.#hasSchedules) platform.alarmAt(earlyAt);
+  }
+
+  async #follow(): Promise<void> {
+    const platform = this.#platform;
+    const plans = await this.#readPlans();
+    if (plans.schedules.size > 0) this.#hasSchedules = true;
+    this.#isBehind = platform.isKeeper() && planChanges(platform.store, plans).flat().length > 0;
+    if (!this.#isBehind) return;
+    this.#setAlarm();
+    // This replica may not have applied a pause or a write of the API yet.
+    const query = { type: "get", key: markKey("") } as const;
+    const reply = await platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
+    if (reply.type !== "result" || !platform.isKeeper()) return;
+    for (const group of planChanges(platform.store, plans)) {
+      if ((await Promise.all(group.map(async (operation) => this.#write(operation)))).includes(false)) return;
+    }
+    this.#isBehind = false;
+  }
+
+  async #readPlans(): Promise<Plans> {
+    const known = this.#plans;
+    if (known?.isComplete === true && this.#platform.isOwnCode) return known;
+    const logged = known === null ? [] : faultsOf(known);
+    this.#plans = await this.#platform.plans();
+    for (const fault of faultsOf(this.#plans)) if (!logged.includes(fault)) this.#log(fault);
+    return this.#plans;
+  }
+
+  /** @returns true if the operation was applied. */
+  async #write(operation: Operation): Promise<boolean> {
+    const reply = await this.#platform.ask({ type: "write", ...freshIdentity(this.#platform.random), operation });
+    if (reply.type === "outcome" && ["put", "deleted", "jobs"].includes(reply.outcome.type)) return true;
+    this.#log("a declared workflow or schedule was not stored, and Synod tries again", reply);
+    return false;
+  }
+
+  #log(message: string, reply?: object): void {
+    console.error(JSON.stringify({ message, namespace: this.#platform.namespace, reply }));
+  }
+}
