@@ -86,8 +86,10 @@ export class Sets {
       this.#first ??= members;
       if (members !== this.#first) violated("M14", `a second first set is stored in ${acceptor.region}`);
     }
+    if (!("counter" in reply)) return;
+    if (this.#sealed.has(acceptor.name))
+      violated("M3", `${acceptor.name} is sealed, and answered ${request.body.type}`);
     if (reply.type !== "protocol") return;
-    if (this.#sealed.has(acceptor.name)) violated("M3", `${acceptor.name} is sealed, and answered ${reply.body.type}`);
     if (reply.body.type === "promise") this.#reach("first-promise", acceptor.plan);
     if (reply.body.type === "accepted") this.#reach("first-vote", acceptor.plan);
   }

@@ -27,6 +27,8 @@ export interface AcceptorStepRecord {
   readonly clock: number;
   /** The instance was replaced. Its writes are never confirmed, and replies that depend on them are never sent. */
   readonly zombie: boolean;
+  /** This is one step of the group that the checkers have just seen. It shares that group's write. */
+  readonly inGroup?: true;
 }
 
 /** How an acceptor lost its rows. */
@@ -87,7 +89,7 @@ export class AcceptorNode {
     this.disk = later?.beside.disk ?? new Disk(world);
     this.hang = later?.beside.hang ?? new Hang(world);
     this.#instance = this.#open(new SimSql());
-    this.#watch = watch;
+    this.#watch = (turn) => [turn, ...stepsOf(turn)].forEach(watch);
   }
 
   #open(sql: SimSql): Instance {
@@ -156,7 +158,7 @@ export class AcceptorNode {
     const turn = this.#step(this.#instance, request);
     // The write failed. The caller gets no reply, and the object keeps running.
     if (turn === null) return gate.end(() => undefined);
-    this.#world.count("acceptor-turn", `${this.name} ${inWords(request, turn.reply)}`);
+    this.#world.count("acceptor-turn", `${this.name} ${inWords(turn)}`);
     if (dies === "before") return this.restart();
     gate.end(() => {
       // The acceptor's retirement is now durable.
@@ -243,14 +245,31 @@ export class AcceptorNode {
    * runbook forbids that situation. The simulation therefore drops requests until one arrives that reveals the restore.
    */
   #keptAway(request: AcceptorRequest): boolean {
-    if (!this.#unnoticed || request.type !== "protocol") return false;
+    if (!this.#unnoticed || !("address" in request)) return false;
     if (request.address.seen > this.storage.counter) return false;
     this.#world.count("kept-away");
     return true;
   }
 }
 
-function inWords(request: AcceptorRequest, reply: AcceptorReply): string {
+/** P6: each step of a group that the acceptor has handled or refused, as if it had come alone. */
+function stepsOf(turn: AcceptorStepRecord): readonly AcceptorStepRecord[] {
+  const { request, reply } = turn;
+  if (request.type !== "group" || request.body.type !== "steps") return [];
+  return request.body.steps.flatMap((step, at): readonly AcceptorStepRecord[] => {
+    const alone = { type: "protocol", address: request.address, body: step } as const;
+    if (reply.type !== "group") return [{ ...turn, request: alone, inGroup: true }];
+    const body = reply.replies[at] ?? null;
+    if (body === null) return [];
+    return [{ ...turn, request: alone, reply: { type: "protocol", counter: reply.counter, body }, inGroup: true }];
+  });
+}
+
+function inWords(turn: AcceptorStepRecord): string {
+  const { request, reply } = turn;
+  if (request.body.type === "steps") return `group: ${stepsOf(turn).map(inWords).join(", ")}`;
+  if (request.body.type === "missed")
+    return `${request.body.region} missed ${request.body.subjects.join()} > ${reply.type}`;
   const asked = request.body.type;
   const answered = reply.type === "protocol" ? reply.body.type : reply.type;
   if (request.type !== "protocol") return `${asked} > ${answered}`;

@@ -8,10 +8,10 @@ import { violated } from "../violated.ts";
 
 /** Only the members that this check needs. Acceptors and callers validate the rest. */
 const asked = v.object({
-  type: v.literal("protocol"),
+  type: v.picklist(["protocol", "group"]),
   address: v.object({ region: v.string(), incarnation: v.string(), seen: v.number() }),
 });
-const answered = v.object({ type: v.literal("protocol"), counter: v.number() });
+const answered = v.object({ type: v.picklist(["protocol", "group"]), counter: v.number() });
 
 export class CounterMonitor {
   /** The highest counter by incarnation. Each incarnation has its own counter. */

@@ -3,10 +3,10 @@ import type { CheckerOf } from "../checker.ts";
 import { violated } from "../../violated.ts";
 
 export const identity: CheckerOf = ({ cluster }) => ({
-  onAcceptorStep({ acceptor: { region, amnesia }, reply }) {
+  onAcceptorStep({ acceptor: { region, amnesia }, request, reply }) {
     if (amnesia === null) return;
-    if (reply.type !== "protocol") return cluster.world.count("amnesiac-refused", region);
+    if (!("counter" in reply)) return cluster.world.count("amnesiac-refused", region);
     const rule = amnesia === "emptied" ? "F2" : "F5";
-    violated(rule, `the acceptor in ${region} was ${amnesia}, and answered ${reply.body.type}`);
+    violated(rule, `the acceptor in ${region} was ${amnesia}, and answered ${request.body.type}`);
   },
 });

@@ -1,7 +1,7 @@
 /**
  * A1-A3, D2, L6, T2: checks an acceptor's durable state after every step. The log's promise and floor never decrease,
  * even across restarts. The acceptor never votes below its promise, at or below its floor, or for a timestamp far ahead
- * of its clock. Every protocol reply increases its counter.
+ * of its clock. Every reply to a Paxos message or a group increases its counter.
  */
 import type { Ballot } from "../../../../src/paxos/ballot.ts";
 import { limits } from "../../../../src/support/limits.ts";
@@ -26,21 +26,21 @@ const outranks = (a: Ballot, b: Ballot): boolean =>
 export const promises: CheckerOf = () => {
   const known = new Map<string, Known>();
   return {
-    onAcceptorStep({ acceptor, request, reply, after, clock, zombie }) {
+    onAcceptorStep({ acceptor, request, reply, after, clock, zombie, inGroup }) {
       const { name: region } = acceptor;
-      if (reply.type === "protocol" && zombie)
-        violated("D2", `a replaced instance in ${region} answered ${reply.body.type} without a write`);
+      if ("counter" in reply && zombie)
+        violated("D2", `a replaced instance in ${region} answered ${request.body.type} without a write`);
       if (zombie || acceptor.amnesia !== null) return;
       const before = known.get(region) ?? { promised: null, floor: 0, counter: 0 };
       const { promised, floor } = after;
-      known.set(region, { promised, floor, counter: reply.type === "protocol" ? reply.counter : before.counter });
+      known.set(region, { promised, floor, counter: "counter" in reply ? reply.counter : before.counter });
       if (before.promised !== null && (promised === null || outranks(before.promised, promised)))
         violated("A1", `the promise in ${region} went down from round ${before.promised.round}`);
       if (floor < before.floor) violated("L6", `the floor in ${region} went down from ${before.floor} to ${floor}`);
-      if (reply.type !== "protocol") return;
-      if (reply.counter <= before.counter)
-        violated("D2", `${region} answered ${reply.body.type} at counter ${reply.counter}, after ${before.counter}`);
-      if (request.type !== "protocol" || reply.body.type !== "accepted" || request.body.type !== "accept") return;
+      if (!("counter" in reply)) return;
+      if (inGroup !== true && reply.counter <= before.counter)
+        violated("D2", `${region} answered ${request.body.type} at counter ${reply.counter}, after ${before.counter}`);
+      if (reply.type !== "protocol" || reply.body.type !== "accepted" || request.body.type !== "accept") return;
       const { ballot, slot, subject, value } = request.body;
       if (subject !== "log") return;
       if (before.promised !== null && outranks(before.promised, ballot))

@@ -3,6 +3,7 @@ import type { Twin } from "../../twin.ts";
 
 const area = "decisions";
 const file = "workers/features/decisions/decide.ts";
+const rounds = "workers/features/decisions/rounds.ts";
 
 export const decisions: readonly Twin[] = [
   {
@@ -10,8 +11,8 @@ export const decisions: readonly Twin[] = [
     area,
     rule: "B2",
     wrong: "Two gateways share a ballot, and both values are accepted under it.",
-    file,
-    find: "const fresh = randomIdentity(context.random);",
+    file: rounds,
+    find: "const fresh = randomIdentity(this.#context.random);",
     replace: `const fresh = "gateway";`,
     check: "simulation",
     expected: /\[(P4|C2)\]|P4/,
@@ -32,9 +33,9 @@ export const decisions: readonly Twin[] = [
     area,
     rule: "C1",
     wrong: "One vote chooses nothing.",
-    file,
-    find: `if (counted.chosen !== null) resolve({ type: "chosen", ...counted.chosen });`,
-    replace: `resolve({ type: "chosen", value: vote.value, ballot: vote.ballot, acceptors: [acceptor] });`,
+    file: rounds,
+    find: `if (counted.chosen !== null) end(subject, { type: "chosen", ...counted.chosen });`,
+    replace: `end(subject, { type: "chosen", value: vote.value, ballot: vote.ballot, acceptors: [acceptor] });`,
     check: "simulation",
     expected: /\[C1\]/,
   },
@@ -43,9 +44,9 @@ export const decisions: readonly Twin[] = [
     area,
     rule: "R1",
     wrong: "One acceptor without a vote says nothing about the majority of the others.",
-    file,
-    find: `if (without >= majority) resolve({ type: "nothing" });`,
-    replace: `if (without >= 1) resolve({ type: "nothing" });`,
+    file: rounds,
+    find: `if (count.without >= majority) end(subject, { type: "nothing" });`,
+    replace: `if (count.without >= 1) end(subject, { type: "nothing" });`,
     check: "simulation",
     expected: /\[R1\]/,
   },
@@ -55,7 +56,7 @@ export const decisions: readonly Twin[] = [
     rule: "U1",
     wrong: "Any proposer can later complete a proposal that was sent to an acceptor.",
     file,
-    find: "if (value === own) copies.sent();",
+    find: "if (value === this.#open.get(subject)?.own) this.#sent.add(subject);",
     replace: "void value;",
     check: "simulation",
     expected: /\[U1\]/,
@@ -78,10 +79,9 @@ export const decisions: readonly Twin[] = [
     rule: "U1",
     wrong: "A successful decision returns an error because a request that only the cache needs fails.",
     file: "workers/features/decisions/decisions.ts",
-    find: "return keep(context, id, learned ?? (await propose(context, id, proposal, until)));",
-    replace: `const decided = learned ?? (await propose(context, id, proposal, until));
-  await inquire(context, id, until);
-  return keep(context, id, decided);`,
+    find: "const proposed = await propose(context, set, offers, until);",
+    replace: `const proposed = await propose(context, set, offers, until);
+  for (const { id } of open) await inquire(context, id, until);`,
     // Too rare for the simulation: one acceptor loses its rows, and the others fail just after they vote.
     check: "test/runtime/features/decisions/lost-messages.test.ts",
     expected: /\[U1\] reports a decision made just before the deadline/,
@@ -92,8 +92,8 @@ export const decisions: readonly Twin[] = [
     rule: "P5",
     wrong: "A working region never gets the vote, so a recovery from that region loses the decision.",
     file,
-    find: `if (body.type === "accept") context.afterwards(call);`,
-    replace: "void call;",
+    find: "context.afterwards(rounds.ended()",
+    replace: "void (rounds.ended()",
     check: "test/unit/workers/features/decisions/slow-acceptor.test.ts",
     expected: /\[P5\] the response does not wait/,
   },
@@ -102,9 +102,9 @@ export const decisions: readonly Twin[] = [
     area,
     rule: "C1",
     wrong: "A decision that one acceptor has missed is reported as undecided.",
-    file: "workers/features/decisions/decide.ts",
-    find: "if (without >= majority)",
-    replace: "if (without >= members.length - majority)",
+    file: rounds,
+    find: "if (count.without >= majority)",
+    replace: "if (count.without >= members.length - majority)",
     check: "simulation",
     expected: /\[R1\] decisions/,
   },

@@ -90,7 +90,7 @@ export const settings: readonly Twin[] = [
     area,
     rule: "O9",
     wrong: "Decisions fill the acceptors, and the log stops.",
-    file: "workers/features/decisions/acceptors.ts",
+    file: "workers/features/decisions/calls.ts",
     find: "set.full.add(region)",
     replace: "set.full.delete(region)",
     check: "test/unit/workers/features/decisions/full-acceptors.test.ts",
