@@ -13,7 +13,7 @@ import type { QueueSettings } from "../src/store/jobs/storage/record.ts";
 import { limits } from "../src/support/limits.ts";
 import { coversNamespace } from "../src/tokens/rules.ts";
 import { failureIn, hasFailureBody } from "../src/wire/failed-push.ts";
-import type { HandlerCall, HandlerReply } from "./adapters/port.ts";
+import type { HandlerCall, HandlerReply, ReplicaCalls } from "./adapters/port.ts";
 import { changesIn, settingsSchema } from "./features/jobs/routes/queue-settings.ts";
 import { isNamespace } from "./http/routing/paths.ts";
 
@@ -66,13 +66,18 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
       return Response.json(serves(namespace) ? declared : { queues: {} }, { headers: { "cache-control": "no-store" } });
     }
 
-    async run({ namespace, body, hops, cf }: HandlerCall, stopped: () => Promise<void>): Promise<HandlerReply> {
+    async run(
+      { namespace, body, hops, cf }: HandlerCall,
+      stopped: () => Promise<void>,
+      replica?: ReplicaCalls,
+    ): Promise<HandlerReply> {
       const { env, ctx } = this;
-      const stop = new AbortController();
-      // The call also fails if the replica restarts. Then nobody renews the job's lease.
-      const abort = (): void => stop.abort();
+      const [stop, gone] = [new AbortController(), new AbortController()];
       const stopping = stopped();
-      stopping.then(abort, abort);
+      stopping.then(
+        () => stop.abort(),
+        () => gone.abort(),
+      );
       const client = (): Synod => {
         const { binding, token } = synod(env, ctx);
         // W2: the handler's requests continue the chain of calls that has brought the job.
@@ -85,13 +90,19 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
         env,
         synod: client,
         onFailure: onFailure && ((failure) => onFailure(failure, env)),
+        replica: {
+          gone: gone.signal,
+          begin: async () => replica?.begin() ?? true,
+          report: async (early) => replica?.report(await replyOf(early)) ?? true,
+        },
       });
       ctx.waitUntil(response);
       try {
         return await replyOf(await response);
       } finally {
         // If these RPC stubs are left to the garbage collector, the runtime logs that the user's code has hung.
-        for (const stub of [stopping, stopped]) (stub as Partial<Disposable>)[Symbol.dispose]?.();
+        for (const stub of [stopping, stopped, replica?.begin, replica?.report])
+          (stub as Partial<Disposable> | undefined)?.[Symbol.dispose]?.();
       }
     }
   };

@@ -59,11 +59,22 @@ export interface HandlerReply {
   readonly stack?: string | undefined;
 }
 
+/** What a handler's entrypoint asks of the replica that has called it. Both calls reject if the replica is gone. */
+export interface ReplicaCalls {
+  /** @returns true once the handler may start (SPEC J73). */
+  readonly begin: () => Promise<boolean>;
+  /** Hands over the reply before the call ends. @returns true once the log has the replica's report (SPEC J72). */
+  readonly report: (reply: HandlerReply) => Promise<boolean>;
+}
+
 /** What `jobs()` makes. A separate Synod and the Worker are deployed separately, so this interface may only grow. */
 export interface JobsEntrypoint {
   fetch(url: string, init: RequestInit): Promise<Response>;
-  /** @param stopped settles when the attempt must stop. */
-  run(call: HandlerCall, stopped: () => Promise<void>): Promise<HandlerReply>;
+  /**
+   * @param stopped resolves when the attempt must stop, and rejects if the replica is gone.
+   * @param replica Servers before 0.5.0 do not pass it, and such apps ignore it.
+   */
+  run(call: HandlerCall, stopped: () => Promise<void>, replica?: ReplicaCalls): Promise<HandlerReply>;
 }
 
 export interface HandlerSource {

@@ -1,7 +1,8 @@
 /**
  * The job worker inside a replica that delivers (pushes) jobs to URLs and handlers. Like any other worker, it claims jobs,
- * renews their leases and reports results through the replicated log. It stores nothing, so if it fails, its leases
- * just expire (SPEC J9). The leader claims first. The other replicas claim a little later if jobs are still due.
+ * renews their leases and reports results through the replicated log. If it fails, handlers report by themselves (SPEC
+ * J71, J72), and other leases expire (J9). After a restart it releases the jobs that never reached their handler (J73).
+ * The leader claims first. The other replicas claim a little later if jobs are still due.
  */
 import { limits } from "../../src/support/limits.ts";
 import type { Random } from "../../src/support/random.ts";
@@ -15,12 +16,14 @@ import type { PushedJob } from "../features/jobs/push.ts";
 import type { HandlerSource } from "../adapters/port.ts";
 import { HandledQueues, type HandlersPlatform } from "./handled-queues.ts";
 import { PushStop } from "./push-stop.ts";
-import { withoutStacks, type AttemptReport, type AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
+import { SentAttempts, type Attempt, type NotePlatform } from "./sent-attempts.ts";
+import { withoutStacks, type AttemptUpdate } from "../../src/store/jobs/queues/job-commands.ts";
 import { mostAttempts } from "../../src/store/jobs/queues/attempts.ts";
 import { pauseAfter } from "../../src/support/back-off.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 
 export interface Handlers extends Pick<HandlersPlatform, "store" | "validMs" | "declarations"> {
+  readonly orRestart: NotePlatform["orRestart"];
   /** Like `PushPlatform.deliver`. */
   deliver(source: HandlerSource, job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate>;
 }
@@ -30,7 +33,7 @@ export interface PushPlatform {
   readonly region: string;
   /** Absent if no Worker has handlers. */
   readonly handlers?: Handlers | undefined;
-  readonly store: Pick<Store, "firstTimer" | "dueTimers" | "get" | "claimedJobs" | "provenSemantics">;
+  readonly store: NotePlatform["store"] & Pick<Store, "firstTimer" | "dueTimers" | "claimedJobs" | "provenSemantics">;
   readonly random: Random;
   /** This replica's own clock, in ms. */
   now(): number;
@@ -50,8 +53,6 @@ export interface PushPlatform {
   alarmIn(ms: number): void;
   afterwards(work: Promise<unknown>): void;
 }
-
-type Attempt = Omit<AttemptReport, "update">;
 
 interface Share {
   readonly queue: string;
@@ -80,6 +81,7 @@ export class Pusher {
   readonly #platform: PushPlatform;
   readonly #attempts = new Map<Attempt, PushStop>();
   readonly #handled: HandledQueues | null;
+  readonly #sent: SentAttempts | null;
   #isClaiming = false;
   #beat: { readonly everyMs: number; readonly cancel: () => void } | null = null;
 
@@ -87,6 +89,7 @@ export class Pusher {
     this.#platform = platform;
     const { handlers } = platform;
     this.#handled = handlers === undefined ? null : new HandledQueues({ ...platform, ...handlers }, () => this.look());
+    this.#sent = handlers === undefined ? null : new SentAttempts({ ...platform, orRestart: handlers.orRestart });
   }
 
   /** An alarm's handler waits for this, so that the platform repeats the alarm if the object restarts meanwhile. */
@@ -97,6 +100,7 @@ export class Pusher {
   /** Claims the due jobs, and sets the alarm. Called after each step of the replica while a queue may have a timer. */
   look(): void {
     const platform = this.#platform;
+    if (!this.#isClaiming && !platform.hasLeft()) this.#releaseUnsent();
     const now = platform.logNow() - (platform.follows() ? limits.store.expiryFallbackMs : 0);
     const timers = platform.hasLeft() ? [] : (this.#handled?.timers() ?? []);
     const inMs = Math.min(platform.store.firstTimer("pushTimers"), ...timers.map(([, at]) => at)) - now;
@@ -113,6 +117,17 @@ export class Pusher {
     platform.afterwards(this.#claimAll(shares));
   }
 
+  get #worker(): string {
+    return `push/${this.#platform.region}`;
+  }
+
+  #releaseUnsent(): void {
+    for (const attempt of this.#sent?.takeUnsent(this.#worker, this.#attempts.keys()) ?? [])
+      this.#platform.afterwards(
+        this.#write({ type: "report", reports: [{ ...attempt, update: { type: "released" } }] }),
+      );
+  }
+
   async #claimAll(shares: readonly Share[]): Promise<void> {
     try {
       const found = await Promise.all(shares.map(async ({ queue, max }) => this.#claim(queue, max)));
@@ -127,14 +142,9 @@ export class Pusher {
   async #claim(queue: string, max: number): Promise<boolean> {
     const platform = this.#platform;
     if (this.#handled?.changesOf(queue) && !(await this.#writeDeclared(queue, this.#handled))) return false;
+    if (this.#handled?.sourceOf(queue)) this.#sent?.cover(queue);
     const sentAt = platform.now();
-    const answer = await this.#write({
-      type: "claim",
-      queue,
-      max,
-      worker: `push/${platform.region}`,
-      leaseGroup: null,
-    });
+    const answer = await this.#write({ type: "claim", queue, max, worker: this.#worker, leaseGroup: null });
     if (answer?.type !== "claimed") return false;
     const { jobs, token, leaseMs, timeoutMs } = answer;
     const times = { sentAt, receivedAt: platform.now(), leaseMs, timeoutMs };
@@ -161,12 +171,15 @@ export class Pusher {
 
   async #attempt(attempt: Attempt, stop: PushStop): Promise<void> {
     this.#attempts.set(attempt, stop);
+    const reported = Promise.withResolvers<boolean>();
     try {
-      const update = stop.reportOf(await this.#deliver(attempt, stop));
+      const update = stop.reportOf(await this.#deliver(attempt, stop, reported.promise));
       const report = { type: "report", reports: [{ ...attempt, update }] } as const;
       const takesStacks = this.#platform.store.provenSemantics >= logSemantics.jobRulesOf040;
-      await this.#write(takesStacks ? report : (withoutStacks(report) ?? report));
+      const answer = await this.#write(takesStacks ? report : (withoutStacks(report) ?? report));
+      reported.resolve(answer !== null);
     } finally {
+      reported.resolve(false);
       stop.clearTimer();
       this.#attempts.delete(attempt);
       if (this.#attempts.size === 0) this.#stopBeating();
@@ -178,7 +191,11 @@ export class Pusher {
    * Sends the job to its URL or handler. Releases the job instead if this replica does not yet have the claim's data, if the queue
    * no longer pushes, or if the attempt must stop.
    */
-  async #deliver({ queue, job, token }: Attempt, { signal, leaseMs, timeoutMs }: PushStop): Promise<AttemptUpdate> {
+  async #deliver(
+    { queue, job, token }: Attempt,
+    { signal, leaseMs, timeoutMs }: PushStop,
+    reported: Promise<boolean>,
+  ): Promise<AttemptUpdate> {
     const { store, namespace, region } = this.#platform;
     const [settings, entry] = [settingsKey(queue), recordKey(queue, job)].map((key) => store.get(key)?.value);
     const [claimed] = store.claimedJobs(queue, [job], token);
@@ -197,6 +214,8 @@ export class Pusher {
       leaseMs,
       timeoutMs,
       attemptLimit: mostAttempts(view, record),
+      begin: async () => this.#sent?.add({ queue, job, token }) ?? true,
+      reported,
     };
     if (push === null) return this.#deliverToHandler(pushed, signal);
     const update = await this.#platform.deliver(push, pushed, signal);

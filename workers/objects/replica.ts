@@ -284,6 +284,7 @@ export class Replica extends DurableObject<Bindings> {
     const [sources, { invocation }] = [this.#handlerSources, this.#executor];
     return {
       store,
+      orRestart: (write) => this.#executor.runOrRestart("note-attempts", write),
       validMs: sources.every(({ name }) => name === ownJobs) ? Infinity : limits.jobs.declarationsMs,
       declarations: async () => {
         await Promise.all(sources.map(async () => invocation.handlerTurn()));

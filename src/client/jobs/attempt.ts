@@ -136,6 +136,11 @@ export class Attempt {
     return this.#aborted?.reason;
   }
 
+  /** False if the handler cannot know of an abort. It has then run to its end when it returns or throws. */
+  get mayHaveNoticed(): boolean {
+    return this.#controller !== undefined || this.#isFenced;
+  }
+
   get lease(): number {
     return this.#leaseMs / 1000;
   }
@@ -238,18 +243,27 @@ export class Attempt {
     }
   }
 
-  /** Reports the end. Never rejects. @param outcome what the handler returned or threw. */
-  async end(outcome: HandlerOutcome): Promise<void> {
+  /**
+   * True for a result that is reported even after a cancel. A workflow step that could not notice the cancel has
+   * finished its work, and the run's clean-up needs its result.
+   */
+  keeps(outcome: HandlerOutcome): boolean {
+    const isStepFinished = this.#isStep && this.#isToldToStop && !this.mayHaveNoticed;
+    return "done" in outcome && (this.#keepsResult || isStepFinished);
+  }
+
+  /**
+   * Reports the end. Never rejects.
+   * @param outcome what the handler returned or threw.
+   * @param isFinished true if the outcome counts although the attempt was aborted.
+   */
+  async end(outcome: HandlerOutcome, isFinished = false): Promise<void> {
     if (this.#isFenced && !this.#isToldToStop) {
       // Renew once more, because only the answer to a renewal shows whether Synod still waits for the report.
       await this.renew();
       if (!this.#isToldToStop) this.lose();
     }
-    // A handler that returns after an abort may have left its work unfinished, so its result is normally dropped. A
-    // workflow step that could not notice the abort has finished its work, and the run's clean-up needs its result.
-    const mayHaveNoticed = this.#controller !== undefined || this.#isFenced;
-    const isStepFinished = this.#isStep && this.#isToldToStop && !mayHaveNoticed;
-    const isKept = "done" in outcome && (this.#keepsResult || isStepFinished);
+    const isKept = isFinished || this.keeps(outcome);
     if (this.#state === "over" && !isKept) return;
     this.#state = "ending";
     this.#stopWatching();

@@ -6,6 +6,8 @@
  * reports only what a response cannot say, such as writes and follow-up jobs. Both reports carry the attempt's fencing
  * token, so the first one ends the attempt and the second changes nothing (SPEC J1). A result with writes is therefore
  * answered with 200 only after Synod has confirmed it. Otherwise the replica could report the result without them (G10).
+ *
+ * If the replica is gone, as after a deployment, the handler's client renews and reports in its place (J71, J72).
  */
 import { Attempt, failure, type HandlerOutcome, type Owner } from "./attempt.ts";
 import { announce, failureOf, messageOf, type FailureHook } from "./failures.ts";
@@ -20,12 +22,23 @@ import { after, moment } from "../limited.ts";
 import type { Synod } from "../synod.ts";
 import { failureMediaType } from "../../wire/failed-push.ts";
 
+/** What a handler in a Worker knows of the replica that has called it. */
+export interface CallingReplica {
+  /** Aborts if the replica has restarted, or cannot be reached. */
+  readonly gone: AbortSignal;
+  /** Rejects or returns false if the handler must not start. */
+  readonly begin: () => Promise<boolean>;
+  /** Hands over the response. Rejects or returns false if the replica may not have reported it. */
+  readonly report: (response: Response) => Promise<boolean>;
+}
+
 export interface PushedOptions<Env> {
   readonly handlers: JobHandlers<Env>;
   readonly env: Env;
   /** Returns the client for the job's namespace. Servers before 0.4.0 do not name the namespace. */
   readonly synod: (namespace: string | undefined) => Synod;
   readonly onFailure?: FailureHook | undefined;
+  readonly replica?: CallingReplica | undefined;
 }
 
 /** The body of a push. Servers before 0.4.0 send only the claimed job. Times are in seconds. */
@@ -52,7 +65,7 @@ export async function runPushed<Env>(request: Request, options: PushedOptions<En
 export async function runPushedBody<Env>(
   request: Request,
   body: string,
-  { handlers, env, synod, onFailure }: PushedOptions<Env>,
+  { handlers, env, synod, onFailure, replica }: PushedOptions<Env>,
 ): Promise<Response> {
   const push = pushIn(body);
   if (push === null) return new Response("the body is not a job that Synod has pushed", { status: 400 });
@@ -64,7 +77,7 @@ export async function runPushedBody<Env>(
   }
   let pushed: PushedAttempt;
   try {
-    pushed = new PushedAttempt(request, push, queue, synod(push.namespace));
+    pushed = new PushedAttempt(request, push, queue, synod(push.namespace), replica);
   } catch (error) {
     return misconfigured(error);
   }
@@ -103,6 +116,7 @@ class PushedAttempt {
   readonly #job: ClaimedJobJson;
   readonly #queue: string;
   readonly #synod: Synod;
+  readonly #replica: CallingReplica | undefined;
   readonly #requests: WorkerRequests;
   readonly #attempt: Attempt;
   readonly #lease: number;
@@ -113,14 +127,18 @@ class PushedAttempt {
   #sentProgress: Promise<void> = Promise.resolve();
   /** What the response will say. Until the attempt has reported its end, that is the last error. */
   #outcome = failure("the attempt was lost before its handler returned");
+  /** True once Synod has answered the client's own report of the end. */
+  #isReported = false;
+  #cancelRenewal: (() => void) | undefined;
 
-  constructor(request: Request, push: Push, queue: string, synod: Synod) {
+  constructor(request: Request, push: Push, queue: string, synod: Synod, replica: CallingReplica | undefined) {
     const { namespace: _namespace, lease = usualLease, pushTimeout = longestPushTimeout, attemptLimit, ...job } = push;
     const timeout = Math.min(job.timeout ?? Infinity, pushTimeout);
     this.#request = request;
     this.#job = job;
     this.#queue = queue;
     this.#synod = synod;
+    this.#replica = replica;
     this.#lease = lease;
     this.#attemptLimit = attemptLimit;
     this.#progressMs = (Math.min(lease, timeout) * 1000) / 3;
@@ -137,6 +155,25 @@ class PushedAttempt {
 
   async run<Env>(handler: JobHandler<unknown, Env>, env: Env, onFailure: FailureHook | undefined): Promise<Response> {
     if (this.#request.signal.aborted) return responseTo(this.#outcome);
+    const replica = this.#replica;
+    const mayStart = replica === undefined || (await replica.begin().catch(() => false));
+    replica?.gone.addEventListener("abort", this.#onGone);
+    if (!mayStart || this.#isReplicaGone || this.#request.signal.aborted) this.#outcome = { released: true };
+    else await this.#runHandler(handler, env, onFailure);
+    replica?.gone.removeEventListener("abort", this.#onGone);
+    this.#cancelRenewal?.();
+    if (replica !== undefined && !this.#isReported) {
+      const isStored = !this.#isReplicaGone && (await replica.report(responseTo(this.#outcome)).catch(() => false));
+      if (!isStored) await this.#reportAsWorker();
+    }
+    return responseTo(this.#outcome);
+  }
+
+  async #runHandler<Env>(
+    handler: JobHandler<unknown, Env>,
+    env: Env,
+    onFailure: FailureHook | undefined,
+  ): Promise<void> {
     this.#request.signal.addEventListener("abort", this.#onClose);
     const job = runningJob(this.#synod[transportKey], this.#job, this.#attempt);
     let outcome: HandlerOutcome;
@@ -155,7 +192,9 @@ class PushedAttempt {
     // Some servers abort the request's signal after the response, too.
     this.#request.signal.removeEventListener("abort", this.#onClose);
     this.#cancelProgress?.();
-    await this.#attempt.end(outcome);
+    await this.#attempt.end(outcome, await this.#hasFinished(outcome));
+    // A handler that has stopped for a restart has not failed, even if it has thrown.
+    if (this.#isReplicaGone && "released" in this.#outcome) return;
     if ("failed" in outcome || "failed" in this.#outcome) {
       const error = "failed" in outcome ? thrown : (this.#attempt.abortReason ?? messageOf(this.#outcome));
       // Once the replica has closed the request, only it knows what follows.
@@ -163,7 +202,50 @@ class PushedAttempt {
       // Awaited, because a platform may stop the hook's work after the response.
       await announce(failureOf(this.#job, error, reported, this.#attemptLimit), onFailure);
     }
-    return responseTo(this.#outcome);
+  }
+
+  get #isReplicaGone(): boolean {
+    return this.#replica?.gone.aborted === true;
+  }
+
+  /** J71: true if the handler has run to its end without its replica, and Synod has not told the attempt to stop. */
+  async #hasFinished(outcome: HandlerOutcome): Promise<boolean> {
+    const isClosed = this.#request.signal.aborted;
+    if (this.#attempt.mayHaveNoticed || !(this.#isReplicaGone || (isClosed && "done" in outcome))) return false;
+    if (this.#attempt.keeps(outcome)) return true;
+    // Only the answer to a renewal tells a restart from a cancel.
+    const { id, token } = this.#job;
+    const answer = await this.#requests.renew({ id, text: jsonOf({ id, token }) }).catch(() => null);
+    if (answer === null) return !isClosed;
+    if (answer.cancel === true) this.#onClose();
+    return answer.status === 200 && answer.cancel !== true;
+  }
+
+  /** Asks the handler to stop, because the platform soon ends a call whose caller is gone. */
+  readonly #onGone = (): void => {
+    this.#attempt.abort(new SynodError("attempt-lost", `the job ${this.#job.id} must stop: Synod has restarted`));
+    this.#keepRenewing();
+  };
+
+  readonly #keepRenewing = (): void => {
+    if (this.#attempt.deadline <= Date.now()) return;
+    void this.#attempt.renew();
+    this.#cancelRenewal = after(this.#progressMs, this.#keepRenewing);
+  };
+
+  /** J72: reports what the response says, like a worker that is stopping. That retries for one lease. */
+  async #reportAsWorker(): Promise<void> {
+    this.#requests.takesStacks = true;
+    await new Attempt(this.#job, this.#lease * 1000, moment(), {
+      requests: this.#requests,
+      onError: (error) => {
+        // The replica may have reported the same, and the job's next attempt may have begun.
+        if ("done" in this.#outcome || !SynodError.is(error, "attempt-lost"))
+          this.#log("has a problem with a report", error);
+      },
+      stopping: AbortSignal.abort(),
+      pause: async (ms) => new Promise((resolve) => void after(ms, resolve)),
+    }).end(this.#outcome);
   }
 
   readonly #onClose = (): void => {
@@ -187,6 +269,7 @@ class PushedAttempt {
         this.#outcome = failure(error);
         throw error;
       });
+      this.#isReported = true;
       this.#outcome = reported.status === 200 ? outcome : failure("Synod has refused the result of the attempt");
       return reported;
     }
@@ -194,6 +277,7 @@ class PushedAttempt {
     if ("done" in outcome || ("failed" in outcome && outcome.failed.after === undefined)) return byResponse;
     // The replica knows why it has stopped the attempt. A release by the handler could hide that the attempt failed.
     if (this.#request.signal.aborted) return byResponse;
+    if (this.#isReplicaGone) return byResponse;
     // `Retry-After` would pause the whole queue. If this report fails, the response still ends the attempt.
     return this.#requests.end(report, false).catch((error: unknown) => {
       this.#log("has a problem with a report", error);

@@ -47,7 +47,7 @@ function withKeyPassedOn(work: JobWork, { queue, job }: AttemptReport, add: Of<"
 }
 
 /** Who follows the changes of queues: the claims that a replica holds, or its pushes to handlers. */
-export type QueueFollower = "claims" | "handlers";
+export type QueueFollower = "claims" | "handlers" | "unsent";
 
 export class JobOperations {
   readonly #tables: JobTables;

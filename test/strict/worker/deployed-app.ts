@@ -1,10 +1,10 @@
-/** A user's Worker that a test can observe. If the bundler defines `SEPARATE`, it calls Synod through a binding. */
-import { Synod, type Binding, type JobHandlers } from "../../../src/client/index.ts";
+/** A user's Worker that a test can observe and restart. If the bundler defines `SEPARATE`, it calls Synod through a binding. */
+import { Synod, type Binding, type JobHandlers, type RunningJob } from "../../../src/client/index.ts";
 import type { ObjectAddress } from "../../../workers/adapters/port.ts";
 import type { Given } from "../../../workers/defaults.ts";
-import { jobs, local, Replica as SynodReplica, under } from "../../../workers/package.ts";
+import { Acceptor as SynodAcceptor, jobs, local, Replica as SynodReplica, under } from "../../../workers/package.ts";
 
-export { Acceptor, Checker, Clock } from "../../../workers/package.ts";
+export { Checker, Clock } from "../../../workers/package.ts";
 
 declare const SEPARATE: boolean | undefined;
 const isSeparate = typeof SEPARATE === "boolean";
@@ -14,19 +14,63 @@ type Env = Given & { readonly SYNOD: Binding };
 /** The region that first got a call with each key of the form `traced-NAME`. */
 const firstCalled: Record<string, string> = {};
 
+export class Acceptor extends SynodAcceptor {
+  restart(): void {
+    this.ctx.abort("restarted by the test");
+  }
+}
+
 export class Replica extends SynodReplica {
+  restart(): void {
+    this.ctx.abort("restarted by the test");
+  }
+
   override async fromClient(address: ObjectAddress, message: string): Promise<string> {
     for (const [key] of message.matchAll(/traced-[a-z]+/g)) firstCalled[key] ??= address.region;
     return super.fromClient(address, message);
   }
 }
 
+/** Restarts all acceptors and replicas of a namespace. Handlers go on, as they do during a deployment. */
+async function restart({ REPLICA, ACCEPTOR }: Env, namespace: string): Promise<number> {
+  const calls = [REPLICA, ACCEPTOR].flatMap((objects) =>
+    ["wnam", "enam", "weur"].map(async (region) => {
+      const stub: unknown = objects?.get(objects.idFromName(`${namespace}/${region}`), { retry: { maxRetries: 0 } });
+      return (stub as { restart(): Promise<void> }).restart();
+    }),
+  );
+  return (await Promise.allSettled(calls)).filter(({ status }) => status === "rejected").length;
+}
+
+/** The ids of the jobs, once for each time that a handler has begun, has run to its end, or was announced as failed. */
+const seen = { started: [] as string[], finished: [] as string[], failed: [] as string[] };
+
+/** A queue whose jobs last as many ms as their data says. A job that waits for its lease outlasts the test. */
+const lasting = (work: (job: RunningJob<number>) => Promise<void>): JobHandlers<Env>[string] => ({
+  attempts: 1,
+  lease: 600,
+  concurrency: 8,
+  async handler(job: RunningJob<number>) {
+    seen.started.push(job.id);
+    await work(job);
+    seen.finished.push(job.id);
+    return job.id;
+  },
+});
+
 const handlers: JobHandlers<Env> = {
+  ignores: lasting(async (job) => scheduler.wait(job.data)),
+  obeys: lasting(async (job) => scheduler.wait(job.data, { signal: job.signal })),
+  counts: lasting(async (job) => {
+    await scheduler.wait(job.data);
+    job.withResult({ writes: [{ add: { key: "counted", by: 1 } }] });
+  }),
   reads: async (_job, _env, synod) => synod.get("traced-handler"),
 };
 
 export const Jobs = jobs<Env, typeof handlers>(handlers, {
   namespaces: ["shop-*"],
+  onFailure: ({ id }) => seen.failed.push(id),
   ...(isSeparate && { synod: (env: Env) => ({ binding: env.SYNOD, token: env.SYNOD_TOKEN }) }),
 });
 
@@ -35,6 +79,8 @@ export default {
     const { pathname, search, searchParams } = new URL(request.url);
     const [, action, name = ""] = pathname.split("/");
     if (action === "first-called") return Response.json(firstCalled[name] ?? null);
+    if (action === "restart") return Response.json(await restart(env, name));
+    if (action === "seen") return Response.json(seen);
     if (action === "visit") {
       const near = searchParams.has("near") ? request : undefined;
       const options = { near, token: env.SYNOD_TOKEN, namespace: `shop-${name}`, timeout: 120 };

@@ -38,6 +38,7 @@ import { registry } from "./services/registry.ts";
 import { renewals } from "./replica/renewals.ts";
 import { plans } from "./jobs/plans.ts";
 import { pushes } from "./jobs/pushes.ts";
+import { restarts } from "./jobs/restarts.ts";
 import { evidence } from "./jobs/evidence.ts";
 import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
@@ -85,6 +86,7 @@ export const catalogue: readonly Twin[] = [
   ...evidence,
   ...plans,
   ...pushes,
+  ...restarts,
   ...claims,
   ...workflows,
   ...schedules,

@@ -13,7 +13,7 @@ import type { CheckName } from "../../../src/services/model.ts";
 import { jobId } from "../../../src/store/jobs/storage/keys.ts";
 import type { Push } from "../../../src/store/jobs/storage/record.ts";
 import { failureIn, hasFailureBody, type PushFailure } from "../../../src/wire/failed-push.ts";
-import type { HandlerReply, HandlerSource } from "../../adapters/port.ts";
+import type { HandlerReply, HandlerSource, ReplicaCalls } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
 import { chunksOf } from "../../http/bodies/bodies.ts";
 import { strictJson } from "../../http/bodies/strict-json.ts";
@@ -95,6 +95,10 @@ export interface PushedJob extends FoundJob {
   readonly timeoutMs: number | undefined;
   /** How many attempts the job may have, for the handler's log. */
   readonly attemptLimit?: number;
+  /** Notes that the job has reached its handler. @returns false if the handler must not start. */
+  readonly begin?: () => Promise<boolean>;
+  /** Resolves after the delivery: true if the log has the replica's report of this attempt. */
+  readonly reported?: Promise<boolean>;
 }
 
 const bodyOf = (job: PushedJob, pushTimeoutMs: number): string =>
@@ -182,9 +186,24 @@ export async function deliverToHandler(
   stop.addEventListener("abort", onStop);
   const call = { namespace: job.namespace, body: bodyOf(job, seconds * 1000), hops, cf: middleOf(job.region ?? "") };
   let reply: (Promise<HandlerReply> & Partial<Disposable>) | undefined;
+  const early = Promise.withResolvers<HandlerReply>();
+  let awaitsReport = false;
+  const report: ReplicaCalls["report"] = async (given) => {
+    awaitsReport = true;
+    early.resolve(given);
+    return job.reported ?? false;
+  };
+  let begun: Promise<boolean> | undefined;
+  const begin = async (): Promise<boolean> => {
+    const mayStart = (await (begun ??= job.begin?.())) ?? true;
+    if (!mayStart) interruption ??= { type: "released" };
+    return mayStart;
+  };
+  // An app of 0.4.0 calls only this function when its handler starts.
+  const untilStopped = async (): Promise<void> => ((await begin()) ? stopped.promise : undefined);
   try {
-    reply = entrypoint.run(call, async () => stopped.promise);
-    const update = await Promise.race([givenUp.promise, reply.then(reportOfHandler)]);
+    reply = entrypoint.run(call, untilStopped, { begin, report });
+    const update = await Promise.race([givenUp.promise, Promise.race([early.promise, reply]).then(reportOfHandler)]);
     return update.type === "done" ? update : (interruption ?? update);
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
@@ -195,7 +214,9 @@ export async function deliverToHandler(
     for (const cancel of timers) cancel();
     stopped.resolve();
     // An RPC call stays open until its result is disposed.
-    reply?.[Symbol.dispose]?.();
+    const close = (): void => reply?.[Symbol.dispose]?.();
+    if (awaitsReport) reply?.then(close, close);
+    else close();
   }
 }
 

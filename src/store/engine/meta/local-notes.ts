@@ -11,6 +11,7 @@ type Name =
   | "digest-cursors"
   | "digest-dispute"
   | "values-moved"
+  | "sent-attempts"
   | "swept-limits";
 
 export class LocalNotes {

@@ -7,6 +7,7 @@ import { storedText, type JobError } from "../../../../src/store/jobs/storage/re
 import type { RequestContext } from "../../../context.ts";
 import { about, fields, integer, named, timestamp, type Json } from "../../../http/bodies/schemas.ts";
 import { readJobRecords } from "../job-records.ts";
+import { shownMessage } from "../error-message.ts";
 import type { FoundJob } from "../jobs.ts";
 
 const attemptSchema = named(
@@ -54,7 +55,13 @@ export async function historyOf(
   const stacks = await stacksOf(context, found, revision);
   const failures = found.record.errors.filter(isOfAttempt).map(({ at, stack: id, ...error }): AttemptJson => {
     const stack = stacks.get(id);
-    return { ...error, state: "failed", endedAt: at, ...(stack === undefined ? {} : { stack }) };
+    return {
+      ...error,
+      message: shownMessage(error),
+      state: "failed",
+      endedAt: at,
+      ...(stack === undefined ? {} : { stack }),
+    };
   });
   const history = [...failures, ...lastAttempt(found)];
   return history.length === 0 ? {} : { history };

@@ -5,6 +5,7 @@ import { keepDigits, parseWithDigits } from "../../../../src/support/json-number
 import { limits } from "../../../../src/support/limits.ts";
 import { publicState } from "../../../../src/store/jobs/queues/attempts.ts";
 import { jobId, jobOfId, type JobName } from "../../../../src/store/jobs/storage/keys.ts";
+import { shownMessage } from "../error-message.ts";
 import type { FoundJob } from "../jobs.ts";
 import type { ParsedJson, RequestBody } from "../../../http/bodies/bodies.ts";
 import { about, anyJson, fields, integer, named, timestamp, type FieldsJson } from "../../../http/bodies/schemas.ts";
@@ -119,7 +120,7 @@ export function jobToJson({ queue, job, record, data }: FoundJob): FieldsJson<ty
   const { key, group, priority, attempts, token, worker, progress, checkpoint, result } = record;
   const errors = record.errors
     .slice(-limits.jobs.jobErrors)
-    .map(({ attempt, at, message }) => ({ attempt, at, message }));
+    .map((error) => ({ attempt: error.attempt, at: error.at, message: shownMessage(error) }));
   const { createdAt, readyAt, endedAt } = record;
   return {
     id: jobId(queue, job),

@@ -9,7 +9,9 @@ import type { HandlerCall, HandlerReply, HandlerSource, JobsEntrypoint } from ".
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
 import { declarationsOf } from "../../../../../workers/features/jobs/declarations.ts";
 import { deliverToHandler } from "../../../../../workers/features/jobs/push.ts";
+import { jobToJson } from "../../../../../workers/features/jobs/routes/job-json.ts";
 import { Pusher } from "../../../../../workers/objects/pusher.ts";
+import { SentAttempts } from "../../../../../workers/objects/sent-attempts.ts";
 import { startTime } from "../../../../support/store/driver.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 import { backUp, newStore, restore } from "../../../store/restore/driver.ts";
@@ -105,6 +107,7 @@ function replicasOf(jobs: Jobs, ...workers: readonly Worker[]) {
             return store.provenSemantics;
           },
         },
+        orRestart: (write) => write(),
         validMs: limits.jobs.declarationsMs,
         declarations: async () => declarationsOf(sources, "default", requestTimer),
         deliver: async (source, job, stop) => {
@@ -427,4 +430,70 @@ it("[J44] the first Worker that declares a queue gets it", async () => {
   const sources = ["SYNOD_JOBS_A", "SYNOD_JOBS_B"].map((name) => ({ name, entrypoint: new Worker({ q: {} }) }));
   const { byQueue } = await declarationsOf(sources, "default", requestTimer);
   expect(byQueue.get("q")?.source.name).toBe("SYNOD_JOBS_A");
+});
+
+/** Adds a job, and claims it as a worker or an earlier instance of a replica would. */
+function claimedBy(jobs: Jobs, worker: string) {
+  const [job = ""] = jobs.add({});
+  const { token } = jobs.answer({ type: "claim", queue: "q", max: 1, worker, leaseGroup: null }, "claimed");
+  return { queue: "q", job, token };
+}
+
+const noteOf = ({ store }: Jobs): SentAttempts =>
+  new SentAttempts({
+    store,
+    logNow: Date.now,
+    hasLeft: () => false,
+    after: requestTimer,
+    orRestart: (write) => write(),
+  });
+
+it("[J73] a restarted replica releases only its own jobs that no handler has begun", async () => {
+  const jobs = newJobs();
+  const [note, beforeNote] = [noteOf(jobs), claimedBy(jobs, "push/region-0")];
+  note.cover("q");
+  const [begun, unsent] = [claimedBy(jobs, "push/region-0"), claimedBy(jobs, "push/region-0")];
+  const foreign = claimedBy(jobs, "push/region-1");
+  await Promise.all([note.add(begun), vi.advanceTimersByTimeAsync(1)]);
+  const { pass } = replicasOf(jobs, new Worker({ q: {} }));
+  await pass(1000);
+  const appliedLate = claimedBy(jobs, "push/region-0");
+  await pass(1000);
+  for (const { job } of [unsent, appliedLate])
+    expect(jobs.job(job)).toMatchObject({ state: "done", attempts: 1, errors: [] });
+  for (const { job, token } of [beforeNote, begun, foreign])
+    expect(jobs.job(job)).toMatchObject({ state: "running", token });
+});
+
+it("[J73] the handlers of an app of 0.4.0 are noted too, all with one write", async () => {
+  const [jobs, worker] = [newJobs(), new Worker({ q: {} })];
+  worker.respond = async (stopped) => stopped().then(() => Response.json(null));
+  jobs.add({}, {}, {});
+  noteOf(jobs).cover("q");
+  const written = vi.spyOn(jobs.store.notes, "set");
+  await replicasOf(jobs, worker).pass(1000);
+  jobs.add({});
+  expect([worker.runs, written.mock.calls.length, noteOf(jobs).takeUnsent("push/region-0", [])]).toEqual([3, 1, []]);
+});
+
+it("[J72] a replica confirms a reply once the log has its report", async () => {
+  const [jobs, seen] = [newJobs(), [] as unknown[]];
+  const [job = ""] = jobs.add({});
+  const run: JobsEntrypoint["run"] = async (_call, _stopped, replica) => {
+    const reply = { status: 200, text: "1" };
+    seen.push(await replica?.report(reply), jobs.job(job).state);
+    return reply;
+  };
+  await replicasOf(jobs, Object.assign(new Worker({ q: {} }), { run })).pass(1000);
+  expect(seen).toEqual([true, "done"]);
+});
+
+it.each([
+  ["push/weur", /^lease-expired: Synod restarted/],
+  ["laptop", /^lease-expired: the worker/],
+])("the expired lease of %s is shown as %s", (worker, message) => {
+  const jobs = newJobs();
+  const { queue, job } = claimedBy(jobs, worker);
+  jobs.expireAfterLease();
+  expect(jobToJson({ queue, job, record: jobs.job(job), data: "null" }).errors?.[0]?.message).toMatch(message);
 });

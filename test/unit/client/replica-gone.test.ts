@@ -1,0 +1,108 @@
+/** A pushed job whose replica restarts, against a scripted Synod. `test/processes/deployed` restarts real objects. */
+import { beforeEach, expect, it, vi } from "vitest";
+import type { JobHandler } from "../../../src/client/index.ts";
+import { runPushed, type CallingReplica } from "../../../src/client/jobs/pushed.ts";
+import { sleep } from "./scripted-queue.ts";
+import { batchOf, refuse, scripted, silent, useVirtualTime, type Script } from "./scripted-server.ts";
+
+useVirtualTime();
+beforeEach(() => void vi.spyOn(console, "error").mockReturnValue());
+
+const name = { id: "mail:2-0", token: 3 };
+const accepted = batchOf({ id: name.id, status: 200 });
+const cancelled = batchOf({ id: name.id, status: 200, cancel: true });
+const disconnected = async (): Promise<never> => Promise.reject(new Error("Network connection lost."));
+const finishes: JobHandler = async () => sleep(2000).then(() => "sent");
+
+interface Scene {
+  readonly script?: Script;
+  /** Null for a push to a URL, whose request closes at a restart. */
+  readonly replica?: Partial<CallingReplica> | null;
+  readonly restarts?: boolean;
+  readonly data?: unknown;
+}
+
+/** Runs the handler with a lease of 30 s. Its replica restarts after 1 s. */
+async function run(handler: JobHandler, { script = accepted, replica, restarts = true, data = null }: Scene = {}) {
+  const [server, gone, onFailure] = [scripted(script), new AbortController(), vi.fn<() => void>()];
+  const body = JSON.stringify({ ...name, attempt: 1, data, checkpoint: null, lease: 30 });
+  const request = new Request("http://app.test", { method: "POST", body });
+  if (replica === null) Object.defineProperty(request, "signal", { value: gone.signal });
+  // As for a server of 0.4.0, which confirms nothing.
+  const usual = { gone: gone.signal, begin: async () => true, report: async () => true };
+  const options = { handlers: { mail: handler }, env: null, synod: () => server.client, onFailure };
+  void runPushed(request, { ...options, replica: replica === null ? undefined : { ...usual, ...replica } });
+  await vi.advanceTimersByTimeAsync(1000);
+  if (restarts) gone.abort();
+  await vi.advanceTimersByTimeAsync(700_000);
+  expect(vi.getTimerCount()).toBe(0);
+  const reports = server.requests.flatMap((one) => (one.body as { attempts?: object[] }).attempts ?? []);
+  const ends = reports.filter((one) => ["done", "failed", "released"].some((end) => end in one));
+  return { ends, renewals: reports.length - ends.length, failures: onFailure.mock.calls.length };
+}
+
+it.each([{}, null])("[J71] a handler that has run to its end reports its result: %j", async (replica) => {
+  expect(await run(finishes, { replica })).toMatchObject({ ends: [{ done: "sent" }], failures: 0 });
+});
+
+it("[J71] a handler that fails by itself uses its attempt", async () => {
+  const fails: JobHandler = async () => sleep(2000).then(async () => Promise.reject(new Error("no mailbox")));
+  expect(await run(fails)).toMatchObject({ ends: [{ failed: { message: "no mailbox" } }], failures: 1 });
+});
+
+it.each<JobHandler>([
+  async ({ signal }) => sleep(2000).then(() => signal.throwIfAborted()),
+  async ({ signal }) => sleep(2000).then(() => signal.aborted),
+])("[J71] a handler that obeys its signal releases its job: %#", async (handler) => {
+  expect(await run(handler)).toMatchObject({ ends: [{ released: true }], failures: 0 });
+});
+
+it("[J71] a handler that has seen its signal can keep its result", async () => {
+  const keeps: JobHandler = async (job) =>
+    sleep(2000)
+      .then(job.keepResult)
+      .then(() => job.signal.aborted);
+  expect((await run(keeps)).ends).toMatchObject([{ done: true }]);
+});
+
+it.each<[Scene, object[]]>([
+  [{}, [{ released: true }]],
+  [{ replica: null }, []],
+  [{ data: { run: "w:1-0", step: "charge", input: null, results: {} } }, [{ done: "sent" }]],
+])("[J71] a restart does not change what a cancel does: %j", async (scene, ends) => {
+  expect(await run(finishes, { ...scene, script: cancelled })).toMatchObject({ ends, failures: 0 });
+});
+
+it("[J71] a handler renews its lease in the replica's place, until its timeout", async () => {
+  expect((await run(async () => new Promise(() => undefined))).renewals).toBe(60);
+});
+
+it.each([
+  [async () => true, []],
+  [async () => false, [{ done: "sent" }]],
+  [disconnected, [{ done: "sent" }]],
+])("[J72] a handler reports only what its replica has not confirmed: %#", async (report, ends) => {
+  expect(await run(finishes, { replica: { report }, restarts: false })).toMatchObject({ ends, renewals: 0 });
+});
+
+it("[J72] the handler's own report outlasts an outage of 25 s", async () => {
+  const [backAt, answered] = [Date.now() + 25_000, vi.fn<Script>(accepted)];
+  const script: Script = (...request) => (Date.now() < backAt ? silent : answered)(...request);
+  await run(finishes, { script, replica: { report: disconnected }, restarts: false });
+  expect(answered).toHaveBeenCalled();
+});
+
+it("[J72] a result that Synod refuses as too large ends the job", async () => {
+  const { ends } = await run(finishes, {
+    script: refuse(413, "too-large"),
+    replica: { report: disconnected },
+    restarts: false,
+  });
+  expect(ends.at(-1)).toMatchObject({ failed: { retry: false } });
+});
+
+it("[J73] a handler does not start unless its replica has noted that", async () => {
+  const handler = vi.fn<JobHandler>();
+  const { ends } = await run(handler, { replica: { begin: disconnected, report: disconnected } });
+  expect([ends, handler.mock.calls.length]).toMatchObject([[{ released: true }], 0]);
+});

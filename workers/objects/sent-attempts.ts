@@ -1,0 +1,119 @@
+/**
+ * A replica's durable note of the attempts that have reached their handlers. After a restart, the note tells which of the
+ * replica's claimed jobs never started, so that the `Pusher` can release them (SPEC J73). A lost note releases nothing.
+ */
+import type { AttemptReport } from "../../src/store/jobs/queues/job-commands.ts";
+import { partsOf, recordKey, settingsKey } from "../../src/store/jobs/storage/keys.ts";
+import { readJob, readSettings } from "../../src/store/jobs/storage/record.ts";
+import type { Store } from "../../src/store/store.ts";
+import { limits } from "../../src/support/limits.ts";
+
+export type Attempt = Omit<AttemptReport, "update">;
+
+export interface NotePlatform {
+  readonly store: Pick<Store, "get" | "jobs" | "notes" | "loading" | "revision" | "logTime" | "takeChangedQueues">;
+  logNow(): number;
+  hasLeft(): boolean;
+  after(ms: number, then: () => void): () => void;
+  /** Runs a write, and restarts the replica if it fails. */
+  orRestart(write: () => void): void;
+}
+
+interface Note {
+  /** For each queue, the revision after which the note covers its claims. */
+  readonly since: readonly (readonly [queue: string, revision: number])[];
+  readonly sent: readonly Attempt[];
+}
+
+const isAmong = (attempts: readonly Attempt[], { queue, job, token }: Attempt): boolean =>
+  attempts.some((one) => one.token === token && one.job === job && one.queue === queue);
+
+export class SentAttempts {
+  readonly #store: NotePlatform["store"];
+  readonly #platform: NotePlatform;
+  /** A claim from before the restart may still be on its way. After this log time its deadline has passed. */
+  readonly #searchUntil: number;
+  #searchedAt = 0;
+  readonly #found: Attempt[] = [];
+  readonly #arrived: Attempt[] = [];
+  #adding: Promise<boolean> | null = null;
+
+  constructor(platform: NotePlatform) {
+    this.#platform = platform;
+    this.#store = platform.store;
+    this.#searchUntil = platform.logNow() + 2 * limits.store.commandLifeMs;
+  }
+
+  /** Must precede each claim for a handler. Writes only before the queue's first one. */
+  cover(queue: string): void {
+    const { since, sent } = this.#read();
+    if (this.#store.loading || since.some(([name]) => name === queue)) return;
+    this.#write({ since: [...since, [queue, this.#store.revision]], sent });
+  }
+
+  /**
+   * The handler waits for the result, which the platform holds until the note is durable (D1). A note before the call
+   * would not do: a restart between the two would leave a job that nobody releases.
+   * @returns false if the handler must not start.
+   */
+  async add(attempt: Attempt): Promise<boolean> {
+    this.#arrived.push(attempt);
+    return (this.#adding ??= this.#addArrived());
+  }
+
+  async #addArrived(): Promise<boolean> {
+    // The handlers that start together share one write.
+    await new Promise<void>((resolve) => void this.#platform.after(0, resolve));
+    this.#adding = null;
+    const arrived = this.#arrived.splice(0);
+    if (this.#store.loading || this.#platform.hasLeft()) return false;
+    const { since, sent } = this.#read();
+    this.#write({ since, sent: [...sent.filter((one) => this.#runs(one)), ...arrived] });
+    return true;
+  }
+
+  /**
+   * The worker's running attempts that were never sent, each only once. Must not be called during a claim.
+   * @param held the attempts that the replica has in memory.
+   */
+  takeUnsent(worker: string, held: Iterable<Attempt>): readonly Attempt[] {
+    if (this.#searchedAt > this.#searchUntil || this.#store.loading) return [];
+    this.#searchedAt = this.#store.logTime;
+    const changed = this.#store.takeChangedQueues("unsent");
+    if (changed?.size === 0) return [];
+    const { since, sent } = this.#read();
+    const known = [...sent, ...held, ...this.#found];
+    const unsent = since
+      .filter(([queue]) => changed?.has(queue) !== false)
+      .flatMap(([queue, revision]) => this.#attemptsOf(worker, queue).filter(({ token }) => token > revision))
+      .filter((one) => !isAmong(known, one));
+    this.#found.push(...unsent);
+    return unsent;
+  }
+
+  #attemptsOf(worker: string, queue: string): readonly Attempt[] {
+    const settings = this.#store.get(settingsKey(queue));
+    // Pushes to a URL are not noted.
+    if (settings !== null && readSettings(settings.value).push !== null) return [];
+    const { jobs } = this.#store.jobs({ queue, which: "running", after: null, limit: limits.jobs.pushesMost });
+    return jobs.flatMap(({ key, value }) => {
+      const record = readJob(value);
+      return record.worker === worker ? [{ queue, job: partsOf(key)?.rest ?? "", token: record.token }] : [];
+    });
+  }
+
+  #runs({ queue, job, token }: Attempt): boolean {
+    const entry = this.#store.get(recordKey(queue, job));
+    const record = entry === null ? null : readJob(entry.value);
+    return record?.state === "running" && record.token === token;
+  }
+
+  #read(): Note {
+    const text = this.#store.notes.get("sent-attempts");
+    return text === null ? { since: [], sent: [] } : (JSON.parse(text) as Note);
+  }
+
+  #write(note: Note): void {
+    this.#platform.orRestart(() => this.#store.notes.set("sent-attempts", JSON.stringify(note)));
+  }
+}
