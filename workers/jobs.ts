@@ -4,12 +4,14 @@
  */
 import { WorkerEntrypoint } from "cloudflare:workers";
 import * as v from "valibot";
+import { nullIf } from "../src/client/error.ts";
 import { Synod } from "../src/client/synod.ts";
 import type { JobFailure } from "../src/client/jobs/failures.ts";
-import { checkHandlers, type JobHandlers } from "../src/client/jobs/handlers.ts";
+import { checkHandlers, type JobHandler, type JobHandlers } from "../src/client/jobs/handlers.ts";
 import { runPushed } from "../src/client/jobs/pushed.ts";
 import { isQueueName } from "../src/store/jobs/storage/keys.ts";
 import type { QueueSettings } from "../src/store/jobs/storage/record.ts";
+import { isDoctorNamespace, probeQueue } from "../src/support/doctor-namespace.ts";
 import { limits } from "../src/support/limits.ts";
 import { coversNamespace } from "../src/tokens/rules.ts";
 import { failureIn, hasFailureBody } from "../src/wire/failed-push.ts";
@@ -90,6 +92,7 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
         env,
         synod: client,
         onFailure: onFailure && ((failure) => onFailure(failure, env)),
+        ...probeIn(namespace, body),
         replica: {
           gone: gone.signal,
           begin: async () => replica?.begin() ?? true,
@@ -106,6 +109,16 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
       }
     }
   };
+}
+
+/** For a job of `synod doctor`, replaces the app's functions by a handler that only tries its client. */
+function probeIn(namespace: string, body: string): { handlers?: JobHandlers<unknown>; onFailure?: undefined } {
+  if (!isDoctorNamespace(namespace)) return {};
+  const [queue = ""] = (JSON.parse(body) as { readonly id: string }).id.split(":");
+  if (!queue.startsWith(probeQueue(""))) return {};
+  // The app's token need not cover the doctor's namespace.
+  const probe: JobHandler = async (_job, _env, synod) => synod.get("probe").catch(nullIf("forbidden"));
+  return { handlers: { [queue]: probe }, onFailure: undefined };
 }
 
 /** Cuts the text beyond the limit of a result, so that the replica refuses it before RPC's own limit is reached. */

@@ -2171,6 +2171,15 @@ export interface StatusJson {
   readonly storage: StorageJson | null;
   /** The Durable Objects that run health checks. Present only if the request has `checkers=true`. */
   readonly checkers?: readonly CheckerStatusJson[];
+  /** How an app and Synod reach each other. Present only if the Worker uses `synod/worker`, or has a binding for job handlers. */
+  readonly app?: {
+    /** The export and the bindings that Synod calls to run jobs. */
+    readonly handlers: readonly string[];
+    /** The region nearest to this request. */
+    readonly nearest: string;
+    /** The region for requests without a location. */
+    readonly first: string;
+  };
   /** The state of the namespace's backups. Null if no backup is recorded, or if Synod cannot read that record now. */
   readonly backup: BackupStatusJson | null;
   readonly warnings: readonly string[];

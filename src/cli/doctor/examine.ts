@@ -4,6 +4,7 @@ import { causeOf } from "../../client/call-site.ts";
 import { SynodError } from "../../client/error.ts";
 import { doctorNamespace } from "../../support/doctor-namespace.ts";
 import { systemNamespace } from "../../support/system-namespace.ts";
+import { appRegionFinding, checkHandlers } from "./app-checks.ts";
 import { failed, ok, planAdvice, platformAdvice, skipped, warning, type Finding } from "./finding.ts";
 import {
   bestOf,
@@ -124,12 +125,14 @@ async function runChecks(
   const status = bestOf(samples);
   const time = await timeSample(session);
   const hasJobs = status.version !== undefined || (await servesJobs(session));
+  const { app } = first;
   const overview = {
     regions: (await lostMajorities(session)) ?? regionsFinding(status),
     "data-centres": dataCentresFinding(status, session.url),
     versions: versionsFinding(status, hasJobs),
     "round-trips": roundTripsFinding(status, time),
     clock: clockFinding(status, time),
+    ...(app && { "app-region": appRegionFinding(app) }),
   };
   for (const [check, finding] of Object.entries(overview)) await run(check, async () => Promise.resolve(finding));
 
@@ -141,6 +144,7 @@ async function runChecks(
   const noTarget = skipped("pass --target URL to run this check");
   // The snapshot check runs alone: it compares hashes of the replicas' data, and other checks would write meanwhile.
   await afterWrite("snapshot", async () => checkSnapshot(session, status));
+  if (app) await afterWrite("handlers", async () => checkHandlers(session, app));
   await Promise.all([
     afterWrite("stream", async () => checkStream(session, lease)),
     afterWrite("lock", async () => checkLock(session, lease)),

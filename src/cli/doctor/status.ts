@@ -22,6 +22,7 @@ export const statusSchema = v.object({
   acceptors: v.array(v.object({ ...part, dataCentre: v.optional(v.string()), identity: v.optional(v.string()) })),
   replicas: v.array(replica),
   clocks: v.array(v.object({ ...part, offsetMs: v.optional(v.number()), delayMs: v.optional(v.number()) })),
+  app: v.optional(v.object({ handlers: v.array(v.string()), nearest: v.string(), first: v.string() })),
   warnings: v.array(v.string()),
 });
 

@@ -68,11 +68,25 @@ const handlers: JobHandlers<Env> = {
   reads: async (_job, _env, synod) => synod.get("traced-handler"),
 };
 
+/** What the test has broken: a method of `Jobs`, or the handlers' `token`. */
+let broken = "";
+
 export const Jobs = jobs<Env, typeof handlers>(handlers, {
   namespaces: ["shop-*"],
   onFailure: ({ id }) => seen.failed.push(id),
-  ...(isSeparate && { synod: (env: Env) => ({ binding: env.SYNOD, token: env.SYNOD_TOKEN }) }),
+  ...(isSeparate && {
+    synod: (env: Env) => ({ binding: env.SYNOD, token: broken === "token" ? "wrong" : env.SYNOD_TOKEN }),
+  }),
 });
+
+const methods = Jobs.prototype as Record<"fetch" | "run", (...args: unknown[]) => unknown>;
+for (const name of ["fetch", "run"] as const) {
+  const method = methods[name];
+  methods[name] = function (...args) {
+    if (broken === name) throw new Error(`${name} is broken`);
+    return method.apply(this, args);
+  };
+}
 
 export default {
   async fetch(request: Request, env: Env, ctx: ExecutionContext): Promise<Response> {
@@ -80,6 +94,7 @@ export default {
     const [, action, name = ""] = pathname.split("/");
     if (action === "first-called") return Response.json(firstCalled[name] ?? null);
     if (action === "restart") return Response.json(await restart(env, name));
+    if (action === "break") return Response.json((broken = name));
     if (action === "seen") return Response.json(seen);
     if (action === "visit") {
       const near = searchParams.has("near") ? request : undefined;

@@ -2,6 +2,7 @@
  * Which queues have a handler in a Worker, and with which settings. The Worker's code is the only source: no request
  * and no stored setting can name a handler (SPEC J44). Replicas ask in order to push jobs, and gateways to show queues.
  */
+import { isDoctorNamespace, probeQueue } from "../../../src/support/doctor-namespace.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { sameValue } from "../../../src/support/json-equal.ts";
 import { parseJson } from "../../../src/support/json-shape.ts";
@@ -36,7 +37,12 @@ export async function declarationsOf(
   const answers = await Promise.all(
     sources.map(async (source) => declaredBy(source, namespace, after, ({ queues }) => queuesIn(source, queues))),
   );
-  return { byQueue: new Map(answers.flatMap((one) => one ?? []).toReversed()), isComplete: !answers.includes(null) };
+  const probed = isDoctorNamespace(namespace) ? sources.filter((_, at) => answers[at] !== null) : [];
+  const probes = probed.map((source) => [probeQueue(source.name), { source, settings: { attempts: 1 } }] as const);
+  return {
+    byQueue: new Map([...probes, ...answers.flatMap((one) => one ?? [])].toReversed()),
+    isComplete: !answers.includes(null),
+  };
 }
 
 /** The declarations for a request of the gateway. */

@@ -131,6 +131,16 @@ export const namespaceStatusSchema = named(
       "The Durable Objects that run health checks. Present only if the request has `checkers=true`",
       v.optional(v.array(checkerSchema)),
     ),
+    app: about(
+      "How an app and Synod reach each other. Present only if the Worker uses `synod/worker`, or has a binding for job handlers",
+      v.optional(
+        fields({
+          handlers: about("The export and the bindings that Synod calls to run jobs", v.array(text)),
+          nearest: about("The region nearest to this request", text),
+          first: about("The region for requests without a location", text),
+        }),
+      ),
+    ),
     backup: backupSchema,
     warnings: v.array(text),
     counters: about(

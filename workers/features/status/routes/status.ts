@@ -11,6 +11,7 @@ import { also, needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { backupStatusOf } from "../../backup/records.ts";
 import { setToJson, survey } from "../../regions/survey.ts";
+import { replicasOf } from "../../../replica-client/current-regions.ts";
 import { readClock, replicaLocation, checkerStatus, type AcceptorStatus } from "../../../replica-client/objects.ts";
 import type { ReplicaStatus } from "../../../../src/replica/messages.ts";
 import { version } from "../../../../src/support/version.ts";
@@ -63,7 +64,17 @@ async function status({ query, context, env }: Call<typeof statusRoute>): Respon
     namespaceStatus(context, env, digest, wantsCheckers),
     deploymentWarnings(context, env),
   ]);
-  return jsonResponse({ ...json, warnings: [...json.warnings, ...more] }, 200, { "cache-control": "no-store" });
+  return jsonResponse({ ...json, ...appOf(context, env), warnings: [...json.warnings, ...more] }, 200, {
+    "cache-control": "no-store",
+  });
+}
+
+function appOf(context: RequestContext, env: Bindings): Pick<StatusJson, "app"> {
+  const handlers = (context.handlerSources?.() ?? []).map(({ name }) => name);
+  if (handlers.length === 0 && !("SYNOD_OWN_JOBS" in env)) return {};
+  const [nearest = ""] = replicasOf(context);
+  const [first = ""] = replicasOf({ ...context, regions: context.config.regions });
+  return { app: { handlers, nearest, first } };
 }
 
 /** The warnings about the Worker's code and configuration, and about its tokens. */
