@@ -2,7 +2,7 @@
  * `npm run cost`: counts object requests, written and read rows, and stored bytes for each kind of operation, and
  * prices them. The production code runs in workerd, and the objects do the counting.
  * `npm run cost -- fleet [CASE]` counts only the bill of 50 instances, for each kind of client.
- * `npm run cost -- limits` counts only the calls of rate limits.
+ * `npm run cost -- limits` counts only the calls of rate limits, and `npm run cost -- decisions` only decisions.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -27,6 +27,7 @@ import {
   dollarsPerMillionMessages,
   prices,
 } from "../test/support/cost/prices.ts";
+import { decisions } from "./cost/decisions.ts";
 import { printFleet } from "./cost/fleet.ts";
 import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { reads, renewals, writes, type Operation } from "./cost/operations.ts";
@@ -124,12 +125,21 @@ Keys of 5 to 9 bytes, values of 1. Each operation in a namespace of its own, aft
 Prices as listed in ${prices.listed}, of what exceeds the plan: $${prices.perMillion.objectRequests} for a million requests to objects, $${prices.perMillion.workerRequests} to the Worker, $${prices.perMillion.rowsWritten} for rows written, $${prices.perMillion.rowsRead} for rows read.`,
 );
 const [part, only = ""] = process.argv.slice(2);
-if (part !== "limits") await printFleet(part === "fleet" ? only : "library asked");
+const isOnePart = part === "limits" || part === "decisions";
+if (!isOnePart) await printFleet(part === "fleet" ? only : "library asked");
 if (part === "fleet") process.exit(0);
 const directory = mkdtempSync(join(tmpdir(), "synod-cost-"));
 const synod = await startCounted(join(directory, "data"));
 const onSignal = (): void => void synod.single.stop().finally(() => process.exit(1));
 process.once("SIGINT", onSignal).once("SIGTERM", onSignal);
+
+async function printDecisions(): Promise<void> {
+  print("Decisions:\n");
+  const counted = await countAll(synod, decisions, 400);
+  printCounted(counted);
+  printParts(counted);
+}
+
 async function printRateLimits(): Promise<void> {
   print("Rate limits. The row of a name is written once more in each region when it is deleted:\n");
   const counted = await countAll(synod, rateLimits, 300);
@@ -143,7 +153,7 @@ async function printOthers(): Promise<void> {
   printCounted(written);
   print("Which rows and which requests those are:\n");
   printParts(written);
-  print("Reads and decisions:\n");
+  print("Reads:\n");
   const other = [...(await countAll(synod, reads, 100)), ...(await countAll(synod, renewals, 200))];
   printCounted(other.slice(0, reads.length));
   print("Leases and instances:\n");
@@ -210,8 +220,9 @@ async function printOthers(): Promise<void> {
 }
 
 try {
-  await printRateLimits();
-  if (part !== "limits") await printOthers();
+  if (part !== "limits") await printDecisions();
+  if (part !== "decisions") await printRateLimits();
+  if (!isOnePart) await printOthers();
 } finally {
   process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
   await synod.single.stop();

@@ -47,7 +47,7 @@ async function start(resources: Resources, { connections }: Options): Promise<Co
   return { synod, single, etcd, ceilings };
 }
 
-const kinds = ["puts", "linearizable", "local", "mixed"] as const;
+const kinds = ["decisions", "puts", "linearizable", "local", "mixed"] as const;
 
 /** Each ceiling is measured in the same rounds as the load that it bounds. */
 const besides: Readonly<Partial<Record<Load, readonly (keyof Compared["ceilings"])[]>>> = {
@@ -205,6 +205,12 @@ async function run(options: Options, resources: Resources): Promise<readonly Ser
   for (const system of [synod, single, etcd, ...measuredCeilings]) {
     if (system !== undefined) await warmUp(resources, system, options.preparedSeconds);
   }
+  // Decisions run other code than the puts and gets of the warm-up.
+  if (options.only.has("decisions")) {
+    const systems = [synod, single, etcd].flatMap((system) => (system === undefined ? [] : { system }));
+    const turn = { rounds: 1, seconds: options.preparedSeconds, warmUpSeconds: 0 };
+    await compare(resources, turn, { load: "decisions", connections: defaultConnections, systems });
+  }
   const results = new Results();
   for (const load of measured) await results.kind(resources, options, compared, load);
   if (options.only.has("batch")) await results.oneClient(resources, options, compared);
@@ -254,7 +260,7 @@ generator shares the cores with what it measures. Ceilings stand in the columns 
     writeFileSync(options.json, `${JSON.stringify({ command, ...circumstances(), options, series, burst })}\n`);
   };
   // The library has its own servers, so that its waiting jobs do not count as memory of the other loads.
-  if (options.only.has("library")) {
+  if (options.only.has("library") || options.only.has("library-decisions")) {
     await withResources(async (resources) => {
       const measured = await measureLibrary(resources, options);
       series.push(...measured.series);
@@ -263,7 +269,7 @@ generator shares the cores with what it measures. Ceilings stand in the columns 
       save();
     });
   }
-  if ([...options.only].every((part) => part === "library")) return;
+  if ([...options.only].every((part) => part.startsWith("library"))) return;
   await withResources(async (resources) => {
     series.push(...(await run(options, resources)));
     save();

@@ -6,9 +6,11 @@
  */
 import { startCluster, type Cluster } from "../src/launcher/cluster.ts";
 import { checkRoundTrips } from "../src/launcher/links/round-trips.ts";
+import { decisionGaps, etcdGaps, etcdPatienceMs } from "./failover.ts";
 import { takeOver } from "./gap.ts";
 import { median, print, printHead, printTable } from "../test/support/measuring/report.ts";
 import { overload, runsMs, settledMs, slowDown, slowForMs, slowMs } from "./slow-leader.ts";
+import { installedEtcd } from "./wan/etcd.ts";
 
 const args = process.argv.slice(2);
 const only = args.find((one) => one.startsWith("only="))?.slice("only=".length);
@@ -37,15 +39,29 @@ async function inCluster<Result>(
 async function showFailed(): Promise<void> {
   print(`${times} times each, ${perRegion} clients in each region write without pause. The gap is a client's longest time, from the signal
 on, without an acknowledged write; clients of the two surviving regions count.\n`);
-  const rows = [["round trips", "the leader's region", "gaps", "median", "worst"]];
+  const etcd = installedEtcd();
+  print(
+    etcd === null
+      ? "etcd is not measured, because it is not installed.\n"
+      : `etcd ${etcd} has its default timeouts. Its clients give up a request after ${etcdPatienceMs} ms, and send the next one.\n`,
+  );
+  const rows = [["round trips", "the leader's region", "writes", "gaps", "median", "worst"]];
   for (const { title, rtt } of distances) {
     await inCluster(rtt, async (cluster) => {
+      const regions = cluster.regions.map(({ region }) => region);
       for (const signal of ["SIGKILL", "SIGSTOP"] as const) {
-        const gaps: number[] = [];
-        for (let count = 0; count < times; count += 1)
-          gaps.push(...(await takeOver(cluster, signal, count, perRegion)));
         const what = signal === "SIGKILL" ? "is killed (SIGKILL)" : "hangs (SIGSTOP)";
-        rows.push([title, what, String(gaps.length), ms(median(gaps)), ms(Math.max(...gaps))]);
+        const measure = async (kind: string, once: (count: number) => Promise<readonly number[]>): Promise<void> => {
+          const gaps: number[] = [];
+          for (let count = 0; count < times; count += 1) gaps.push(...(await once(count)));
+          rows.push([title, what, kind, String(gaps.length), ms(median(gaps)), ms(Math.max(...gaps))]);
+        };
+        await measure("decisions", async () => decisionGaps(cluster, signal, perRegion));
+        await measure("puts", async (count) => takeOver(cluster, signal, count, perRegion));
+        if (etcd !== null)
+          await measure("etcd's create-if-absent", async () =>
+            etcdGaps(regions, checkRoundTrips(rtt, regions), signal, perRegion),
+          );
       }
     });
   }

@@ -15,6 +15,7 @@ const mixedEvery = 10;
 const stride = 7;
 
 export const loads = {
+  decisions: "decisions",
   puts: "puts",
   linearizable: "linearizable gets",
   local: "local gets",
@@ -47,6 +48,7 @@ export function requestsOf(load: HttpLoad, language: Api, token?: string): reado
 
 function requestOf(load: HttpLoad, language: Api, index: number): string {
   const key = keyOf((index * stride) % keyCount);
+  if (load === "decisions") return decision(language, valueOf(key));
   if (load === "batch") return batch(language, index * putsPerRequest);
   if (load === "puts" || (load === "mixed" && index % mixedEvery === 0)) return put(language, key);
   return get(language, key, load === "local");
@@ -61,6 +63,22 @@ const etcdPut = (key: string): object => ({ key: base64(key), value: base64(valu
 function put(language: Api, key: string): string {
   if (language === "synod") return http("PUT", `/kv/${key}`, valueOf(key));
   return http("POST", "/v3/kv/put", JSON.stringify(etcdPut(key)));
+}
+
+/** wrk replaces this text in each request with 16 hexadecimal digits that it has not used before. They are valid base64. */
+export const freshName = "FRESHNAMEOF16HEX";
+
+/** etcd's counterpart of a decision creates a key if it is absent, and otherwise reads it. @param key in base64. */
+export const createIfAbsent = (key: string, value: string): string =>
+  JSON.stringify({
+    compare: [{ key, target: "CREATE", create_revision: 0 }],
+    success: [{ request_put: { key, value: base64(value) } }],
+    failure: [{ request_range: { key } }],
+  });
+
+function decision(language: Api, value: string): string {
+  if (language === "synod") return http("PUT", `/decisions/${freshName}`, value);
+  return http("POST", "/v3/kv/txn", createIfAbsent(freshName, value));
 }
 
 function get(language: Api, key: string, local: boolean): string {

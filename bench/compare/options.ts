@@ -12,8 +12,8 @@ export const help = `Synod beside etcd, BullMQ and the runtime's own limits, on 
   --callers A,B        concurrent calls of a library (1,64,512)
   --burst N            the library's puts at once, for its peak memory (100000; with --quick 10000)
   --watchers N         of the fan-out (500)
-  --only A,B           of library, puts, linearizable, local, mixed, batch, fan-out, disk, fairness, tokens, bridge
-                       (these by default), watched, probe
+  --only A,B           of library, decisions, puts, linearizable, local, mixed, batch, fan-out, disk, fairness, tokens,
+                       bridge (these by default), library-decisions (a part of library), watched, probe
   --json FILE          every round, for programs
 
 Needs etcd and wrk. For BullMQ, the part "library" needs redis-server and the npm registry.
@@ -21,6 +21,7 @@ Needs etcd and wrk. For BullMQ, the part "library" needs redis-server and the np
 
 const parts = [
   "library",
+  "decisions",
   "puts",
   "linearizable",
   "local",
@@ -33,7 +34,7 @@ const parts = [
   "bridge",
 ] as const;
 /** These run only if they are named. */
-const extras = ["watched", "probe"] as const;
+const extras = ["library-decisions", "watched", "probe"] as const;
 const known = [...parts, ...extras];
 
 export type Part = (typeof known)[number];

@@ -67,6 +67,12 @@ const http: Pairing = {
   ],
 };
 
+const httpDecisions: Pairing = {
+  ...http,
+  heading: "Decisions over HTTP, against etcd's create-if-absent",
+  shown: [["decisions", loads.decisions]],
+};
+
 const bridge: Pairing = {
   heading: "etcd's Go client through the gRPC bridge, against etcd",
   system: "synod etcd",
@@ -76,6 +82,13 @@ const bridge: Pairing = {
 
 /** In the order of the chart. */
 const pairings: readonly Pairing[] = [
+  {
+    heading: "Decisions with the library, against create-if-absent with npm's etcd3",
+    system: names.shared,
+    rival: names.etcd3,
+    shown: httpDecisions.shown,
+  },
+  httpDecisions,
   {
     heading: "The library, against npm's etcd3 with etcd",
     system: names.shared,
@@ -114,14 +127,14 @@ function rowsOf({ series = [] }: Partial<Run>, pairing: Pairing): readonly Compa
   );
 }
 
-/** The library comes first, whatever the order of the runs is. @throws {Error} if a run has nothing to show. */
+/** Decisions come first, and then the library, whatever the order of the runs is. @throws {Error} if a run has nothing to show. */
 export function sectionsOf(runs: readonly Run[]): readonly Section[] {
   const sections = pairings
     .flatMap((pairing) => runs.map((run) => ({ heading: pairing.heading, run, rows: rowsOf(run, pairing) })))
     .filter(({ rows }) => rows.length > 0);
   if (runs.every((run) => sections.some((section) => section.run === run))) return sections;
   throw new Error(
-    "a run has no load to show: it needs library, puts, linearizable, local, mixed, batch, fan-out or bridge",
+    "a run has no load to show: it needs library, decisions, puts, linearizable, local, mixed, batch, fan-out or bridge",
   );
 }
 
@@ -147,6 +160,9 @@ export function tablesOf(run: Run): readonly Table[] {
   ];
   const costs = "Processor time: all of Synod; the bridges' part; etcd";
   return [
+    table(httpDecisions, ["Clients", "Synod", "etcd", "Ratio", "Synod's median, ms"], ({ synod }) =>
+      median(synod.turns.map(({ p50Ms }) => p50Ms)).toFixed(1),
+    ),
     table(http, ["Clients", "Synod", "etcd", "Ratio", "Share of the ceiling"], ({ share }) =>
       share === null ? "" : `${whole(100 * share)} %`,
     ),

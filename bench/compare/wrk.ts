@@ -2,10 +2,12 @@
  * The load generator: one wrk process with connections to all gateways. Requests are built in advance, so the generator
  * costs the same for every system. Closed loop: a connection sends its next request after the answer.
  */
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Resources } from "../../test/support/measuring/resources.ts";
+import { freshName } from "./loads.ts";
 
 const timeLimitSeconds = 10;
 
@@ -57,6 +59,7 @@ local started = 0
 function setup(thread)
   thread.addr = wrk.lookup("127.0.0.1", ports[started % #ports + 1])[1]
   thread:set("offset", started * 333)
+  thread:set("prefix", "${randomBytes(4).toString("hex")}" .. started)
   started = started + 1
 end
 local requests = {
@@ -64,12 +67,16 @@ ${requests.map((request) => JSON.stringify(request)).join(",\n")}
 }
 local size = #requests
 local last = 0
+local needsNames = requests[1]:find("${freshName}") ~= nil
+local names = 0
 function init(args)
   last = offset % size
 end
 function request()
   last = last % size + 1
-  return requests[last]
+  if not needsNames then return requests[last] end
+  names = names + 1
+  return (requests[last]:gsub("${freshName}", string.format("%s%07x", prefix, names)))
 end
 function done(summary, latency)
   local errors = summary.errors

@@ -153,18 +153,6 @@ export const reads: readonly Operation[] = [
     prepare: async (client) => together(queues, async (at) => client.ask("POST", `/queues/q-${at}/jobs`, { data: at })),
     run: async (client) => inTurn(5, async () => client.ask("GET", "/metrics")),
   })),
-  {
-    title: "decision proposed",
-    times: 20,
-    prepare: async (client) => client.ask("PUT", "/decisions/first", "red"),
-    run: async (client) => inTurn(20, async (at) => client.ask("PUT", `/decisions/d-${at}`, "red")),
-  },
-  {
-    title: "decision asked for, known to this gateway",
-    times: 20,
-    prepare: async (client) => client.ask("PUT", "/decisions/first", "red"),
-    run: async (client) => inTurn(20, async () => client.ask("GET", "/decisions/first")),
-  },
 ];
 
 export const renewals: readonly Operation[] = [

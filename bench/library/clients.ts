@@ -6,7 +6,7 @@ import { keyCount, keyOf, valueOf, type OnlyLibrary } from "../compare/loads.ts"
 import type { BullMq } from "../jobs/bullmq.ts";
 import { data, times } from "../jobs/contender.ts";
 
-export type LibraryLoad = "puts" | "linearizable" | OnlyLibrary;
+export type LibraryLoad = "decisions" | "puts" | "linearizable" | OnlyLibrary;
 
 /** A library and its server. `module` is the path from which the library is loaded. */
 export type Target =
@@ -17,7 +17,7 @@ export type Target =
 export interface Client {
   /** Makes one call. A get fails unless it returns the value that `prepare` has written. */
   call(index: number): Promise<unknown>;
-  /** The writes that the server has applied: the sum of the keys' versions, or the waiting jobs. Absent for gets. */
+  /** The writes that the server has applied: decisions, versions of keys, or waiting jobs. Absent for gets. */
   applied?(calls: number): Promise<number>;
 }
 
@@ -38,6 +38,14 @@ export async function openClient(target: Target, load: LibraryLoad, name: string
 
 function synodClient(synod: Library.Synod, load: LibraryLoad, name: string): Client {
   if (load === "linearizable") return reader(async (key) => (await synod.get(key))?.text());
+  if (load === "decisions") {
+    const applied = async (): Promise<number> => {
+      let count = 0;
+      for await (const _ of synod.decisions({ prefix: `${name}/` })) count += 1;
+      return count;
+    };
+    return { ...proposer(name, async (id, value) => (await synod.decide(id, value)).yours), applied };
+  }
   if (load === "puts") {
     return {
       call: async (index) => synod.put(`${name}/${keyAt(index)}`, valueOf(keyAt(index))),
@@ -70,6 +78,11 @@ async function etcd3Client(url: string, load: LibraryLoad, name: string): Promis
   const { Etcd3 } = await import("etcd3");
   const etcd = new Etcd3({ hosts: url });
   if (load === "linearizable") return reader(async (key) => etcd.get(key).string());
+  if (load === "decisions") {
+    const create = async (key: string, value: string): Promise<boolean> =>
+      (await etcd.if(key, "Create", "==", 0).then(etcd.put(key).value(value)).else(etcd.get(key)).commit()).succeeded;
+    return { ...proposer(name, create), applied: async () => etcd.getAll().prefix(`${name}/`).count() };
+  }
   return {
     call: async (index) =>
       etcd
@@ -85,6 +98,14 @@ function bullMqClient(module: string, port: number, name: string): Client {
   const queue = new Queue(name, { connection: { host: "127.0.0.1", port } });
   return { call: async () => queue.add("job", data), applied: async () => queue.getJobCountByTypes("waiting") };
 }
+
+/** Proposes a value for a new id in each call. @param propose returns whether its value was chosen. */
+const proposer = (name: string, propose: (id: string, value: string) => Promise<boolean>): Client => ({
+  async call(index) {
+    if (!(await propose(`${name}/${index}`, valueOf(keyAt(index)))))
+      throw new Error("a proposal without a rival has lost");
+  },
+});
 
 const reader = (get: (key: string) => Promise<string | null | undefined>): Client => ({
   async call(index) {

@@ -27,16 +27,16 @@ export interface Contenders {
   /** Synod's library with a timeout that outlasts the burst. */
   readonly patient: Target;
   readonly etcd3: Contender;
-  /** Absent if Redis is not installed. */
+  /** Absent if Redis is not installed, or if the run measures no jobs. */
   readonly bullMq: Contender | undefined;
 }
 
-export async function startContenders(resources: Resources): Promise<Contenders> {
+export async function startContenders(resources: Resources, withJobs: boolean): Promise<Contenders> {
   // The same file as `dist/index.js`, which may be older than the sources.
   const built = resources.subdirectory("library");
   await bundleClient("index", built);
   const module = join(built, "index.js");
-  const bullMq = await startRedis(resources);
+  const bullMq = withJobs ? await startRedis(resources) : undefined;
   const [etcd, synod] = [await startEtcdMembers(resources), await startSynodCluster(resources)];
   for (const system of [synod, etcd]) await prepare(system);
   // Both libraries call their leader. Synod's is in the region of the first write.

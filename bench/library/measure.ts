@@ -24,9 +24,11 @@ const progress = (what: string): void => void process.stderr.write(`library: ${w
 export async function measureLibrary(
   resources: Resources,
   options: Options,
-): Promise<{ readonly series: readonly Series[]; readonly burst: Burst }> {
-  const { near, distant, patient, etcd3, bullMq } = await startContenders(resources);
-  const series: Series[] = [];
+): Promise<{ readonly series: readonly Series[]; readonly burst?: Burst }> {
+  const hasAllLoads = options.only.has("library");
+  const { near, distant, patient, etcd3, bullMq } = await startContenders(resources, hasAllLoads);
+  const series = [...(await rates(resources, options, "decisions", [near[1], near[0], etcd3]))];
+  if (!hasAllLoads) return { series };
   for (const load of ["puts", "linearizable", "enqueue"] as const) {
     const rival = load === "enqueue" ? bullMq : etcd3;
     // Synod's library takes its turn between the two that it is compared with.

@@ -17,7 +17,7 @@ const latency = (series: Series | undefined): string =>
     ? ""
     : `${whole(middle(series, ({ p50Ms }) => p50Ms))}; ${whole(middle(series, ({ p99Ms }) => p99Ms))}`;
 
-const loneLoads: ReadonlySet<string> = new Set([loads.putOne, loads.limit, loads.limitReserve]);
+const loneLoads: ReadonlySet<string> = new Set([loads.decisions, loads.putOne, loads.limit, loads.limitReserve]);
 const lone: readonly ((turn: Trial) => number)[] = [
   ({ p50Ms }) => p50Ms,
   ({ perSecond }) => 1e3 / perSecond,
@@ -33,7 +33,6 @@ function processorTime(series: Series | undefined): string {
 
 /** @returns no table if the run has not measured the library. */
 export function libraryTables(series: readonly Series[], burst: Burst | undefined): readonly Table[] {
-  if (burst === undefined) return [];
   const of = (name: string): readonly Series[] => series.filter(({ system }) => system === name);
   const beside = ({ load, connections }: Series, name: string): Series | undefined =>
     of(name).find((one) => one.load === load && one.connections === connections);
@@ -67,7 +66,9 @@ export function libraryTables(series: readonly Series[], burst: Burst | undefine
     ],
     [
       ["Puts at once", "Seconds", "The client's memory before, MiB", "Its peak, MiB"],
-      [whole(burst.calls), burst.seconds.toFixed(1), whole(burst.beforeMiB), whole(burst.peakMiB)],
+      ...(burst === undefined
+        ? []
+        : [[whole(burst.calls), burst.seconds.toFixed(1), whole(burst.beforeMiB), whole(burst.peakMiB)]]),
     ],
-  ];
+  ].filter(({ length }) => length > 1);
 }

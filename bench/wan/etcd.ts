@@ -1,9 +1,9 @@
 /**
- * Starts five members of Debian's etcd behind the delays of `peer-proxies.ts`. Clients connect directly to their
+ * Starts members of Debian's etcd behind the delays of `peer-proxies.ts`. Clients connect directly to their
  * region's member. Timeouts follow etcd's tuning guide: about one round trip for heartbeats, and ten for elections.
- * Used by `npm run bench:wan`.
+ * Used by `npm run bench:wan` and `npm run bench:takeover`.
  */
-import { spawn, spawnSync } from "node:child_process";
+import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -31,6 +31,7 @@ export interface EtcdCluster {
   leader(): Promise<string>;
   /** Hands leadership over, and waits until all members know. */
   lead(region: string): Promise<void>;
+  kill(region: string, signal: NodeJS.Signals): void;
   stop(): Promise<void>;
 }
 
@@ -40,7 +41,16 @@ export function installedEtcd(): string | null {
   return error === undefined ? (/etcd Version: (\S+)/.exec(stdout)?.[1] ?? null) : null;
 }
 
-export async function startEtcdCluster(regions: readonly string[], roundTrips: RoundTrips): Promise<EtcdCluster> {
+interface Timeouts {
+  readonly heartbeatMs: number;
+  readonly electionMs: number;
+}
+
+export async function startEtcdCluster(
+  regions: readonly string[],
+  roundTrips: RoundTrips,
+  timeouts: Timeouts = { heartbeatMs, electionMs },
+): Promise<EtcdCluster> {
   const directory = mkdtempSync(join(tmpdir(), "synod-wan-etcd-"));
   const proxies = new PeerProxies(roundTrips);
   const undo: (() => void | Promise<void>)[] = [() => rmSync(directory, { recursive: true, force: true })];
@@ -59,7 +69,13 @@ export async function startEtcdCluster(regions: readonly string[], roundTrips: R
       const proxyPort = await proxies.listen(region, peerPort);
       members.push({ region, url: `http://127.0.0.1:${clientPort}`, peerPort, proxyPort });
     }
-    for (const member of members) undo.push(launch(member, members, directory, keeper));
+    const children = new Map<string, ChildProcess>();
+    for (const member of members) {
+      const { child, end } = launch(member, members, directory, keeper, timeouts);
+      children.set(member.region, child);
+      undo.push(end);
+    }
+    const kill = (region: string, signal: NodeJS.Signals): void => void children.get(region)?.kill(signal);
     const url = (region: string): string => members.find((one) => one.region === region)?.url ?? "";
     for (const member of members) {
       await eventually(`etcd in ${member.region}`, async () => ((await status(member.url)) === null ? null : true));
@@ -82,15 +98,21 @@ export async function startEtcdCluster(regions: readonly string[], roundTrips: R
       await post(`${url(leader)}/v3/maintenance/transfer-leadership`, { targetID: ids.get(region) });
       await allMembersSee(region);
     };
-    return { proxies, url, leader: () => allMembersSee(), lead, stop };
+    return { proxies, url, leader: () => allMembersSee(), lead, kill, stop };
   } catch (error) {
     await stop();
     throw error;
   }
 }
 
-/** @returns a function that stops the member. */
-function launch(member: Member, members: readonly Member[], directory: string, keeper: Keeper): () => Promise<void> {
+/** @returns the member's process, and a function that stops it. */
+function launch(
+  member: Member,
+  members: readonly Member[],
+  directory: string,
+  keeper: Keeper,
+  timeouts: Timeouts,
+): { readonly child: ChildProcess; readonly end: () => Promise<void> } {
   const data = join(directory, member.region);
   mkdirSync(data, { mode: 0o700 });
   const advertised = (one: Member): string => `http://127.0.0.1:${one.proxyPort}`;
@@ -102,8 +124,8 @@ function launch(member: Member, members: readonly Member[], directory: string, k
     "listen-peer-urls": `http://127.0.0.1:${member.peerPort}`,
     "initial-advertise-peer-urls": advertised(member),
     "initial-cluster": members.map((one) => `${one.region}=${advertised(one)}`).join(","),
-    "heartbeat-interval": heartbeatMs,
-    "election-timeout": electionMs,
+    "heartbeat-interval": timeouts.heartbeatMs,
+    "election-timeout": timeouts.electionMs,
     "log-level": "error",
     logger: "zap",
   };
@@ -115,10 +137,11 @@ function launch(member: Member, members: readonly Member[], directory: string, k
   if (pid === undefined) throw new Error("etcd cannot be started");
   keeper.keep(pid);
   const ended = once(child, "close").then(() => keeper.forget(pid));
-  return async () => {
+  const end = async (): Promise<void> => {
     child.kill("SIGKILL");
     await ended;
   };
+  return { child, end };
 }
 
 async function post(url: string, body: unknown): Promise<unknown> {
