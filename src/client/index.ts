@@ -1,4 +1,5 @@
 /** The package's main module: `import { Synod } from "synod"`. */
+export type { Decision, DecisionOptions, ListedDecision } from "./decisions.ts";
 export { SynodError } from "./error.ts";
 export type { ErrorCode, Outcome } from "./error.ts";
 export type { Interval } from "./interval.ts";
@@ -31,7 +32,7 @@ export type { CallOptions, Expiring, OrNull, PrefixDeleted, Results, Store, Writ
 export type { Stream } from "./transport/stream.ts";
 export { Synod } from "./synod.ts";
 export type { Added, JobShown } from "./jobs/jobs-client.ts";
-export type { Binding, Decision, LeaseOptions, StatusOptions, SynodOptions, SynodSettings } from "./synod.ts";
+export type { Binding, LeaseOptions, StatusOptions, SynodOptions, SynodSettings } from "./synod.ts";
 export type { TxnResult } from "./keys/txn.ts";
 export type { Transaction } from "./keys/transaction.ts";
 export type { Fetch } from "./transport/transport.ts";

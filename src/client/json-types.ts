@@ -587,6 +587,12 @@ export interface DecisionJson {
   readonly yours?: boolean;
 }
 
+export interface DecisionPageJson {
+  readonly decisions: readonly DecisionJson[];
+  /** To get the next page, send this value as `cursor`. It is null on the last page. */
+  readonly cursor: string | null;
+}
+
 export interface ElectedJson {
   readonly name: string;
   /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */

@@ -3,6 +3,7 @@
  * standards, so it runs in Node, Deno, Bun, browsers and Workers. Creating one starts nothing.
  */
 import { traceMethods } from "./call-site.ts";
+import { Decisions, type Decision, type DecisionOptions, type ListedDecision } from "./decisions.ts";
 import { asyncDispose } from "./dispose.ts";
 import { invalid, nullIf } from "./error.ts";
 import { timeOf, type Interval } from "./interval.ts";
@@ -10,7 +11,6 @@ import type { Unchecked } from "./jobs/typed-queues.ts";
 import { JobsClient } from "./jobs/jobs-client.ts";
 import { Work, type Handler, type RunningJob, type WorkOptions } from "./jobs/work.ts";
 import type {
-  DecisionJson,
   LeaseGrantedJson,
   LeaseJson,
   LeasePageJson,
@@ -18,7 +18,7 @@ import type {
   LimitPageJson,
   ServicePageJson,
 } from "./json-types.ts";
-import { decodeValue, bytesFrom, Value, type Bytes } from "./keys/value.ts";
+import type { Bytes, Value } from "./keys/value.ts";
 import type { Lock, Seat } from "./locks/held-lock.ts";
 import { electionInfo, leadersOf, lockInfo, removeEntry } from "./locks/inspection.ts";
 import type { BreakOptions, ElectionInfo, Leader, LockInfo } from "./locks/inspection.ts";
@@ -63,9 +63,9 @@ export interface SynodOptions {
   /** Headers that the client adds to every request, for example for a proxy. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /**
-   * If true, the library combines concurrent calls of `get`, `put`, `add`, `delete`, `enqueue` and `limit` into few
-   * HTTP requests, which is faster and cheaper. Each call still gets its own result. Default: true, or false if you
-   * pass your own `fetch`, as an option or in the place of a binding.
+   * If true, the library combines concurrent calls of `decide`, `get`, `put`, `add`, `delete`, `enqueue` and `limit`
+   * into few HTTP requests, which is faster and cheaper. Each call still gets its own result. Default: true, or false
+   * if you pass your own `fetch`, as an option or in the place of a binding.
    */
   readonly share?: boolean | undefined;
   /**
@@ -99,16 +99,6 @@ export interface StatusOptions extends CallOptions {
   readonly checkers?: boolean | undefined;
 }
 
-/** The result of `decide`. You can also read the chosen value with `bytes`, `text()` and `json()`. */
-export interface Decision extends Value {
-  /** The chosen value as text. */
-  readonly value: string;
-  /**
-   * True if Synod chose the proposal of this call. False if Synod chose another proposal, even one with the same value.
-   */
-  readonly yours: boolean;
-}
-
 /** The host name for requests to a binding, which has no address. */
 const bindingUrl = "http://synod";
 
@@ -122,6 +112,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
 
   readonly #transport: Transport;
   readonly #once: Once;
+  readonly #decisions: Decisions;
   #limiter: Limiter | undefined;
 
   /**
@@ -140,6 +131,7 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
     super(transport);
     this.#transport = transport;
     this.#once = new Once(transport, this);
+    this.#decisions = new Decisions(transport);
   }
 
   /**
@@ -374,22 +366,27 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    * the proposals. The chosen value can never be changed or deleted.
    * @returns The chosen value, which may be the proposal of another client.
    */
-  async decide(id: string, value: Bytes, given: CallOptions = {}): Promise<Decision> {
-    const { signal } = knownOptions("decide", given, callRules);
-    const body = bytesFrom(value, "the value");
-    const path = `/decisions/${segment(id, "the decision's id")}`;
-    const { json } = await this.#transport.send({ method: "PUT", path, body, repeatable: "once", signal });
-    return decisionOf(json as DecisionJson);
+  async decide(id: string, value: Bytes, options: CallOptions = {}): Promise<Decision> {
+    return this.#decisions.propose(id, value, options);
   }
 
   /**
-   * Reads the value that `decide` has chosen for an `id`, without proposing a value.
+   * Reads the value that `decide` has chosen for an `id`, without proposing a value. With `wait`, the call waits until
+   * a value is chosen, also through an outage.
    * @returns The chosen value, or null if no value has been chosen yet.
    */
-  async decision(id: string, given: CallOptions = {}): Promise<Value | null> {
-    const options = knownOptions("decision", given, callRules);
-    const path = `/decisions/${segment(id, "the decision's id")}`;
-    return read<DecisionJson>(this.#transport, path, options).then(decisionOf, nullIf("decision-not-found"));
+  async decision(id: string, options: DecisionOptions = {}): Promise<Value | null> {
+    return this.#decisions.read(id, options);
+  }
+
+  /** Lists the decisions with their values, sorted by id. The list has every value that was chosen before it began. */
+  async *decisions(
+    options: CallOptions & {
+      /** Only decisions whose ids begin with this prefix are listed. */
+      readonly prefix?: string | undefined;
+    } = {},
+  ): AsyncGenerator<ListedDecision, void> {
+    yield* this.#decisions.list(options);
   }
 
   /**
@@ -481,9 +478,4 @@ function transportTo(target: string | URL | Binding, given: SynodOptions): Trans
   const location = locationOf(options.near);
   const fetch: Fetch = async (url, init) => target.fetch(url, { ...init, ...location });
   return new Transport(bindingUrl, { ...options, share, binding, fetch });
-}
-
-function decisionOf({ value, encoding, yours = false }: DecisionJson): Decision {
-  const chosen = new Value(decodeValue(value, encoding));
-  return Object.assign(chosen, { value: chosen.text(), yours });
 }

@@ -132,8 +132,12 @@ export const sections: readonly Section[] = [
     title: "Work that runs once, and decisions",
     module: "synod",
     introduction:
-      "With `once`, one caller computes a result that all callers share. With `decide`, several clients agree on one value for ever. See also the [guide to `once`](../guides/once.md).",
-    entries: [...client("once decide decision"), { name: "Decision", without: "Value" }],
+      "With `once`, one caller computes a result that all callers share. With `decide`, several clients agree on one value for ever. See also the [guide to `once`](../guides/once.md) and the [guide to decisions](../guides/decisions.md).",
+    entries: [
+      ...client("once decide decision decisions"),
+      { name: "Decision", without: "Value" },
+      { name: "ListedDecision", without: "Value" },
+    ],
   },
   {
     title: "Rate limits",

@@ -25,7 +25,7 @@ const hasList =
 
 /** The first pattern that matches method and path decides. */
 const tests: readonly (readonly [RegExp, Test])[] = [
-  [/^POST \/(batch|attempts|nodes|limits)/, hasResults],
+  [/^POST \/(batch|attempts|nodes|limits|decisions)/, hasResults],
   [/^GET \/limits\//, ({ allowed, retryAfterMs }) => typeof allowed === "boolean" && isInteger(retryAfterMs)],
   [/^GET \/limits/, hasArray("limits")],
   [/^DELETE \/limits/, ({ reset }) => typeof reset === "boolean"],
@@ -38,6 +38,7 @@ const tests: readonly (readonly [RegExp, Test])[] = [
   [/^POST .*\/(jobs|runs)$/, (json) => hasId(json) || hasResults(json)],
   [/^POST \/services/, hasArray("renew")],
   [/^GET \/services\/[^/]+$/, hasList("instances")],
+  [/^GET \/decisions(\?|$)/, hasArray("decisions")],
   [/ \/decisions/, ({ value, acceptors }) => isString(value) && Array.isArray(acceptors)],
   [/ \/time\/keys/, hasArray("keys")],
   [/ \/time\/regions/, hasArray("regions")],

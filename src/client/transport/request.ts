@@ -5,9 +5,10 @@ import type { Lifetime, Moment } from "../limited.ts";
 
 /**
  * Whether a request may be retried. `reads` and `same-effect`: a retry is harmless. `once`: an idempotency key makes it
- * harmless. `never`: the request is retried only if it was certainly not applied.
+ * harmless. `never`: the request is retried only if it was certainly not applied. `proposes`: a retry is harmless,
+ * because each proposal has a key of its own. Unlike with `once`, no empty write can stop a copy that is on its way.
  */
-export type Repeatable = "reads" | "same-effect" | "once" | "never";
+export type Repeatable = "reads" | "same-effect" | "once" | "never" | "proposes";
 
 /** Synod applies a fenced write only while a lock, a leadership or an attempt at a job is valid. */
 export interface Fence {
@@ -23,8 +24,8 @@ export interface Request {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array | undefined;
-  /** Returns the body and further headers just before each attempt. If it throws, the attempt fails with that error. */
-  readonly prepare?: () => Pick<Request, "body" | "headers">;
+  /** Returns path, body and further headers just before each attempt. If it throws, the attempt fails with that error. */
+  readonly prepare?: () => Partial<Pick<Request, "path" | "body" | "headers">>;
   readonly repeatable: Repeatable;
   /** The key for a request with `repeatable: "once"`. Default: a new random key. */
   readonly idempotencyKey?: string;

@@ -13,21 +13,21 @@ export interface Route {
   /** With its query. */
   readonly path: string;
   /** The field of the body that lists the calls. Each operation has its own id in the log, but all jobs have one. */
-  readonly list: "operations" | "jobs" | "calls";
+  readonly list: "operations" | "jobs" | "calls" | "proposals";
   readonly repeatable: Repeatable;
   /** See `Request.final`. */
   readonly final?: Request["final"];
 }
 
-/** Returned by `resultOf` if the call has had no effect, and must be repeated in a request of its own. */
+/** Returned by `resultOf` if the call must be repeated in a request of its own, and cannot take effect twice. */
 export const sendAlone = Symbol("send alone");
 
 export interface Call<Result = unknown> {
   /** The call's element of the list, as JSON. */
   readonly body: string;
   readonly signal: AbortSignal | undefined;
-  /** Reads the call's element of the response. */
-  readonly resultOf: (json: never) => Result | SynodError | typeof sendAlone;
+  /** Reads the call's element of the response. @param isRetry whether the request was sent more than once. */
+  readonly resultOf: (json: never, isRetry: boolean) => Result | SynodError | typeof sendAlone;
   /** Sends the call in a request of its own. @param waitedMs the part of its timeout that has passed. */
   readonly alone: (waitedMs: number) => Promise<Result>;
 }
@@ -39,6 +39,9 @@ export interface OpenCall {
   readonly resolve: (result: never) => void;
   readonly reject: (reason: unknown) => void;
 }
+
+/** Takes the place of an ended proposal in a retry. Synod refuses the empty id, and that fails no other proposal. */
+const emptyProposal = '{"id":"","value":""}';
 
 export class SharedRequest {
   /** The total length of the calls' bodies. */
@@ -160,6 +163,8 @@ export class SharedRequest {
 
   #bodyOf(calls: readonly OpenCall[]): string {
     const { list, repeatable } = this.#route;
+    if (list === "proposals")
+      return `{"${list}":[${calls.map((open) => (this.#open.has(open) ? open.call.body : emptyProposal)).join(",")}]}`;
     // An idempotency key covers each operation by its position, so an empty write takes the place of an ended call.
     const isReplaced = (open: OpenCall): boolean => repeatable === "once" && !this.#open.has(open);
     return `{"${list}":[${calls.map((open) => (isReplaced(open) ? emptyOperation : open.call.body)).join(",")}]}`;
@@ -174,7 +179,7 @@ export class SharedRequest {
     const errors: SynodError[] = [];
     calls.forEach((open, at) => {
       if (!this.#open.has(open)) return;
-      const result = open.call.resultOf(results[at] as never);
+      const result = open.call.resultOf(results[at] as never, this.#attempts > 1);
       this.#errors.delete(open);
       if (result === sendAlone) return this.#sendAlone(open);
       if (!SynodError.is(result)) return void ended.push([open, result]);

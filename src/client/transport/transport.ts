@@ -150,7 +150,7 @@ export class Transport {
       const late = (): SynodError => this.late(timeoutMs, waitedMs);
       if (waitedMs > 0 && waitedMs >= timeoutMs) throw late();
       const response = await limited({ lifetime, signal, ms: timeoutMs - waitedMs, late }, async (own) => {
-        if ((key !== null || repeatable === "never") && !this.abandoned.isEmpty) await this.abandoned.settle(own);
+        if (isWrite && repeatable !== "same-effect" && !this.abandoned.isEmpty) await this.abandoned.settle(own);
         own.throwIfAborted();
         return attempts.run();
       });
@@ -173,10 +173,10 @@ export class Transport {
   }
 
   async #attempt(request: Request, lifetime: Lifetime): Promise<Omit<ReceivedResponse, "sent">> {
-    const { method, path, prepare, waitMs = 0 } = request;
+    const { method, prepare, waitMs = 0 } = request;
     const ms = attemptMs + waitMs;
     return limited({ lifetime, ms, late: () => this.late(ms) }, async (signal) => {
-      const { body, headers } = prepare?.() ?? request;
+      const { path = request.path, body, headers } = prepare?.() ?? request;
       const init = {
         method,
         headers: { ...request.headers, ...headers },

@@ -55,6 +55,7 @@ it("[G6] [G7] [G12] [G13] hold for concurrent calls that share requests", async 
 
 it.each([
   ["[V6] [V7] hold for counters", 28, ["add-applied", "add-refused", "transfer-applied", "transfer-refused"]],
+  ["[G7] [G12] hold for decisions", 88, ["proposals-shared", "proposal-won", "proposal-lost", "decision-awaited"]],
   ["[G20] [G21] hold for once", 68, ["result-computed", "result-shared", "work-failed", "once-failed"]],
 ])("%s", async (_, first, kinds) => {
   const fits = (seed: number): boolean => seed % 100 === first;

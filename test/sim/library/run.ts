@@ -19,6 +19,7 @@ import { useVirtualGlobals } from "./globals.ts";
 import { linkFaults, longestDelayMs, type LinkConditions } from "./link.ts";
 import { Stage, type Workload } from "./stage.ts";
 import { counters } from "./workloads/counters.ts";
+import { decisions } from "./workloads/decisions.ts";
 import { handlers } from "./workloads/handlers.ts";
 import { jobs } from "./workloads/jobs.ts";
 import { keys } from "./workloads/keys.ts";
@@ -42,7 +43,7 @@ const workloads: readonly ((stage: Stage) => Workload)[] = [
 ];
 
 /** The workloads of the seeds that leave these remainders when divided by 100. */
-const rareWorkloads: Readonly<Record<number, (stage: Stage) => Workload>> = { 28: counters, 68: once };
+const rareWorkloads: Readonly<Record<number, (stage: Stage) => Workload>> = { 28: counters, 68: once, 88: decisions };
 
 /** Every tenth seed runs the concurrent calls instead. */
 const workloadOf = (seed: number): ((stage: Stage) => Workload) =>

@@ -40,7 +40,7 @@ const signatures: readonly (readonly [readonly unknown[], string])[] = [
   [[2], "compact"],
   [["a", 1], "add"],
   [["a"], "limit peekLimit resetLimit"],
-  [[], "limits"],
+  [[], "limits decisions"],
   [[{}], "txn queue.put queue.update schedule.put workflow.put workflow.start"],
   [[[{}]], "queue.add"],
   [[[]], "queue.add"],

@@ -1,0 +1,141 @@
+/** The decisions of one client. Concurrent proposals share a `POST /decisions`. Upholds G7 and G12. */
+import { problem, SynodError } from "./error.ts";
+import type { DecisionJson, DecisionPageJson, ProblemJson } from "./json-types.ts";
+import { bytesFrom, decodeValue, Value, valueFields, type Bytes } from "./keys/value.ts";
+import { pause } from "./limited.ts";
+import { callRules, is, knownOptions, orDigits, type CallOptions } from "./options.ts";
+import { readPages } from "./reads.ts";
+import { newIdentity } from "./transport/identity.ts";
+import { sendAlone } from "./transport/shared-request.ts";
+import { Sharing } from "./transport/sharing.ts";
+import { segment, type Transport } from "./transport/transport.ts";
+
+/** The result of `decide`. You can also read the chosen value with `bytes`, `text()` and `json()`. */
+export interface Decision extends Value {
+  /** The chosen value as text. */
+  readonly value: string;
+  /**
+   * True if Synod chose the proposal of this call. False if Synod chose another proposal, even one with the same value.
+   */
+  readonly yours: boolean;
+}
+
+/** An item of `decisions`. You can also read the chosen value with `bytes`, `text()` and `json()`. */
+export interface ListedDecision extends Value {
+  /** The id of the decision. */
+  readonly id: string;
+  /** The chosen value as text. */
+  readonly value: string;
+}
+
+export interface DecisionOptions extends CallOptions {
+  /**
+   * How long the call waits for a value to be chosen, in seconds. A fraction is rounded up. `Infinity` waits without a
+   * limit. Default: 0.
+   */
+  readonly wait?: number | undefined;
+}
+
+type ResultJson = DecisionJson | { readonly problem: ProblemJson };
+
+const route = { path: "/decisions", list: "proposals", repeatable: "proposes" } as const;
+
+/** After a server has lacked `POST /decisions`, proposals go alone for this many ms. It may be upgraded meanwhile. */
+const unsharedMs = 60_000;
+/** The longest wait of one request, in seconds. */
+const longestWait = 60;
+/** The least time between two requests of a waiting call, in ms. It applies if the server does not wait. */
+const pollMs = 1_000;
+
+export class Decisions {
+  readonly #transport: Transport;
+  readonly #sharing: Sharing;
+  #unsharedUntil = 0;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+    this.#sharing = new Sharing(transport, undefined);
+  }
+
+  /** The proposal has the same idempotency key in every request, so `yours` is right whichever request has won. */
+  async propose(id: string, value: Bytes, given: CallOptions): Promise<Decision> {
+    const { signal } = knownOptions("decide", given, callRules);
+    const [bytes, path] = [bytesFrom(value, "the value"), pathOf(id)];
+    const [idempotencyKey, began] = [newIdentity(), performance.now()];
+    /** Whether an earlier request may have made the proposal. A later refusal then proves nothing (G7). */
+    let isInDoubt = false;
+    let wasAlone = false;
+    const alone = async (waitedMs: number): Promise<Decision> => {
+      wasAlone = true;
+      const headers = { "idempotency-key": idempotencyKey };
+      const request = { method: "PUT", path, headers, body: bytes, repeatable: "proposes", signal, waitedMs } as const;
+      try {
+        return decisionOf((await this.#transport.send(request)).json as DecisionJson);
+      } catch (error) {
+        throw isInDoubt && SynodError.is(error) && error !== signal?.reason ? error.withOutcome("unknown") : error;
+      }
+    };
+    const resultOf = (json: ResultJson, isRetry: boolean): Decision | SynodError | typeof sendAlone => {
+      if (!("problem" in json)) return decisionOf(json);
+      const error = problem({ outcome: json.problem.status < 500 ? "not-applied" : "unknown", ...json.problem });
+      // `too-large`: the response had no room for the chosen value.
+      if (error.code !== "too-large") return isRetry && !error.retryable ? error.withOutcome("unknown") : error;
+      isInDoubt = true;
+      return sendAlone;
+    };
+    if (began < this.#unsharedUntil) return alone(0);
+    const body = JSON.stringify({ id, ...valueFields(value), idempotencyKey });
+    try {
+      return await this.#sharing.send(route, { body, signal, resultOf, alone });
+    } catch (error) {
+      if (wasAlone || !lacksRoute(error)) throw error;
+      this.#unsharedUntil = performance.now() + unsharedMs;
+      isInDoubt = error.outcome === "unknown";
+      return alone(performance.now() - began);
+    }
+  }
+
+  async read(id: string, given: DecisionOptions): Promise<Value | null> {
+    const { signal, wait = 0 } = knownOptions("decision", given, { ...callRules, wait: orDigits(is.number(0)) });
+    const path = pathOf(id);
+    const until = performance.now() + Math.ceil(wait) * 1000;
+    const leftMs = (): number => Math.max(0, until - performance.now());
+    let mostSeconds = longestWait;
+    const seconds = (): number => Math.min(mostSeconds, Math.ceil(leftMs() / 1000));
+    // A retry waits only for the time that is left.
+    const prepare = (): { readonly path: string } => ({ path: seconds() > 0 ? `${path}?wait=${seconds()}` : path });
+    for (;;) {
+      const [sent, waitMs, timeoutMs] = [performance.now(), seconds() * 1000, leftMs() + this.#transport.timeoutMs];
+      const request = { method: "GET", path, prepare, repeatable: "reads", signal, waitMs, timeoutMs } as const;
+      try {
+        return decisionOf((await this.#transport.send(request)).json as DecisionJson);
+      } catch (error) {
+        // Servers before 0.5.0 refuse the parameter `wait`.
+        if (waitMs > 0 && SynodError.is(error, "invalid-query")) mostSeconds = 0;
+        else if (!SynodError.is(error, "decision-not-found")) throw error;
+        else if (leftMs() === 0) return null;
+        else await pause(Math.min(sent + pollMs - performance.now(), leftMs()), this.#transport.lifetime, signal);
+      }
+    }
+  }
+
+  async *list(given: CallOptions & { readonly prefix?: string | undefined }): AsyncGenerator<ListedDecision, void> {
+    const { signal, prefix } = knownOptions("decisions", given, { ...callRules, prefix: is.string });
+    const query = { prefix: prefix ? encodeURIComponent(prefix.toWellFormed()) : undefined };
+    for await (const { decisions } of readPages<DecisionPageJson>(this.#transport, route.path, { signal }, query))
+      yield* decisions.map((json) => Object.assign(chosenIn(json), { id: json.id }));
+  }
+}
+
+const pathOf = (id: string): string => `/decisions/${segment(id, "the decision's id")}`;
+
+/** Whether the error is the response of a server before 0.5.0 to `POST /decisions`. */
+const lacksRoute = (error: unknown): error is SynodError =>
+  SynodError.is(error, "not-found") || SynodError.is(error, "method-not-allowed");
+
+function chosenIn({ value, encoding }: DecisionJson): Value & { readonly value: string } {
+  const chosen = new Value(decodeValue(value, encoding));
+  return Object.assign(chosen, { value: chosen.text() });
+}
+
+const decisionOf = (json: DecisionJson): Decision => Object.assign(chosenIn(json), { yours: json.yours ?? false });

@@ -1,0 +1,147 @@
+/** Proposals that share requests, waiting and listing, against scripted responses. */
+import { describe, expect, it } from "vitest";
+import type { Synod } from "../../../src/client/index.ts";
+import { broken, problemOf, refuse, scripted, silent, slow, useVirtualTime, within } from "./scripted-server.ts";
+import { batchOf, type Received, type Script } from "./scripted-server.ts";
+
+useVirtualTime();
+
+interface Proposal {
+  readonly id: string;
+  readonly idempotencyKey?: string;
+}
+
+const chosen = (value: string, yours = true): object => ({
+  status: yours ? 201 : 200,
+  id: value,
+  value,
+  acceptors: [],
+  yours,
+});
+const failed = (status: number, code: string): object => ({ status, problem: problemOf(status, code) });
+const won: Script = () => chosen("own");
+const notFound = refuse(404, "decision-not-found");
+const proposalsOf = ({ body }: Received): readonly Proposal[] => (body as { proposals?: Proposal[] }).proposals ?? [];
+const keysOf = (request: Received): readonly unknown[] =>
+  request.key === null ? proposalsOf(request).map((one) => one.idempotencyKey) : [request.key];
+const proposeAll = async (client: Synod, ...ids: readonly string[]): Promise<readonly unknown[]> =>
+  Promise.all(ids.map(async (id) => client.decide(id, "own").catch((error: unknown) => error)));
+
+describe("proposals", () => {
+  it("[G12] share one request, and each has its own key and result", async () => {
+    const server = scripted(batchOf(chosen("own"), chosen("own", false), failed(403, "forbidden")));
+    expect(await within(0, proposeAll(server.client, "a", "a", "b"))).toMatchObject([
+      { value: "own", yours: true },
+      { value: "own", yours: false },
+      { code: "forbidden", outcome: "not-applied" },
+    ]);
+    expect([server.lines, new Set(server.requests.flatMap(keysOf)).size]).toEqual([["POST /decisions"], 3]);
+  });
+
+  it("go alone at once if they have no company, or are large", async () => {
+    const server = scripted(won);
+    await within(0, Promise.all([server.client.decide("large", "x".repeat(20_000)), server.client.decide("a", "1")]));
+    expect(server.lines).toEqual(["PUT /decisions/large", "PUT /decisions/a"]);
+  });
+
+  it("[G12] are not repeated after they were aborted or refused", async () => {
+    const invalid = failed(400, "invalid-name");
+    const server = scripted(
+      slow(10, batchOf(failed(503, "no-quorum"), failed(507, "quota-exceeded"), failed(503, "no-quorum"))),
+      batchOf(invalid, invalid, chosen("own")),
+    );
+    const controller = new AbortController();
+    const aborted = server.client.decide("a", "1", { signal: controller.signal });
+    const others = proposeAll(server.client, "b", "c");
+    await within(5, aborted);
+    controller.abort("stop");
+    expect(await within(0, aborted)).toBe("stop");
+    expect(await within(2_000, others)).toMatchObject([{ code: "quota-exceeded" }, { yours: true }]);
+    const [first, retry] = server.requests.map(proposalsOf);
+    expect(retry).toEqual([{ id: "", value: "" }, { id: "", value: "" }, first?.[2]]);
+  });
+
+  it.each([
+    ["an older server", refuse(404, "not-found")],
+    ["a server that takes no POST", refuse(405, "method-not-allowed")],
+    ["a full response", batchOf(failed(413, "too-large"), failed(413, "too-large"))],
+  ])("[G12] keep their keys when they go alone after %s", async (_, first) => {
+    const server = scripted(first, won);
+    expect(await within(0, proposeAll(server.client, "a", "b"))).toMatchObject([{ yours: true }, { yours: true }]);
+    const [shared, ...alone] = server.requests.map(keysOf);
+    expect(alone.flat()).toEqual(shared);
+  });
+
+  it("try to share with an older server once a minute", async () => {
+    const server = scripted((request, count) =>
+      (request.key === null ? refuse(404, "not-found") : won)(request, count),
+    );
+    for (let round = 0; round < 3; round += 1) await within(31_000, proposeAll(server.client, "a", "b"));
+    expect(server.requests.filter(({ key }) => key === null).map(({ at }) => at)).toEqual([0, 62_000]);
+  });
+
+  it.each([
+    ["unknown", [broken, batchOf(failed(403, "forbidden"), failed(403, "forbidden"))]],
+    ["unknown", [broken, refuse(404, "not-found")]],
+    ["unknown", [batchOf(failed(413, "too-large"), failed(413, "too-large"))]],
+    ["not-applied", [refuse(404, "not-found")]],
+  ])("[G7] have the outcome %s of all their requests together (%#)", async (outcome, scripts) => {
+    const { client } = scripted(...scripts, refuse(403, "forbidden"));
+    const error = { code: "forbidden", outcome };
+    expect(await within(2_000, proposeAll(client, "a", "b"))).toMatchObject([error, error]);
+  });
+
+  it("need no leader after a proposal has lost its response", async () => {
+    const server = scripted(broken, won);
+    for (const id of ["a", "b"]) await within(2_000, server.client.decide(id, "1"));
+    expect(server.lines).toEqual(["PUT /decisions/a", "PUT /decisions/a", "PUT /decisions/b"]);
+  });
+
+  it("[G6] wait until an abandoned put is settled", async () => {
+    const server = scripted(silent);
+    await within(16_000, server.client.put("a", "1"));
+    await within(1_000, proposeAll(server.client, "a", "b", "c"));
+    expect(new Set(server.lines)).toEqual(new Set(["POST /batch"]));
+    server.client.close();
+  });
+});
+
+describe("waiting", () => {
+  const held: Script = async (request, count) =>
+    slow(1000 * Number(request.line.split("=")[1]), notFound)(request, count);
+
+  it("lasts as long as asked, also if a connection breaks", async () => {
+    const server = scripted(held, slow(40_000, broken), held);
+    const waiting = server.client.decision("a", { wait: 130 });
+    expect([await within(129_000, waiting), await within(2_000, waiting)]).toEqual(["pending", null]);
+    expect(server.lines).toEqual([60, 60, 30].map((seconds) => `GET /decisions/a?wait=${seconds}`));
+  });
+
+  it("without a limit outlasts an outage, and ends with a value or its signal", async () => {
+    const [server, controller] = [scripted(refuse(503, "no-quorum")), new AbortController()];
+    const waiting = server.client.decision("a", { wait: Infinity });
+    const aborted = server.client.decision("a", { wait: Infinity, signal: controller.signal });
+    expect(await within(200_000, aborted)).toBe("pending");
+    controller.abort("stop");
+    server.script = won;
+    expect([await within(0, aborted), await within(3_000, waiting)]).toMatchObject(["stop", { value: "own" }]);
+  });
+
+  it.each([
+    ["ignores", [notFound], [0, 1000, 2000]],
+    ["refuses", [refuse(400, "invalid-query"), notFound], [0, 0, 1000, 2000]],
+  ])("polls a server that %s the parameter", async (_, scripts, times) => {
+    const server = scripted(...scripts);
+    expect(await within(2_000, server.client.decision("a", { wait: 2 }))).toBeNull();
+    expect(server.requests.map(({ at }) => at)).toEqual(times);
+  });
+});
+
+it("a list continues after an empty page", async () => {
+  const server = scripted(
+    () => ({ decisions: [], cursor: "next" }),
+    () => ({ decisions: [chosen("a/1")], cursor: null }),
+  );
+  expect((await server.client.decisions({ prefix: "a/" }).next()).value).toMatchObject({ id: "a/1", value: "a/1" });
+  expect(server.lines).toEqual(["GET /decisions?prefix=a/", "GET /decisions?prefix=a/&cursor=next"]);
+});
