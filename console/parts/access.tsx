@@ -82,7 +82,7 @@ export function NewLink({ on, href, children }: { on: Kind; href: string; childr
 }
 
 /** For a list that the server has refused: links to the names and prefixes that the token may read. */
-export function Readable({ on }: { readonly on: "keys" | "services" | "limits" }): VNode | null {
+export function Readable({ on }: { readonly on: "keys" | "services" | "limits" | "decisions" }): VNode | null {
   const rules = useRules(on, "read") ?? [];
   if (rules.length === 0) return null;
   return (

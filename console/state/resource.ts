@@ -124,22 +124,27 @@ export function useList<Json extends { readonly cursor: string | null }, Row>(
   path: string,
   query: Query & { readonly limit: number },
   rowsOf: (json: Json) => readonly Row[],
+  intervalMs?: number,
 ): List<Row> {
   const list = path + queryOf(query);
   const [turned, setTurned] = useState<{ list: string; cursors: readonly string[] }>({ list, cursors: [] });
   const cursors = turned.list === list ? turned.cursors : [];
-  const resource = useResource(`${list} ${cursors.at(-1)}`, async (signal): Promise<Page<Row>> => {
-    const rows: Row[] = [];
-    let cursor = cursors.at(-1) ?? null;
-    for (let requests = 1; ; requests += 1) {
-      const json = await send<Json>(
-        { method: "GET", path: path + queryOf({ ...query, limit: query.limit - rows.length, cursor }) },
-        signal,
-      );
-      rows.push(...rowsOf(json));
-      cursor = json.cursor;
-      if (cursor === null || rows.length >= query.limit || requests === requestsPerPage) return { rows, cursor };
-    }
-  });
+  const resource = useResource(
+    `${list} ${cursors.at(-1)}`,
+    async (signal): Promise<Page<Row>> => {
+      const rows: Row[] = [];
+      let cursor = cursors.at(-1) ?? null;
+      for (let requests = 1; ; requests += 1) {
+        const json = await send<Json>(
+          { method: "GET", path: path + queryOf({ ...query, limit: query.limit - rows.length, cursor }) },
+          signal,
+        );
+        rows.push(...rowsOf(json));
+        cursor = json.cursor;
+        if (cursor === null || rows.length >= query.limit || requests === requestsPerPage) return { rows, cursor };
+      }
+    },
+    intervalMs,
+  );
   return { ...resource, cursors, turnTo: (to) => setTurned({ list, cursors: to }) };
 }

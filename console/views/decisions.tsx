@@ -1,17 +1,19 @@
-/** Looks up a decision by its id. Only the acceptors store decisions, so there is no list. */
+/** The list of decisions, and one decision, which the view awaits if it has no value yet. */
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import type { DecisionJson } from "../../src/client/json-types.ts";
+import type { DecisionJson, DecisionPageJson } from "../../src/client/json-types.ts";
 import { decodeValue } from "../../src/client/keys/value.ts";
-import { Lookup } from "../parts/controls.tsx";
+import { Readable } from "../parts/access.tsx";
+import { Lookup, PrefixLookup } from "../parts/controls.tsx";
 import { Code } from "../parts/inline.tsx";
 import { Empty, Facts, Loaded, Panel } from "../parts/panel.tsx";
-import { Value } from "../parts/value.tsx";
+import { ListPanel } from "../parts/table.tsx";
+import { previewOf, Value } from "../parts/value.tsx";
 import { View } from "../parts/view.tsx";
-import { address, linkTo } from "../state/address.ts";
-import { commandIn } from "../state/format.ts";
+import { linkTo, parameter } from "../state/address.ts";
+import { send } from "../state/api.ts";
 import { path, type Name } from "../state/names.ts";
-import { useJson } from "../state/resource.ts";
+import { useJson, useList, useResource, type Resource } from "../state/resource.ts";
 
 const about = "A decision is a value that is chosen once, and never changes";
 
@@ -19,27 +21,68 @@ const lookup = (value: string): VNode => (
   <Lookup label="Id of a decision" action="Look up" value={value} linkOf={(id) => linkTo("decisions", id)} />
 );
 
-export const Decisions = (): VNode => (
-  <View title="Decisions" about={about} source={null}>
-    <Panel title="Decision" tools={lookup("")}>
-      <div class="empty">
-        <strong>Enter the id of a decision</strong>
-        <p>Decisions cannot be listed.</p>
-        <code>{commandIn(address.value.namespace, "synod decide order-7 shipped")}</code>
-      </div>
-    </Panel>
-  </View>
-);
+const valueOf = ({ value, encoding }: DecisionJson): VNode => <Code of={previewOf(decodeValue(value, encoding))} />;
+
+export function Decisions(): VNode {
+  const prefix = parameter("prefix");
+  // A page may have megabytes of values, which every acceptor reads. So the list is not polled.
+  const list = useList("/decisions", { prefix, limit: 100 }, ({ decisions }: DecisionPageJson) => decisions, Infinity);
+  return (
+    <View title="Decisions" about={about} tools={lookup("")} source={list} isFixed>
+      <ListPanel
+        title="Decisions"
+        list={list}
+        tools={<PrefixLookup />}
+        empty={
+          prefix.text === "" ? (
+            <Empty command="synod decide order-7 shipped">No value has been chosen yet.</Empty>
+          ) : (
+            <Empty>No id begins with this prefix.</Empty>
+          )
+        }
+        idOf={({ id }) => id}
+        columns={[
+          ["Id", ({ id }) => <Code of={id} href={linkTo("decisions", id)} />],
+          ["Value", valueOf, "wide"],
+        ]}
+      />
+      {list.error?.status === 403 && <Readable on="decisions" />}
+    </View>
+  );
+}
+
+/** In seconds, and below the timeout of the console's requests. */
+const wait = 10;
+
+/** Reads the decision, and then waits while it has no value. A chosen value is not requested again. */
+function useDecision(name: Name): Resource<DecisionJson> {
+  const own = path`/decisions/${name}`;
+  const first = useJson<DecisionJson>(own, Infinity);
+  const isOpen = first.error?.code === "decision-not-found";
+  const awaited = useResource<DecisionJson | undefined>(
+    `${own} ${isOpen}`,
+    async (signal, chosen) =>
+      chosen ?? (isOpen ? send({ method: "GET", path: `${own}?wait=${wait}` }, signal) : undefined),
+    isOpen ? 1_000 : Infinity,
+  );
+  return isOpen && (awaited.data ?? awaited.error) !== undefined ? awaited : first;
+}
 
 export function Decision({ name }: { readonly name: Name }): VNode {
-  const decision = useJson<DecisionJson>(path`/decisions/${name}`, Infinity);
+  const decision = useDecision(name);
   const { data, error } = decision;
   const bytes = useMemo(() => decodeValue(data?.value ?? "", data?.encoding), [data]);
   return (
-    <View title={name} above={[["Decisions", linkTo("decisions")]]} about={about} source={decision} isFixed>
+    <View
+      title={name}
+      above={[["Decisions", linkTo("decisions")]]}
+      about={about}
+      source={decision}
+      isFixed={error?.code !== "decision-not-found"}
+    >
       <Panel title="Decision" tools={lookup(name.text)}>
         {error?.code === "decision-not-found" ? (
-          <Empty>No value has been chosen under this id.</Empty>
+          <Empty>No value has been chosen under this id. This view waits for one.</Empty>
         ) : (
           <Loaded from={decision}>
             {({ ballot, acceptors }) => (

@@ -7,6 +7,7 @@ import { check } from "./bridges/check.ts";
 import type { Command } from "./command.ts";
 import { completion } from "./completion.ts";
 import { decide } from "./decisions/decide.ts";
+import { decisions } from "./decisions/list.ts";
 import { init } from "./init/init.ts";
 import { enqueue, job } from "./jobs/jobs.ts";
 import { kv } from "./keys/kv.ts";
@@ -62,6 +63,7 @@ export const commands: readonly Command[] = [
   instance,
   check,
   decide,
+  decisions,
   time,
   status,
   token,

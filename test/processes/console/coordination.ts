@@ -63,10 +63,32 @@ it("looks up a decision", async () => {
     ["order/8", "No value has been chosen"],
     ["order/7", "shipped"],
   ] as const) {
-    await page.getByRole("searchbox").fill(id);
+    await page.getByRole("searchbox", { name: "Id of a decision" }).fill(id);
     await page.keyboard.press("Enter");
     await sees(text);
   }
+});
+
+it("lists decisions by prefix and in pages, and waits for one", async () => {
+  const { synod, page, show, sees, rows, button } = await createFixture();
+  await Promise.all(Array.from({ length: 103 }, async (_, at) => synod.decide(`order/${100 + at}`, `parcel ${at}`)));
+  await show("decisions");
+  await expect.poll(async () => rows.count()).toBe(100);
+  await button("Next").click();
+  await expect.poll(async () => rows.count()).toBe(3);
+  await page.getByRole("searchbox", { name: "Prefix" }).fill("order/11");
+  await page.keyboard.press("Enter");
+  await expect.poll(async () => rows.count()).toBe(10);
+  await page.getByRole("link", { name: "order/117" }).click();
+  await sees(/Confirmed by.*parcel 17/s);
+
+  const waiting = page.waitForRequest(/\/decisions\/winner\?wait=/);
+  await page.getByRole("searchbox").fill("winner");
+  await page.keyboard.press("Enter");
+  await waiting;
+  await sees("This view waits for one");
+  await synod.decide("winner", "ada");
+  await sees(/Confirmed by.*ada/s);
 });
 
 it("counts instances by health, and starts and ends a maintenance", async () => {

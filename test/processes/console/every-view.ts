@@ -5,7 +5,7 @@ import type { JobPageJson, LeasePageJson, RunPageJson } from "../../../src/clien
 import { createFixture, it, sidewaysPixels, undoAfterTest, violationsOf, type Fixture } from "./fixture.ts";
 
 /** These show no data of the server. */
-const forms = ["new-key", "new-token", "decisions", "no-such-view"];
+const forms = ["new-key", "new-token", "no-such-view"];
 
 async function demoViews({ synod, ask, namespace }: Fixture): Promise<readonly string[]> {
   const demo = new AbortController();
@@ -21,7 +21,7 @@ async function demoViews({ synod, ask, namespace }: Fixture): Promise<readonly s
     ...["locks", "locks/deploy-production", "elections", "elections/scheduler", "decisions/order-1000%2Foutcome"],
     ...["services", "services/payments", "queues", "queues/emails", `jobs/${job?.id}`, "jobs/emails:1-0"],
     ...["workflows", "workflows/fulfil-order", `runs/${run?.id}`, "schedules", "schedules/nightly-report"],
-    ...["tokens", `tokens/${namespace}`, "limits", "api", "api/listKeys", ...forms],
+    ...["tokens", `tokens/${namespace}`, "limits", "decisions", "api", "api/listKeys", ...forms],
   ];
 }
 

@@ -17,7 +17,7 @@ it("5: shows the first of 50,000 keys at once, turns pages, and lets the server 
     // oxlint-disable-next-line unicorn/no-thenable -- the name of a transaction's branch
     await ask("POST", "/txn", { then: puts });
   }
-  await show("decisions");
+  await show("no-such-view");
   expect(await processorMs(page, async () => show("keys"))).toBeLessThan(1_000);
   const lists = requests.filter((one) => !one.url().endsWith("/tokens/self"));
   expect(new Set(lists.map((one) => new URL(one.url()).search))).toEqual(
