@@ -6,6 +6,7 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleCommand } from "../../scripts/package/bundles.ts";
+import { startCluster } from "../../src/launcher/cluster.ts";
 import { launch, type Launched } from "../released/launch.ts";
 import { blocksOf, examplesOf, manualPages, patternOf, programName } from "./support/manual-page.ts";
 
@@ -18,6 +19,8 @@ const nameOf = (page: string): string =>
     .toLowerCase()
     .replaceAll(/^docs\/|\.md$/g, "")
     .replaceAll("/", "-");
+/** A page that calls the control API of `npm run cluster` gets a cluster of its own. */
+const controlUrl = "http://127.0.0.1:8810";
 let synod: Launched | null = null;
 /** A server that calls no private address. The guide to health checks runs `synod check` for that reason. */
 let publicOnly: Launched | null = null;
@@ -60,11 +63,20 @@ describe.concurrent("the examples print what the page shows", () => {
     // A second try after a timeout needs an empty namespace, too.
     const url = `${server?.url ?? ""}/ns/${nameOf(page)}-${context.task.result?.retryCount ?? 0}`;
     const examples = examplesOf(page);
+    const addresses = new Map([["http://127.0.0.1:8787", url]]);
+    if (examples.some(({ command }) => command.includes(controlUrl))) {
+      const cluster = await startCluster({ controlPort: 0, links: true });
+      context.onTestFinished(async () => cluster.stop());
+      addresses.set(controlUrl, cluster.controlUrl ?? "");
+      for (const [at, region] of cluster.regions.entries()) addresses.set(`http://127.0.0.1:${8800 + at}`, region.url);
+    }
+    const redirected = (command: string): string =>
+      command.replaceAll(/http:\/\/127\.0\.0\.1:\d+/g, (address) => addresses.get(address) ?? address);
     const script = [
       "exec 2>&1",
       'curl() { command curl --silent --show-error "$@"; }',
       'npx() { "$@"; }',
-      ...examples.map(({ command }) => `${command.replaceAll("http://127.0.0.1:8787", url)}\nprintf '\\036%s\\036' $?`),
+      ...examples.map(({ command }) => `${redirected(command)}\nprintf '\\036%s\\036' $?`),
     ];
     const path = [join(directory, "bin"), dirname(process.execPath), process.env["PATH"] ?? ""].join(delimiter);
     const env = { ...process.env, PATH: path, SYNOD_URL: url, NO_PROXY: "*", NO_COLOR: "1" };
