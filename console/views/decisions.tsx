@@ -1,7 +1,7 @@
 /** The list of decisions, and one decision, which the view awaits if it has no value yet. */
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import type { DecisionJson, DecisionPageJson } from "../../src/client/json-types.ts";
+import type { DecisionJson, DecisionPageJson, QuotaJson } from "../../src/client/json-types.ts";
 import { decodeValue } from "../../src/client/keys/value.ts";
 import { Readable } from "../parts/access.tsx";
 import { Lookup, PrefixLookup } from "../parts/controls.tsx";
@@ -10,8 +10,10 @@ import { Empty, Facts, Loaded, Panel } from "../parts/panel.tsx";
 import { ListPanel } from "../parts/table.tsx";
 import { previewOf, Value } from "../parts/value.tsx";
 import { View } from "../parts/view.tsx";
+import { useRules } from "../state/access.ts";
 import { linkTo, parameter } from "../state/address.ts";
 import { send } from "../state/api.ts";
+import { storageText } from "../state/format.ts";
 import { path, type Name } from "../state/names.ts";
 import { useJson, useList, useResource, type Resource } from "../state/resource.ts";
 
@@ -23,12 +25,26 @@ const lookup = (value: string): VNode => (
 
 const valueOf = ({ value, encoding }: DecisionJson): VNode => <Code of={previewOf(decodeValue(value, encoding))} />;
 
+/** Shows nothing if the size cannot be read, because the list does not depend on it. */
+function Size(): VNode | null {
+  const { decisionBytes = null, decisions = false, quotaBytes = 0 } = useJson<QuotaJson>("/quota", Infinity).data ?? {};
+  if (decisionBytes === null) return null;
+  return (
+    <>
+      . All decisions take {storageText(decisionBytes)}
+      {decisions && ` of ${storageText(quotaBytes)} allowed`}
+      {decisions && decisionBytes >= quotaBytes && <span class="error">, so new ones are refused</span>}
+    </>
+  );
+}
+
 export function Decisions(): VNode {
+  const mayReadSize = useRules("store", "read")?.length !== 0;
   const prefix = parameter("prefix");
   // A page may have megabytes of values, which every acceptor reads. So the list is not polled.
   const list = useList("/decisions", { prefix, limit: 100 }, ({ decisions }: DecisionPageJson) => decisions, Infinity);
   return (
-    <View title="Decisions" about={about} tools={lookup("")} source={list} isFixed>
+    <View title="Decisions" about={[about, mayReadSize && <Size />]} tools={lookup("")} source={list} isFixed>
       <ListPanel
         title="Decisions"
         list={list}

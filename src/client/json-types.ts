@@ -1640,6 +1640,21 @@ export interface QueueSettingsJson {
   readonly revision?: unknown;
 }
 
+export interface QuotaJson {
+  /** The number of bytes that the namespace stores, measured in the region whose copy is largest. Null if no region has reported its size. */
+  readonly usedBytes: number | null;
+  /** The number of bytes that the decisions of the namespace take. They are not a part of `usedBytes`. Null if no region has reported their size. */
+  readonly decisionBytes: number | null;
+  /** The number of bytes that the namespace may store. Once it stores that many, Synod refuses writes that add data. */
+  readonly quotaBytes: number;
+  /** True if no quota is set for the namespace, so `quotaBytes` is the default quota. */
+  readonly default: boolean;
+  /** True if the quota also bounds the size of decisions. Otherwise the field is absent. */
+  readonly decisions?: boolean;
+  /** The revision at which Synod read the data or applied the write. */
+  readonly revision: number;
+}
+
 export interface RateJson {
   /** The maximum number of attempts that may start in any period of `per` seconds. */
   readonly jobs: number;

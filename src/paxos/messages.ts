@@ -140,6 +140,8 @@ interface Answered {
   readonly counter: number;
   /** For decisions only: the acceptor is full. It still votes, but gateways must propose no new decisions (O9). */
   readonly full?: true;
+  /** For decisions only: the size of all decisions, unless it is small or not yet counted (O10). */
+  readonly decisionBytes?: number;
   /** A change of the set whose process seems to have died. The caller should complete the change (M26). */
   readonly abandoned?: AbandonedPlan;
 }

@@ -148,6 +148,7 @@ export const replySchema = v.variant("type", [
 
 const protocolMore = v.object({
   full: v.exactOptional(v.literal(true)),
+  decisionBytes: v.exactOptional(whole),
   abandoned: v.exactOptional(v.strictObject({ set: setSchema, round: whole })),
 });
 const refusalMore = v.object({ vote: voteSchema });

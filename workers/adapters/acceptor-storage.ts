@@ -17,6 +17,7 @@ import type { DecisionRow, DecisionsPage, PageBounds } from "../../src/paxos/cha
 import type { StoredIdentity } from "../../src/paxos/identity.ts";
 import type { Subject, Vote } from "../../src/paxos/messages.ts";
 import { BacklogStorage } from "./backlog-storage.ts";
+import { AFTER_DECISIONS, DecisionSize } from "./decision-size.ts";
 
 /**
  * The storage formats. All formats after 1 are used only when needed, so that older versions can open the rows as long
@@ -41,13 +42,10 @@ function unpackIdentity(text: string): StoredIdentity {
   return "identity" in stored ? stored.identity : stored;
 }
 
-/** An id above those of all clients' decisions. Only the row that chooses the next acceptors sorts after it (M1). */
-const AFTER_DECISIONS = "decision0";
-
 const schema = [
   `CREATE TABLE IF NOT EXISTS acceptor (
      id INTEGER PRIMARY KEY CHECK (id = 1), object TEXT NOT NULL, data_centre TEXT, enrolment TEXT NOT NULL,
-     counter INTEGER NOT NULL, promised TEXT, floor INTEGER NOT NULL, highest INTEGER NOT NULL)`,
+     counter INTEGER NOT NULL, promised TEXT, floor INTEGER NOT NULL, highest INTEGER NOT NULL, decision_size TEXT)`,
   `CREATE TABLE IF NOT EXISTS votes (
      slot INTEGER PRIMARY KEY, counter INTEGER NOT NULL, ballot TEXT NOT NULL, value TEXT NOT NULL)`,
   `CREATE TABLE IF NOT EXISTS decisions (
@@ -88,11 +86,13 @@ export class AcceptorStorage implements ChangeView {
   readonly #sql: Sql;
   readonly #longVotes: LongTexts;
   #state: StoredState | null;
+  #decisionSize: DecisionSize;
   #leftToTrim = false;
 
   constructor(sql: Sql) {
     this.#sql = sql;
     this.#longVotes = new LongTexts(sql, "vote_pieces");
+    this.#decisionSize = new DecisionSize(sql, null);
     this.#state = this.#load();
     this.backlog = new BacklogStorage(sql);
   }
@@ -102,6 +102,8 @@ export class AcceptorStorage implements ChangeView {
     const [row] = table === undefined ? [] : this.#sql.all("SELECT * FROM acceptor WHERE id = 1");
     if (row === undefined) return null;
     migrate(this.#sql, acceptorKind);
+    if (row["decision_size"] === undefined) this.#sql.all("ALTER TABLE acceptor ADD COLUMN decision_size TEXT");
+    else this.#decisionSize = new DecisionSize(this.#sql, row["decision_size"]);
     const [votes] = this.#sql.all(
       "SELECT coalesce(max(counter), 0) AS counter, coalesce(max(slot), 0) AS slot FROM votes",
     );
@@ -131,6 +133,11 @@ export class AcceptorStorage implements ChangeView {
   }
   get counter(): number {
     return this.#state?.counter ?? 0;
+  }
+
+  /** Null while the decisions of an older version are being counted. Each call continues that count. */
+  decisionBytes(): number | null {
+    return this.#state === null ? 0 : this.#decisionSize.count();
   }
 
   subjectState(subject: Subject): SubjectState {
@@ -231,6 +238,7 @@ export class AcceptorStorage implements ChangeView {
     const counter = this.#state.counter + 1;
     let { subjectState } = this.#state;
     let counted = false;
+    if (changes.some((one) => one.type === "voted" && one.subject !== "log")) this.#decisionSize.count();
     const hadPieces = this.#longVotes.isUsed;
     for (const change of changes) {
       switch (change.type) {
@@ -247,6 +255,7 @@ export class AcceptorStorage implements ChangeView {
             subjectState = { ...subjectState, highest: slot(Math.max(subjectState.highest, at)) };
             counted = true;
           } else {
+            this.#decisionSize.noteVote(change.subject, value);
             this.#sql.all("UPDATE decisions SET ballot = ?, value = ? WHERE id = ?", under, value, change.subject);
           }
           break;
@@ -296,6 +305,7 @@ export class AcceptorStorage implements ChangeView {
   }
 
   #discard(): void {
+    this.#decisionSize = new DecisionSize(this.#sql, null);
     this.#trim(Number.MAX_SAFE_INTEGER);
     this.#leftToTrim = false;
     this.#sql.all(
@@ -319,8 +329,8 @@ export class AcceptorStorage implements ChangeView {
     if (this.#state === null) return;
     const { storedIdentity, object, dataCentre, counter, subjectState } = this.#state;
     this.#sql.all(
-      `INSERT OR REPLACE INTO acceptor (id, object, data_centre, enrolment, counter, promised, floor, highest)
-       VALUES (1, ?, ?, ?, ?, ?, ?, ?)`,
+      `INSERT OR REPLACE INTO acceptor (id, object, data_centre, enrolment, counter, promised, floor, highest, decision_size)
+       VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)`,
       object,
       dataCentre,
       packIdentity(storedIdentity, this.#formatWith(storedIdentity)),
@@ -328,6 +338,7 @@ export class AcceptorStorage implements ChangeView {
       subjectState.promised === null ? null : packBallot(subjectState.promised),
       subjectState.floor,
       subjectState.highest,
+      this.#decisionSize.packed,
     );
   }
 }

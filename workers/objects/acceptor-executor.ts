@@ -45,7 +45,7 @@ export class AcceptorExecutor {
     const handle = (): AcceptorReply => {
       const event = { storage: this.#storage, object, now: this.#platform.now(), fresh: randomIdentity(random) };
       const reply = handleAcceptorMessage(event, request);
-      return "counter" in reply && this.#isFullFor(request) ? { ...reply, full: true } : reply;
+      return "counter" in reply && concernsDecisions(request) ? { ...reply, ...this.#usage() } : reply;
     };
     try {
       return request.type === "protocol" && request.body.type === "inquire" && this.#storage.backlog.hasTables
@@ -58,8 +58,15 @@ export class AcceptorExecutor {
     }
   }
 
-  #isFullFor(request: AcceptorRequest): boolean {
-    const isDecision = request.type === "group" || (request.type === "protocol" && request.body.subject !== LOG);
-    return isDecision && (this.#platform.usedBytes?.() ?? 0) >= limits.store.fullAcceptorBytes;
+  /** What gateways need to know to refuse new decisions (O9, O10). */
+  #usage(): { readonly full?: true; readonly decisionBytes?: number } {
+    const decisionBytes = this.#storage.decisionBytes() ?? 0;
+    return {
+      ...((this.#platform.usedBytes?.() ?? 0) >= limits.store.fullAcceptorBytes && { full: true }),
+      ...(decisionBytes >= limits.store.reportedDecisionBytes && { decisionBytes }),
+    };
   }
 }
+
+const concernsDecisions = (request: AcceptorRequest): boolean =>
+  request.type === "group" || (request.type === "protocol" && request.body.subject !== LOG);

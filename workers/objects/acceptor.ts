@@ -93,6 +93,7 @@ export class Acceptor extends DurableObject<Bindings> {
     return JSON.stringify({
       ...acceptorStatusOf(this.#executor.storage, region, location),
       databaseBytes: databaseBytes(this.ctx.storage),
+      decisionBytes: this.#executor.storage.decisionBytes(),
     });
   }
 }

@@ -28,6 +28,8 @@ export interface KnownSet {
   readonly seen: Map<string, number>;
   /** The regions whose acceptor has last reported that it has no room for new decisions (write-once values). */
   readonly full: Set<string>;
+  /** The largest size of decisions that an acceptor has reported (O10). */
+  decisionBytes?: number;
   /** The regions whose acceptor has said that it is no member, because it has lost its storage. */
   readonly lost: Set<string>;
   /** By region: when the last request was sent that the acceptor has answered as a member of this set (P11). */
@@ -71,6 +73,10 @@ export class Memory {
   readonly decisionWatches = new Lru<DecisionWatch>(limits.gateway.rememberedObjects);
   /** The acceptors that have announced that they know groups of decisions, by name. */
   readonly groupAcceptors = new Lru<true>(limits.gateway.rememberedObjects);
+  /** The bytes that decisions may take, or null, and when that was last asked. By cluster and namespace (O10). */
+  readonly decisionQuotas = new Lru<{ bytes: number | null; readonly askedAt: number }>(
+    limits.gateway.rememberedObjects,
+  );
   /** The replicated log's time minus this gateway's clock, in ms, by namespace. */
   readonly logLeads = new Lru<number>(limits.gateway.rememberedObjects);
   /** Until when a replica that did not answer is tried after all others, by namespace and region. */

@@ -35,6 +35,7 @@ const acceptor = v.object({
   floor: v.number(),
   highest: v.number(),
   databaseBytes: v.optional(v.number()),
+  decisionBytes: v.nullish(v.number()),
 });
 
 const checker = v.object({

@@ -23,21 +23,31 @@ export function readSize(text: string): number {
   throw new UsageError(`SIZE must be a number of bytes, a size such as 500MB or 2GiB, or "default", not "${text}"`);
 }
 
-function requestFor(size: string | undefined) {
+function requestFor(size: string | undefined, decisions: boolean) {
+  if (decisions && (size === undefined || size === "default"))
+    throw new UsageError("--decisions needs a SIZE, such as 500MB");
   if (size === undefined) return { method: "GET", repeatable: "reads" } as const;
   if (size === "default") return { method: "DELETE", repeatable: "once" } as const;
-  return { method: "PUT", repeatable: "once", ...jsonBody({ bytes: readSize(size) }) } as const;
+  return {
+    method: "PUT",
+    repeatable: "once",
+    ...jsonBody({ bytes: readSize(size), ...(decisions && { decisions }) }),
+  } as const;
 }
 
 export const quota = command({
   name: "quota",
   about: "print the stored bytes of a namespace and their quota, or set the quota",
-  usage: ["[SIZE]"],
+  usage: ["[SIZE]", "SIZE --decisions"],
   words: [0, 1],
-  flags: { ...alwaysJson, ...connectionFlags },
+  flags: {
+    decisions: { about: "also limit the decisions to SIZE, counted apart from the other data" },
+    ...alwaysJson,
+    ...connectionFlags,
+  },
   notes: `SIZE is a number of bytes, a size such as 500MB or 2GiB, or "default".\n${connectionNotes}`,
-  run: async ({ values, words: [size] }) => {
-    const request = { path: "/quota", ...requestFor(size) };
+  run: async ({ values, switches, words: [size] }) => {
+    const request = { path: "/quota", ...requestFor(size, switches.has("decisions")) };
     return explained(async () => printResponse((await transportOf(values).send(request)).json));
   },
 });

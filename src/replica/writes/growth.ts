@@ -4,6 +4,7 @@ import type { ByteString } from "../../support/brand.ts";
 import { equalBytes } from "../../support/bytes.ts";
 import { limits } from "../../support/limits.ts";
 import { isStatusKey } from "../../services/keys.ts";
+import { quotaKey } from "../../store/settings/records.ts";
 import type { Command, Operation } from "../../store/shared/command.ts";
 import type { JobCommand } from "../../store/jobs/commands.ts";
 import { consulHolders, electionSpace, jobSpaceOf, lockSpace, userRange } from "../../store/shared/key-space.ts";
@@ -35,7 +36,7 @@ export function growthOf(
   characters: number,
 ): Growth {
   if (operation.type === "restore" && operation.command.type === "rows") return "staged";
-  if (remedies.includes(operation.type)) return "nothing";
+  if (remedies.includes(operation.type) || (operation.type === "put" && operation.key === quotaKey)) return "nothing";
   return most([
     ofOperation(store, operation),
     characters > limits.store.smallCommandCharacters ? "progress" : "nothing",

@@ -9,6 +9,7 @@ import { costOfTransaction } from "../engine/transactions/transaction-cost.ts";
 import { isPlain } from "../shared/transaction.ts";
 import type { Condition } from "../shared/command.ts";
 import { semanticsOfTransaction, semanticsOfValue } from "../shared/large-commands.ts";
+import { quotaKey } from "../settings/records.ts";
 import { logSemantics } from "../shared/semantics.ts";
 import { packNeeds, packOwnLease, readNeeds, readOwnLease } from "./lease-operations.ts";
 import { noCost, type OperationKind, type OperationOf } from "./operation-kind.ts";
@@ -19,7 +20,7 @@ export const put: OperationKind<"put"> = {
   tag: "p",
   since: logSemantics.original,
   fields: {
-    key: fromStart,
+    key: (key) => (key === quotaKey ? logSemantics.administration : fromStart),
     value: semanticsOfValue,
     text: fromStart,
     condition: fromStart,

@@ -49,8 +49,14 @@ export function moveIn({ key, value, modRevision }: Entry): PrefixMove {
   return { prefix: key.slice(movesPrefix.length) as ByteString, ...record, revision: modRevision };
 }
 
-export const quotaValue = (bytes: number): Uint8Array => utf8(String(bytes));
+/** A plus sign marks a quota that also bounds decisions. Versions before 0.5.0 read the same number, and ignore the sign. */
+export const quotaValue = (bytes: number, boundsDecisions = false): Uint8Array =>
+  utf8(`${boundsDecisions ? "+" : ""}${bytes}`);
 
 /** @param entry the entry of `quotaKey`. @returns null if the namespace has the default quota. */
 export const quotaIn = (entry: Entry | null): number | null =>
   entry === null ? null : Number(byteString(entry.value));
+
+/** @param entry the entry of `quotaKey`. @returns null if the quota does not bound decisions. */
+export const decisionQuotaIn = (entry: Entry | null): number | null =>
+  entry !== null && byteString(entry.value).startsWith("+") ? quotaIn(entry) : null;

@@ -142,6 +142,12 @@ export const storeLimits = {
   reloadableBytes: 4_700_000_000,
   /** An acceptor of this size stores no new write-once values (decisions). The rest of its 10 GB is for the log. */
   fullAcceptorBytes: 8_500_000_000,
+  /** From this size of its decisions on, an acceptor reports it. Gateways so learn even the smallest quota in time. */
+  reportedDecisionBytes: 500_000,
+  /** How long a gateway uses the quota for decisions before it reads the quota again. */
+  decisionQuotaMs: 10_000,
+  /** The decisions that an acceptor measures in one event after an upgrade. It reads their lengths, not their values. */
+  countedDecisionsPerStep: 10_000,
   /** The smallest quota, in bytes. The empty tables take a tenth of it. */
   smallestQuotaBytes: 1_000_000,
   /** From this percentage of the quota on, `/status` warns, and replicas free space without waiting for writes. */

@@ -70,9 +70,11 @@ it("looks up a decision", async () => {
 });
 
 it("lists decisions by prefix and in pages, and waits for one", async () => {
-  const { synod, page, show, sees, rows, button } = await createFixture();
+  const { synod, page, show, sees, rows, button, ask } = await createFixture();
   await Promise.all(Array.from({ length: 103 }, async (_, at) => synod.decide(`order/${100 + at}`, `parcel ${at}`)));
+  await ask("PUT", "/quota", { bytes: 5_000_000, decisions: true });
   await show("decisions");
+  await sees(/All decisions take 2\d.* of 5.*MB allowed/);
   await expect.poll(async () => rows.count()).toBe(100);
   await button("Next").click();
   await expect.poll(async () => rows.count()).toBe(3);

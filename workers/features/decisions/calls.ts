@@ -87,6 +87,7 @@ async function call(
   set.confirmedAt.set(region, Math.max(sentAt, set.confirmedAt.get(region) ?? sentAt));
   if (reply.full === true) set.full.add(region);
   else set.full.delete(region);
+  if (reply.decisionBytes !== undefined) set.decisionBytes = Math.max(reply.decisionBytes, set.decisionBytes ?? 0);
   if (reply.abandoned !== undefined) heal(context, set, reply.abandoned);
   if (reply.type === "protocol") return [reply.body];
   if (reply.replies.includes(null)) noteRefusal(context, set, { type: "inheriting", set: set.current });

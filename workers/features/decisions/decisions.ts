@@ -3,19 +3,17 @@
  * after the value was chosen does not change the response (SPEC U1).
  */
 import { decisionSubject } from "../../../src/paxos/messages.ts";
-import { sizeText } from "../../../src/store/settings/usage.ts";
 import { assert } from "../../../src/support/assert.ts";
-import { limits } from "../../../src/support/limits.ts";
 import { jsonOfNeed, onName } from "../../../src/tokens/needs.ts";
 import { encodeProposal, type Decided, type Proposal } from "../../../src/wire/decision-value.ts";
 import type { RequestContext, Wait } from "../../context.ts";
 import { audit } from "../../http/permissions/audit.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import type { KnownSet } from "../../replica-client/memory.ts";
 import { knownSet } from "./acceptors.ts";
 import { mayUseCache } from "./confirming.ts";
 import { decisionDeadline, inquire, inquireAll, type Learned } from "./decide.ts";
 import { cachedDecision, keepDecision, rememberDecision, rememberedDecision } from "./decision-cache.ts";
+import { noRoomIn, refreshQuota } from "./quota.ts";
 import { propose } from "./sharing.ts";
 import { awaitDecision } from "./waiting.ts";
 
@@ -53,17 +51,18 @@ export async function decideAll(
   }
   if (results.size > 0 && !(await mayUseCache(context, set))) results.clear();
   const unanswered = (): readonly Proposed[] => all.filter((one) => !results.has(one));
-  if (noRoomIn(set) !== null) {
-    // O9: an earlier decision is still returned. Reading it also refreshes what `noRoomIn` knows.
+  if (noRoomIn(context, set) !== null) {
+    // O9, O10: an earlier decision is still returned. Reading it also refreshes what `noRoomIn` knows.
     const earlier = await inquireAll(context, [...new Set(unanswered().map(({ id }) => id))], until);
     for (const one of unanswered()) {
-      const result = earlier.get(one.id) ?? noRoomIn(set);
+      const result = earlier.get(one.id) ?? noRoomIn(context, set);
       if (result !== null) results.set(one, result instanceof Error ? result : remember(context, one.id, result));
     }
   }
   const open = unanswered();
   const offers = open.map(({ id, proposal }) => ({ subject: decisionSubject(id), own: encodeProposal(proposal) }));
   const proposed = await propose(context, set, offers, until);
+  refreshQuota(context, set);
   open.forEach((one, at) => {
     const result = proposed[at];
     assert(result !== undefined, "each offer has a result");
@@ -71,13 +70,6 @@ export async function decideAll(
     results.set(one, result instanceof Error ? result : remember(context, one.id, result));
   });
   return results;
-}
-
-/** O9: a full acceptor gets no new decision, as the log needs its space too. @returns the refusal, or null. */
-function noRoomIn(set: KnownSet): Problem | null {
-  if (set.full.size === 0) return null;
-  const detail = `the decisions of the namespace take ${sizeText(limits.store.fullAcceptorBytes)}: use another namespace for new ones`;
-  return new Problem("quota-exceeded", detail, { outcome: "not-applied" });
 }
 
 function auditProposal(context: RequestContext, id: string, result: Learned | Error): void {

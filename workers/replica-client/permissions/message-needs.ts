@@ -2,6 +2,7 @@
  * The permissions that each message to a replica needs (SPEC Z1). Every switch is exhaustive, so a new command or query
  * without an entry does not compile. These permissions are checked in addition to those that the route declares. Pure.
  */
+import { quotaKey } from "../../../src/store/settings/records.ts";
 import {
   anyRule,
   either,
@@ -109,6 +110,7 @@ export function needsOfOperation(operation: Operation): readonly Need[] {
   switch (operation.type) {
     case "put": {
       const { key, tie, lease, needs, keepIfEqual } = operation;
+      if (key === quotaKey) return [onAll("operator:quota")];
       const isOwnRow = lease !== undefined || needs !== undefined || keepIfEqual === true;
       return isOwnRow && key.startsWith(userRange.key) ? [onlyRoot] : [writesKey(key), ...needsOfTie(key, tie ?? null)];
     }

@@ -127,3 +127,18 @@ it("a higher quota takes effect at once, and a tiny one is refused", async () =>
   expect((await put(`${ns}/kv/a`, "1")).status).toBe(201);
   await expectProblem(await putJson(`${ns}/quota`, { bytes: bytes - 1 }), 400, "invalid-body", "not-applied");
 });
+
+it("[O10] the quota shows the size of decisions, and its option can be set in a full namespace", async () => {
+  const ns = await limited();
+  await fill(async () => put(`${ns}/kv/big`, new Uint8Array(100_000)));
+  expect(await jsonIn(await get(`${ns}/quota`))).toMatchObject({ decisionBytes: 0 });
+  expect((await putJson(`${ns}/quota`, { bytes, decisions: true })).status).toBe(200);
+  await fill(async (at) => put(`${ns}/decisions/${at}`, "x".repeat(64_000)));
+  const { decisionBytes, ...quota } = await jsonIn(await get(`${ns}/quota`));
+  expect(decisionBytes).toBeGreaterThanOrEqual(bytes);
+  expect(quota).toMatchObject({ quotaBytes: bytes, decisions: true });
+  await expectProblem(await put(`${ns}/kv/more`, "1"), 507, "quota-exceeded", "not-applied");
+
+  await putJson(`${ns}/quota`, { bytes });
+  expect(await jsonIn(await get(`${ns}/quota`))).not.toHaveProperty("decisions");
+});

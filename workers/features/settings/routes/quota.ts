@@ -1,7 +1,8 @@
 /** `/quota`: how many bytes the namespace may store, and how many it does. */
 import * as v from "valibot";
 import { limits } from "../../../../src/support/limits.ts";
-import { quotaIn, quotaKey } from "../../../../src/store/settings/records.ts";
+import { decisionQuotaIn, quotaIn, quotaKey, quotaValue } from "../../../../src/store/settings/records.ts";
+import type { Operation } from "../../../../src/store/shared/command.ts";
 import type { RequestContext } from "../../../context.ts";
 import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { wholeSchema } from "../../../http/bodies/fields.ts";
@@ -9,8 +10,6 @@ import { about, fields, integer, named, revisionField } from "../../../http/bodi
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { replicasOf } from "../../../replica-client/current-regions.ts";
-import { replicaStatus } from "../../../replica-client/objects.ts";
 import { read } from "../../../replica-client/reads.ts";
 import {
   readCodes,
@@ -20,6 +19,8 @@ import {
   writeResponseHeaders,
 } from "../../../replica-client/route-parts.ts";
 import { write } from "../../../replica-client/writes.ts";
+import { noteQuota } from "../../decisions/quota.ts";
+import { survey } from "../../regions/survey.ts";
 import { storageOf } from "../../status/routes/storage.ts";
 
 const quotaFields = {
@@ -28,11 +29,23 @@ const quotaFields = {
     integer,
   ),
   default: about("True if no quota is set for the namespace, so `quotaBytes` is the default quota", v.boolean()),
+  decisions: about(
+    "True if the quota also bounds the size of decisions. Otherwise the field is absent",
+    v.optional(v.boolean()),
+  ),
   revision: revisionField,
 };
 const usedBytes = about(
   "The number of bytes that the namespace stores, measured in the region whose copy is largest. Null if no region has reported its size",
   v.nullable(integer),
+);
+const decisionBytes = about(
+  "The number of bytes that the decisions of the namespace take. They are not a part of `usedBytes`. Null if no region has reported their size",
+  v.nullable(integer),
+);
+const decisionsOption = about(
+  "If true, Synod also refuses new decisions once the decisions take `bytes` bytes. They are counted apart from the other data",
+  v.optional(v.boolean()),
 );
 const setResponse = {
   about: "The new quota",
@@ -49,7 +62,7 @@ const getRoute = route({
   responses: {
     200: {
       about: "The quota",
-      json: named("Quota", fields({ usedBytes, ...quotaFields })),
+      json: named("Quota", fields({ usedBytes, decisionBytes, ...quotaFields })),
       headers: readResponseHeaders,
     },
   },
@@ -57,7 +70,13 @@ const getRoute = route({
   example: {
     url: "/quota",
     status: 200,
-    response: { usedBytes: 4096, quotaBytes: limits.store.defaultQuotaBytes, default: true, revision: 1 },
+    response: {
+      usedBytes: 4096,
+      decisionBytes: 0,
+      quotaBytes: limits.store.defaultQuotaBytes,
+      default: true,
+      revision: 1,
+    },
   },
 });
 
@@ -68,7 +87,7 @@ const putRoute = route({
   about: "set how many bytes the namespace may store",
   permission: needs("namespace", "operator:quota"),
   headers: writeHeaders,
-  body: jsonBody(v.strictObject({ bytes: wholeSchema(limits.store.smallestQuotaBytes) })),
+  body: jsonBody(v.strictObject({ bytes: wholeSchema(limits.store.smallestQuotaBytes), decisions: decisionsOption })),
   responses: { 200: setResponse },
   problems: writeCodes,
   example: {
@@ -98,27 +117,50 @@ const deleteRoute = route({
 
 export const quotaRoutes: readonly Served[] = [
   served(getRoute, get),
-  served(putRoute, async ({ request, body, context }) => set(context, request, body.value.bytes)),
+  served(putRoute, async ({ request, body, context }) => set(context, request, body.value.bytes, body.value.decisions)),
   served(deleteRoute, async ({ request, context }) => set(context, request, null)),
 ];
 
-const quotaJson = (bytes: number | null) => ({
+const quotaJson = (bytes: number | null, boundsDecisions: boolean) => ({
   quotaBytes: bytes ?? limits.store.defaultQuotaBytes,
   default: bytes === null,
+  ...(boundsDecisions && { decisions: true }),
 });
 
 async function get({ context }: Call<typeof getRoute>): Responds<typeof getRoute> {
-  const [{ result, revision, headers }, replicas] = await Promise.all([
+  const [{ result, revision, headers }, [{ replicas, acceptors }]] = await Promise.all([
     read(context, { type: "linearizable" }, { type: "get", key: quotaKey }, "entry"),
-    Promise.all(replicasOf(context).map(async (region) => replicaStatus(context, region, false))),
+    survey(context, false, async () => null),
   ]);
-  const used = storageOf(replicas)?.usedBytes ?? null;
-  return jsonResponse({ usedBytes: used, ...quotaJson(quotaIn(result.entry)), revision }, 200, headers);
+  const sizes = acceptors.flatMap((one) => one?.decisionBytes ?? []);
+  const used = {
+    usedBytes: storageOf(replicas)?.usedBytes ?? null,
+    decisionBytes: sizes.length === 0 ? null : Math.max(...sizes),
+  };
+  const quota = quotaJson(quotaIn(result.entry), decisionQuotaIn(result.entry) !== null);
+  return jsonResponse({ ...used, ...quota, revision }, 200, headers);
 }
 
-async function set(context: RequestContext, request: Request, bytes: number | null): Responds<typeof putRoute> {
-  const requested = { method: request.method, path: `/quota/${bytes}`, condition: "always", body: new Uint8Array(0) };
-  const type = bytes === null ? "deleted" : "put";
-  const { outcome, headers } = await write(context, request.headers, requested, { type: "quota", bytes }, type);
-  return jsonResponse({ ...quotaJson(bytes), revision: outcome.revision }, 200, headers);
+async function set(
+  context: RequestContext,
+  request: Request,
+  bytes: number | null,
+  decisions = false,
+): Responds<typeof putRoute> {
+  const path = `/quota/${bytes}${decisions ? "/decisions" : ""}`;
+  const requested = { method: request.method, path, condition: "always", body: new Uint8Array(0) };
+  // The operation `quota` has no field for decisions. A put of its key needs no new semantics of the log.
+  const operation: Operation =
+    bytes !== null && decisions
+      ? { type: "put", key: quotaKey, value: quotaValue(bytes, true), condition: { type: "always" }, keepIfEqual: true }
+      : { type: "quota", bytes };
+  const { outcome, headers } = await write(
+    context,
+    request.headers,
+    requested,
+    operation,
+    bytes === null ? "deleted" : "put",
+  );
+  noteQuota(context, decisions ? bytes : null);
+  return jsonResponse({ ...quotaJson(bytes, decisions), revision: outcome.revision }, 200, headers);
 }

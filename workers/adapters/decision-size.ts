@@ -1,0 +1,56 @@
+/**
+ * Keeps the size of an acceptor's decisions (SPEC O10). The size of the database would include the log. The count is a
+ * column of the row that each change of a decision writes anyway. Versions before 0.5.0 replace that row without the
+ * column, so after an upgrade or a rollback the count starts again, and covers the stored decisions in steps.
+ */
+import { utf8 } from "../../src/support/bytes.ts";
+import { limits } from "../../src/support/limits.ts";
+import { numberIn, textIn, type Sql, type SqlValue } from "../../src/support/sql.ts";
+
+/** An id above those of all clients' decisions. Only the row that chooses the next acceptors sorts after it (M1). */
+export const AFTER_DECISIONS = "decision0";
+
+/** About what a row takes for its two ballots. */
+const ballotBytes = 128;
+/** Null for a row without a vote. */
+const rowBytes = `octet_length(id) + octet_length(value) + ${ballotBytes}`;
+
+export class DecisionSize {
+  readonly #sql: Sql;
+  #bytes: number;
+  /** The count covers the ids up to this one. */
+  #upTo: string;
+
+  /** @param stored the last value of `packed`, or null to start the count. */
+  constructor(sql: Sql, stored: SqlValue) {
+    this.#sql = sql;
+    [this.#bytes, this.#upTo] = typeof stored === "string" ? (JSON.parse(stored) as [number, string]) : [0, ""];
+  }
+
+  get packed(): string {
+    return JSON.stringify([this.#bytes, this.#upTo]);
+  }
+
+  /** Continues the count by one step if it is incomplete. @returns the size, or null if further steps are needed. */
+  count(): number | null {
+    if (this.#upTo === AFTER_DECISIONS) return this.#bytes;
+    const [step = {}] = this.#sql.all(
+      `SELECT count(*) AS counted, max(id) AS last, coalesce(sum(bytes), 0) AS bytes
+       FROM (SELECT id, ${rowBytes} AS bytes FROM decisions WHERE id > ? AND id < ? ORDER BY id LIMIT ? + 0)`,
+      this.#upTo,
+      AFTER_DECISIONS,
+      limits.store.countedDecisionsPerStep,
+    );
+    const isComplete = numberIn(step, "counted") < limits.store.countedDecisionsPerStep;
+    this.#bytes += numberIn(step, "bytes");
+    this.#upTo = isComplete ? AFTER_DECISIONS : textIn(step, "last");
+    return isComplete ? this.#bytes : null;
+  }
+
+  /** Must be called before the row gets this value. SQL compares the ids, because JavaScript sorts text differently. */
+  noteVote(id: string, value: string): void {
+    const query = `SELECT coalesce(${rowBytes}, 0) AS bytes FROM decisions WHERE id = ? AND id <= ?`;
+    const [before] = this.#sql.all(query, id, this.#upTo);
+    if (before !== undefined) this.#bytes += utf8(id + value).length + ballotBytes - numberIn(before, "bytes");
+  }
+}
