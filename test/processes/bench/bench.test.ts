@@ -46,10 +46,12 @@ function bench(...flags: readonly string[]): {
 describe.skipIf(missing.length > 0)("npm run bench", () => {
   it("measures Synod, etcd, a ceiling and the disk, and leaves no process and no file", async () => {
     const json = join(directory, "rounds.json");
-    const { ended, said } = bench("--only", "puts,batch,fan-out,disk", "--watchers", "6", "--json", json);
+    const { ended, said } = bench("--only", "decisions,puts,batch,fan-out,disk", "--watchers", "6", "--json", json);
     expect([await ended, said()]).toEqual([0, expect.stringContaining("| ceiling: an object that writes one row |")]);
     const { series } = JSON.parse(readFileSync(json, "utf8")) as { readonly series: readonly Series[] };
     expect(series.map(({ system, load }) => `${system}: ${load}`)).toEqual([
+      "Synod: decisions",
+      "etcd: decisions",
       "Synod: puts",
       "etcd: puts",
       "an object that writes one row: puts",

@@ -264,6 +264,17 @@ describe("single requests", () => {
     expect(JSON.parse(services.stdout)).toMatchObject({ instance: "web-1", port: 80 });
     expect(JSON.parse(status.stdout)).toHaveProperty("replicas");
   });
+
+  it("wait for a decision, and list decisions", async () => {
+    const waiting = run(["decide", "race/2", "--wait", "Infinity"]);
+    expect((await run(["decide", "race/2", "--wait", "1"])).stderr).toContain("no value was chosen for race/2");
+    const own = client();
+    await Promise.all([own.decide("race/2", "ada"), own.decide("race/1", Uint8Array.of(255)), own.decide("s", "")]);
+    expect((await waiting).stdout).toBe("ada\n");
+    expect((await run(["decisions", "race/"])).stdout).toBe(
+      '{"id":"race/1","value":"/w==","encoding":"base64"}\n{"id":"race/2","value":"ada"}\n',
+    );
+  });
 });
 
 function readable(file: string): string {
