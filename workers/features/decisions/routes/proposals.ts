@@ -8,6 +8,7 @@ import { jsonBody } from "../../../http/bodies/bodies.ts";
 import { bytesFrom, encodingSchema } from "../../../http/bodies/fields.ts";
 import { about, fields, named, type Json } from "../../../http/bodies/schemas.ts";
 import { isKeyText, keyText } from "../../../http/identity.ts";
+import { permit } from "../../../http/permissions/permit.ts";
 import { chargeMore } from "../../../http/permissions/token-limits.ts";
 import { failureFields } from "../../../http/responses/problem-schema.ts";
 import { Problem, problemDocument, problemOf } from "../../../http/responses/problems.ts";
@@ -60,7 +61,8 @@ const proposeRoute = route(
     },
   },
   undefined,
-  ({ body }) => body.value.proposals.map(({ id }) => [onName("decisions:write", id)]),
+  // The library sends the empty id in place of an ended call (G12). It is invalid, and no refusal for the audit log.
+  ({ body }) => body.value.proposals.map(({ id }) => (id === "" ? [] : [onName("decisions:write", id)])),
 );
 
 export const proposalsServed: Served = served(proposeRoute, proposeMany);
@@ -86,10 +88,13 @@ async function proposeMany({ body, refusals, context }: Call<typeof proposeRoute
     (json, at) => refusals[at] ?? orProblem(() => proposedIn(context, json, `proposals.${at}`)),
   );
   chargeMore(context, items.length - 1);
-  const decided = await decideAll(
+  const valid = items.filter((item) => "proposal" in item);
+  // A limited API token reaches the acceptors only through a context that has passed a check.
+  const permitted = permit(
     context,
-    items.filter((item) => "proposal" in item),
+    context.access === null ? [] : valid.map(({ id }) => onName("decisions:write", id)),
   );
+  const decided = await decideAll(permitted, valid);
   let foreignBytes = 0;
   const resultOf = (item: Proposed): Json<typeof resultSchema> => {
     const result = decided.get(item);
