@@ -1,6 +1,7 @@
 /** The decisions of one client. Concurrent proposals share a `POST /decisions`. Upholds G7 and G12. */
+import { decisionLimits } from "../support/limits/decisions.ts";
 import { problem, SynodError } from "./error.ts";
-import type { DecisionJson, DecisionPageJson, ProblemJson } from "./json-types.ts";
+import type { DecisionJson, DecisionPageJson, DecisionResultJson } from "./json-types.ts";
 import { bytesFrom, decodeValue, Value, valueFields, type Bytes } from "./keys/value.ts";
 import { pause } from "./limited.ts";
 import { callRules, is, knownOptions, orDigits, type CallOptions } from "./options.ts";
@@ -36,14 +37,15 @@ export interface DecisionOptions extends CallOptions {
   readonly wait?: number | undefined;
 }
 
-type ResultJson = DecisionJson | { readonly problem: ProblemJson };
-
-const route = { path: "/decisions", list: "proposals", repeatable: "proposes" } as const;
+const route = {
+  path: "/decisions",
+  list: "proposals",
+  repeatable: "proposes",
+  mostCalls: decisionLimits.groupDecisions,
+} as const;
 
 /** After a server has lacked `POST /decisions`, proposals go alone for this many ms. It may be upgraded meanwhile. */
 const unsharedMs = 60_000;
-/** The longest wait of one request, in seconds. */
-const longestWait = 60;
 /** The least time between two requests of a waiting call, in ms. It applies if the server does not wait. */
 const pollMs = 1_000;
 
@@ -75,9 +77,9 @@ export class Decisions {
         throw isInDoubt && SynodError.is(error) && error !== signal?.reason ? error.withOutcome("unknown") : error;
       }
     };
-    const resultOf = (json: ResultJson, isRetry: boolean): Decision | SynodError | typeof sendAlone => {
+    const resultOf = (json: DecisionResultJson, isRetry: boolean): Decision | SynodError | typeof sendAlone => {
       if (!("problem" in json)) return decisionOf(json);
-      const error = problem({ outcome: json.problem.status < 500 ? "not-applied" : "unknown", ...json.problem });
+      const error = problem({ ...json.problem });
       // `too-large`: the response had no room for the chosen value.
       if (error.code !== "too-large") return isRetry && !error.retryable ? error.withOutcome("unknown") : error;
       isInDoubt = true;
@@ -100,7 +102,7 @@ export class Decisions {
     const path = pathOf(id);
     const until = performance.now() + Math.ceil(wait) * 1000;
     const leftMs = (): number => Math.max(0, until - performance.now());
-    let mostSeconds = longestWait;
+    let mostSeconds: number = decisionLimits.waitSeconds;
     const seconds = (): number => Math.min(mostSeconds, Math.ceil(leftMs() / 1000));
     // A retry waits only for the time that is left.
     const prepare = (): { readonly path: string } => ({ path: seconds() > 0 ? `${path}?wait=${seconds()}` : path });

@@ -15,6 +15,8 @@ export interface Route {
   /** The field of the body that lists the calls. Each operation has its own id in the log, but all jobs have one. */
   readonly list: "operations" | "jobs" | "calls" | "proposals";
   readonly repeatable: Repeatable;
+  /** The most calls of one request, if the server takes fewer than `sharingLimits.requestCalls`. */
+  readonly mostCalls?: number;
   /** See `Request.final`. */
   readonly final?: Request["final"];
 }

@@ -51,7 +51,7 @@ export class Sharing {
       this.#lanes.set(name, lane);
     }
     let request = lane.waiting.at(-1);
-    if (request === undefined || !hasRoom(request, open) || open.began - lane.lastBegan > limits.spreadMs) {
+    if (request === undefined || !hasRoom(route, request, open) || open.began - lane.lastBegan > limits.spreadMs) {
       request = new SharedRequest(this.#transport, this.#fence, route);
       lane.waiting.push(request);
       lane.lastBegan = open.began;
@@ -92,5 +92,5 @@ export class Sharing {
   }
 }
 
-const hasRoom = ({ size, characters }: SharedRequest, { call }: OpenCall): boolean =>
-  size < limits.requestCalls && characters + call.body.length <= limits.requestCharacters;
+const hasRoom = (route: Route, { size, characters }: SharedRequest, { call }: OpenCall): boolean =>
+  size < (route.mostCalls ?? limits.requestCalls) && characters + call.body.length <= limits.requestCharacters;

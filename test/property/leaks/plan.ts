@@ -23,11 +23,19 @@ const turns: readonly Subject[] = [
  * Among all routes, deletions soon remove root's data, and a leak that needs two requests is rare. So these tokens have one
  * rule, and use only the routes that write and read back.
  */
-const writers: readonly (readonly [Subject, Rule["may"], RegExp])[] = [
+const writers: readonly (readonly [Subject, Rule["may"], RegExp, "all names"?])[] = [
   ["keys", ["write"], /put|PUT \/v1\/(kv|txn)|txn|transact|batch|proclaim/],
   ["jobs", ["add", "manage"], /^(set|start|resume|retry|add|update)/],
   ["services", ["read", "write"], /\/register$|^GET \/v1\/(catalog|health)|^lookUp|^resolve/],
   ["locks", ["write"], /^(take|renew|campaign|proclaim)/],
+  ["decisions", ["read", "write"], /./],
+  // These routes seldom succeed with a rule for a prefix.
+  [
+    "services",
+    ["read", "write"],
+    /^listServices|agent\/(service\/register|health\/service\/name|maintenance)/,
+    "all names",
+  ],
 ];
 
 /** The last seeds of each round are those of the writers. */
@@ -40,7 +48,9 @@ export function planOf(seed: number): Plan {
     const subject = turns[seed % turns.length] ?? "keys";
     return { subject, grants: new Grants(randomRules(random, subject)), routes: /./, requests: 150 };
   }
-  const [subject, may, routes] = writer;
-  const grants = new Grants([{ ns: "n", on: subject, may, prefix: random.pick(["a", "b"]) }]);
+  const [subject, may, routes, scope] = writer;
+  const grants = new Grants([
+    { ns: "n", on: subject, may, ...(scope === undefined && { prefix: random.pick(["a", "b"]) }) },
+  ]);
   return { subject, grants, routes, requests: 100, resetsKeys: subject === "keys" };
 }

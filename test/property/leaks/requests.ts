@@ -40,7 +40,18 @@ export const generators: Readonly<Record<Subject, Generators>> = {
     "GET /v1/event/list": (d) => [`GET /v1/event/list${d.query({ name: d.name("events") })}`],
   },
   decisions: {
-    getDecision: (d) => [`GET /decisions/${d.name("decisions")}`],
+    getDecision: (d) => [`GET /decisions/${d.name("decisions")}${d.query({ wait: 1 })}`],
+    listDecisions: (d) => [`GET /decisions?prefix=${d.prefix()}${d.page().replace("?", "&")}`],
+    decideMany: (d) => [
+      "POST /decisions",
+      {
+        proposals: d.several(() => ({
+          id: d.name("decisions"),
+          value: d.guess(),
+          ...d.fields({ idempotencyKey: `request-${d.whole(0, 9)}` }),
+        })),
+      },
+    ],
     decide: (d) => [`PUT /decisions/${d.name("decisions")}`, d.guess()],
   },
 };

@@ -38,6 +38,12 @@ describe("proposals", () => {
     expect([server.lines, new Set(server.requests.flatMap(keysOf)).size]).toEqual([["POST /decisions"], 3]);
   });
 
+  it("are split into requests of the size that the server takes", async () => {
+    const server = scripted((request) => ({ results: proposalsOf(request).map(() => chosen("own")) }));
+    await within(100, proposeAll(server.client, ...Array.from({ length: 300 }, (_, at) => String(at))));
+    expect(server.requests.map((request) => proposalsOf(request).length)).toEqual([128, 128, 44]);
+  });
+
   it("go alone at once if they have no company, or are large", async () => {
     const server = scripted(won);
     await within(0, Promise.all([server.client.decide("large", "x".repeat(20_000)), server.client.decide("a", "1")]));

@@ -131,6 +131,11 @@ export const table: Readonly<Record<string, readonly [library: Method | Reason, 
 
   getDecision: [(synod) => synod.decision("a"), "decide a"],
   decide: [(synod) => synod.decide("a", "1"), "decide a 1"],
+  decideMany: [
+    (synod) => Promise.all([synod.decide("a", "1"), synod.decide("b", "1")]),
+    { reason: "`synod decide` makes one proposal" },
+  ],
+  listDecisions: [(synod) => synod.decisions().next(), "decisions"],
 
   listServices: [(synod) => synod.services().next(), "services"],
   changeInstances: [(synod) => synod.register("web", instance), { reason: "`synod instance` changes one at a time" }],

@@ -7,6 +7,16 @@ const secrets = "workers/replica-client/permissions/registry-secrets.ts";
 export const leaks: readonly Twin[] = [
   {
     ...common,
+    name: "lists-decisions-beyond-the-prefix",
+    rule: "Z26",
+    wrong: "A list of decisions checks the permission for its prefix, and then ignores that prefix.",
+    file: "workers/features/decisions/listing.ts",
+    find: "justBefore(prefix), prefix, rows",
+    replace: 'justBefore(""), "", rows',
+    expected: /\[Z26\] the responses to listDecisions differ/,
+  },
+  {
+    ...common,
     name: "confirms-a-guess-of-a-writer",
     rule: "Z26",
     wrong: "Consul's write of the stored value makes no revision, so a writer can test guesses.",

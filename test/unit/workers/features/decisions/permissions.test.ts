@@ -45,7 +45,8 @@ it("[Z6] [Z19] concurrent requests of two tokens keep their own keys and audit l
   const statuses = (await Promise.all(tokens.map(async (token) => statusesOf(token, "a")))).flat();
   expect(new Set(statuses)).toEqual(new Set([200, 201]));
   await gateway.store.pass(2_000);
-  for (const token of ["t1", "t2"]) expect(lines).toContainEqual(expect.objectContaining({ token, resources: [need("a")] }));
+  for (const token of ["t1", "t2"])
+    expect(lines).toContainEqual(expect.objectContaining({ token, resources: [need("a")] }));
   const repeated = tokens.map(async (token) => token.send("PUT /decisions/a", "secret", { "idempotency-key": "k" }));
   expect((await Promise.all(repeated)).map(({ status }) => status)).toEqual(statuses);
 });

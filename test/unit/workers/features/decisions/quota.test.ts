@@ -26,13 +26,13 @@ class Deployment extends Gateway {
       this.replicaCalls += 1;
       return this.areReplicasSilent ? new Promise(() => undefined) : transport.call(port, ...rest);
     };
-    this.context = { ...this.context, transport: { call } };
+    this.context = { ...this.context, memory: new Memory(), transport: { call } };
   }
 
   /** Uses another gateway, so that the proposer's gateway must read the quota. */
   async setQuota(body: object): Promise<void> {
     const { context } = this;
-    this.context = { ...context, memory: new Memory() };
+    this.context = this.store.context;
     await this.token(rule("operator", "quota")).must("PUT /quota", body);
     this.context = context;
   }
@@ -77,7 +77,6 @@ it("[O10] a quota with the option refuses new decisions, and earlier ones stay r
 it("[O10] a quota without the option does not bound decisions, and is seldom read", async () => {
   const deployment = new Deployment();
   await deployment.setQuota({ bytes });
-  deployment.replicaCalls = 0;
   expect([await deployment.propose(5), deployment.replicaCalls]).toEqual([5, 0]);
   expect([await deployment.propose(15), deployment.replicaCalls]).toEqual([15, 1]);
 });
