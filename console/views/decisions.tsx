@@ -31,7 +31,8 @@ function Size(): VNode | null {
   if (decisionBytes === null) return null;
   return (
     <>
-      . All decisions take {storageText(decisionBytes)}
+      <br />
+      All decisions take {storageText(decisionBytes)}
       {decisions && ` of ${storageText(quotaBytes)} allowed`}
       {decisions && decisionBytes >= quotaBytes && <span class="error">, so new ones are refused</span>}
     </>
@@ -81,7 +82,7 @@ function useDecision(name: Name): Resource<DecisionJson> {
       chosen ?? (isOpen ? send({ method: "GET", path: `${own}?wait=${wait}` }, signal) : undefined),
     isOpen ? 1_000 : Infinity,
   );
-  return isOpen && (awaited.data ?? awaited.error) !== undefined ? awaited : first;
+  return isOpen && (awaited.data ?? awaited.error) !== undefined ? { ...awaited, data: awaited.data } : first;
 }
 
 export function Decision({ name }: { readonly name: Name }): VNode {

@@ -39,6 +39,8 @@ function remedyFor({ code, message, details: { owner } }: SynodError): string | 
   }
   if (code === "closed") return message === "the client was closed" ? "Await all calls before `close`" : null;
   if (code === "invalid-body" && /^(delay|ttl|wait): /.test(message)) return "Pass seconds from now, not ms or a time";
+  // Deleting data makes no room for decisions.
+  if (code === "quota-exceeded" && message.startsWith("the decisions ")) return null;
   if (code === "network") return /: check /.test(message) ? null : "Check that Synod runs and can be reached";
   return message.includes("`timeout`") ? null : (adviceByCode[code] ?? null);
 }

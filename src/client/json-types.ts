@@ -593,6 +593,30 @@ export interface DecisionPageJson {
   readonly cursor: string | null;
 }
 
+export type DecisionResultJson =
+  | {
+      readonly status: 200 | 201;
+      /** The decision's id. */
+      readonly id: string;
+      /** The chosen value. */
+      readonly value: string;
+      /** Present if `value` is encoded in base64. Otherwise `value` is plain text. */
+      readonly encoding?: "base64";
+      /** Identifies the round of voting (in the Paxos algorithm) from which Synod learned the value. The field is only for diagnosis, and can differ between two responses for the same decision. */
+      readonly ballot: {
+        readonly round: number;
+        readonly proposer: string;
+      };
+      /** The regions whose votes for the value Synod has seen. They are at least a majority of the regions. */
+      readonly acceptors: readonly string[];
+      /** True if your own proposal was chosen. False if another proposal was chosen, even one with the same value. The field is present only in the response to a proposal. */
+      readonly yours?: boolean;
+    }
+  | {
+      readonly status: number;
+      readonly problem: ProblemJson;
+    };
+
 export interface ElectedJson {
   readonly name: string;
   /** Present if `name` is encoded in base64. Otherwise `name` is plain text. */
