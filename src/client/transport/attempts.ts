@@ -33,6 +33,7 @@ export class Attempts {
   #inDoubt = 0;
   #failures = 0;
   #last: SynodError | undefined;
+  #noQuorum: SynodError | undefined;
   #isOver = false;
   #cancel = (): void => undefined;
 
@@ -45,6 +46,11 @@ export class Attempts {
   /** True if some attempt may have taken effect, because no response has told its outcome. */
   get isInDoubt(): boolean {
     return this.#inDoubt > 0;
+  }
+
+  /** The last response that reported a lost majority. It explains a later timeout. */
+  get noQuorum(): SynodError | undefined {
+    return this.#noQuorum;
   }
 
   /** Settles with the first success, or with the first error that no further attempt can solve in time. */
@@ -89,6 +95,7 @@ export class Attempts {
     const isSettled = error.outcome === "not-applied" || (error.outcome === undefined && isRefused(error));
     if (isSettled) this.#inDoubt -= 1;
     this.#last = error;
+    if (error.code === "no-quorum") this.#noQuorum = error;
     const afterMs = Math.max(backOff(this.#failures), 1000 * Number(error.details["retryAfter"] ?? 0));
     this.#failures += 1;
     const isFinal = final.includes(error.code) || (!this.isInDoubt && finalIfNotApplied.includes(error.code));

@@ -147,7 +147,7 @@ export class Transport {
     });
     let hasSucceeded = false;
     try {
-      const late = (): SynodError => this.late(timeoutMs, waitedMs);
+      const late = (): SynodError => this.late(timeoutMs, waitedMs, attempts.noQuorum);
       if (waitedMs > 0 && waitedMs >= timeoutMs) throw late();
       const response = await limited({ lifetime, signal, ms: timeoutMs - waitedMs, late }, async (own) => {
         if (isWrite && repeatable !== "same-effect" && !this.abandoned.isEmpty) await this.abandoned.settle(own);
@@ -191,11 +191,12 @@ export class Transport {
     });
   }
 
-  /** The error for a call that has used up its time. */
-  late(ms: number, waitedMs = 0): SynodError {
+  /** The error for a call that has used up its time. @param noQuorum the response to an earlier attempt. */
+  late(ms: number, waitedMs = 0, noQuorum?: SynodError): SynodError {
     const advice = ": the call spent most of that time behind other calls, so start fewer at once or raise `timeout`";
     const text = `${this.#base} did not answer within ${Math.round(ms / 100) / 10} s${waitedMs > ms / 2 ? advice : ""}`;
-    return new SynodError("deadline", text, { retryable: true, outcome: "unknown" });
+    const cause = noQuorum === undefined ? "" : `. An earlier attempt found no majority: ${noQuorum.message}`;
+    return new SynodError("deadline", text + cause, { retryable: true, outcome: "unknown" });
   }
 
   /** @throws {SynodError} if the response is a problem, or not JSON. */

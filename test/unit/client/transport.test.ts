@@ -115,6 +115,14 @@ it("a batch without an idempotency key is not repeated for one of its operations
   expect(server.requests).toHaveLength(1);
 });
 
+it("a call that times out names the lost majority that an earlier attempt has met", async () => {
+  const server = scripted(refuse(503, "no-quorum", { detail: "run synod recover" }), silent, silent, silent);
+  expect(await within(15_000, server.client.decide("a", "1"))).toMatchObject({
+    code: "deadline",
+    message: expect.stringMatching(/within 15 s.*no majority.*run synod recover/) as unknown,
+  });
+});
+
 describe("a request with little time", () => {
   const withThreeSeconds = (): ScriptedServer => new ScriptedServer(silent, { timeout: 3 });
 
