@@ -43,12 +43,20 @@ const manifestSchema = v.strictObject({
   parts: v.array(v.strictObject({ file: v.string(), lines: whole, bytes: whole, sha256: v.string() })),
 });
 
-export type Manifest = v.InferOutput<typeof manifestSchema>;
+export type Manifest = v.InferOutput<typeof manifestSchema> & {
+  /** Y15: the id of the history that `revision` counts in. Versions before 0.5.0 record none. */
+  readonly history?: string | undefined;
+};
+
+/** The file has the history as build metadata of `version`, because earlier versions refuse any further field. */
+const historyMark = "+history.";
 
 const checksumOf = async (fields: object): Promise<string> => sha256(utf8(JSON.stringify(fields)));
 
-export const encodeManifest = async (manifest: Manifest): Promise<Uint8Array<ArrayBuffer>> =>
-  utf8(`${JSON.stringify({ ...manifest, sha256: await checksumOf(manifest) }, null, 2)}\n`);
+export async function encodeManifest({ history, ...fields }: Manifest): Promise<Uint8Array<ArrayBuffer>> {
+  const stored = history === undefined ? fields : { ...fields, version: fields.version + historyMark + history };
+  return utf8(`${JSON.stringify({ ...stored, sha256: await checksumOf(stored) }, null, 2)}\n`);
+}
 
 /** @returns null for an unfinished backup. @throws {DamagedBackup} */
 export async function readManifest(archive: Pick<Archive, "read">, place: BackupPlace): Promise<Manifest | null> {
@@ -66,7 +74,8 @@ export async function readManifest(archive: Pick<Archive, "read">, place: Backup
   // A part's name becomes a file path, so only the expected names are accepted.
   if (!v.is(manifestSchema, fields) || fields.parts.some(({ file }, index) => file !== partFile(index)))
     throw new DamagedBackup(`${manifestFile} has an invalid field`);
-  return fields;
+  const [version = "", history] = fields.version.split(historyMark);
+  return history === undefined ? fields : { ...fields, version, history };
 }
 
 export const totalLines = ({ parts }: Manifest): number => parts.reduce((sum, { lines }) => sum + lines, 0);

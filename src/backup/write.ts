@@ -12,6 +12,8 @@ export interface FetchedPage {
   readonly slot: number;
   readonly revision: number;
   readonly logTime: number;
+  /** Only in the first page. See `Manifest`. */
+  readonly history?: string;
   readonly lines: readonly { readonly type: string; readonly space?: string }[];
   readonly cursor: string | null;
 }
@@ -81,12 +83,13 @@ async function writeFiles(
     await Promise.allSettled([next, added]);
     [page] = await Promise.all([next, added]);
   }
-  const { time, slot, revision, logTime } = first;
+  const { time, slot, revision, logTime, history } = first;
   if (slot === 0 && lines === 0 && source.keepsEmpty !== true) return "empty";
   const { namespace, replica } = source;
   return parts.finish({
     format: formatOf(replica, counts),
     version,
+    ...(history !== undefined && { history }),
     namespace,
     time,
     slot,

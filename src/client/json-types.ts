@@ -96,6 +96,8 @@ export interface BackupPageJson {
   readonly revision: number;
   /** A time in milliseconds since 1970. */
   readonly logTime: number;
+  /** An id that changes when all regions lose the namespace, and differs between deployments. Compare the revisions of two backups only if this id is equal. Only in the first page, and missing if no region knows the namespace. */
+  readonly history?: string;
   /** The records of this page, in the same format as the lines of a backup's files. */
   readonly lines: readonly {
     readonly type: string;

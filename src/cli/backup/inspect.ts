@@ -31,6 +31,7 @@ export const jsonOfBackup = (place: BackupPlace, manifest: Manifest): object => 
   ...place,
   time: manifest.time,
   revision: manifest.revision,
+  history: manifest.history,
   lines: totalLines(manifest),
   bytes: totalBytes(manifest),
   counts: manifest.counts,

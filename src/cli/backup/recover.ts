@@ -1,8 +1,10 @@
 /** `synod recover`: recovers namespaces that have lost a majority of their regions. The steps are in `recovery/`. */
+import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
+import { systemNamespace } from "../../support/system-namespace.ts";
 import { command } from "../command.ts";
 import { connectionFlags, connectionNotes } from "../verbs/client.ts";
-import { UsageError } from "../errors.ts";
+import { CommandError, UsageError } from "../errors.ts";
 import { printErrors } from "../output.ts";
 import { counted } from "../progress.ts";
 import { describePlan, jsonOfPlan } from "./recovery/plan.ts";
@@ -30,22 +32,29 @@ ${connectionNotes}`,
       const { values, switches, words } = invocation;
       if ((words[0] ?? "") === "" && !switches.has("stored"))
         throw new UsageError("give the directory of your backups, or a new one: synod recover DIR");
+      const directory = words[0] || undefined;
+      const sources = await openSources(session, directory, switches.has("stored") ? { bucket: session.bucket() } : {});
+      const saved = await Promise.all(sources.archives.map(async (archive) => archive.namespaces()));
+      let hasSources = saved.flat().length > 0;
       const working = await recoverNamespaces(session, {
-        ...(await openSources(
-          session,
-          words[0] || undefined,
-          switches.has("stored") ? { bucket: session.bucket() } : {},
-        )),
+        ...sources,
         only: values.namespace === undefined ? null : [values.namespace],
         withSystem: true,
         named: new Map(),
         by: "recover",
         async approve(plans) {
+          hasSources = true;
           for (const plan of plans) session.report(describePlan(plan), jsonOfPlan(plan));
           return switches.has("yes") || isConfirmed(`Recover ${counted(plans.length, "namespace")}?`, session.signal);
         },
       });
       if (session.exitCode !== 0) return;
+      if (!hasSources) {
+        const warning = `nothing was recovered, and ${directory ?? "the bucket"} has no backups. Check its name`;
+        const isMissing = directory !== undefined && !existsSync(directory);
+        if (isMissing || working.every((name) => name === systemNamespace)) throw new CommandError(warning);
+        session.note(warning);
+      }
       const untouched = working.length === 0 ? "" : ` ${counted(working.length, "namespace")} needed no recovery.`;
       const text = `Every namespace that was found is working.${untouched}`;
       session.report(text, { state: "working", untouched: working });

@@ -10,6 +10,8 @@ import { asDamaged, newest, noBackup, sourceOf, type Backup } from "./choose.ts"
 import { directoryArchive } from "./directory.ts";
 import { verifyWithProgress } from "./inspect.ts";
 import { describePlan } from "./recovery/plan.ts";
+import { examine } from "./recovery/examine.ts";
+import { supersedes } from "./recovery/history.ts";
 import { recoverNamespaces } from "./recovery/procedure.ts";
 import { lackedForSaving, restartUnsaved } from "./recovery/restart.ts";
 import { chooseSource, collectSources, openSources, rescueDirectory } from "./recovery/sources.ts";
@@ -151,9 +153,7 @@ async function restoreTokens(job: Job, system: Backup): Promise<void> {
 function isSuperseded({ lostMajority, only }: Job, source: Backup, { last }: Position, target: string): boolean {
   const { place, manifest } = source;
   if (last?.by !== "recover" || only !== undefined || place.namespace !== target) return false;
-  return lostMajority
-    ? manifest.revision <= last.revision
-    : manifest.replica !== null && manifest.revision < last.revision;
+  return supersedes(last, manifest) && (lostMajority || (manifest.replica !== null && !supersedes(manifest, last)));
 }
 
 async function restoreOne(job: Job, source: Backup, target: string): Promise<void> {
@@ -178,12 +178,14 @@ async function restoreOne(job: Job, source: Backup, target: string): Promise<voi
     if (saved !== null) session.note(`its present data is saved in ${rescueDirectory}/${labelOf(saved.place)}`);
   }
   const decisions = manifest.replica === null ? [source] : await withOtherDecisions(job, source);
-  await sendBackup(session, { by: "restore", source, target, replace, decisions }).catch((error: unknown) => {
+  await sendBackup(session, { by: "restore", source, target, replace, decisions }).catch(async (error: unknown) => {
     if (!SynodError.is(error, "namespace-not-empty")) throw error;
     if (isFinished && lostMajority) return skip(session, source, finished);
     if (isFinished && target !== systemNamespace)
       throw new CommandError(`${finished}, so nothing was restored. --replace drops all changes since`);
-    if (isAll && lostMajority && revision >= manifest.revision)
+    if (!isAll || !lostMajority) throw error;
+    const present = lacked === null ? (await examine(session, target)).present : undefined;
+    if (present === undefined ? revision >= manifest.revision : supersedes(present, manifest))
       return skip(session, source, `${target} works, and keeps its data`);
     throw error;
   });

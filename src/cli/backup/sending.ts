@@ -1,9 +1,9 @@
 /**
  * Sends one verified backup to a namespace, for `synod restore` and `synod recover`. The id of a restore contains its
- * backup's revision and time, so a later run can see in `/status` which backup was restored (SPEC Y14).
+ * backup's revision, time and history, so a later run can see in `/status` which backup was restored (SPEC Y14).
  */
 import { randomUUID } from "node:crypto";
-import { totalLines } from "../../backup/manifest.ts";
+import { totalLines, type Manifest } from "../../backup/manifest.ts";
 import { pagesOf } from "../../backup/read.ts";
 import { SynodError } from "../../client/index.ts";
 import type { StatusJson } from "../../client/json-types.ts";
@@ -23,12 +23,14 @@ export interface Restore {
   readonly decisions: readonly Backup[];
   /** Further lines to restore, which the source backup lacks. */
   readonly addedRows?: readonly string[];
+  /** Is called if some decisions keep another value. If it throws, the rows are not restored. */
+  readonly onKept?: (description: string) => void;
 }
 
 export interface Position {
   readonly revision: number;
-  /** The command of the last restore, and the revision and time of its backup. Null if they are unknown. */
-  readonly last: { readonly by: string; readonly revision: number; readonly time: number } | null;
+  /** The command of the last restore, and what its id says of its backup. Null if they are unknown. */
+  readonly last: ({ readonly by: string } & Pick<Manifest, "revision" | "time" | "history">) | null;
   /** The first revision after the last restore, or 0. */
   readonly restoredAt: number;
 }
@@ -42,8 +44,9 @@ export async function readPosition(session: BackupSession, namespace: string): P
       throw error;
     });
   const [ahead] = (status?.replicas ?? []).toSorted((a, b) => (b.revision ?? 0) - (a.revision ?? 0));
-  const [, by, revision, time] = /^(restore|recover)-(\d+)-(\d+)-/.exec(ahead?.restored?.id ?? "") ?? [];
-  const last = by === undefined ? null : { by, revision: Number(revision), time: Number(time) };
+  const [, by, revision, time, history] =
+    /^(restore|recover)-(\d+)-(\d+)-(?:(\w+)-)?/.exec(ahead?.restored?.id ?? "") ?? [];
+  const last = by === undefined ? null : { by, revision: Number(revision), time: Number(time), history };
   return { revision: ahead?.revision ?? 0, last, restoredAt: ahead?.restored?.revision ?? 0 };
 }
 
@@ -58,7 +61,7 @@ export function decisionParts(backup: Backup): Backup {
 export async function sendBackup(session: BackupSession, restore: Restore): Promise<void> {
   const { by, source, target, replace } = restore;
   const { place, manifest } = source;
-  const id = `${by}-${manifest.revision}-${manifest.time}-${randomUUID().slice(-12)}`;
+  const id = [by, manifest.revision, manifest.time, manifest.history ?? [], randomUUID().slice(-12)].flat().join("-");
   const path = `/restore/staged/${id}`;
   const begin = jsonBody({ revision: manifest.revision, logTime: manifest.logTime, replace });
   await session.send(target, { method: "PUT", path, ...begin });
@@ -85,10 +88,12 @@ export async function sendBackup(session: BackupSession, restore: Restore): Prom
     ...jsonOfBackup(place, manifest),
     ...{ state: "restored", into: target, restoredRevision: revision, keptDecisions: kept },
   });
-  if (kept.length > 0) {
-    const some = kept.slice(0, 10).map((one) => JSON.stringify(one));
-    session.note(`${counted(kept.length, "decision")} had another value, which stays: ${some.join(", ")}`);
-  }
+  if (kept.length > 0) session.note(describeKept(kept));
+}
+
+function describeKept(kept: readonly string[]): string {
+  const some = kept.slice(0, 10).map((one) => JSON.stringify(one));
+  return `${counted(kept.length, "decision")} had another value, which stays: ${some.join(", ")}`;
 }
 
 const headers = { "content-type": "application/x-ndjson" };
@@ -117,10 +122,17 @@ async function sendRows(
 }
 
 /** @returns the ids of the decisions for which the namespace already has another value, which stays. */
-async function sendDecisions(session: BackupSession, { decisions, target }: Restore): Promise<readonly string[]> {
+async function sendDecisions(
+  session: BackupSession,
+  { decisions, target, onKept }: Restore,
+): Promise<readonly string[]> {
   const [sent, kept] = [new Set<string>(), new Set<string>()];
-  const isNew = (line: string): boolean => {
+  const owners = new Map<string, string>();
+  const isNew = (line: string, { history }: Manifest): boolean => {
     const decision = JSON.parse(line) as { readonly id: string };
+    // Y6: two histories can have different values. The latest one counts, even if it has only a vote.
+    if (history !== undefined && !owners.has(decision.id)) owners.set(decision.id, history);
+    if (history !== undefined && owners.get(decision.id) !== history) return false;
     // A line with a `ballot` is not a chosen value, but a surviving region's Paxos vote. It is always sent, because the
     // server prefers a chosen value to such a vote (M18).
     return "ballot" in decision || sent.size < sent.add(decision.id).size;
@@ -130,12 +142,13 @@ async function sendDecisions(session: BackupSession, { decisions, target }: Rest
   const timeoutMs = session.transport(target).timeoutMs + waitMs;
   for (const { archive, place, manifest } of decisions.map(decisionParts)) {
     for await (const { type, lines } of pagesOf(archive, place, manifest)) {
-      const body = type === "decision" ? lines.filter(isNew).join("\n") : "";
+      const body = type === "decision" ? lines.filter((line) => isNew(line, manifest)).join("\n") : "";
       if (body === "") continue;
       showProgress(`restoring ${target}: the decisions of ${labelOf(place)}`);
       const request = { method: "POST", path: "/restore/decisions", headers, body, waitMs, timeoutMs } as const;
       for (const id of (await session.send<{ readonly kept: readonly string[] }>(target, request)).kept) kept.add(id);
     }
   }
+  if (kept.size > 0) onKept?.(describeKept([...kept]));
   return [...kept];
 }

@@ -4,11 +4,15 @@ import { Lineages } from "../changes/lineages.ts";
 import { Cluster } from "../cluster.ts";
 import type { AcceptorStepRecord } from "../nodes/acceptor-node.ts";
 import type { Tuning } from "../nodes/replica-instance.ts";
+import type { ReplicaStepRecord } from "../nodes/replica-node.ts";
 import type { Swarm } from "../swarm.ts";
 import type { World } from "../world.ts";
 
 /** Clients begin to use `late` only after the first backup. */
 export const clientNamespaces = ["default", "shop", "late"] as const;
+
+/** Clients use it only after the first recovery. */
+export const quietNamespace = "quiet";
 
 export class Deployment {
   readonly world: World;
@@ -19,25 +23,24 @@ export class Deployment {
   readonly survivors: readonly string[];
   readonly doomed: readonly string[];
   onAcceptorStep: (turn: AcceptorStepRecord) => void = () => undefined;
-  readonly #lineages: Lineages[] = [];
+  /** By namespace, the checker of its present history. */
+  readonly #lineages = new Map<string, Lineages>();
 
   constructor(world: World, swarm: Swarm, tuning: Tuning) {
     const clusterOf = (namespace: string, first?: Cluster): Cluster => {
-      const lineages = new Lineages(world, () => undefined);
-      this.#lineages.push(lineages);
       const watchers = {
         onAcceptorStep: (turn: AcceptorStepRecord): void => {
-          lineages.onAcceptorStep(turn);
+          this.#lineagesOf(namespace).onAcceptorStep(turn);
           this.onAcceptorStep(turn);
         },
-        onReplicaStep: lineages.onReplicaStep.bind(lineages),
+        onReplicaStep: (turn: ReplicaStepRecord): void => this.#lineagesOf(namespace).onReplicaStep(turn),
       };
       return new Cluster(world, { ...swarm, namespace }, tuning, watchers, first);
     };
     this.world = world;
     this.first = clusterOf("default");
     this.clusters = new Map(
-      [systemNamespace, ...clientNamespaces].map((name) => [
+      [systemNamespace, ...clientNamespaces, quietNamespace].map((name) => [
         name,
         name === "default" ? this.first : clusterOf(name, this.first),
       ]),
@@ -50,8 +53,14 @@ export class Deployment {
     this.doomed = regions.filter((region) => !this.survivors.includes(region));
   }
 
+  #lineagesOf(namespace: string): Lineages {
+    const lineages = this.#lineages.get(namespace) ?? new Lineages(this.world, () => undefined);
+    this.#lineages.set(namespace, lineages);
+    return lineages;
+  }
+
   get slots(): number {
-    return this.#lineages.reduce((sum, { slots }) => sum + slots, 0);
+    return [...this.#lineages.values()].reduce((sum, { slots }) => sum + slots, 0);
   }
 
   /** Cuts all links of these regions to all others. */
@@ -69,12 +78,21 @@ export class Deployment {
   }
 
   loseMajority(): void {
+    this.#lose(this.doomed);
+  }
+
+  loseEverything(): void {
+    this.#lose(this.first.regions);
+    this.#lineages.clear();
+  }
+
+  #lose(regions: readonly string[]): void {
     for (const cluster of this.clusters.values()) {
-      for (const region of this.doomed) {
+      for (const region of regions) {
         for (const node of cluster.acceptorsIn(region)) node.empty();
         cluster.replica(region).wipe();
       }
     }
-    for (const region of this.doomed) this.first.gateway(region).restart();
+    for (const region of regions) this.first.gateway(region).restart();
   }
 }

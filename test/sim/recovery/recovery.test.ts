@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import { exercise, runSeed } from "../exercise.ts";
 import { killPoints } from "./run.ts";
+import { totalLossKinds } from "./total-loss.ts";
 
 const kinds = [
   "lone-vote-against-backup",
@@ -14,12 +15,13 @@ const kinds = [
   "loss-with-2-of-5-left",
   "recover-succeeded",
   "restore-succeeded",
+  ...totalLossKinds,
   ...Object.keys(killPoints).map((point) => `killed-before-${point}`),
 ];
 
 const isOdd = (seed: number): boolean => seed % 2 === 1;
 
-it("[M18, Y6, Y8, Y13] a recovery keeps all that a backup or a survivor has, also if it is interrupted", async () => {
+it("[M18, Y6, Y8, Y13, Y16] a recovery keeps all that a backup or a survivor has, also if it is interrupted", async () => {
   const { missing } = await exercise([5, 11, 13, 19, 25], kinds, () => ({ restart: true }), 120, isOdd);
   expect(missing).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /**
  * One simulated recovery with the real commands: the odd seeds of `npm run sim -- --mode restart`. After backups and partitions
  * (`episodes.ts`), a majority loses the storage of all namespaces. The operator then runs a command until it succeeds,
- * among faults and clients, and may kill it at any step. `judge.ts` checks the result.
+ * among faults and clients, and may kill it at any step. `judge.ts` checks the result. `total-loss.ts` follows.
  */
 import { limits } from "../../../src/support/limits.ts";
 import { principalOf } from "../../../workers/features/tokens/lookup.ts";
@@ -22,6 +22,7 @@ import { beforeTheLoss, type Stage } from "./episodes.ts";
 import { judge, type Evidence } from "./judge.ts";
 import { Operator, type CommandLine, type Killer } from "./operator.ts";
 import { readSources } from "./sources.ts";
+import { loseEverything } from "./total-loss.ts";
 
 const faultPhaseMs = 20_000;
 /** No run takes this long unless it hangs. */
@@ -48,11 +49,14 @@ export async function simulateRecovery(options: RunOptions, tuning: Tuning): Pro
   const driver = new Driver(deployment.first);
   const api = new ApiDriver(driver, options.seed);
   const operator = new Operator(deployment.first, options.seed);
-  const state = { hasEnded: false, events: 0 };
+  const state = { hasEnded: false, events: 0, slots: 0 };
   try {
     driver.begin(async () => {
-      const broken = judge(await live({ deployment, api, clients: new Clients(api), operator }));
+      const stage = { deployment, api, clients: new Clients(api), operator };
+      const broken = judge(await live(stage));
       if (broken.length > 0) throw new Error(broken.join("\n"));
+      state.slots = deployment.slots;
+      await loseEverything(stage);
       state.hasEnded = true;
     });
     while (!state.hasEnded) {
@@ -68,7 +72,7 @@ export async function simulateRecovery(options: RunOptions, tuning: Tuning): Pro
     events: state.events,
     simulatedMs: world.now - world.began,
     counts: { ...world.counts },
-    slots: deployment.slots,
+    slots: state.slots,
     operations: api.calls.length,
     answered: api.calls.filter(({ status }) => status !== null).length,
   };

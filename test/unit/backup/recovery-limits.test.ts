@@ -3,6 +3,7 @@ import fs, { cpSync, existsSync, mkdirSync, readdirSync, renameSync } from "node
 import { syncBuiltinESMExports } from "node:module";
 import { Readable } from "node:stream";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { timeOfBackup } from "../../../src/backup/archive.ts";
 import { writeBackup } from "../../../src/backup/write.ts";
 import { directoryArchive } from "../../../src/cli/backup/directory.ts";
 import { first, five } from "../workers/features/regions/deployment.ts";
@@ -95,10 +96,7 @@ describe("the sources of a recovery", { timeout: 300_000 }, () => {
     for (const id of ["saved", "voted"]) expect(await http(`PUT n/decisions/${id}`, "eve"), id).toContain('"chosen"');
   });
 
-  it.each([
-    ["restore b --namespace n --lost-majority", /may be from after a loss of data/, "second"],
-    ["recover b --yes --namespace n", /may be lost: all data in .* another deployment/, "first"],
-  ])("may be from before all regions were lost: %s", async (line, warning, value) => {
+  it("[Y16] are those of the latest backup's history for restore --lost-majority", async () => {
     const { deployment, lost, http, must } = setUp();
     for (let writes = 0; writes < 3; writes += 1) await http("PUT n/kv/k", "first");
     await must("backup b --namespace n");
@@ -106,8 +104,8 @@ describe("the sources of a recovery", { timeout: 300_000 }, () => {
     await http("PUT n/kv/k", "second");
     await must("backup b --namespace n");
     for (const region of lost) deployment.wipe(region);
-    expect(await must(line)).toMatch(warning);
-    expect(await http("GET n/kv/k")).toBe(value);
+    expect(await must("restore b --namespace n --lost-majority")).toMatch(/may be from after a loss of data/);
+    expect(await http("GET n/kv/k")).toBe("second");
   });
 });
 
@@ -142,9 +140,10 @@ describe("a second operator", { timeout: 300_000 }, () => {
     [3, 0, /works again, so it keeps its data/],
     [2, 1, /restored with the data of revision 2, and lacks the later writes in ahead\//],
   ])("[Y14] finishes first, with the data of revision %i", async (revision, code, message) => {
-    const { gateway, http, run, must, loseMajority } = setUp();
+    const { gateway, http, run, loseMajority } = setUp();
     await loseMajority();
-    const other = `http://synod.test/ns/ahead/restore/staged/recover-${revision}-1-other`;
+    const revisionTime = timeOfBackup(readdirSync("b/ahead")[0] ?? "");
+    const other = `http://synod.test/ns/ahead/restore/staged/recover-${revision}-${revisionTime}-other`;
     const send = async (method: string, url: string, body: object) => {
       const init = { method, headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
       expect((await gateway.fetch(new Request(url, init))).status).toBe(200);
@@ -157,7 +156,8 @@ describe("a second operator", { timeout: 300_000 }, () => {
       return false;
     });
     expect([ended.code, ended.text]).toEqual([code, expect.stringMatching(message)]);
-    expect((await must("recover b --namespace ahead")).includes("lacks the later writes")).toBe(code === 1);
+    const again = await run("recover b --namespace ahead");
+    expect([again.code, again.text.includes("lacks the later writes")]).toEqual([code, code === 1]);
     expect(await http("GET ahead/kv/k")).toBe("later");
   });
 });

@@ -19,6 +19,7 @@ import { Problem } from "../../http/responses/problems.ts";
 import { askOneReplica } from "../../replica-client/stages.ts";
 import { found, read } from "../../replica-client/reads.ts";
 import { confirmEmpty, decisionPage, votePage } from "../decisions/transfer.ts";
+import { historyOf } from "./history.ts";
 
 const whole = v.pipe(v.number(), v.safeInteger());
 const cursorSchema = v.strictObject({
@@ -60,7 +61,9 @@ export async function firstPage(context: RequestContext, replica: string | null,
   const state = { time: context.clock(), slot: page.slot, revision: page.revision, logTime: page.time };
   if (replica === null && page.slot === 0) await confirmEmpty(context);
   const ending = { withDecisions: replica === null, ...(replica !== null && withVotes && { withVotes }) };
-  return linesOf(state, { region, id, ...ending }, page);
+  // The cursor does not carry the history, because a gateway of version 0.4.0 would refuse it.
+  const history = await historyOf(context, region);
+  return { ...linesOf(state, { region, id, ...ending }, page), ...(history !== undefined && { history }) };
 }
 
 /** @throws {Problem} `backup-gone` if the replica has lost the state, `invalid-cursor`, or like `read`. */

@@ -18,12 +18,14 @@ import { replicaStatuses } from "../../replica-client/objects.ts";
 import { read } from "../../replica-client/reads.ts";
 import { changeRecords, putRecord } from "../../replica-client/system.ts";
 import { writeAs } from "../../replica-client/writes.ts";
+import { doubtSet, knownSet, rememberedSet } from "../decisions/acceptors.ts";
 import { forceSuccessor } from "../decisions/change.ts";
 import { noteRestart, outlastCaches } from "../decisions/confirming.ts";
 import { decisionPage, loadDecisions } from "../decisions/transfer.ts";
 import { addNamespace, listNamespaces } from "../tokens/namespaces.ts";
 import { tellReplicas } from "../regions/replicas.ts";
 import { armAllCheckers } from "../services/checkers.ts";
+import { storedOrigin } from "./history.ts";
 
 /** The prefix of one record for each API token that was ever created. Revoking a token keeps its record. */
 export const everyTokenEver = systemKey("number", "");
@@ -93,6 +95,9 @@ export async function replaceLostAcceptors(
   if (position !== null && position.result.slot > 0)
     return { closed: position.result.isClosed, revision: position.revision };
   if (upTo !== null) await requireNoneAbove(context, upTo);
+  // This gateway may still remember the acceptors of an earlier history.
+  const origin = await storedOrigin(context);
+  if (origin !== null && origin !== rememberedSet(context)?.origin) doubtSet(context);
   const set = await forceSuccessor(context, regionsOf(context), closingBatch);
   // Tell the replicas of the new acceptors. Otherwise an idle replica would keep serving local reads of the lost log.
   if (set !== null) await tellReplicas(context, set);
@@ -122,7 +127,16 @@ export async function beginRestore(context: RequestContext, id: string, source: 
   // Y10: the system namespace also holds the list of namespaces, so it counts as empty if it never had an API token.
   const occupied = context.namespace === systemNamespace ? everyTokenEver : "";
   const vacant = source.replace ? null : occupied;
-  return restoreStep(context, { type: "begin", id, revision: revision(source.revision), time: source.logTime, vacant });
+  const begun = await restoreStep(context, {
+    type: "begin",
+    id,
+    revision: revision(source.revision),
+    time: source.logTime,
+    vacant,
+  });
+  // That write may have begun a new history. If this gateway doubts its set, `/status` must not go on showing it.
+  await knownSet(context, "lookup", context.now() + limits.log.statusMs).catch(() => null);
+  return begun;
 }
 
 /** Parses NDJSON. @throws {Problem} if a line is invalid or not of `type`, or if there are over `atMost` lines. */

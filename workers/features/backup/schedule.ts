@@ -14,6 +14,7 @@ import { read } from "../../replica-client/reads.ts";
 import { inNamespace, listRecords } from "../../replica-client/system.ts";
 import { decisionPage } from "../decisions/transfer.ts";
 import { listDefault, listNamespaces } from "../tokens/namespaces.ts";
+import { historyOf } from "./history.ts";
 import { firstPage, laterPage } from "./pages.ts";
 import { backupRecords, noteBackup } from "./records.ts";
 import { everyTokenEver } from "./restoring.ts";
@@ -113,8 +114,14 @@ async function ifCurrent(
 ): Promise<WrittenBackup | null> {
   try {
     const manifest = await readManifest(archive, place);
-    const { result, revision } = await read(context, { type: "linearizable" }, { type: "position" }, "position");
+    const { result, revision, headers } = await read(
+      context,
+      { type: "linearizable" },
+      { type: "position" },
+      "position",
+    );
     if (manifest?.slot !== result.slot || manifest.revision !== revision || result.isClosed) return null;
+    if (manifest.history !== (await historyOf(context, headers["synod-region"]))) return null;
     if ((manifest.counts["decision"] ?? 0) !== (await countDecisions(context))) return null;
     if (verifies) await verifyChecksums(archive, place);
     return { place, manifest };

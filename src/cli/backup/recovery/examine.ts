@@ -7,6 +7,7 @@ import type { BackupPageJson, StatusJson } from "../../../client/json-types.ts";
 import { CommandError } from "../../errors.ts";
 import { showProgress } from "../../progress.ts";
 import type { BackupSession } from "../session.ts";
+import type { State } from "./history.ts";
 
 export interface NamespaceCondition {
   /**
@@ -20,6 +21,8 @@ export interface NamespaceCondition {
   /** The revision of the most advanced replica, and its position in the log. */
   readonly revision: number;
   readonly slot: number;
+  /** Only if the namespace works. */
+  readonly present?: State;
   /** The regions that have data which a recovery would delete. */
   readonly survivors: readonly string[];
   readonly lost: readonly string[];
@@ -62,7 +65,10 @@ async function look(session: BackupSession, namespace: string): Promise<Namespac
   if (isMajority(voters.length)) {
     const page = ahead?.closed === true ? "closed" : await readWithMajority(session, namespace);
     if (page === "closed") return { ...found, type: "closed" };
-    if (page !== null) return { ...found, type: "working", revision: page.revision, slot: page.slot, survivors: [] };
+    if (page !== null) {
+      const { history, revision, slot, time } = page;
+      return { ...found, type: "working", revision, slot, present: { history, revision, time }, survivors: [] };
+    }
   }
   if (silent.length > 0) return { ...found, type: "silent" };
   return { ...found, type: set.epoch === null ? "unused" : "lost" };

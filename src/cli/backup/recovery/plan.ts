@@ -8,16 +8,14 @@ import type { Choice } from "./sources.ts";
 export interface RecoveryPlan extends Choice {
   readonly namespace: string;
   readonly condition: NamespaceCondition;
+  /** True if the operator has named the source. */
+  readonly isNamed: boolean;
 }
 
 /** Whether the acceptors (the Paxos voters) must be replaced. False if the namespace is empty and only needs data. */
 export const needsAcceptors = ({ condition: { type } }: RecoveryPlan): boolean => type === "lost" || type === "closed";
 
 const iso = (time: number): string => new Date(time).toISOString();
-
-const otherHistory =
-  "It is later than the source, but has a lower revision. So one of them is of another deployment, or from before " +
-  "all regions were lost. If that is the source, move it away";
 
 function problemOf({ type, lost, revision }: NamespaceCondition): string {
   if (type === "unused") return "no region has its data";
@@ -28,19 +26,16 @@ function problemOf({ type, lost, revision }: NamespaceCondition): string {
 
 function lossesOf(plan: RecoveryPlan): readonly string[] {
   const { namespace, source, decisions, condition } = plan;
-  const { revision, replica, time, logTime } = source.manifest;
+  const { revision, replica, time } = source.manifest;
   const writes =
     replica === null
       ? `writes after revision ${revision}, that is since ${iso(time)}`
       : `writes after revision ${revision}, if they had not reached the replica in ${replica}`;
-  const later = decisions.find(({ manifest }) => manifest.logTime > logTime);
   const copies = decisions.filter(({ manifest }) => manifest.replica !== null);
-  const passedOver = [
-    ...(later === undefined ? [] : [`all data in ${labelOf(later.place)}. ${otherHistory}`]),
-    ...(condition.type === "closed" && copies.length === 0
+  const passedOver =
+    condition.type === "closed" && copies.length === 0
       ? ["the survivors' data, if the earlier run has saved it in another directory"]
-      : []),
-  ];
+      : [];
   if (namespace === systemNamespace) {
     return [
       `${writes}. An API token that was revoked by such a write works again`,

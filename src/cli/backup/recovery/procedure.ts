@@ -2,20 +2,21 @@
  * The recovery after a lost majority, for `synod recover` and `synod restore --lost-majority`. For each namespace it
  * saves the survivors (the replicas that still have data) and compares them with the backups. It changes nothing before
  * the plan is approved. It keeps no state except the saved survivors, so a second run continues an interrupted one.
- * Upholds Y13.
+ * Upholds Y13 and Y16.
  */
-import { hasTokens } from "../../../backup/manifest.ts";
 import { SynodError } from "../../../client/index.ts";
 import { systemNamespace } from "../../../support/system-namespace.ts";
 import { CommandError } from "../../errors.ts";
 import type { Backup } from "../choose.ts";
 import { listedIn, listSpace, recordsOfSystem } from "../saving.ts";
-import { readPosition, sendBackup } from "../sending.ts";
+import { sendBackup } from "../sending.ts";
 import { labelOf, nullIfNotRoot, type BackupSession } from "../session.ts";
 import { examine, type NamespaceCondition } from "./examine.ts";
+import { isSameHistory, rivalsOf } from "./history.ts";
+import { findPassedOver, howToChoose } from "./passed-over.ts";
 import { needsAcceptors, type RecoveryPlan } from "./plan.ts";
 import { restart } from "./restart.ts";
-import { chooseSource, collectSources, recordsIn, saveSurvivors, sinceLastStart } from "./sources.ts";
+import { chooseSource, collectSources, inOneHistory, recordsIn, reportDamage, saveSurvivors } from "./sources.ts";
 import type { Archives, Sources } from "./sources.ts";
 
 export interface Recovery extends Archives {
@@ -26,8 +27,8 @@ export interface Recovery extends Archives {
   /** By namespace, a backup that is restored even if another source is newer. */
   readonly named: ReadonlyMap<string, Backup>;
   /**
-   * The calling command. `restore` ignores backups from before the namespace last started empty, and never changes a
-   * working namespace, even an empty one.
+   * The calling command. `restore` prefers the history of the latest backup, and never changes a working namespace,
+   * even an empty one.
    */
   readonly by: "recover" | "restore";
   /** Shows the plans. @returns false if nothing may be changed. */
@@ -106,31 +107,25 @@ async function planFor(
   namespace: string,
   condition: NamespaceCondition,
 ): Promise<void> {
-  const { type, survivors, silent } = condition;
+  const { type, survivors, silent, present } = condition;
   const isSystem = namespace === systemNamespace;
   const saved = await saveSurvivors(session, recovery.rescue, namespace, survivors);
   // Another operator's recovery may have emptied the replicas since they were examined.
   if (saved.length > 0 && saved.every(({ manifest }) => manifest.revision < condition.revision))
     throw new CommandError("its replicas have changed while they were saved. Run the command again");
-  const all = await collectSources(session, recovery.archives, namespace, saved);
-  const sources = recovery.by === "restore" ? sinceLastStart(session, all) : all;
+  const sources = await collectSources(session, recovery.archives, namespace, saved);
   const hadTokens = isSystem && (await readLists(session, condition, sources, found));
   if (isSystem && !recovery.withSystem) return;
-  if (type === "working") {
-    const [newest] = sources.backups;
+  if (present !== undefined) {
     if (!isSystem) found.existing.add(namespace);
-    // Y10: the system namespace lacks data if it never had an API token while its backup has one. Its revision proves
-    // nothing, because even a new deployment writes to the system namespace.
-    const lacksData =
-      newest !== undefined && (isSystem ? !hadTokens && hasTokens(newest.manifest) : isBehind(condition, newest));
-    if (hadTokens && newest !== undefined && isBehind(condition, newest))
-      session.note(`${labelOf(newest.place)} is not restored: this deployment has API tokens of its own, which stay`);
-    if (!lacksData || recovery.by === "restore") {
-      const isCopy = newest !== undefined && newest.manifest.replica !== null;
-      const passedOver = isCopy ? await whyPassedOver(session, namespace, newest) : null;
-      if (passedOver !== null) session.note(`${namespace}: ${passedOver}`);
+    if (recovery.by === "restore") return void found.working.push(namespace);
+    const passedOver = await findPassedOver(session, namespace, present, sources.backups);
+    if (passedOver === null) {
+      reportDamage(session, sources.damaged, sources.backups[0]);
       return void found.working.push(namespace);
     }
+    // Y10, Y14. Any other namespace gets a plan, which the server refuses unless the namespace is empty (Y9).
+    if (isSystem ? hadTokens : passedOver.isRestored) throw new CommandError(passedOver.message);
   }
   const named = recovery.named.get(namespace) ?? null;
   const isWanted = !isSystem && (recovery.only !== null || found.existing.has(namespace));
@@ -147,7 +142,8 @@ async function planFor(
   }
   if (type === "unused" && survivors.length > 0)
     throw new CommandError("all acceptors are lost. Run synod recover on a new deployment, with the same directory");
-  const choice = await chooseSource(session, sources, named);
+  const usable = named === null ? inOneHistory(session, sources, recovery.by === "restore") : beside(named, sources);
+  const choice = await chooseSource(session, usable, named);
   if (choice === null) {
     throw new CommandError(
       type === "closed"
@@ -155,16 +151,17 @@ async function planFor(
         : "no replica has its data, and there is no backup of it",
     );
   }
-  found.plans.push({ ...choice, namespace, condition });
+  found.plans.push({ ...choice, namespace, condition, isNamed: named !== null });
 }
 
-/**
- * True if the namespace has lost the data of this backup. Decisions (write-once values) do not raise the revision. So a
- * backup with only decisions counts as lost if the namespace has a log but is at revision 1, as after an unfinished
- * restore.
- */
-const isBehind = ({ revision, slot }: NamespaceCondition, { manifest }: Backup): boolean =>
-  revision < manifest.revision || (revision === 1 && manifest.slot === 0 && slot > 0 && "decision" in manifest.counts);
+/** The sources whose decisions are restored with a named backup. Y6: those of the survivors' history always stay. */
+function beside(named: Backup, { backups, damaged }: Sources): Sources {
+  const saved = backups.filter(({ manifest }) => manifest.replica !== null);
+  const foreign = rivalsOf(named, backups).filter(
+    (one) => !saved.some(({ manifest }) => isSameHistory(manifest, one.manifest)),
+  );
+  return { backups: backups.filter((one) => !foreign.includes(one)), damaged };
+}
 
 /**
  * Adds to `found.existing` the namespaces that are listed in the system namespace or in its backups.
@@ -184,37 +181,31 @@ async function readLists(
   return present.some(({ space }) => space === "system-number");
 }
 
-/** @returns a message if the namespace was restored after this backup was taken, but from older data. Else null. */
-async function whyPassedOver(
-  session: BackupSession,
-  namespace: string,
-  { place, manifest }: Backup,
-): Promise<string | null> {
-  const { last, restoredAt } = await readPosition(session, namespace);
-  if (last === null || last.revision >= manifest.revision || restoredAt <= manifest.revision) return null;
-  const cause = `it was restored with the data of revision ${last.revision}`;
-  return `${cause}, and lacks the later writes in ${labelOf(place)}. ${replacing(namespace)}`;
-}
-
-const replacing = (namespace: string): string =>
-  `To use that backup, first save the present data with synod backup, and then run synod restore with --namespace ${namespace} --replace --backup NAME`;
-
 async function carryOut(session: BackupSession, plan: RecoveryPlan, { existing }: Findings): Promise<void> {
   const { namespace: target, source, decisions } = plan;
   const keepData = async (): Promise<void> => {
-    const passedOver = await whyPassedOver(session, target, source);
-    if (passedOver !== null) throw new CommandError(passedOver);
+    const { present } = await examine(session, target);
+    if (present === undefined) throw new CommandError("it still has no majority. Run the command again");
+    const passedOver = await findPassedOver(session, target, present, [source]);
+    if (passedOver !== null) throw new CommandError(passedOver.message);
     session.note(`${target} works again, so it keeps its data`);
   };
   if (needsAcceptors(plan) && !(await replaceAcceptors(session, plan))) return keepData();
   const addedRows = target === systemNamespace ? await unlistedIn(source, existing) : [];
+  const refuse = (cause: string): never => {
+    throw new CommandError(`${labelOf(source.place)} was not restored, because ${cause}. ${howToChoose(source)}`);
+  };
+  const by = plan.isNamed ? "restore" : "recover";
+  // Y16: in a namespace that started empty, a client may have chosen another value for a saved decision.
+  const wasOpen = plan.condition.type !== "closed" && plan.condition.survivors.length === 0;
+  const checks = !wasOpen || plan.isNamed ? {} : { onKept: refuse };
   // Y9: without `replace`, the server refuses to delete what a client or another operator has written meanwhile.
-  await sendBackup(session, { by: "recover", source, target, replace: false, decisions, addedRows }).catch(
+  await sendBackup(session, { by, source, target, replace: false, decisions, addedRows, ...checks }).catch(
     async (error: unknown) => {
       if (!SynodError.is(error, "namespace-not-empty")) throw error;
       // Once its acceptors are replaced, a namespace refuses writes. So its data is from another operator's restore.
       if (needsAcceptors(plan)) return keepData();
-      throw new CommandError(`${error.message}, so ${labelOf(source.place)} was not restored. ${replacing(target)}`);
+      return refuse(error.message);
     },
   );
 }
@@ -232,6 +223,8 @@ async function replaceAcceptors(session: BackupSession, { namespace, condition }
     throw new CommandError("its regions have changed since the plan was made. Run the command again");
   if ((await restart(session, namespace)).closed) return true;
   if ((await examine(session, namespace)).type === "working") return false;
+  // All regions are empty, and only a gateway remembers the lost acceptors. The restore initializes the namespace.
+  if (now.survivors.length === 0) return true;
   throw new CommandError("it still has no majority. Run the command again");
 }
 

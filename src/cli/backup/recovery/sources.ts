@@ -1,4 +1,4 @@
-/** Collects and compares what a recovery can restore: backups, and copies of surviving replicas (SPEC Y13). */
+/** Collects and compares what a recovery can restore: backups, and copies of surviving replicas (SPEC Y13, Y16). */
 import { stat } from "node:fs/promises";
 import { DamagedBackup, revisionOfBackup } from "../../../backup/archive.ts";
 import type { Archive, BackupPlace, WritableArchive } from "../../../backup/archive.ts";
@@ -11,6 +11,8 @@ import { verifyWithProgress } from "../inspect.ts";
 import { saveBackup, type SystemRecord } from "../saving.ts";
 import { decisionParts } from "../sending.ts";
 import { labelOf, type BackupSession } from "../session.ts";
+import { hasData, isSameHistory, rivalsOf } from "./history.ts";
+import { howToChoose } from "./passed-over.ts";
 
 /** Surviving replicas are saved here if no directory is given, or if the given directory cannot hold backups. */
 export const rescueDirectory = "synod-rescue";
@@ -47,7 +49,7 @@ interface Damaged {
 }
 
 export interface Sources {
-  /** The backup with the newest data comes first. */
+  /** Within each history, the backup with the newest data comes first. */
   readonly backups: readonly Backup[];
   readonly damaged: readonly Damaged[];
 }
@@ -110,21 +112,36 @@ export async function collectSources(
 }
 
 /**
- * Leaves out the backups that are older than the latest backup but have a higher revision. Either the namespace has
- * started empty since they were taken, or they come from another deployment.
+ * Y16: keeps the sources of one history, and those that it supersedes.
+ * @param takesLatest whether the latest backup selects the history, as in an ordinary restore. It never does so against
+ * a surviving replica.
+ * @throws {CommandError} if the operator must choose between histories.
  */
-export function sinceLastStart(session: BackupSession, { backups, damaged }: Sources): Sources {
-  const whole = backups.filter(({ manifest }) => manifest.replica === null);
-  const [latest] = whole.toSorted((a, b) => b.manifest.time - a.manifest.time);
-  if (latest === undefined) return { backups, damaged };
-  const { time, revision } = latest.manifest;
-  const before = whole.filter(({ manifest }) => manifest.time < time && manifest.revision > revision);
-  const [highest] = before;
-  if (highest !== undefined) {
-    const cause = `the older ${labelOf(highest.place)} has a higher revision`;
-    session.note(`${labelOf(latest.place)} may be from after a loss of data: ${cause}`);
+export function inOneHistory(session: BackupSession, { backups, damaged }: Sources, takesLatest: boolean): Sources {
+  const filled = backups.filter(hasData);
+  const latest = takesLatest
+    ? filled.toSorted((a, b) => b.manifest.time - a.manifest.time).find(({ manifest }) => manifest.replica === null)
+    : undefined;
+  // Y2: only the source with the highest revision can supersede all others.
+  const [highest] = filled;
+  const best =
+    highest === undefined || latest === undefined || rivalsOf(highest, filled).length === 0
+      ? highest
+      : filled.find(({ manifest }) => isSameHistory(manifest, latest.manifest));
+  if (best === undefined) return { backups, damaged };
+  const rivals = rivalsOf(best, backups);
+  const rival = rivals.find(hasData);
+  if (rival !== undefined) {
+    const [other, own] = [labelOf(rival.place), labelOf(best.place)];
+    if (latest === undefined || rivals.some((one) => hasData(one) && one.manifest.replica !== null)) {
+      const cause = "one is from another deployment, or from before all regions were lost";
+      throw new CommandError(
+        `${other} and ${own} belong to different histories: ${cause}. Choose one, such as ${own}. ${howToChoose(best)}`,
+      );
+    }
+    session.note(`${own} may be from after a loss of data: the older ${other} belongs to another history`);
   }
-  return { backups: backups.filter((one) => !before.includes(one)), damaged };
+  return { backups: backups.filter((one) => !rivals.includes(one)), damaged };
 }
 
 export interface Choice {
@@ -154,15 +171,25 @@ export async function chooseSource(
     }
   }
   const [source] = good;
-  for (const { place, revision, cause } of damaged) {
-    const text = `the backup ${labelOf(place)} is damaged: ${cause}`;
-    const isOlder = source !== undefined && (source === named || revision <= source.manifest.revision);
-    if (!isOlder) throw new CommandError(`${text}. It may have the newest data. To go on without it, move it away`);
-    session.note(`${text}. It is left out, with its decisions`);
-  }
+  reportDamage(session, damaged, source, source === named);
   return source === undefined
     ? null
     : { source, decisions: good.toSorted((a, b) => b.manifest.time - a.manifest.time) };
+}
+
+/** @throws {CommandError} if a damaged backup may be newer than `source`, unless the operator has named that source. */
+export function reportDamage(
+  session: BackupSession,
+  damaged: readonly Damaged[],
+  source?: Backup,
+  isNamed = false,
+): void {
+  for (const { place, revision, cause } of damaged) {
+    const text = `the backup ${labelOf(place)} is damaged: ${cause}`;
+    const isOlder = source !== undefined && (isNamed || revision <= source.manifest.revision);
+    if (!isOlder) throw new CommandError(`${text}. It may have the newest data. To go on without it, move it away`);
+    session.note(`${text}. It is left out, with its decisions`);
+  }
 }
 
 /** The readable records of a backup of the system namespace. Damage is ignored here, and reported by `chooseSource`. */

@@ -1,6 +1,8 @@
 /** Scheduled backups with real objects and Miniflare's R2. Each test names its namespaces, and sets the gateway's clock. */
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
+import { encodeManifest } from "../../../../src/backup/manifest.ts";
+import { finishedManifest } from "../../../../src/backup/read.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { backupWarnings } from "../../../../workers/features/status/routes/backup.ts";
 import type { StatusJson } from "../../../../workers/features/status/routes/schema.ts";
@@ -49,6 +51,15 @@ it("skips an unchanged namespace, and notices a write, a lease and a decision", 
   expect((await runOn(5, [name])).unchanged).toEqual([name]);
   expect(await jsonIn(await get(`/ns/${name}/backups`))).toEqual({ bucket: true, backups: await namesOf(name) });
   expect(await namesOf(name)).toHaveLength(4);
+});
+
+it("[Y15] does not take a backup of another history for current, although its revision is equal", async () => {
+  const namespace = await written();
+  await runOn(0, [namespace]);
+  const place = { namespace, name: (await namesOf(namespace))[0] ?? "" };
+  const manifest = { ...(await finishedManifest(archive, place)), history: "0123456789ab" };
+  await archive.write(place, "manifest.json", await encodeManifest(manifest));
+  expect((await runOn(1, [namespace])).written).toEqual([namespace]);
 });
 
 it("[Y11] deletes old backups only while a newer one matches its checksums", async () => {

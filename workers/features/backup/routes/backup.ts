@@ -43,6 +43,10 @@ const pageRoute = route({
           slot: integer,
           revision: revisionField,
           logTime: timestamp,
+          history: about(
+            "An id that changes when all regions lose the namespace, and differs between deployments. Compare the revisions of two backups only if this id is equal. Only in the first page, and missing if no region knows the namespace",
+            v.optional(v.string()),
+          ),
           lines: about(
             "The records of this page, in the same format as the lines of a backup's files",
             v.array(v.looseObject({ type: v.string() })),

@@ -1,0 +1,35 @@
+/**
+ * Decides whether some data makes a backup needless (SPEC Y15, Y16). A history is the life of a namespace in one
+ * deployment, from its first write until all regions lose their storage. Each history counts its revisions from 1.
+ */
+import { hasTokens, totalLines, type Manifest } from "../../../backup/manifest.ts";
+import { limits } from "../../../support/limits.ts";
+import { systemNamespace } from "../../../support/system-namespace.ts";
+import type { Backup } from "../choose.ts";
+
+/** The data of a backup, or of a working namespace. `replica` is null if a majority has confirmed it at `time`. */
+export type State = Pick<Manifest, "history" | "revision" | "time"> & Partial<Pick<Manifest, "replica" | "logTime">>;
+
+const wentBack = (from: State, to: State): boolean =>
+  to.revision < from.revision &&
+  (to.replica === null ? to.time > from.time : (to.logTime ?? 0) > (from.logTime ?? Infinity));
+
+/** Versions before 0.5.0 record no history. Then only a revision that went back shows that there are two. */
+export const isSameHistory = (a: State, b: State): boolean =>
+  a.history !== undefined && b.history !== undefined ? a.history === b.history : !wentBack(a, b) && !wentBack(b, a);
+
+/** Y2: a restore derives its first revision from the time, and writes alone never reach such a revision. */
+const wasRestoredAfter = ({ revision }: State, time: number): boolean =>
+  revision >= time * limits.backup.revisionsPerMs;
+
+/** True if `state` has all writes of `backup`, or is of another history, which a later restore has put in its place. */
+export const supersedes = (state: State, backup: State): boolean =>
+  isSameHistory(state, backup) ? state.revision >= backup.revision : wasRestoredAfter(state, backup.time);
+
+/** False if nothing was written. Y10: even a new deployment writes to the system namespace, so only API tokens count. */
+export const hasData = ({ manifest }: Backup): boolean =>
+  manifest.namespace === systemNamespace ? hasTokens(manifest) : manifest.revision > 1 || totalLines(manifest) > 0;
+
+/** The backups of other histories that `chosen` does not supersede. */
+export const rivalsOf = ({ manifest: chosen }: Backup, backups: readonly Backup[]): readonly Backup[] =>
+  backups.filter(({ manifest }) => !isSameHistory(chosen, manifest) && !supersedes(chosen, manifest));

@@ -1,0 +1,199 @@
+/** A recovery among several histories: after all regions were lost, or with the backups of another deployment. */
+import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { describe, expect, it } from "vitest";
+import { encodeManifest } from "../../../src/backup/manifest.ts";
+import { finishedManifest } from "../../../src/backup/read.ts";
+import { directoryArchive } from "../../../src/cli/backup/directory.ts";
+import { first } from "../workers/features/regions/deployment.ts";
+import { setUp } from "./operator.ts";
+
+function withHistories() {
+  const operator = setUp();
+  const { deployment, http, run, must } = operator;
+  const wipe = (regions: readonly string[] = first): void => {
+    for (const region of regions) deployment.wipe(region);
+  };
+  const put = async (value: string, times = 1): Promise<void> => {
+    for (let count = 0; count < times; count += 1) await http("PUT n/kv/k", value);
+  };
+  /** @param isOld whether the backup records no history, as before version 0.5.0. */
+  const backUp = async (directory = "b", isOld = false) => {
+    const printed = await must(`backup ${directory} --namespace n --no-tokens --json`);
+    const place = JSON.parse(printed) as { namespace: string; name: string; history: string };
+    const archive = directoryArchive(directory);
+    const manifest = { ...(await finishedManifest(archive, place)), history: undefined };
+    if (isOld) await archive.write(place, "manifest.json", await encodeManifest(manifest));
+    await deployment.pass(1_000);
+    return place;
+  };
+  /** Runs the command twice, and expects a refusal each time. @returns the command that the refusal offers. */
+  const refuses = async (name: string, line = "recover b --yes"): Promise<string> => {
+    const [before, { code, text }] = [await run(line), await run(line)];
+    expect([before.code, code, text]).toEqual([1, 1, expect.stringContaining(name)]);
+    expect(text).not.toContain("is working");
+    return `restore b ${/run synod restore DIR ([^,]*),/.exec(text)?.[1]}`;
+  };
+  return { ...operator, wipe, put, backUp, refuses };
+}
+
+describe("the history in a backup", { timeout: 300_000 }, () => {
+  it("[Y15] outlasts a lost region, a change of regions, a restore and a recovery, but not the loss of all", async () => {
+    const { gateway, must, wipe, put, backUp } = withHistories();
+    await put("old");
+    const { history } = await backUp();
+    const move = { regions: ["wnam", "enam", "apac"], epoch: 0, id: "operator" };
+    const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(move) };
+    const events = [
+      async () => wipe(["wnam"]),
+      async () => expect((await gateway.fetch(new Request("http://synod.test/ns/n/regions", init))).status).toBe(200),
+      async () => must("restore b --replace"),
+      async () => {
+        wipe(["enam", "apac"]);
+        await must("recover b --yes");
+      },
+    ];
+    for (const event of events) {
+      await event();
+      expect((await backUp()).history).toBe(history);
+    }
+    wipe([...first, "apac"]);
+    await put("new", 2);
+    expect((await backUp()).history).toMatch(new RegExp(`^(?!${history})[0-9a-f]{12}$`));
+  });
+
+  it("[Y15] adds no field to the manifest, because versions 0.3.0 and 0.4.0 would refuse it", async () => {
+    const { put, backUp } = withHistories();
+    await put("old");
+    const fieldsOf = (path: string | URL) => Object.keys(JSON.parse(readFileSync(path, "utf8")) as object);
+    const released = fieldsOf(new URL("fixtures/format-1/manifest.json", import.meta.url));
+    expect(fieldsOf(`b/n/${(await backUp()).name}/manifest.json`)).toEqual(released);
+  });
+});
+
+describe.each([false, true])("after all regions were lost (old backup: %s)", { timeout: 300_000 }, (isOld) => {
+  it("[Y16] a recovery fails if clients have overtaken the backup's revision, and its advice works", async () => {
+    const { http, must, wipe, put, backUp, refuses } = withHistories();
+    await put("old\u0000\u0001");
+    const { name } = await backUp("b", isOld);
+    await put("later");
+    expect((await must("recover b --yes")).includes("record no history")).toBe(isOld);
+    wipe();
+    await put("new", 3);
+    const advice = await refuses(name);
+    expect(await http("GET n/kv/k")).toBe("new");
+    await must(advice);
+    expect([await http("GET n/kv/k"), readdirSync("synod-rescue/n").length]).toEqual(["old\u0000\u0001", 1]);
+    await must("recover b");
+  });
+
+  it.each(["saved", "other"])("[Y16] a backup with only decisions counts after a proposal for %s", async (id) => {
+    const { http, must, wipe, backUp, refuses } = withHistories();
+    for (const one of ["saved", "second"]) await http(`PUT n/decisions/${one}`, "ada");
+    const { name } = await backUp("b", isOld);
+    await must("recover b");
+    wipe();
+    await http(`PUT n/decisions/${id}`, "eve");
+    await must(id === "saved" ? await refuses(name) : "recover b --yes");
+    expect(await http("PUT n/decisions/second", "eve")).toContain('"ada"');
+    await must("recover b");
+  });
+
+  it("[Y16] one directory serves through further losses", async () => {
+    const { lost, http, must, wipe, put, backUp } = withHistories();
+    for (const [round, regions] of [first, lost, first].entries()) {
+      await put(`v${round}`);
+      await backUp("b", isOld && round === 0);
+      wipe(regions);
+      await must("recover b --yes");
+      expect(await http("GET n/kv/k")).toBe(`v${round}`);
+      await must("recover b");
+    }
+  });
+});
+
+describe("a recovery", { timeout: 300_000 }, () => {
+  it.each([1, 5])(
+    "[Y16] does not choose between a backup and another history's survivor of %i writes",
+    async (writes) => {
+      const { lost, http, must, wipe, put, backUp, refuses } = withHistories();
+      await put("old", 3);
+      await http("PUT n/decisions/d", "ada");
+      const { name } = await backUp();
+      wipe();
+      await put("new", writes);
+      await http("PUT n/decisions/d", "eve");
+      wipe(lost);
+      await refuses(name, "restore b --namespace n --lost-majority");
+      await must(await refuses(name));
+      expect(await http("GET n/kv/k")).toBe(writes === 1 ? "old" : "new");
+      // Y6
+      expect(await http("GET n/decisions/d")).toContain('"eve"');
+      await must("recover b");
+    },
+  );
+
+  it("[Y16] fails although the bucket has a later backup of the new history", async () => {
+    const { wipe, put, backUp, refuses } = withHistories();
+    await put("old");
+    const { name } = await backUp();
+    wipe();
+    await put("new", 3);
+    await refuses("nothing was restored", "restore b --all --lost-majority");
+    await backUp();
+    renameSync("b", "bucket");
+    await refuses(name, "recover --stored --yes");
+  });
+
+  it.each(["kv/k", "decisions/d"])(
+    "[Y16] names a backup with a later %s, which an earlier run lacked",
+    async (path) => {
+      const { http, must, wipe, put, backUp, refuses } = withHistories();
+      await put("old");
+      await backUp("older");
+      await http(`PUT n/${path}`, "later");
+      const { name } = await backUp();
+      wipe();
+      await must("recover older --yes");
+      await must(await refuses(name));
+      expect(await http(`GET n/${path}`)).toContain("later");
+    },
+  );
+
+  it("[Y10, Y16] keeps the API tokens of the new history, and fails", async () => {
+    const { gateway, http, must, wipe, put, refuses } = withHistories();
+    const create = async (name: string) => {
+      const body = JSON.stringify({ name, rules: [{ ns: "n", on: "keys", may: ["read"] }] });
+      const headers = { "content-type": "application/json" };
+      await gateway.fetch(new Request("http://synod.test/tokens", { method: "POST", headers, body }));
+    };
+    await put("old");
+    await create("saved");
+    await must("backup b --namespace n");
+    wipe();
+    await create("fresh");
+    const advice = await refuses("not recovered: _system\n");
+    expect([await http("GET n/kv/k"), await http("GET default/tokens")]).toEqual([
+      "old",
+      expect.stringContaining("fresh"),
+    ]);
+    await must(advice);
+    expect(await http("GET default/tokens")).toContain("saved");
+    await must("recover b");
+  });
+
+  it("[Y16] fails if it cannot read the newest backup of a working namespace", async () => {
+    const { put, backUp, refuses } = withHistories();
+    await put("old");
+    writeFileSync(`b/n/${(await backUp()).name}/manifest.json`, "{");
+    await refuses("is damaged");
+  });
+
+  it("fails if it has recovered nothing, and the directory is missing or the deployment is empty", async () => {
+    const { http, must, refuses } = withHistories();
+    mkdirSync("empty");
+    for (const name of ["bakups", "empty"]) await refuses(`${name} has no backups`, `recover ${name}`);
+    await http("PUT default/kv/greeting", "hello");
+    await refuses("bakups has no backups", "recover bakups");
+    expect(await must("recover empty")).toContain("empty has no backups");
+  });
+});

@@ -1,0 +1,30 @@
+/** The history of a namespace is named by its first set of acceptors, which every later set records (SPEC Y15). */
+import { Hash } from "../../../src/support/hash.ts";
+import type { RequestContext } from "../../context.ts";
+import { Problem } from "../../http/responses/problems.ts";
+import { regionsOf } from "../../replica-client/current-regions.ts";
+import { setKnownIn } from "../decisions/acceptors.ts";
+
+/**
+ * The digest of the first set. An acceptor is asked, because a gateway may remember a set that all regions have lost.
+ * @param first the region to ask first, because it has just answered.
+ * @returns null if no acceptor that answers knows the namespace.
+ */
+export async function storedOrigin(context: RequestContext, first?: string): Promise<string | null> {
+  for (const region of new Set([...(first === undefined ? [] : [first]), ...regionsOf(context)])) {
+    const set = await setKnownIn(context, region).catch((error: unknown) => {
+      if (error instanceof Problem) return null;
+      throw error;
+    });
+    if (set !== null) return set.origin;
+  }
+  return null;
+}
+
+/** The id that a backup records. It has 12 digits, so that it fits into the id of a restore. */
+export async function historyOf(context: RequestContext, first: string | undefined): Promise<string | undefined> {
+  const [origin, hash] = [await storedOrigin(context, first), new Hash()];
+  if (origin === null) return undefined;
+  hash.add(origin);
+  return hash.hex().slice(0, 12);
+}
