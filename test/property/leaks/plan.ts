@@ -29,13 +29,9 @@ const writers: readonly (readonly [Subject, Rule["may"], RegExp, "all names"?])[
   ["services", ["read", "write"], /\/register$|^GET \/v1\/(catalog|health)|^lookUp|^resolve/],
   ["locks", ["write"], /^(take|renew|campaign|proclaim)/],
   ["decisions", ["read", "write"], /./],
-  // These routes seldom succeed with a rule for a prefix.
-  [
-    "services",
-    ["read", "write"],
-    /^listServices|agent\/(service\/register|health\/service\/name|maintenance)/,
-    "all names",
-  ],
+  // These routes seldom succeed with a rule for a prefix. An instance in maintenance has no health of 200.
+  ["services", ["read", "write"], /^listServices|agent\/(service\/register|health\/service\/name)/, "all names"],
+  ["services", ["read", "write"], /^listServices|agent\/(service\/register|maintenance)/, "all names"],
 ];
 
 /** The last seeds of each round are those of the writers. */
