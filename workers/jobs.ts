@@ -15,7 +15,7 @@ import { isDoctorNamespace, probeQueue } from "../src/support/doctor-namespace.t
 import { limits } from "../src/support/limits.ts";
 import { coversNamespace } from "../src/tokens/rules.ts";
 import { failureIn, hasFailureBody } from "../src/wire/failed-push.ts";
-import type { HandlerCall, HandlerReply, ReplicaCalls } from "./adapters/port.ts";
+import type { AskReplica, HandlerCall, HandlerReply } from "./adapters/port.ts";
 import { changesIn, settingsSchema } from "./features/jobs/routes/queue-settings.ts";
 import { isNamespace } from "./http/routing/paths.ts";
 
@@ -68,14 +68,10 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
       return Response.json(serves(namespace) ? declared : { queues: {} }, { headers: { "cache-control": "no-store" } });
     }
 
-    async run(
-      { namespace, body, hops, cf }: HandlerCall,
-      stopped: () => Promise<void>,
-      replica?: ReplicaCalls,
-    ): Promise<HandlerReply> {
+    async run({ namespace, body, hops, cf, confirms }: HandlerCall, ask: AskReplica): Promise<HandlerReply> {
       const { env, ctx } = this;
       const [stop, gone] = [new AbortController(), new AbortController()];
-      const stopping = stopped();
+      const stopping = ask();
       stopping.then(
         () => stop.abort(),
         () => gone.abort(),
@@ -95,8 +91,8 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
         ...probeIn(namespace, body),
         replica: {
           gone: gone.signal,
-          begin: async () => replica?.begin() ?? true,
-          report: async (early) => replica?.report(await replyOf(early)) ?? true,
+          begin: async () => !confirms || (await ask("begin")) === true,
+          report: async (early) => !confirms || (await ask(await replyOf(early))) === true,
         },
       });
       ctx.waitUntil(response);
@@ -104,8 +100,7 @@ export function entrypointFor<Env, Handlers extends JobHandlers<Env>>(
         return await replyOf(await response);
       } finally {
         // If these RPC stubs are left to the garbage collector, the runtime logs that the user's code has hung.
-        for (const stub of [stopping, stopped, replica?.begin, replica?.report])
-          (stub as Partial<Disposable> | undefined)?.[Symbol.dispose]?.();
+        for (const stub of [stopping, ask]) (stub as Partial<Disposable>)[Symbol.dispose]?.();
       }
     }
   };

@@ -46,6 +46,8 @@ export interface HandlerCall {
   readonly hops: number;
   /** The location of the calling replica, in the form of `request.cf`. Absent before version 0.5.0. */
   readonly cf?: unknown;
+  /** True if `AskReplica` takes an argument. Absent before version 0.5.0. */
+  readonly confirms?: boolean;
 }
 
 /**
@@ -59,22 +61,20 @@ export interface HandlerReply {
   readonly stack?: string | undefined;
 }
 
-/** What a handler's entrypoint asks of the replica that has called it. Both calls reject if the replica is gone. */
-export interface ReplicaCalls {
-  /** @returns true once the handler may start (SPEC J73). */
-  readonly begin: () => Promise<boolean>;
-  /** Hands over the reply before the call ends. @returns true once the log has the replica's report (SPEC J72). */
-  readonly report: (reply: HandlerReply) => Promise<boolean>;
-}
+/**
+ * What an entrypoint asks of the replica that has called it. Each call rejects if the replica is gone.
+ * - Without an argument, it resolves when the attempt must stop.
+ * - With `begin`, it returns true once the handler may start (SPEC J73).
+ * - With the reply, it returns true once the log has the replica's report (SPEC J72).
+ *
+ * This is one function, because an app of 0.4.0 disposes only one. The runtime would log that the app has hung.
+ */
+export type AskReplica = (question?: "begin" | HandlerReply) => Promise<unknown>;
 
 /** What `jobs()` makes. A separate Synod and the Worker are deployed separately, so this interface may only grow. */
 export interface JobsEntrypoint {
   fetch(url: string, init: RequestInit): Promise<Response>;
-  /**
-   * @param stopped resolves when the attempt must stop, and rejects if the replica is gone.
-   * @param replica Servers before 0.5.0 do not pass it, and such apps ignore it.
-   */
-  run(call: HandlerCall, stopped: () => Promise<void>, replica?: ReplicaCalls): Promise<HandlerReply>;
+  run(call: HandlerCall, ask: AskReplica): Promise<HandlerReply>;
 }
 
 export interface HandlerSource {

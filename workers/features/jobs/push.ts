@@ -13,7 +13,7 @@ import type { CheckName } from "../../../src/services/model.ts";
 import { jobId } from "../../../src/store/jobs/storage/keys.ts";
 import type { Push } from "../../../src/store/jobs/storage/record.ts";
 import { failureIn, hasFailureBody, type PushFailure } from "../../../src/wire/failed-push.ts";
-import type { HandlerReply, HandlerSource, ReplicaCalls } from "../../adapters/port.ts";
+import type { AskReplica, HandlerReply, HandlerSource } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
 import { chunksOf } from "../../http/bodies/bodies.ts";
 import { strictJson } from "../../http/bodies/strict-json.ts";
@@ -184,25 +184,30 @@ export async function deliverToHandler(
   const timers = [after(seconds * 1000, () => interrupt(tooLong, limits.jobs.jobStopAfterTimeoutMs))];
   const onStop = (): void => interrupt({ type: "released" }, job.leaseMs);
   stop.addEventListener("abort", onStop);
-  const call = { namespace: job.namespace, body: bodyOf(job, seconds * 1000), hops, cf: middleOf(job.region ?? "") };
+  const call = {
+    namespace: job.namespace,
+    body: bodyOf(job, seconds * 1000),
+    hops,
+    cf: middleOf(job.region ?? ""),
+    confirms: true,
+  };
   let reply: (Promise<HandlerReply> & Partial<Disposable>) | undefined;
   const early = Promise.withResolvers<HandlerReply>();
   let awaitsReport = false;
-  const report: ReplicaCalls["report"] = async (given) => {
-    awaitsReport = true;
-    early.resolve(given);
-    return job.reported ?? false;
-  };
   let begun: Promise<boolean> | undefined;
-  const begin = async (): Promise<boolean> => {
+  const answer: AskReplica = async (question) => {
+    if (typeof question === "object") {
+      awaitsReport = true;
+      early.resolve(question);
+      return job.reported ?? false;
+    }
+    // An app of 0.4.0 does not ask for `begin`, so its question for the stop shows that its handler starts.
     const mayStart = (await (begun ??= job.begin?.())) ?? true;
     if (!mayStart) interruption ??= { type: "released" };
-    return mayStart;
+    return question === undefined && mayStart ? stopped.promise : mayStart;
   };
-  // An app of 0.4.0 calls only this function when its handler starts.
-  const untilStopped = async (): Promise<void> => ((await begin()) ? stopped.promise : undefined);
   try {
-    reply = entrypoint.run(call, untilStopped, { begin, report });
+    reply = entrypoint.run(call, answer);
     const update = await Promise.race([givenUp.promise, Promise.race([early.promise, reply]).then(reportOfHandler)]);
     return update.type === "done" ? update : (interruption ?? update);
   } catch (error) {

@@ -31,7 +31,7 @@ type Declared = Readonly<Record<string, Partial<QueueSettings>>>;
 class Worker implements JobsEntrypoint {
   /** Null: the Worker cannot be reached. */
   queues: Declared | null;
-  respond: (stopped: () => Promise<void>) => Promise<Response> = async () => Response.json("ran");
+  respond: (stopped: () => Promise<unknown>) => Promise<Response> = async () => Response.json("ran");
   readonly versionKeys: (string | null)[] = [];
   runs = 0;
   /** The body of the last push. */
@@ -47,7 +47,7 @@ class Worker implements JobsEntrypoint {
     return Response.json({ queues: this.queues });
   }
 
-  async run({ body }: HandlerCall, stopped: () => Promise<void>): Promise<HandlerReply> {
+  async run({ body }: HandlerCall, stopped: () => Promise<unknown>): Promise<HandlerReply> {
     this.runs += 1;
     this.body = body;
     const response = await this.respond(stopped);
@@ -479,9 +479,9 @@ it("[J73] the handlers of an app of 0.4.0 are noted too, all with one write", as
 it("[J72] a replica confirms a reply once the log has its report", async () => {
   const [jobs, seen] = [newJobs(), [] as unknown[]];
   const [job = ""] = jobs.add({});
-  const run: JobsEntrypoint["run"] = async (_call, _stopped, replica) => {
+  const run: JobsEntrypoint["run"] = async (_call, ask) => {
     const reply = { status: 200, text: "1" };
-    seen.push(await replica?.report(reply), jobs.job(job).state);
+    seen.push(await ask(reply), jobs.job(job).state);
     return reply;
   };
   await replicasOf(jobs, Object.assign(new Worker({ q: {} }), { run })).pass(1000);
@@ -496,4 +496,12 @@ it.each([
   const { queue, job } = claimedBy(jobs, worker);
   jobs.expireAfterLease();
   expect(jobToJson({ queue, job, record: jobs.job(job), data: "null" }).errors?.[0]?.message).toMatch(message);
+});
+
+it("a call has only one function, because an app of 0.4.0 disposes no other", async () => {
+  const [jobs, worker] = [newJobs(), new Worker({ q: {} })];
+  const run = vi.spyOn(worker, "run");
+  jobs.add({});
+  await replicasOf(jobs, worker).pass(1000);
+  expect(run.mock.calls).toEqual([[structuredClone(run.mock.calls[0]?.[0]), expect.any(Function)]]);
 });
