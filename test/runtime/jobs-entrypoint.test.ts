@@ -1,12 +1,20 @@
 /** `jobs()` of `synod/worker` without a replica. `test/processes/handlers.test.ts` has both. */
 import { createExecutionContext } from "cloudflare:test";
 import { expect, it } from "vitest";
-import type { JobHandler } from "../../src/client/index.ts";
+import type { Binding, JobHandler } from "../../src/client/index.ts";
 import type { JobsEntrypoint } from "../../workers/adapters/port.ts";
 import { entrypointFor } from "../../workers/jobs.ts";
 
 const handler = (): null => null;
-const synod = () => ({ binding: "http://127.0.0.1/never-called" });
+/** The bodies that handlers' clients have sent. */
+const sent: unknown[] = [];
+const binding: Binding = {
+  async fetch(_url, { body }) {
+    sent.push(body);
+    return Response.json({ results: [{ id: "mail:2-0", status: 200 }] });
+  },
+};
+const synod = () => ({ binding });
 
 it.each([
   [{ "my mail": handler }, 'jobs: "my mail" is not the name of a queue'],
@@ -48,4 +56,5 @@ it("[J9] a handler is told to stop if its replica is gone", async () => {
       connection.reject(new Error("Network connection lost."));
     });
   expect(await statusOf(untilStopped, "shop-1", async () => connection.promise)).toBe(500);
+  expect(sent).toContainEqual(expect.stringContaining('"released":true'));
 });
