@@ -27,6 +27,17 @@ function makeReadOnly(...paths: readonly string[]): void {
 
 const isRestart = ({ url }: Request): boolean => url.includes("/restore/acceptors");
 
+it("[P11] a recovery restarts all namespaces first, so that their waits for the caches overlap", async () => {
+  const { run, loseMajority } = setUp();
+  await loseMajority();
+  const steps: string[] = [];
+  await run("recover b --yes", ({ url }) => {
+    steps.push(...(/\/ns\/(?:ahead|behind)\/restore\/.*(acceptors|finish)/.exec(url)?.slice(1) ?? []));
+    return false;
+  });
+  expect(steps).toEqual(["acceptors", "acceptors", "finish", "finish"]);
+});
+
 describe("the sources of a recovery", { timeout: 300_000 }, () => {
   it.each(["recover --stored --yes", "restore --stored --all --lost-majority"])(
     "[Y13] include the bucket, also in a second run: %s",
@@ -44,7 +55,7 @@ describe("the sources of a recovery", { timeout: 300_000 }, () => {
     const { run, must, loseMajority, expectNewest } = setUp();
     await loseMajority();
     makeReadOnly("b");
-    await run("recover b --yes", ({ url }) => url.includes("/ns/ahead/restore/staged/"));
+    await run("recover b --yes", ({ url }) => url.includes("/ns/behind/restore/acceptors"));
     expect(await must("recover b --yes")).toContain("not used: the surviving replica in weur, at revision 2");
     expect([readdirSync("b/ahead").length, readdirSync("synod-rescue/ahead").length]).toEqual([1, 1]);
     await expectNewest();

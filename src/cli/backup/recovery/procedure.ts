@@ -56,9 +56,14 @@ export async function recoverNamespaces(session: BackupSession, recovery: Recove
     session.note("nothing was changed in the deployment. --yes carries out the plan without asking");
     failed.push(...plans.map(({ namespace }) => namespace));
   } else {
-    for (const plan of plans)
-      if (!(await session.attempt(plan.namespace, async () => carryOut(session, plan, found))))
-        failed.push(plan.namespace);
+    // The system namespace comes first, because it has the API tokens.
+    const isSystem = (plan: RecoveryPlan): boolean => plan.namespace === systemNamespace;
+    await carryOut(session, plans.filter(isSystem), found);
+    await carryOut(
+      session,
+      plans.filter((plan) => !isSystem(plan)),
+      found,
+    );
   }
   if (silent.size > 0) session.note(adviceFor([...silent].join(", "), working));
   if (failed.length > 0) {
@@ -181,16 +186,32 @@ async function readLists(
   return present.some(({ space }) => space === "system-number");
 }
 
-async function carryOut(session: BackupSession, plan: RecoveryPlan, { existing }: Findings): Promise<void> {
-  const { namespace: target, source, decisions } = plan;
-  const keepData = async (): Promise<void> => {
-    const { present } = await examine(session, target);
-    if (present === undefined) throw new CommandError("it still has no majority. Run the command again");
-    const passedOver = await findPassedOver(session, target, present, [source]);
-    if (passedOver !== null) throw new CommandError(passedOver.message);
-    session.note(`${target} works again, so it keeps its data`);
+/** Replaces all acceptors first. Each namespace then stays closed for 5 s (P11), and so these waits overlap. */
+async function carryOut(session: BackupSession, plans: readonly RecoveryPlan[], found: Findings): Promise<void> {
+  const attempt = async ({ namespace }: RecoveryPlan, work: () => Promise<void>): Promise<void> => {
+    if (!(await session.attempt(namespace, work))) found.failed.push(namespace);
   };
-  if (needsAcceptors(plan) && !(await replaceAcceptors(session, plan))) return keepData();
+  const toRestore: RecoveryPlan[] = [];
+  for (const plan of plans) {
+    await attempt(plan, async () => {
+      if (!needsAcceptors(plan) || (await replaceAcceptors(session, plan))) toRestore.push(plan);
+      else await keepData(session, plan);
+    });
+  }
+  for (const plan of toRestore) await attempt(plan, async () => restore(session, plan, found));
+}
+
+/** For a namespace that has begun to work since its plan was made. */
+async function keepData(session: BackupSession, { namespace: target, source }: RecoveryPlan): Promise<void> {
+  const { present } = await examine(session, target);
+  if (present === undefined) throw new CommandError("it still has no majority. Run the command again");
+  const passedOver = await findPassedOver(session, target, present, [source]);
+  if (passedOver !== null) throw new CommandError(passedOver.message);
+  session.note(`${target} works again, so it keeps its data`);
+}
+
+async function restore(session: BackupSession, plan: RecoveryPlan, { existing }: Findings): Promise<void> {
+  const { namespace: target, source, decisions } = plan;
   const addedRows = target === systemNamespace ? await unlistedIn(source, existing) : [];
   const refuse = (cause: string): never => {
     throw new CommandError(`${labelOf(source.place)} was not restored, because ${cause}. ${howToChoose(source)}`);
@@ -204,7 +225,7 @@ async function carryOut(session: BackupSession, plan: RecoveryPlan, { existing }
     async (error: unknown) => {
       if (!SynodError.is(error, "namespace-not-empty")) throw error;
       // Once its acceptors are replaced, a namespace refuses writes. So its data is from another operator's restore.
-      if (needsAcceptors(plan)) return keepData();
+      if (needsAcceptors(plan)) return keepData(session, plan);
       return refuse(error.message);
     },
   );
