@@ -42,8 +42,9 @@ describe("checks", () => {
 
   it("turn from passing to critical when their TTL expires", async () => {
     const ns = freshNamespace();
-    await putJson(`${ns}/services/web/i1`, { ...instance, checks: [{ ...beat, ttl: 1, status: "passing" }] });
+    await putJson(`${ns}/services/web/i1`, { ...instance, checks: [{ ...beat, ttl: 600, status: "passing" }] });
     expect(await found(ns)).toEqual(["i1"]);
+    await putJson(`${ns}/services/web/i1`, { ...instance, checks: [{ ...beat, ttl: 1, status: "passing" }] });
     await until("the check is critical", async () => ((await found(ns)).length === 0 ? true : null));
     expect(await jsonIn(await get(`${ns}/services/web/i1`))).toMatchObject({
       status: "critical",

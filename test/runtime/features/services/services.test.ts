@@ -285,11 +285,12 @@ describe("GET /services", () => {
 
   it("[E1] forgets an instance that no longer renews, and not one that does", async () => {
     const ns = freshNamespace();
-    await putJson(`${ns}/services/web/brief`, { ...instance, ttl: 1 });
+    await putJson(`${ns}/services/web/brief`, instance);
     await putJson(`${ns}/services/web/lasting`, instance);
     expect(await jsonIn(await get(`${ns}/services/web`))).toMatchObject({
       instances: [{ instance: "brief" }, { instance: "lasting" }],
     });
+    await putJson(`${ns}/services/web/brief`, { ...instance, ttl: 1 });
     await expect
       .poll(async () => jsonIn(await get(`${ns}/services/web`)), { interval: 200 })
       .toMatchObject({ instances: [{ instance: "lasting" }] });

@@ -1,5 +1,5 @@
 /** etcd's locks and elections with a failure between any two steps. Only the real holder gets a success response. */
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { ClientRequest } from "../../../../../src/replica/messages.ts";
 import { base64Of, utf8 } from "../../../../../src/support/bytes.ts";
 import { prefixRange } from "../../../../../src/store/shared/transaction.ts";
@@ -181,7 +181,7 @@ describe.each(["lock", "campaign"] as const)("%s", (kind) => {
       return "unreachable";
     };
     expect(await outcomeOf(kind, callIn(store, client.signal), 17)).toBe("context canceled");
-    await vi.waitFor(() => expect(removals.length).toBeGreaterThan(0));
+    await expect.poll(() => removals.length).toBeGreaterThan(0);
     const removal = removals[0] as ClientRequest;
     store.do(remove("l/12"));
     const start = store.asked.length;
