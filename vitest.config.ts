@@ -7,33 +7,26 @@
 import { cloudflareTest } from "@cloudflare/vitest-plugin";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { defaultExclude, defineConfig } from "vitest/config";
+import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { buildConsole } from "./src/launcher/console.ts";
 import { ephemeralTimeKey } from "./src/launcher/time-key.ts";
+import { includedIn } from "./test/suites.ts";
+
+/** `scripts/test.ts` sets it to `quick` or `long`. */
+const suite = process.env["SYNOD_TESTS"];
+
+const tags = [{ name: "long", description: "Too slow for `npm test`.", ...(suite === "quick" && { skip: true }) }];
 
 /**
- * A machine that other work holds up may let a test with processes or objects run out of time: it gets a second try. A wrong
- * answer gets none.
+ * A machine that other work holds up may let a long test with processes or objects run out of time: it gets a second try. A
+ * wrong answer gets none.
  */
-const retry = { count: 1, condition: /timed out/i };
+const retry = suite === "quick" ? 0 : { count: 1, condition: /timed out/i };
 
 /** These take longest. If one of them began last, the other cores would have nothing to do meanwhile. */
 const longest =
   /\/(sim|survival|chaos|bench|client|console|package|streams|etcd-grpc|hung-region|closed-sockets|greedy-clients|ntp|interop\/services|objects|locks)\.test\.ts$/;
-
-/**
- * The files of `processes` in `npm test`: one server each, no faults, no outside programs. `npm run test:long` has all
- * others. `scripts/test.ts` sets `SYNOD_TESTS`; without it every file can be run.
- */
-const quick = ["test/processes/{api,cli,documentation,manual,output,refused-bodies,released-*,start}.test.ts"];
-const all = ["test/{processes,interop}/**/*.test.ts"];
-/** The files of `runtime` in `npm run test:long`. The table of permissions creates a namespace for each route. */
-const longInRuntime = [
-  "test/runtime/features/tokens/routes.test.ts",
-  "test/runtime/features/keys/largest-values.test.ts",
-];
-const suite = process.env["SYNOD_TESTS"];
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -74,7 +67,8 @@ export default defineConfig({
         test: {
           ...native,
           name: "unit",
-          include: ["test/{unit,twins}/**/*.test.ts"],
+          include: includedIn("unit", suite),
+          tags,
           testTimeout: 300_000,
           expect: { poll: { timeout: 120_000 } },
           isolate: false,
@@ -107,8 +101,8 @@ export default defineConfig({
           testTimeout: 180_000,
           hookTimeout: 180_000,
           retry,
-          include: suite === "long" ? longInRuntime : ["test/runtime/**/*.test.ts"],
-          exclude: [...defaultExclude, ...(suite === "quick" ? longInRuntime : [])],
+          include: includedIn("runtime", suite),
+          tags,
           // What checks look at must listen outside of the runtime.
           globalSetup: ["test/runtime/checked-server.ts"],
           setupFiles: ["test/runtime/worker-import.ts", "test/runtime/warm-up.ts", "test/runtime/clean-up.ts"],
@@ -134,8 +128,8 @@ export default defineConfig({
         test: {
           ...native,
           name: "processes",
-          include: suite === "quick" ? quick : all,
-          exclude: [...defaultExclude, ...(suite === "long" ? quick : [])],
+          include: includedIn("processes", suite),
+          tags,
           globalSetup: ["test/processes/support/bundle-once.ts"],
           // What is waited for comes at once on an idle machine, and some time on a busy one.
           expect: { poll: { timeout: 120_000 } },

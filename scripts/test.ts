@@ -8,6 +8,7 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, statfsSync } from "node:fs";
 import { constants, freemem, setPriority } from "node:os";
 import { fileURLToPath } from "node:url";
+import { stripVTControlCharacters } from "node:util";
 
 const vitest = fileURLToPath(new URL("../node_modules/vitest/vitest.mjs", import.meta.url));
 
@@ -45,26 +46,44 @@ async function run(args: readonly string[], output: "inherit" | "pipe", yields =
   return { passed: child.exitCode === 0, output: Buffer.concat(chunks) };
 }
 
-const suites = {
-  quick: { waiting: ["runtime", "processes"], computing: ["unit"] },
-  long: { waiting: ["runtime", "processes"], computing: ["simulation"] },
-} as const;
+const flags = (projects: readonly string[]): readonly string[] => projects.map((one) => `--project=${one}`);
 
-async function runSuite(name: keyof typeof suites): Promise<boolean> {
-  process.env["SYNOD_TESTS"] = name;
-  const suite = suites[name];
-  const flags = (projects: readonly string[]): readonly string[] => projects.map((one) => `--project=${one}`);
+/** Prints one line if the tests pass. Otherwise prints the failures with their logs, and all output of the runtime. */
+async function runQuietly(projects: readonly string[]): Promise<boolean> {
+  const began = performance.now();
+  const { passed, output } = await run([...flags(projects), "--reporter=minimal", "--silent=passed-only"], "pipe");
+  const count = /^ +Tests +(\d+) passed/m.exec(stripVTControlCharacters(String(output)))?.[1] ?? "all";
+  const seconds = Math.round((performance.now() - began) / 1000);
+  if (!passed) process.stdout.write(output);
+  console.log(`${projects.join(" and ")}: ${passed ? `${count} tests passed` : "FAILED"} in ${seconds} s`);
+  return passed;
+}
+
+async function runQuick(): Promise<boolean> {
+  process.env["SYNOD_TESTS"] = "quick";
+  console.log("Running the quick tests, which take about two minutes on two cores.");
+  const passed = (await Promise.all([["runtime", "processes"], ["unit"]].map(runQuietly))).every(Boolean);
+  console.log(passed ? "Passed. `npm run test:long` runs the slow tests." : "FAILED: see above.");
+  return passed;
+}
+
+async function runLong(): Promise<boolean> {
+  process.env["SYNOD_TESTS"] = "long";
   const [waiting, computing] = await Promise.all([
-    run(flags(suite.waiting), "inherit"),
+    run(flags(["runtime", "unit", "processes"]), "inherit"),
     // Simulations run in virtual time. They must not delay real processes, whose leases and timeouts do not wait.
-    run([...flags(suite.computing), "--reporter=minimal"], "pipe", name === "long"),
+    run([...flags(["simulation"]), "--reporter=minimal"], "pipe", true),
   ]);
-  const verdict = (projects: readonly string[], { passed }: Run): string =>
-    `${projects.join(" and ")}: ${passed ? "passed" : "FAILED"}`;
+  const verdict = ({ passed }: Run): string => (passed ? "passed" : "FAILED");
   process.stdout.write(computing.output);
-  process.stdout.write(`${verdict(suite.waiting, waiting)}; ${verdict(suite.computing, computing)}\n`);
+  console.log(`runtime, unit and processes: ${verdict(waiting)}; simulation: ${verdict(computing)}`);
   return waiting.passed && computing.passed;
 }
+
+// A reader that ends early, as in `npm test | head -1`, must not change the result.
+process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  if (error.code !== "EPIPE") throw error;
+});
 
 const temporary = process.env["TMPDIR"] === undefined ? directoryInMemory() : null;
 if (temporary !== null) {
@@ -73,6 +92,6 @@ if (temporary !== null) {
 }
 
 const args = process.argv.slice(2).filter((one) => one !== "--long");
-const suite = process.argv.includes("--long") ? "long" : "quick";
-const passed = args.length === 0 ? await runSuite(suite) : (await run(args, "inherit")).passed;
+const runSuite = process.argv.includes("--long") ? runLong : runQuick;
+const passed = args.length === 0 ? await runSuite() : (await run(args, "inherit")).passed;
 process.exitCode = passed ? 0 : 1;

@@ -70,6 +70,7 @@ export async function runTests(
     runner: join(import.meta.dirname, "runner.ts"),
     // Some tests of releases fail on a busy machine, and nobody can repair them. A break fails both times.
     retry: 1,
+    strictTags: false,
     // The rest is as in the project `processes` of `vitest.config.ts`.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     execArgv: ["--disable-warning=ExperimentalWarning"],

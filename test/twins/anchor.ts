@@ -34,6 +34,7 @@ export function placesOf(code: string, source: string): readonly Span[] {
     exact.push({ start: at, end: at + code.length });
   }
   if (exact.length > 0) return exact;
+  if (!wanted.every(({ text }) => source.includes(text))) return [];
   const there = tokensOf(source);
   const found: Span[] = [];
   for (const [at, { text, start }] of there.entries()) {

@@ -32,6 +32,7 @@ export default defineConfig({
   ],
   test: {
     include: ["test/runtime/**/*.test.ts"],
+    tags: [{ name: "long" }],
     // On a busy machine sound code needs the warm-up and the time limits of the runtime tests, too.
     setupFiles: ["test/runtime/worker-import.ts", "test/runtime/warm-up.ts"],
     expect: { poll: { timeout: 30_000 } },

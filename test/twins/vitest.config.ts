@@ -10,6 +10,7 @@ export default defineConfig({
     // Node loads the modules itself, as in the ordinary tests. So the hook can change them.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     execArgv: [...nodeFlags, "--import", new URL("hook.ts", import.meta.url).href],
+    tags: [{ name: "long" }],
     setupFiles: ["test/support/compile-cache.ts"],
   },
 });

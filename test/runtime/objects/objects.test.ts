@@ -92,14 +92,18 @@ describe("an acceptor", () => {
     expect(JSON.stringify((await jsonIn(await get(`${ns}/status`)))["warnings"])).toContain("weur");
   });
 
-  it("[F1] two of three that lost everything stop the namespace: nothing is chosen twice", async () => {
-    const ns = freshNamespace();
-    await put(`${ns}/decisions/colour`, "red");
-    await put(`${ns}/kv/a`, "1");
-    for (const region of ["enam", "weur"]) await empty("ACCEPTOR", ns, region);
-    expect((await put(`${ns}/decisions/shape`, "round")).status).toBe(503);
-    expect((await put(`${ns}/kv/a`, "2")).status).toBe(503);
-  });
+  it(
+    "[F1] two of three that lost everything stop the namespace: nothing is chosen twice",
+    { tags: "long" },
+    async () => {
+      const ns = freshNamespace();
+      await put(`${ns}/decisions/colour`, "red");
+      await put(`${ns}/kv/a`, "1");
+      for (const region of ["enam", "weur"]) await empty("ACCEPTOR", ns, region);
+      expect((await put(`${ns}/decisions/shape`, "round")).status).toBe(503);
+      expect((await put(`${ns}/kv/a`, "2")).status).toBe(503);
+    },
+  );
 
   it("[F5] whose rows were copied into another object retires there", async () => {
     const ns = freshNamespace();
@@ -229,7 +233,7 @@ describe("a replica", () => {
     }
   });
 
-  it("[E2] ends a lease by its alarm, even one that wakes it from nothing", async () => {
+  it("[E2] ends a lease by its alarm, even one that wakes it from nothing", { tags: "long" }, async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/i1`, { address: "a", port: 1, ttl: 1 });
     await abortAllDurableObjects();

@@ -172,24 +172,28 @@ describe("concurrent calls", () => {
     expect(server.requests.length).toBeLessThan(70);
   });
 
-  it("keep few calls on their way, and one listener for each request, when 100,000 begin at once", async () => {
-    let [open, most] = [0, 0];
-    const server = scripted(async (request, count) => {
-      most = Math.max(most, (open += namesIn(request).length));
-      const response = await slow(10, serve)(request, count);
-      open -= namesIn(request).length;
-      return response;
-    });
-    const signal = { aborted: false, throwIfAborted() {}, addEventListener: vi.fn(), removeEventListener: vi.fn() };
-    const options = { signal: signal as unknown as AbortSignal };
-    const calls = Array.from({ length: 100_000 }, async () => server.client.put("a", "", options));
-    expect(vi.getTimerCount()).toBe(0);
-    expect(await within(1000, Promise.all(calls))).toHaveLength(100_000);
-    expect([most, server.requests.length]).toEqual([sharingLimits.openCalls, 391]);
-    expect([signal.addEventListener.mock.calls.length, signal.removeEventListener.mock.calls.length]).toEqual([
-      391, 391,
-    ]);
-  });
+  it(
+    "keep few calls on their way, and one listener for each request, when 100,000 begin at once",
+    { tags: "long" },
+    async () => {
+      let [open, most] = [0, 0];
+      const server = scripted(async (request, count) => {
+        most = Math.max(most, (open += namesIn(request).length));
+        const response = await slow(10, serve)(request, count);
+        open -= namesIn(request).length;
+        return response;
+      });
+      const signal = { aborted: false, throwIfAborted() {}, addEventListener: vi.fn(), removeEventListener: vi.fn() };
+      const options = { signal: signal as unknown as AbortSignal };
+      const calls = Array.from({ length: 100_000 }, async () => server.client.put("a", "", options));
+      expect(vi.getTimerCount()).toBe(0);
+      expect(await within(1000, Promise.all(calls))).toHaveLength(100_000);
+      expect([most, server.requests.length]).toEqual([sharingLimits.openCalls, 391]);
+      expect([signal.addEventListener.mock.calls.length, signal.removeEventListener.mock.calls.length]).toEqual([
+        391, 391,
+      ]);
+    },
+  );
 
   it("count the wait for other requests towards their timeout, and are not sent after it", async () => {
     const server = scripted(silent);

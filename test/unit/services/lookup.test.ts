@@ -200,7 +200,7 @@ describe("lookups", () => {
   });
 });
 
-test("cached results equal fresh reads", () => {
+test("cached results equal fresh reads", { tags: "long" }, () => {
   const registry = new Registry();
   const { driver } = registry;
   const random = seededRandom(7);

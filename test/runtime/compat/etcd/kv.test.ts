@@ -44,7 +44,7 @@ describe("a range", () => {
     expect(cut["kvs"]).toHaveLength(1050);
   });
 
-  it("is refused when it is larger than one answer may be", async () => {
+  it("is refused when it is larger than one answer may be", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const value = new Uint8Array(512 * 1024);
     for (let at = 0; at < 33; at += 1) {

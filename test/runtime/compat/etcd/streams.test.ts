@@ -65,7 +65,7 @@ describe("a watch with synod_once", () => {
     expect((await once(ns, from(3, { synod_resume: true, synod_ranges: [{ key: b64("b") }] })))[1]).toEqual(compacted);
   });
 
-  it("[I17] gets fragments until its first revision is complete", async () => {
+  it("[I17] gets fragments until its first revision is complete", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const value = b64("v".repeat(160 * 1024));
     const puts = Array.from({ length: 5 }, (_, at) => ({ request_put: { key: b64(`a${at}`), value } }));
@@ -136,7 +136,7 @@ describe("a watch", () => {
     await watch.close();
   });
 
-  it("sends an oversized revision in one message, or in fragments", async () => {
+  it("sends an oversized revision in one message, or in fragments", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const value = b64("v".repeat(160 * 1024));
     const puts = Array.from({ length: 5 }, (_, at) => ({ request_put: { key: b64(`k${at}`), value } }));
@@ -159,7 +159,7 @@ describe("a watch", () => {
     await parts.close();
   });
 
-  it("gets every event exactly once when it reads slowly", async () => {
+  it("gets every event exactly once when it reads slowly", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const create_request = { key: b64("k"), range_end: b64("l") };
     const watch = await Lines.open(`${ns}/v3/watch`, { create_request }, { create_request });

@@ -106,7 +106,7 @@ describe("POST /locks/{name}", () => {
     await expectProblem(await send("PUT", `${lock(ns)}/${token}`), 404, "lock-not-found", "not-applied");
   });
 
-  it("keeps a place alive that waits longer than it lives", async () => {
+  it("keeps a place alive that waits longer than it lives", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const token = await take(ns, { ttl: 60 });
     const waiting = postJson(lock(ns), { ttl: 1, wait: 30 });
@@ -228,7 +228,7 @@ describe("a lock that is held", () => {
     await expectProblem(await send("PUT", `${lock(ns)}/${token}`), 404, "lock-not-found", "not-applied");
   });
 
-  it("lives as long as it renews", async () => {
+  it("lives as long as it renews", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const token = await take(ns, { ttl: 2 });
     for (const end = Date.now() + 5_000; Date.now() < end;) {

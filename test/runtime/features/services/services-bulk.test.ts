@@ -156,7 +156,7 @@ describe("POST /services", () => {
     await expectProblem(await postJson("/services", { register }), 413, "body-too-large", "not-applied");
   });
 
-  it("takes 1,000 instances in one slot, and their renewals in one", async () => {
+  it("takes 1,000 instances in one slot, and their renewals in one", { tags: "long" }, async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/first`, instance);
     const refs = Array.from({ length: 1000 }, (_, i) => ({ service: `s${i % 10}`, instance: `i${i}` }));

@@ -98,7 +98,7 @@ it("[O5] jobs count, and deleting them frees their space", async () => {
   await compactUntilWritable(ns);
 });
 
-it("[J60] stacks count, and beyond the quota a failure is stored without its stack", async () => {
+it("[J60] stacks count, and beyond the quota a failure is stored without its stack", { tags: "long" }, async () => {
   const ns = await limited();
   await putJson(`${ns}/queues/q`, { lease: 600 });
   await postJson(`${ns}/queues/q/jobs`, { jobs: Array(300).fill({}) });

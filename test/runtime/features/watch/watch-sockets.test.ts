@@ -58,7 +58,7 @@ describe("a WebSocket at /watch", () => {
     expect(await one.events()).toMatchObject({ events: [{ key: "b" }], next: "6" });
   });
 
-  it("hibernates until the first write of an uninitialized namespace", async () => {
+  it("hibernates until the first write of an uninitialized namespace", { tags: "long" }, async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns);
     await sleep(ns);
@@ -85,38 +85,42 @@ describe("a WebSocket at /watch", () => {
     expect([...keysIn(one), ...keysIn(two)].toSorted()).toEqual(keys.toSorted());
   });
 
-  it("[N1] [N3] neither loses nor repeats anything, left and taken up, asleep and awake", async () => {
-    const ns = freshNamespace();
-    await put(`${ns}/kv/other`, "x");
-    const acknowledged: number[] = [];
-    // An eviction waits until the object is idle. On a busy machine that happens only if the writers pause.
-    let evicted = Promise.resolve();
-    const writer = async (name: string): Promise<void> => {
-      for (let i = 0; i < 40; i += 1) {
-        await evicted;
-        const response = i % 5 === 4 ? await remove(ns, `w/${name}`) : await put(`${ns}/kv/w/${name}`, String(i));
-        acknowledged.push(Number((await jsonIn(response))["revision"]));
-        if (i % 7 === 0) await put(`${ns}/kv/other`, String(i));
+  it(
+    "[N1] [N3] neither loses nor repeats anything, left and taken up, asleep and awake",
+    { tags: "long" },
+    async () => {
+      const ns = freshNamespace();
+      await put(`${ns}/kv/other`, "x");
+      const acknowledged: number[] = [];
+      // An eviction waits until the object is idle. On a busy machine that happens only if the writers pause.
+      let evicted = Promise.resolve();
+      const writer = async (name: string): Promise<void> => {
+        for (let i = 0; i < 40; i += 1) {
+          await evicted;
+          const response = i % 5 === 4 ? await remove(ns, `w/${name}`) : await put(`${ns}/kv/w/${name}`, String(i));
+          acknowledged.push(Number((await jsonIn(response))["revision"]));
+          if (i % 7 === 0) await put(`${ns}/kv/other`, String(i));
+        }
+      };
+      let socket = await Socket.open(ns, "?prefix=w/");
+      const writers = Promise.all(["a", "b", "c"].map(writer));
+      const told: unknown[] = [];
+      for (let count = 1; told.length < 120; count += 1) {
+        const message = await socket.events();
+        told.push(...revisionsIn(message));
+        if (told.length >= 120) break;
+        if (count % 9 === 0) {
+          socket.socket.close();
+          socket = await Socket.open(ns, `?prefix=w/&place=${message.next}`);
+        } else if (count % 9 === 5) {
+          evicted = sleep(ns);
+          await evicted;
+        }
       }
-    };
-    let socket = await Socket.open(ns, "?prefix=w/");
-    const writers = Promise.all(["a", "b", "c"].map(writer));
-    const told: unknown[] = [];
-    for (let count = 1; told.length < 120; count += 1) {
-      const message = await socket.events();
-      told.push(...revisionsIn(message));
-      if (told.length >= 120) break;
-      if (count % 9 === 0) {
-        socket.socket.close();
-        socket = await Socket.open(ns, `?prefix=w/&place=${message.next}`);
-      } else if (count % 9 === 5) {
-        evicted = sleep(ns);
-        await evicted;
-      }
-    }
-    await writers;
-    expect(told).toEqual(acknowledged.toSorted((a, b) => a - b));
-  });
+      await writers;
+      expect(told).toEqual(acknowledged.toSorted((a, b) => a - b));
+    },
+  );
 
   it("reports its progress, which includes all acknowledged writes", async () => {
     const ns = freshNamespace();

@@ -391,7 +391,7 @@ describe("an empty namespace", () => {
 });
 
 describe("replicas", () => {
-  test("[L2] one that restarts or loads a snapshot at any step ends with the same rows", () => {
+  test("[L2] one that restarts or loads a snapshot at any step ends with the same rows", { tags: "long" }, () => {
     const commands = commandsOf(backUp(filled()));
     for (let at = 1; at <= commands.length; at += 1) {
       const leader = newStore({ snapshotPageRows: 2 });

@@ -164,7 +164,7 @@ describe("events", () => {
     expect(await client.lines()).toEqual(["0 @3 a@2 a@3", "0 @4 a@4"]);
   });
 
-  it("above 128 MiB in one revision cancel only the watches that would get them", async () => {
+  it("above 128 MiB in one revision cancel only the watches that would get them", { tags: "long" }, async () => {
     const { synod, connect } = fixture();
     const client = connect().watch(prefix("k"), key("k0"));
     await client.lines();

@@ -61,7 +61,7 @@ describe("the attempts at a job", () => {
     expect(jobs.state.throughput?.total.failed).toBe(2);
   });
 
-  it("[J60] take bounded room however many there are, and are deleted with the job", () => {
+  it("[J60] take bounded room however many there are, and are deleted with the job", { tags: "long" }, () => {
     const jobs = new Jobs();
     const [job = ""] = jobs.add({ attemptsMax: 1000 });
     const stacks = Array.from({ length: 1000 }, (_, at) => String(at).padEnd(jobStackCharacters, "€"));

@@ -184,7 +184,7 @@ describe("what a client sends", () => {
       ...own,
     }));
 
-  it("is a registration that can be stored, or a 400", () => {
+  it("is a registration that can be stored, or a 400", { tags: "long" }, () => {
     let stored = 0;
     fc.assert(
       fc.property(body, (sent) => {

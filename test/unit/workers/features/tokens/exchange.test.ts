@@ -217,7 +217,7 @@ describe("[Z17] a JWT", () => {
     expect(await codeFrom(() => exchange(jwt, { name: "third" }))).toBe("unauthorized");
   });
 
-  it("fits a trust beyond the first page of large ones", async () => {
+  it("fits a trust beyond the first page of large ones", { tags: "long" }, async () => {
     const { synod, trust, sign, exchange } = await trusting();
     const filler = Array.from({ length: 100 }, (_, n) => `${n}`.padEnd(512, "x"));
     const tokens = [];

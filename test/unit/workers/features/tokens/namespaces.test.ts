@@ -103,7 +103,7 @@ describe("[Z18] a namespace", () => {
   });
 });
 
-it("the list has all namespaces, beyond one page", async () => {
+it("the list has all namespaces, beyond one page", { tags: "long" }, async () => {
   const synod = new Deployment();
   const names = Array.from({ length: 1001 }, (_, n) => `n${1000 + n}`);
   for (const name of names) await addNamespace(synod.root, name);
