@@ -13,10 +13,12 @@ declare const Synod: typeof import("synod").Synod;
 declare const SynodError: typeof import("synod").SynodError;
 declare const json: typeof import("synod").json;
 declare const op: typeof import("synod").op;
+declare function it(name: string, test: () => Promise<void>): void;
+type Synod = import("synod").Synod;
 `;
 
 /** A block of the manual is a fragment. These errors say that it uses a name of the reader's own program. */
-const undeclared: ReadonlySet<string> = new Set(["TS2304", "TS2448", "TS2454", "TS2552", "TS18004"]);
+const undeclared: ReadonlySet<string> = new Set(["TS2304", "TS2448", "TS2454", "TS2503", "TS2552", "TS18004"]);
 
 interface CompilerError {
   readonly file: string;
@@ -61,7 +63,8 @@ export function compilePrograms(version: Release, stage: string, tests: readonly
   writeFileSync(join(stage, "given.d.ts"), given);
   const examples = sourcesIn(stage, "examples", ".ts");
   const blocks = extractBlocks(stage);
-  const isWorker = (file: string): boolean => readFileSync(join(stage, file), "utf8").includes('"synod/worker"');
+  const isWorker = (file: string): boolean =>
+    /"(synod\/worker|cloudflare:workers)"/.test(readFileSync(join(stage, file), "utf8"));
   const lenient = { noUnusedLocals: false, noUnusedParameters: false, noImplicitAny: false };
   const projects = [
     { files: [...examples.filter((file) => !isWorker(file)), ...tests], options: { types: ["node"] } },

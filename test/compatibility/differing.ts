@@ -155,4 +155,12 @@ export const differing: readonly Differing[] = [
       "A queue could not let a group pass a job that waits for its retry, as it did in 0.2.0. The optional setting " +
       "`ordered` does that, and this line requires that the settings have no further field.",
   },
+  {
+    versions: ["0.4.0"],
+    file: "types",
+    tests: ["test/unit/client/background-failures.test.ts:75 TS2345", "test/unit/client/pushed.test.ts:26 TS2322"],
+    wrong:
+      "No type differs. These lines pass the package's client to a private module of the release, which has its own " +
+      "copy of that class.",
+  },
 ];

@@ -4,6 +4,7 @@
  * versions (`workers.ts`). The releases come from the git history.
  * `--only TEXT`, also repeated, chooses by name, such as `0.2.0`, `0.3.0/test/unit` or `0.3.0/types`. `--list` prints the
  * test files, and why some are left out. `--clusters` adds those that start a cluster. `--timeout SECONDS` limits a test.
+ * Without `--only` and `--clusters`, a file is left to the next version if that version has it unchanged.
  * Exit code 0: all is as promised. 1: it is not. 2: a wrong flag, or a build failed.
  * 3: git does not have the releases, as in a shallow clone.
  */
@@ -17,7 +18,7 @@ import { includes, released, type Release } from "../released/versions.ts";
 import { compilePrograms, typesFile } from "./compile.ts";
 import { differing } from "./differing.ts";
 import { runTests } from "./run-tests.ts";
-import { testFilesOf } from "./selection.ts";
+import { isRepeatedIn, testFilesOf } from "./selection.ts";
 import { setStage } from "./stage.ts";
 import { faultsIn, type Result } from "./verdict.ts";
 import { mixWorkers, workersFile } from "./workers.ts";
@@ -45,7 +46,7 @@ function endProgramsIn(directory: string): void {
 interface Choice {
   /** The texts of `--only`. */
   readonly only: readonly string[];
-  /** The test files to run, and those that the run leaves to `--clusters`. Each name begins with its version. */
+  /** The test files to run, and those that the run leaves out. Each name begins with its version. */
   readonly files: readonly string[];
   readonly postponed: readonly string[];
   readonly timeoutMs: number;
@@ -110,19 +111,28 @@ async function main(): Promise<number> {
   if (!(timeoutMs > 0)) throw new RangeError(`--timeout must be a number of seconds, not "${values.timeout}"`);
   const checkouts = await Promise.all(released.map(async (version) => [version, await checkoutOf(version)] as const));
   const { only, clusters, list } = values;
+  const skipsRepeated = !clusters && only.includes("");
   const found = checkouts
-    .flatMap(([version, checkout]) => testFilesOf(checkout).map((one) => ({ ...one, name: `${version}/${one.path}` })))
+    .flatMap(([version, checkout], at) => {
+      const next = checkouts[at + 1]?.[1] ?? join(import.meta.dirname, "../..");
+      return testFilesOf(checkout).map((one) => ({
+        ...one,
+        name: `${version}/${one.path}`,
+        isRepeated: skipsRepeated && one.leftOut === null && isRepeatedIn(next, checkout, one.path),
+      }));
+    })
     .filter(({ name }) => only.some((text) => name.includes(text)));
   if (list) {
-    for (const { name, leftOut, startsCluster } of found) {
-      console.log(
-        leftOut === null ? `${name}${startsCluster ? " (with --clusters)" : ""}` : `left out: ${name} ${leftOut}`,
-      );
+    for (const { name, leftOut, startsCluster, isRepeated } of found) {
+      const note = isRepeated ? " (unchanged in the next version)" : startsCluster ? " (with --clusters)" : "";
+      console.log(leftOut === null ? `${name}${note}` : `left out: ${name} ${leftOut}`);
     }
     return 0;
   }
   const promised = found.filter(({ leftOut }) => leftOut === null);
-  const postponed = promised.filter(({ startsCluster }) => startsCluster && !clusters).map(({ name }) => name);
+  const postponed = promised
+    .filter(({ startsCluster, isRepeated }) => isRepeated || (startsCluster && !clusters))
+    .map(({ name }) => name);
   const files = promised.map(({ name }) => name).filter((name) => !postponed.includes(name));
   return check(checkouts, { only, files, postponed, timeoutMs });
 }

@@ -6,7 +6,7 @@
  * 2. gets its server only from the launchers, and builds no Worker and no package from the release's own sources, and
  * 3. drives no browser. Those files test the console.
  */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { entryPoints, launchers } from "./stage.ts";
 
@@ -15,7 +15,7 @@ const folders = ["test/unit/client", "test/processes"];
 const serverSources = /^(workers|bench|scripts|src\/launcher)\//;
 
 /** A file with one of these names bundles the release's Worker or library. */
-const ownBuilds = ["workers/gateway.ts", "bundleClient"];
+const ownBuilds = ["workers/gateway.ts", "startCounted", "bundleClient"];
 
 const browser = "playwright-core";
 
@@ -40,6 +40,20 @@ export function testFilesOf(checkout: string): readonly TestFile[] {
       const startsCluster = used.some((one) => launchers.includes(one) && one.endsWith("/cluster.ts"));
       return { path, leftOut: reasonAgainst(used), startsCluster };
     });
+}
+
+/** The files that tests read or run, by the text with which a test names them. */
+const inputs = { '"examples': "examples/*.ts", "docs/": "docs/**/*.md", "README.md": "README.md" };
+
+/** Whether a later version has the same test file, with the same helpers and inputs. It then needs to run only there. */
+export function isRepeatedIn(later: string, checkout: string, path: string): boolean {
+  const read = (root: string, file: string): string | null =>
+    existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : null;
+  const sources = [...usedBy(checkout, path, new Set())].filter((file) => file.startsWith("test/"));
+  const named = Object.entries(inputs)
+    .filter(([name]) => sources.some((file) => read(checkout, file)?.includes(name)))
+    .flatMap(([, pattern]) => globSync(pattern, { cwd: checkout }));
+  return [...sources, ...named].every((file) => read(checkout, file) === read(later, file));
 }
 
 function reasonAgainst(used: readonly string[]): string | null {

@@ -56,6 +56,7 @@ export function setStage(checkout: string, dist: string, stage: string): void {
   // With these two, the name `synod` means the current package.
   cpSync(join(root, "package.json"), join(stage, "package.json"));
   symlinkSync(dist, join(stage, "dist"));
+  symlinkSync(join(root, "node_modules"), join(stage, "node_modules"));
   for (const [path, text] of [...library, ...command, ...server]) {
     if (existsSync(join(stage, path))) writeFileSync(join(stage, path), `${text}\n`);
   }

@@ -17,6 +17,9 @@ const { bin, scripts } = JSON.parse(readFileSync(join(root, "package.json"), "ut
 
 const words = (flags: readonly string[]): readonly string[] => flags.flatMap((flag) => flag.split(" "));
 
+const hasAll = (list: readonly string[] = [], wanted: readonly string[] = []): boolean =>
+  wanted.every((one) => list.includes(one));
+
 beforeAll(() => {
   const built = spawnSync(process.execPath, [join(root, "scripts/build.ts"), synod], { encoding: "utf8" });
   expect(built.stderr).toBe("");
@@ -25,12 +28,21 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 describe.each(released)("of %s", (version) => {
   const commands = readCommands(version);
+  // Programs start slowly, so what the next release lists too is tried only there.
+  const next = released[released.indexOf(version) + 1];
+  const later = next === undefined ? undefined : readCommands(next);
 
   it("`synod` is what the package installs", () => {
     expect(Object.keys(bin)).toContain("synod");
   });
 
-  it.each(Object.entries(commands.synod))("`synod %s` takes its flags", (command, flags) => {
+  const own = Object.entries(commands.synod).filter(
+    ([name, flags]) =>
+      later?.synod[name] === undefined ||
+      !hasAll(later.synod[name], flags) ||
+      !hasAll(later.verbs?.[name], commands.verbs?.[name]),
+  );
+  it.each(own)("`synod %s` takes its flags", (command, flags) => {
     const args = [...command.split(" "), ...words(flags), "--help"];
     const ran = spawnSync(process.execPath, [synod, ...args], { encoding: "utf8", cwd: directory });
     expect([ran.stderr, ran.status]).toEqual(["", 0]);
@@ -42,11 +54,8 @@ describe.each(released)("of %s", (version) => {
     expect(Object.keys(scripts)).toEqual(expect.arrayContaining(Object.keys(commands.scripts)));
   });
 
-  // Scripts start slowly, so flags that the next release lists too are tried only there.
-  const next = released[released.indexOf(version) + 1];
-  const later = next === undefined ? {} : readCommands(next).scripts;
-  const withFlags = Object.entries(commands.scripts).filter(([script, flags]) =>
-    flags.some((flag) => later[script]?.includes(flag) !== true),
+  const withFlags = Object.entries(commands.scripts).filter(
+    ([script, flags]) => !hasAll(later?.scripts[script], flags),
   );
   it.each(withFlags)("`npm run %s` takes its flags", (script, flags) => {
     // An unknown flag ends the command before it does anything. The error names the first unknown flag.

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { testFilesOf } from "../../compatibility/selection.ts";
+import { isRepeatedIn, testFilesOf } from "../../compatibility/selection.ts";
 import { faultsIn, type Differing, type Result } from "../../compatibility/verdict.ts";
 
 describe("the verdict", () => {
@@ -60,4 +60,29 @@ it("the selection follows the imports of a test and of its helpers", () => {
     ["test/processes/command.test.ts", false],
     ["test/processes/through-helper.test.ts", false],
   ]);
+});
+
+it.each([
+  ["src/index.ts", true],
+  ["examples/leader.ts", true],
+  ["test/a.test.ts", false],
+  ["test/helper.ts", false],
+  ["docs/keys.md", false],
+])("after a change of %s, the next version repeats a test: %s", (changed, isRepeated) => {
+  const directory = mkdtempSync(join(tmpdir(), "synod-selection-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const [release, next] = [join(directory, "release"), join(directory, "next")];
+  const files = {
+    [changed]: "",
+    "test/a.test.ts": 'import "./helper.ts";',
+    "test/helper.ts": 'import "../src/index.ts";\nread("docs/keys.md");',
+  };
+  for (const [path, text] of Object.entries(files)) {
+    for (const root of [release, next]) {
+      mkdirSync(dirname(join(root, path)), { recursive: true });
+      writeFileSync(join(root, path), text);
+    }
+  }
+  writeFileSync(join(next, changed), "changed");
+  expect(isRepeatedIn(next, release, "test/a.test.ts")).toBe(isRepeated);
 });
