@@ -1,0 +1,65 @@
+/**
+ * `npm run test:installed`: installs the packed package outside the repository, and runs every verb of the command, the
+ * library's examples and a recovery on Node 20. It fails if no scenario uses a verb or an example. Needs the npm registry.
+ * `--only TEXT` runs the scenarios whose name contains the text. `--tarball FILE` tests that package instead.
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { pack } from "../../scripts/package/pack.ts";
+import type { Command } from "../../src/cli/command.ts";
+import { commands } from "../../src/cli/commands.ts";
+import { bridges } from "./bridges.ts";
+import { copyExamples, examples } from "./examples.ts";
+import { install, withServer, type Shell } from "./installation.ts";
+import { recovery } from "./recovery.ts";
+import { verbs } from "./verbs.ts";
+
+/** Some scenarios mostly wait. */
+const atOnce = 3;
+
+/** Such as `synod kv get`. A command whose first argument may also be a directory has its verbs only in its usage. */
+function formsOf({ name, usage, verbs: declared }: Command): readonly string[] {
+  const all = declared ?? usage.flatMap((line) => /^[a-z][a-z|-]*/.exec(line)?.[0].split("|") ?? []);
+  return [`synod ${name}`, ...all.map((verb) => `synod ${name} ${verb}`)];
+}
+
+const { values } = parseArgs({ options: { only: { type: "string", default: "" }, tarball: { type: "string" } } });
+const left = Object.entries({ recovery, ...verbs, ...bridges, ...examples }).filter(([name]) =>
+  name.includes(values.only),
+);
+if (left.length === 0) throw new RangeError(`no scenario has "${values.only}" in its name`);
+
+const scratch = mkdtempSync(join(tmpdir(), "synod-installed-"));
+process.setMaxListeners(Infinity);
+process.once("exit", () => rmSync(scratch, { recursive: true, force: true, maxRetries: 5 }));
+// Without a listener, a signal ends the process without the event "exit".
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(130));
+
+function fail(message: string): void {
+  console.log(`FAILED  ${message}`);
+  process.exitCode = 1;
+}
+
+async function work(shell: Shell): Promise<void> {
+  for (let next = left.shift(); next !== undefined; next = left.shift()) {
+    const [name, scenario] = next;
+    const startedAt = Date.now();
+    await scenario(name in verbs || name in bridges ? shell.with({ SYNOD_NAMESPACE: name }) : shell).then(
+      () => console.log(`ok      ${name}: ${Math.round((Date.now() - startedAt) / 1000)} s`),
+      (error: unknown) => fail(`${name}: ${error instanceof Error ? error.message : String(error)}`),
+    );
+  }
+}
+
+const project = await install(scratch, resolve(values.tarball ?? (await pack(scratch)).tarball));
+const required = [...commands.flatMap(formsOf), ...copyExamples(project).map((file) => `node ${file}`)];
+// The issuer of JWTs listens on this machine.
+await withServer(project, "--checks private", async (shell) => {
+  await Promise.all(Array.from({ length: atOnce }, async () => work(shell)));
+});
+const unused = required.filter((form) => !project.history.some((line) => `${line} `.startsWith(`${form} `)));
+if (values.only === "" && unused.length > 0) fail(`no scenario of test/installed has run: ${unused.join(", ")}`);
+// A scenario that has failed may have left programs running.
+process.exit();
