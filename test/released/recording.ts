@@ -20,9 +20,10 @@ export function recordingOf(runs: readonly ReadonlyMap<string, Json>[]): Recordi
  * The revision of `_system` counts the namespaces and the secrets that were used, so it depends on all other requests.
  * That of an app depends on when its replica stores the declarations.
  */
-function withoutRevisions(answer: Json): Json {
+function withoutRevisions(request: string, answer: Json): Json {
+  const revisions = request.startsWith("tokens:") ? /"(revision|modRevision)":\d+/g : /"(revision)":\d+/g;
   const text = JSON.stringify(answer)
-    .replaceAll(/"revision":\d+/g, '"revision":"~number"')
+    .replaceAll(revisions, '"$1":"~number"')
     .replaceAll(/"synod-revision":"\d+"/g, '"synod-revision":"~digits"')
     .replaceAll(/"etag":"\\"\d+\\""/g, '"etag":"~string"');
   return JSON.parse(text) as Json;
@@ -30,7 +31,7 @@ function withoutRevisions(answer: Json): Json {
 
 /** Compares only the parts of an error text that clients depend on. */
 function plain(request: string, given: Json): Json {
-  const answer = /(^|: )tokens[:,]|^app(-backup)?:/.test(request) ? withoutRevisions(given) : given;
+  const answer = /(^|: )tokens[:,]|^app(-backup)?:/.test(request) ? withoutRevisions(request, given) : given;
   const isError = Number(memberOf(answer, "status")) >= 400;
   // The headers of an empty claim depend on how recently the queue had jobs.
   const isEmptyClaim = JSON.stringify(memberOf(answer, "body")).startsWith('{"jobs":[],"lease"');

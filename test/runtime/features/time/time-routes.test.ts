@@ -207,10 +207,11 @@ describe("a doubtful clock", () => {
       [100, true],
       [-100, true],
     ] as const) {
-      const stamp = Date.now() + ahead;
+      const now = Date.now();
+      const stamp = now + ahead;
       const answer = JSON.stringify({ region: "weur", dataCentre: "FRA", t2: stamp, t3: stamp });
       const context = contextWith(() => ({ call: async () => Promise.resolve(answer) }));
-      const reading = regionReading(context, "weur");
+      const reading = regionReading({ ...context, clock: () => now, now: () => now }, "weur");
       if (wrong) await expect(reading).rejects.toMatchObject({ code: "clock-unsynchronised" });
       else expect(await reading).toMatchObject({ t2: stamp, region: "weur" });
     }
