@@ -18,7 +18,8 @@ const filesOf = (folder: string, patterns: readonly string[]): readonly string[]
 /** Large data, random runs, and faults at every step. Other files test the same features in `npm test`. */
 const slowUnit = filesOf("unit", [
   "**/{large-*,*random}",
-  "backup/recovery-limits",
+  "backup/{recovery,recovery-limits}",
+  "cli/child",
   "paxos/change/handover",
   "released/compare",
   "store/{log,memory,tables/space}",
@@ -34,12 +35,12 @@ const slowUnit = filesOf("unit", [
 
 /** These create many namespaces, move much data, or wait for real timers. */
 const slowRuntime = filesOf("runtime", [
-  "compat/consul/{catalog,tied-sessions}",
+  "compat/consul/{agent-checks,catalog,clients,tied-sessions}",
   "features/decisions/lost-messages",
   "features/jobs/{attempt-limits,evidence,numbers,queues}",
   "features/keys/largest-values",
   "features/limited-lists",
-  "features/locks/guards",
+  "features/locks/{guards,lists}",
   "features/services/registrations",
   "features/tokens/{routes,sockets}",
   "features/watch/many-sockets",

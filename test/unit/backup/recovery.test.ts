@@ -24,7 +24,7 @@ describe("a recovery", { timeout: 300_000 }, () => {
     expect(await http("GET ahead/kv/k")).toBe("later");
   });
 
-  it("[Y13] completes after a kill before each request that changes something", { tags: "long" }, async () => {
+  it("[Y13] completes after a kill before each request that changes something", async () => {
     const { run, loseMajority, expectNewest } = setUp();
     await loseMajority();
     const seen = new Set<string>();
@@ -118,24 +118,20 @@ describe("a recovery", { timeout: 300_000 }, () => {
 });
 
 describe("synod restore", { timeout: 300_000 }, () => {
-  it(
-    "[Y13] --lost-majority restores a named backup only after it has saved the newer data",
-    { tags: "long" },
-    async () => {
-      const { http, must, loseMajority } = setUp();
-      await loseMajority();
-      const line = `restore b --namespace ahead --lost-majority --replace --backup ${readdirSync("b/ahead")[0]}`;
-      await must(line);
-      expect(await http("GET ahead/kv/k")).toBe("old");
-      await http("PUT ahead/kv/k", "later");
-      await must(line);
-      expect(await http("GET ahead/kv/k")).toBe("old");
-      await must("restore b --from ahead --namespace one");
-      await must("restore synod-rescue --from ahead --namespace two");
-      expect([await http("GET one/kv/k"), await http("GET two/kv/k")]).toEqual(["new", "later"]);
-      expect(await http("GET default/namespaces")).toMatch(/"one".*"two"/);
-    },
-  );
+  it("[Y13] --lost-majority restores a named backup only after it has saved the newer data", async () => {
+    const { http, must, loseMajority } = setUp();
+    await loseMajority();
+    const line = `restore b --namespace ahead --lost-majority --replace --backup ${readdirSync("b/ahead")[0]}`;
+    await must(line);
+    expect(await http("GET ahead/kv/k")).toBe("old");
+    await http("PUT ahead/kv/k", "later");
+    await must(line);
+    expect(await http("GET ahead/kv/k")).toBe("old");
+    await must("restore b --from ahead --namespace one");
+    await must("restore synod-rescue --from ahead --namespace two");
+    expect([await http("GET one/kv/k"), await http("GET two/kv/k")]).toEqual(["new", "later"]);
+    expect(await http("GET default/namespaces")).toMatch(/"one".*"two"/);
+  });
 
   it("does not put the copy of a survivor that is behind over newer data", async () => {
     const { http, must, loseMajority, expectNewest } = setUp();
