@@ -2,7 +2,7 @@
 import { acceptorStatusOf } from "../../workers/adapters/acceptor-handler.ts";
 import { Network } from "./network.ts";
 import { AcceptorNode, type AcceptorStepRecord } from "./nodes/acceptor-node.ts";
-import { GatewayNode } from "./nodes/gateway-node.ts";
+import { GatewayNode, type GatewayWires } from "./nodes/gateway-node.ts";
 import type { Tuning } from "./nodes/replica-instance.ts";
 import { ReplicaNode, type ReplicaStepRecord } from "./nodes/replica-node.ts";
 import type { Swarm } from "./swarm.ts";
@@ -49,36 +49,45 @@ export class Cluster {
       acceptor: this.#toAcceptor.bind(this),
       peer: this.#toReplica.bind(this),
     };
-    this.acceptors = each(
-      (region) => new AcceptorNode(world, region, swarm.confirmMs, (turn) => this.#watchers.onAcceptorStep(turn)),
-    );
+    this.acceptors = each((region) => this.#newAcceptor(region));
     this.replicas = each(
       (region) => new ReplicaNode(world, region, swarm, wires, tuning, (turn) => this.#watchers.onReplicaStep(turn)),
     );
     this.gateways =
-      first?.gateways ??
-      each(
-        (region) =>
-          new GatewayNode(
-            world,
-            region,
-            configured,
-            {
-              call: (from, port, { namespace, region: to, plan }, message, answer) => {
-                const own = this.#others.get(namespace) ?? this;
-                if (port === "acceptor") own.#toAcceptor(from, to, message, answer, plan);
-                else own.#toClientPort(from, to, message, answer);
-              },
-              status: (from, { namespace, region: to, plan }, answer) =>
-                this.network.carry(from, to, () => {
-                  const own = this.#others.get(namespace) ?? this;
-                  const status = JSON.stringify(acceptorStatusOf(own.acceptor(to, plan).storage, to, "local"));
-                  if (own.acceptor(to).up) this.network.carry(to, from, () => answer(status));
-                }),
-            },
-            earlier,
-          ),
-      );
+      first?.gateways ?? each((region) => new GatewayNode(world, region, configured, this.#gatewayWires(), earlier));
+  }
+
+  #gatewayWires(): GatewayWires {
+    return {
+      call: (from, port, { namespace, region: to, plan }, message, answer) => {
+        const own = this.#others.get(namespace) ?? this;
+        if (port === "acceptor") own.#toAcceptor(from, to, message, answer, plan);
+        else own.#toClientPort(from, to, message, answer);
+      },
+      status: (from, { namespace, region: to, plan }, answer) =>
+        this.network.carry(from, to, () => {
+          const own = this.#others.get(namespace) ?? this;
+          const status = JSON.stringify(acceptorStatusOf(own.acceptor(to, plan).storage, to, "local"));
+          if (own.acceptor(to).up) this.network.carry(to, from, () => answer(status));
+        }),
+    };
+  }
+
+  #newAcceptor(region: string, later?: { readonly plan: string; readonly beside: AcceptorNode }): AcceptorNode {
+    const { world, swarm } = this;
+    const [configured = this.regions, ...earlier] = swarm.lists ?? [];
+    const call: GatewayWires["call"] = (...message) => {
+      world.count("acceptor-call", region);
+      this.#gatewayWires().call(...message);
+    };
+    return new AcceptorNode(
+      world,
+      region,
+      swarm.confirmMs,
+      (turn) => this.#watchers.onAcceptorStep(turn),
+      (clock) => new GatewayNode(world, region, configured, { call }, earlier, clock),
+      later,
+    );
   }
 
   #toAcceptor(from: string, to: string, message: string, answer: (reply: string | null) => void, plan?: string): void {
@@ -112,10 +121,7 @@ export class Cluster {
   acceptor(region: string, plan: string | null = null): AcceptorNode {
     const beside = found(this.acceptors, region);
     if (plan === null) return beside;
-    const watch = (turn: AcceptorStepRecord): void => this.#watchers.onAcceptorStep(turn);
-    const node =
-      this.#later.get(`${region}/${plan}`) ??
-      new AcceptorNode(this.world, region, this.swarm.confirmMs, watch, { plan, beside });
+    const node = this.#later.get(`${region}/${plan}`) ?? this.#newAcceptor(region, { plan, beside });
     this.#later.set(node.name, node);
     return node;
   }
@@ -153,8 +159,15 @@ export class Cluster {
     if (acceptor.up === up) return;
     this.world.count(up ? "region-up" : "region-down", region);
     acceptor.up = up;
-    if (up) for (const node of this.acceptorsIn(region)) node.restart();
+    for (const node of this.acceptorsIn(region)) node.followRegion();
     this.replica(region).setUp(up);
+  }
+
+  /** Replaces version 0.4.0 of the region's acceptors with this version, or the reverse. */
+  deployAcceptors(region: string, how: "upgrade" | "rollback"): void {
+    this.world.count(`acceptor-${how}`, region);
+    this.acceptor(region).runs040 = how === "rollback";
+    for (const node of this.acceptorsIn(region)) node.followDeployment();
   }
 
   /** The minority of regions whose replicas may lose their rows. Trimming relies on the other replicas (L5). */

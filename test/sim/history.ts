@@ -34,11 +34,23 @@ export interface DecisionAsked {
   readonly id: string;
   /** The id of the proposal. Null for a read. */
   readonly proposal: string | null;
+  /** Null unless this is a waiting read. */
+  readonly waitMs: number | null;
   readonly calledAt: number;
   returnedAt: number | null;
   /** The decided value in the response. `nothing` means that the response reported no decision. */
   told: Decided | "nothing" | null;
   notApplied: boolean;
+}
+
+/** A list of decisions, over all its pages. */
+export interface DecisionsListed {
+  readonly prefix: string;
+  readonly calledAt: number;
+  /** `at` is when the decision's page arrived. */
+  readonly found: { readonly id: string; readonly proposal: string; readonly at: number }[];
+  pages: number;
+  isComplete: boolean;
 }
 
 /** Whether a command was rejected only for its deadline. This concerns one attempt and need not be in the log (X4). */

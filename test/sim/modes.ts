@@ -11,6 +11,8 @@ export const modes = {
   services: [],
   /** Operators change the acceptor set (`changes/changes.ts`). */
   changes: clientFlags,
+  /** Hardly any clients but those of decisions. Every third seed also changes the acceptor set. */
+  decisions: [],
   /** A majority loses its storage (`recovery/run.ts`, `changes/restart.ts`). */
   restart: [],
   /** Queues, workflows and schedules (`jobs/run.ts`). */

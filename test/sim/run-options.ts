@@ -15,6 +15,8 @@ export interface RunOptions {
   readonly crowds?: boolean;
   /** Adds operators who change the acceptor set (`changes/changes.ts`). */
   readonly changes?: boolean;
+  /** Leaves out most other clients than those of decisions. Every third seed has `changes`. */
+  readonly decisions?: boolean;
   /** Replaces all other clients with a restore after a lost majority (`changes/restart.ts`). */
   readonly restart?: boolean;
   /** Adds clients of the public API. */

@@ -41,12 +41,13 @@ import { Cluster } from "./cluster.ts";
 import { enableFaults, faultNames, heal, injectFault } from "./faults/all.ts";
 import { setClocks } from "./faults/clocks.ts";
 import { platformFaults } from "./faults/platform.ts";
+import { mixAcceptorVersions } from "./faults/versions.ts";
 import { digestAtOnce, drawUuids } from "../support/gateway/http.ts";
 import { simulateJobs } from "./jobs/run.ts";
 import { simulateLibrary } from "./library/run.ts";
 import type { Tuning } from "./nodes/replica-instance.ts";
 import { simulatePlatform } from "./platform/run.ts";
-import { useSmallPages, useSmallerPages } from "./small-pages.ts";
+import { useShortReplies, useSmallPages, useSmallerPages } from "./small-pages.ts";
 import { drawSwarm, type Swarm } from "./swarm.ts";
 import { World } from "./world.ts";
 import type { RunOptions, RunResult } from "./run-options.ts";
@@ -89,6 +90,7 @@ const eagerPlacement: PlacementRule = { windowMs: 200, commands: 4, share: 0.75,
 export async function run(options: RunOptions): Promise<RunResult> {
   const putBack = [digestAtOnce(), drawUuids(options.seed), useSmallPages()];
   if (options.api === true) putBack.unshift(useSmallerPages());
+  if (options.decisions === true || options.changes === true) putBack.unshift(useShortReplies());
   try {
     if (options.platform === true) return await simulatePlatform(options, async () => simulate(options));
     if (options.restart === true)
@@ -104,7 +106,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
 async function simulate(options: RunOptions): Promise<RunResult> {
   const world = new World(options.seed, options.trace ?? null);
   const isPlatform = options.platform === true;
-  const isChanging = options.changes === true;
+  const isChanging = options.changes === true || (options.decisions === true && options.seed % 3 === 0);
   const drawn = options.swarm ?? drawSwarm(world, faultNames, options.clocks);
   const swarm = isPlatform ? onPlatform(drawn) : isChanging ? withChanges(world, drawn) : drawn;
   const judges = new Judges();
@@ -114,17 +116,18 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     onReplicaStep: (turn) => judges.each((checker) => checker.onReplicaStep?.(turn)),
   });
   setClocks(cluster);
+  if (options.swarm === undefined && world.chance(0.4)) mixAcceptorVersions(cluster);
   let healthyFrom = Infinity;
   const driver = new Driver(cluster);
   const registry = new RegistryDriver(driver, options.seed);
   const api = new ApiDriver(driver, options.seed);
   // Clients of the public API replace most other clients, because they do the same through the routes.
   const others = (count: number): number =>
-    options.api === true || isPlatform ? 0 : isChanging ? Math.ceil(count / 3) : count;
+    options.api === true || options.decisions === true || isPlatform ? 0 : isChanging ? Math.ceil(count / 3) : count;
   const runState: RunState = {
     cluster,
     chosen: new ChosenLog(world),
-    keys: new KeyClients(cluster, isPlatform ? 1 : others(swarm.clients)),
+    keys: new KeyClients(cluster, isPlatform || options.decisions === true ? 1 : others(swarm.clients)),
     crowds: new Crowds(cluster),
     decisions: new Deciders(cluster),
     instances: new Instances(cluster, others(3)),
@@ -132,7 +135,7 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     driver,
     leaseHolders: new LeaseHolders(driver, others(2)),
     lockHolders: new LockHolders(driver, others(3)),
-    watchers: new Watchers(driver, others(2), 2),
+    watchers: new Watchers(driver, others(2), options.decisions === true ? 0 : 2),
     registry,
     api,
     history: keptHistory,
@@ -169,6 +172,8 @@ async function simulate(options: RunOptions): Promise<RunResult> {
   let events = 0;
   const pass = async (ms: number): Promise<void> => {
     events += await world.run(ms);
+    // Votes of the log resume an acceptor's tries, and could hide a lost alarm.
+    if (options.decisions === true && runState.chosen.slots > 0) runState.keys.stop();
     judges.each((checker) => checker.moment?.());
   };
 
@@ -202,11 +207,13 @@ async function simulate(options: RunOptions): Promise<RunResult> {
     await pass(2_000);
   }
   judges.each((checker) => checker.end?.());
+  const simulatedMs = world.now - world.began;
+  await judges.epilogues();
   const { history } = runState.keys;
   return {
     traceHash: world.traceHash,
     events,
-    simulatedMs: world.now - world.began,
+    simulatedMs,
     counts: { ...world.counts },
     slots: runState.chosen.slots,
     operations: history.length,
@@ -227,6 +234,10 @@ class Judges {
   take(runState: RunState, changes: Checker | null): void {
     if (changes !== null) this.#checkers.push(["changes", changes]);
     for (const [name, checkerOf] of Object.entries(checkers)) this.#checkers.push([name, checkerOf(runState)]);
+  }
+
+  async epilogues(): Promise<void> {
+    for (const [, checker] of this.#checkers) await checker.epilogue?.();
   }
 
   /** @throws {Error} the checker's error, with the checker's name inserted after the rule id. */

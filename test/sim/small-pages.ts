@@ -30,5 +30,8 @@ export const useSmallPages = (): (() => void) => lower(few);
 /** For runs with clients of the public API. */
 export const useSmallerPages = (): (() => void) => lower(fewer);
 
+/** Makes acceptors cut their reply to a group after two votes. */
+export const useShortReplies = (): (() => void) => lower({ groupReplyBytes: 50 });
+
 /** Makes the replicas' command queues too short for a batch. @returns a function that restores the limit. */
 export const narrowQueues = (): (() => void) => lower({ waitingCommands: 6 });

@@ -20,6 +20,7 @@ export const simulations = {
   "service simulation": ["--mode", "services"],
   "crowd simulation": ["--crowds"],
   "change simulation": ["--mode", "changes"],
+  "decision simulation": ["--mode", "decisions"],
   "restart simulation": ["--mode", "restart"],
   "API simulation": ["--api"],
   "job simulation": ["--mode", "jobs"],

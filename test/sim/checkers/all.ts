@@ -13,10 +13,14 @@ import { apiTransactions } from "./api/transactions.ts";
 import { apiValues } from "./api/values.ts";
 import { apiWatches } from "./api/watches.ts";
 import { application } from "./log/application.ts";
+import { catchingUp } from "./catching-up.ts";
 import type { CheckerOf } from "./checker.ts";
 import { compaction } from "./compaction.ts";
+import { decisionLists } from "./decision-lists.ts";
+import { decisionWaits } from "./decision-waits.ts";
 import { decisions } from "./decisions.ts";
 import { digests } from "./log/digests.ts";
+import { groups } from "./groups.ts";
 import { holes } from "./log/holes.ts";
 import { identity } from "./log/identity.ts";
 import { leases } from "./leases.ts";
@@ -48,7 +52,11 @@ export const checkers: Readonly<Record<string, CheckerOf>> = {
   digests,
   order,
   outcomes,
+  groups,
   decisions,
+  decisionWaits,
+  decisionLists,
+  catchingUp,
   lockSafety,
   transactions,
   watches,

@@ -56,6 +56,8 @@ export interface Checker {
   moment?(): void;
   /** Called after recovery, when no request is in flight. */
   end?(): void;
+  /** Called after every `end`. It may send further requests, and let time pass. */
+  epilogue?(): Promise<void>;
 }
 
 /** Makes a checker for one run. */

@@ -2,6 +2,7 @@
  * Determines the chosen values by counting the acceptors' durable votes. It never uses the state of a proposer, learner
  * or store. It reports a violation of C2 if two values are chosen for one slot or decision, also by different sets.
  */
+import type { Subject } from "../../../src/paxos/messages.ts";
 import type { AcceptorStepRecord } from "../nodes/acceptor-node.ts";
 import type { World } from "../world.ts";
 import { violated } from "../violated.ts";
@@ -17,6 +18,8 @@ export class ChosenLog {
   readonly #world: World;
   /** Slots of the log that are chosen. */
   slots = 0;
+  /** For each chosen decision, the names of the acceptors that voted under the first ballot that chose it. */
+  readonly deciders = new Map<Subject, ReadonlySet<string>>();
 
   constructor(world: World) {
     this.#world = world;
@@ -63,11 +66,12 @@ export class ChosenLog {
     ballots.set(ballot, known);
     if (known.value !== body.value)
       violated("P4", `${name} under ballot ${ballot} was proposed as ${known.value} and as ${body.value}`);
-    known.voters.add(acceptor.region);
+    known.voters.add(acceptor.name);
     // Computed independently of the code under test. A digest has one part for each member.
     if (2 * known.voters.size <= set.split(".").length) return;
     const chosen = this.#chosen.get(name);
     if (chosen === undefined && body.subject === "log") this.slots += 1;
+    if (chosen === undefined && body.subject !== "log") this.deciders.set(body.subject, known.voters);
     if (chosen === undefined) this.#chosenAt.set(name, this.#world.now);
     if (chosen !== undefined && chosen !== body.value)
       violated("C2", `${name} was chosen as ${chosen} and then as ${body.value}, under ${ballot}`);

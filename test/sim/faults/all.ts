@@ -41,7 +41,10 @@ export const faultNames: readonly string[] = faults.map((fault) => fault.name);
 /** Enables the faults that are active during the whole fault phase. */
 export function enableFaults(cluster: Cluster): void {
   const { acceptorCrash, replicaCrash, badAlarm } = cluster.swarm;
-  for (const node of cluster.acceptors.values()) node.crashChance = acceptorCrash;
+  for (const node of cluster.acceptors.values()) {
+    node.crashChance = acceptorCrash;
+    node.alarm.badChance = badAlarm;
+  }
   for (const node of cluster.replicas.values()) {
     node.crashChance = replicaCrash;
     node.alarm.badChance = badAlarm;
@@ -76,7 +79,7 @@ export function heal(cluster: Cluster): void {
       node.disk.failChance = 0;
       node.wireVersion.next = false;
       node.hang.end();
+      Object.assign(node.alarm, { badChance: 0, lateMs: null, fails: false });
     }
-    Object.assign(cluster.replica(region).alarm, { badChance: 0, lateMs: null, fails: false });
   }
 }

@@ -1,19 +1,24 @@
 /**
  * A simulated acceptor: the production executor and codec on real SQLite. Its writes can fail. It can crash before a
  * commit, or between the commit and the reply. It can be replaced while the old instance (a "zombie") keeps answering.
- * Its rows can be lost or replaced.
+ * Its rows can be lost or replaced. It holds inquiries and works off its backlog as `workers/objects/acceptor.ts` does.
  */
 import type { Ballot } from "../../../src/paxos/ballot.ts";
 import type { AcceptorReply, AcceptorRequest } from "../../../src/paxos/messages.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../src/wire/acceptor-codec.ts";
 import type { AcceptorStorage } from "../../../workers/adapters/acceptor-storage.ts";
 import { AcceptorExecutor } from "../../../workers/objects/acceptor-executor.ts";
+import { HeldInquiries } from "../../../workers/objects/held-inquiries.ts";
 import { Clock } from "../clocks.ts";
 import { Disk } from "../disk.ts";
 import { WireVersion, understood } from "../versions.ts";
 import type { World } from "../world.ts";
+import { heardBy040, saidBy040 } from "./acceptor-040.ts";
+import { AlarmHandler } from "./alarm-handler.ts";
+import type { GatewayNode } from "./gateway-node.ts";
 import { Hang } from "./hang.ts";
 import { OutputGate } from "./output-gate.ts";
+import { SimAlarm } from "./sim-alarm.ts";
 import { SimSql, WriteFailed } from "./sim-sql.ts";
 
 /** One handled request, as the checkers see it. */
@@ -38,6 +43,8 @@ interface Instance {
   readonly sql: SimSql;
   readonly gate: OutputGate;
   readonly executor: AcceptorExecutor;
+  readonly held: HeldInquiries;
+  readonly alarmHandler: AlarmHandler | null;
 }
 
 /** A copy of an acceptor's rows, with its counter at that time. */
@@ -55,6 +62,9 @@ export class AcceptorNode {
   readonly wireVersion: WireVersion;
   readonly disk: Disk;
   readonly hang: Hang;
+  readonly alarm: SimAlarm;
+  /** Makes the calls of the alarm. Null in a simulation without decisions. */
+  readonly #isolate: GatewayNode | null;
   readonly #world: World;
   readonly #watch: (turn: AcceptorStepRecord) => void;
   readonly #confirmMs: number;
@@ -66,6 +76,11 @@ export class AcceptorNode {
   /** The acceptor was restored from a backup and has not retired yet. */
   #unnoticed = false;
   amnesia: Amnesia | null = null;
+  /** The region's acceptors run version 0.4.0. Only the flag of its first object counts. */
+  runs040 = false;
+  /** When this version took over rows that only 0.4.0 had used. */
+  firstUpgradeAt: number | null = null;
+  #hasRunThisVersion = false;
   up = true;
   overloaded = false;
   /** Chance of a crash while handling a message. The run sets it. */
@@ -76,6 +91,7 @@ export class AcceptorNode {
     region: string,
     confirmMs: number,
     watch: (turn: AcceptorStepRecord) => void,
+    isolateWith?: (clock: Clock) => GatewayNode,
     later?: { readonly plan: string; readonly beside: AcceptorNode },
   ) {
     this.#world = world;
@@ -88,6 +104,10 @@ export class AcceptorNode {
     this.wireVersion = later?.beside.wireVersion ?? new WireVersion();
     this.disk = later?.beside.disk ?? new Disk(world);
     this.hang = later?.beside.hang ?? new Hang(world);
+    this.#isolate = isolateWith?.(this.clock) ?? null;
+    this.alarm = new SimAlarm(world, this.clock, (isRetry, succeeded) =>
+      this.hang.run(() => this.#ring(isRetry, succeeded), true),
+    );
     this.#instance = this.#open(new SimSql());
     this.#watch = (turn) => [turn, ...stepsOf(turn)].forEach(watch);
   }
@@ -100,7 +120,42 @@ export class AcceptorNode {
       now: () => this.clock.now(),
       transaction: (work) => sql.transaction(work, this.disk.failsAfter()),
     });
-    return { sql, gate: new OutputGate(this.#world, sql, this.#confirmMs), executor };
+    const gate = new OutputGate(this.#world, sql, this.#confirmMs);
+    const held = new HeldInquiries(executor, (ms, then) => {
+      let isSet = true;
+      this.#world.after(ms, () => this.hang.run(() => (isSet ? then() : undefined), true));
+      return () => void (isSet = false);
+    });
+    this.#isolate?.endIsolate();
+    const alarmHandler = this.#isolate && new AlarmHandler(this.#isolate, this.alarm, gate, executor);
+    return { sql, gate, executor, held, alarmHandler };
+  }
+
+  #ring(isRetry: boolean, succeeded: () => void): void {
+    // Version 0.4.0 has no handler, so the alarm is lost.
+    if (this.#machine.runs040) return succeeded();
+    if (!this.#machine.up) return;
+    this.#world.count("acceptor-alarm", this.name);
+    this.#instance.alarmHandler?.ring(isRetry, succeeded);
+  }
+
+  /** Call this when the region has gone down or come back. */
+  followRegion(): void {
+    this.alarm.setUp(this.#machine.up);
+    if (this.#machine.up) this.restart();
+    else this.#isolate?.endIsolate();
+  }
+
+  /** Call this when the region has got another version. */
+  followDeployment(): void {
+    const { gate, sql } = this.#instance;
+    gate.lose();
+    if (!this.#machine.runs040 && !this.#hasRunThisVersion) {
+      // The executor has created these tables, which version 0.4.0 does not have.
+      for (const table of ["backlogs", "missed_decisions"]) sql.all(`DROP TABLE IF EXISTS ${table}`);
+      this.firstUpgradeAt = this.#world.now;
+    }
+    this.restart();
   }
 
   get storage(): AcceptorStorage {
@@ -133,26 +188,47 @@ export class AcceptorNode {
     this.#zombies = this.#zombies.filter((other) => other !== zombie);
   }
 
-  /** @param answer called if and when the reply is sent. */
-  receive(sent: string, answer: (reply: string) => void): void {
+  /** @param answer called if and when the reply is sent. Null stands for an exception. */
+  receive(sent: string, answer: (reply: string | null) => void): void {
     this.hang.run(() => this.#receive(sent, answer));
   }
 
-  #receive(sent: string, answer: (reply: string) => void): void {
+  #receive(sent: string, answer: (reply: string | null) => void): void {
     if (!this.#machine.up) return;
     if (this.#machine.overloaded && this.#world.chance(0.8)) return this.#world.count("overloaded");
-    const request = understood(decodeAcceptorRequest(this.wireVersion.hear(sent)));
-    if (request === null) return this.#world.count("version-refused");
+    const decoded = understood(decodeAcceptorRequest(this.wireVersion.hear(sent)));
+    if (decoded === null) return this.#world.count("version-refused");
+    const { runs040 } = this.#machine;
+    const request = runs040 ? heardBy040(decoded) : decoded;
+    if (request === null) {
+      this.#world.count("group-after-rollback", this.name);
+      return answer(null);
+    }
     if (this.#keptAway(request)) return;
     const say = (reply: AcceptorReply): void =>
-      answer(this.wireVersion.speak(encodeAcceptorReply(reply, this.clock.now())));
+      answer(this.wireVersion.speak(encodeAcceptorReply(runs040 ? saidBy040(reply) : reply, this.clock.now())));
     if (this.#zombies.length > 0 && this.#world.chance(0.5))
       this.#zombieTurn(this.#world.pick(this.#zombies), request, say);
-    else this.#turn(request, say);
+    else this.#holdOrTurn(request, say);
+  }
+
+  #holdOrTurn(request: AcceptorRequest, say: (reply: AcceptorReply) => void): void {
+    const instance = this.#instance;
+    if (!instance.held.mayHold(request)) return this.#turn(request, say);
+    this.#world.count("inquiry-held", `${this.name} ${request.body.subject}`);
+    instance.held.hold(request.body.subject, request.holdMs, () =>
+      this.#world.after(0, () => {
+        if (!this.#machine.up) return;
+        if (instance === this.#instance) this.#turn(request, say);
+        else if (this.#zombies.includes(instance)) this.#zombieTurn(instance, request, say);
+        else this.#world.count("held-inquiry-lost", this.name);
+      }),
+    );
   }
 
   #turn(request: AcceptorRequest, say: (reply: AcceptorReply) => void): void {
-    const { gate } = this.#instance;
+    const { gate, held, alarmHandler } = this.#instance;
+    const { runs040 } = this.#machine;
     const dies = this.#world.chance(this.#machine.crashChance) ? this.#world.pick(["before", "after"] as const) : null;
     gate.begin();
     const turn = this.#step(this.#instance, request);
@@ -163,9 +239,12 @@ export class AcceptorNode {
     gate.end(() => {
       // The acceptor's retirement is now durable.
       if (turn.reply.type === "not-member") this.#unnoticed = false;
+      if (!runs040 && "counter" in turn.reply) this.#hasRunThisVersion = true;
       this.#watch(turn);
       if (dies === null) say(turn.reply);
     });
+    held.releaseAfter(request);
+    if (!runs040) alarmHandler?.worker.resumeAfter(request);
     if (dies === "after") this.restart();
   }
 
@@ -245,8 +324,8 @@ export class AcceptorNode {
    * runbook forbids that situation. The simulation therefore drops requests until one arrives that reveals the restore.
    */
   #keptAway(request: AcceptorRequest): boolean {
-    if (!this.#unnoticed || !("address" in request)) return false;
-    if (request.address.seen > this.storage.counter) return false;
+    if (!this.#unnoticed || !("address" in request || request.body.type === "list")) return false;
+    if ("address" in request && request.address.seen > this.storage.counter) return false;
     this.#world.count("kept-away");
     return true;
   }

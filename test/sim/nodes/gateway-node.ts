@@ -7,9 +7,8 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import type { EventPosition } from "../../../src/store/engine/history/events.ts";
 import type { KeyRange } from "../../../src/store/shared/transaction.ts";
 import { limits } from "../../../src/support/limits.ts";
-import type { Decided, Proposal } from "../../../src/wire/decision-value.ts";
+import type { Decided } from "../../../src/wire/decision-value.ts";
 import { decisionDeadline, inquire } from "../../../workers/features/decisions/decide.ts";
-import { decide } from "../../../workers/features/decisions/decisions.ts";
 import { Memory } from "../../../workers/replica-client/memory.ts";
 import { Problem } from "../../../workers/http/responses/problems.ts";
 import { mixingLeader } from "../../../workers/replica-client/stages/choose-lane.ts";
@@ -71,6 +70,13 @@ export type ClientResult<T> =
     }
   | null;
 
+/** @throws the error, unless it is a `Problem`. */
+export function problemOf(error: unknown): ClientResult<never> {
+  if (!(error instanceof Problem)) throw error;
+  const { outcome = "not-applied", extra = {} } = error.options;
+  return { type: "problem", code: error.code, outcome, extra };
+}
+
 export class GatewayNode {
   readonly region: string;
   readonly clock: Clock;
@@ -96,6 +102,7 @@ export class GatewayNode {
     regions: readonly string[],
     wires: GatewayWires,
     earlier: readonly (readonly string[])[] = [],
+    clock: Clock = new Clock(world),
   ) {
     this.#world = world;
     this.region = region;
@@ -104,7 +111,7 @@ export class GatewayNode {
     this.#regions = [...regions.filter((own) => own === region), ...regions.filter((other) => other !== region)];
     this.#earlier = earlier;
     this.#wires = wires;
-    this.clock = new Clock(world);
+    this.clock = clock;
   }
 
   /** Increases with every restart. */
@@ -118,9 +125,13 @@ export class GatewayNode {
     this.#memory = memoryIn(this.region, 0);
   }
 
-  /** Ends the isolate. Open requests get no response, and the caches are emptied. */
   restart(): void {
     this.#world.count("gateway-restart", this.region);
+    this.endIsolate();
+  }
+
+  /** Open requests get no response, and the caches are emptied. */
+  endIsolate(): void {
     this.#life += 1;
     const abandoned = [...this.#waiting];
     this.#waiting.clear();
@@ -172,10 +183,6 @@ export class GatewayNode {
     return deadlineIn(this.#context(new Steps(null)), lifeMs);
   }
 
-  propose(id: string, proposal: Proposal, received: (reply: ClientResult<Decided>) => void): void {
-    this.serve(async (context) => decide(context, id, proposal), received);
-  }
-
   inquire(id: string, received: (reply: ClientResult<Decided | null>) => void): void {
     this.serve(async (context) => inquire(context, id, decisionDeadline(context)), received);
   }
@@ -215,11 +222,7 @@ export class GatewayNode {
     work(this.#context(steps, () => this.#world.now >= endsAt))
       .then(
         (answer) => settle({ type: "answer", answer }),
-        (error: unknown) => {
-          if (!(error instanceof Problem)) throw error;
-          const { outcome = "not-applied", extra = {} } = error.options;
-          settle({ type: "problem", code: error.code, outcome, extra });
-        },
+        (error: unknown) => settle(problemOf(error)),
       )
       .catch((error: unknown) => this.#world.fail(error));
   }

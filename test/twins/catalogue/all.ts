@@ -7,6 +7,7 @@ import { clocks } from "./replica/clocks.ts";
 import { compaction } from "./store/compaction.ts";
 import { comparison } from "./replica/comparison.ts";
 import { counters } from "./counters.ts";
+import { decisionGroups } from "./paxos/groups.ts";
 import { decisions } from "./paxos/decisions.ts";
 import { etcdWatch } from "./etcd-watch.ts";
 import { etcdBridge } from "./etcd-bridge.ts";
@@ -97,6 +98,7 @@ export const catalogue: readonly Twin[] = [
   ...gateway,
   ...gatewayDecisions,
   ...decisions,
+  ...decisionGroups,
   ...clocks,
   ...wire,
   ...registry,

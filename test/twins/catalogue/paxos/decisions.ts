@@ -14,7 +14,7 @@ export const decisions: readonly Twin[] = [
     file: rounds,
     find: "const fresh = randomIdentity(this.#context.random);",
     replace: `const fresh = "gateway";`,
-    check: "simulation",
+    check: "decision simulation",
     expected: /\[(P4|C2)\]|P4/,
   },
   {
@@ -25,7 +25,7 @@ export const decisions: readonly Twin[] = [
     file: "src/paxos/decision.ts",
     find: "? { proposer: outcome.state, value: adopted.value }",
     replace: "? { proposer: outcome.state, value: state.own ?? adopted.value }",
-    check: "simulation",
+    check: "decision simulation",
     expected: /\[C[12]\]/,
   },
   {
@@ -36,7 +36,7 @@ export const decisions: readonly Twin[] = [
     file: rounds,
     find: `if (counted.chosen !== null) end(subject, { type: "chosen", ...counted.chosen });`,
     replace: `end(subject, { type: "chosen", value: vote.value, ballot: vote.ballot, acceptors: [acceptor] });`,
-    check: "simulation",
+    check: "decision simulation",
     expected: /\[C1\]/,
   },
   {
@@ -47,7 +47,7 @@ export const decisions: readonly Twin[] = [
     file: rounds,
     find: `if (count.without >= majority) end(subject, { type: "nothing" });`,
     replace: `if (count.without >= 1) end(subject, { type: "nothing" });`,
-    check: "simulation",
+    check: "decision simulation",
     expected: /\[R1\]/,
   },
   {
@@ -58,7 +58,7 @@ export const decisions: readonly Twin[] = [
     file,
     find: "if (value === this.#open.get(subject)?.own) this.#sent.add(subject);",
     replace: "void value;",
-    check: "simulation",
+    check: "decision simulation",
     expected: /\[U1\]/,
   },
   {
@@ -70,7 +70,7 @@ export const decisions: readonly Twin[] = [
     find: "const outcome = receivePromise(state.proposer, state.members, acceptor, reply, null);",
     replace:
       "const outcome = receivePromise(state.proposer, state.members.filter((m) => m.region === acceptor), acceptor, reply, null);",
-    check: "simulation",
+    check: "decision simulation",
     expected: /\[C2\]/,
   },
   {
@@ -105,7 +105,7 @@ export const decisions: readonly Twin[] = [
     file: rounds,
     find: "if (count.without >= majority)",
     replace: "if (count.without >= members.length - majority)",
-    check: "simulation",
+    check: "decision simulation",
     expected: /\[R1\] decisions/,
   },
 ];

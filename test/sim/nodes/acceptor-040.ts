@@ -1,0 +1,18 @@
+/** How an acceptor of version 0.4.0 differs on the wire. Its votes and their storage are those of this version. */
+import type { AcceptorReply, AcceptorRequest } from "../../../src/paxos/messages.ts";
+
+/** Drops `holdMs` and `bounds`. @returns null for a group, which that version cannot decode. */
+export function heardBy040(request: AcceptorRequest): AcceptorRequest | null {
+  if (request.type === "group") return null;
+  if (request.type === "protocol") return { type: "protocol", address: request.address, body: request.body };
+  if (request.type !== "change" || request.body.type !== "list") return request;
+  return { ...request, body: { type: "list", set: request.body.set, after: request.body.after } };
+}
+
+/** Announces no groups, and adds no vote to a refusal. */
+export function saidBy040(reply: AcceptorReply): AcceptorReply {
+  if (reply.type === "identity") return { type: "identity", identity: reply.identity, changes: true };
+  if (reply.type !== "protocol" || reply.body.type !== "outranked") return reply;
+  const { type, promised, floor, highest } = reply.body;
+  return { ...reply, body: { type, promised, floor, highest } };
+}
