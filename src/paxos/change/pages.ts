@@ -91,15 +91,12 @@ export function settledVote(rows: readonly DecisionRow[], majority: number): Vot
   return votes.find((vote) => holders(vote) >= majority) ?? null;
 }
 
-/** P10: the decisions for which another acceptor's page has a higher vote, and where the comparison has ended. */
-export function lackingIn(
-  page: DecisionsPage,
-  others: readonly DecisionsPage[],
-): { readonly subjects: readonly Subject[]; readonly upTo: Subject | null } {
+/** P10: the decisions for which `merged` has a higher vote than the page shows, also beyond the end of the page. */
+export function lackingIn(page: DecisionsPage, merged: DecisionsPage): readonly Subject[] {
   const own = new Map(page.rows.map(({ subject, vote }) => [subject, vote?.ballot]));
-  const { rows, upTo } = mergeDecisions(page.after, [page, ...others]);
-  const lacking = rows.filter(({ subject, vote }) => vote !== null && outranks(vote.ballot, own.get(subject) ?? null));
-  return { subjects: lacking.map(({ subject }) => subject), upTo };
+  return merged.rows
+    .filter(({ subject, vote }) => vote !== null && outranks(vote.ballot, own.get(subject) ?? null))
+    .map(({ subject }) => subject);
 }
 
 /**

@@ -2,7 +2,7 @@
  * Gives a region the decisions that it has missed (SPEC P10). An acceptor's alarm calls this as an ordinary proposer
  * without a value of its own. So catching up needs no further safety rule, and no leader.
  */
-import { lackingIn } from "../../../src/paxos/change/pages.ts";
+import { lackingIn, mergeDecisions } from "../../../src/paxos/change/pages.ts";
 import type { Subject } from "../../../src/paxos/messages.ts";
 import type { RequestContext } from "../../context.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
@@ -45,8 +45,10 @@ export async function comparePage(
   set: KnownSet,
   [region, other]: readonly [string, string],
   after: Subject,
-): Promise<ReturnType<typeof lackingIn> | null> {
+): Promise<{ readonly subjects: readonly Subject[]; readonly upTo: Subject | null } | null> {
   const page = await pageOf(context, set, region, after);
   const otherPage = page === null ? null : await pageOf(context, set, other, after);
-  return page === null || otherPage === null ? null : lackingIn(page, [otherPage]);
+  if (page === null || otherPage === null) return null;
+  const merged = mergeDecisions(after, [page, otherPage]);
+  return { subjects: lackingIn(page, merged), upTo: merged.upTo };
 }

@@ -233,14 +233,16 @@ async function askMember(
   return null;
 }
 
-/** P10: reports the regions that have missed a part of a restore, or whose page lacks a vote of another page. */
+/** P10: reports the regions that have missed a part of a restore, or whose page lacks a vote of the majority. */
 async function reportGaps(context: RequestContext, body: ChangeRequest, answer: MajorityAnswer): Promise<void> {
   const { set, replies } = answer;
   const loaded = body.type === "load" ? body.decisions.map(({ subject }) => subject) : [];
-  const pages = pagesIn([...replies.values()]);
+  // The next page begins where the first majority's pages end, even if a later reply ends sooner.
+  const pages = pagesIn([...replies.values()].slice(0, majorityOf(set.members.length)));
+  const gapsIn = (page: DecisionsPage): readonly Subject[] => lackingIn(page, mergeDecisions(page.after, pages));
   for (const { region } of set.members) {
     const reply = replies.get(region) ?? null;
-    const subjects = reply === null ? loaded : pagesIn([reply]).flatMap((page) => lackingIn(page, pages).subjects);
+    const subjects = reply === null ? loaded : pagesIn([reply]).flatMap(gapsIn);
     await reportMissed(context, set, { region, subjects, wasSilent: reply === null });
   }
 }

@@ -85,6 +85,18 @@ it("[P10] a list finds what no gateway has reported", async () => {
   expect(await votesIn(deployment, "weur")).toEqual(["a"]);
 });
 
+it("[P10] a list finds a gap beyond the end of the slowest region's page", async () => {
+  const { deployment, gateway } = await missing(["z"], "lost");
+  deployment.down.clear();
+  // Only weur gets these promises, and they fill its page.
+  deployment.fate = (call) => (isOfType(call, "prepare") && call.to.region !== "weur" ? "lost" : 0);
+  for (const id of ["a", "b"]) expect((await gateway.send(`PUT /decisions/${id}`, id)).status).toBe(503);
+  deployment.fate = ({ to }) => (to.region === "weur" ? 100 : 0);
+  await gateway.must("GET /decisions?limit=1");
+  await deployment.pass(5_000);
+  expect(await votesIn(deployment, "weur")).toEqual(["z"]);
+});
+
 it("[P10] the first use after an upgrade compares all decisions", async () => {
   const ids = idsOf(600);
   const { deployment, gateway } = await missing(ids, "lost");
