@@ -2,10 +2,7 @@
 import { MiB } from "./sizes.ts";
 
 export const decisionLimits = {
-  /**
-   * The decisions in one group, and the proposals in one request. Their audit lines fit a request's log. With acceptors
-   * that know no groups they take 768 calls, and the free plan allows a request 1,000.
-   */
+  /** The decisions in one group, and the proposals in one request. Their audit lines fit a request's log. */
   groupDecisions: 128,
   /** An acceptor leaves the rest of a group unanswered once its reply has this many bytes of values. */
   groupReplyBytes: 1 * MiB,

@@ -16,6 +16,7 @@ import { outcomeOf } from "../../http/responses/outcome.ts";
 import { Problem, withOutcome, withRecovery } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { doubtSet, followSet } from "./acceptors.ts";
+import { affordableDecisions, affordableHandovers } from "./call-budget.ts";
 import { drive, placeOf } from "./driving.ts";
 import { reportMissed } from "./missed.ts";
 import { openSet } from "./restoring.ts";
@@ -125,10 +126,19 @@ class Agenda {
     this.#open.delete(subject);
   }
 
-  end(failure: Error | null): void {
-    for (const [subject, question] of this.#open)
+  /** Ends the proposals after the first `most` with `overloaded`. Their own requests may have calls left for them. */
+  limitProposals(most: number): void {
+    if (this.size <= most) return;
+    const rest = [...this.#open.values()].filter(({ own }) => own !== null).slice(most);
+    this.end(new Problem("overloaded", "the request has too few calls left for this proposal: send it again"), rest);
+  }
+
+  end(failure: Error | null, questions: Iterable<Question> = this.#open.values()): void {
+    for (const question of questions) {
+      const { subject } = question;
       question.answer(failure instanceof Problem ? withOutcome(failure, outcomeOf(this.#sent.has(subject))) : failure);
-    this.#open.clear();
+      this.#open.delete(subject);
+    }
   }
 }
 
@@ -154,10 +164,11 @@ async function askSet(
   try {
     for (let failures = 0; agenda.size > 0 && context.now() < until;) {
       if ((await openSet(context, mode, until)) !== set) return;
+      agenda.limitProposals(affordableDecisions(context, set, 2));
       const [{ inheriting }, { size }] = [set, agenda];
       const hasRival = await rounds.ballot(agenda.motions, "learn", listener);
       if (agenda.size === 0 || set.sealed) return;
-      if (set.inheriting > inheriting && (await handOver(context, set, agenda.subjects, until))) continue;
+      if (set.inheriting > inheriting && (await handOver(context, set, agenda, until))) continue;
       if (hasRival) await yieldToRivals(context, rounds, agenda, listener, until);
       // A ballot that has answered some questions is no failure: large values need several replies.
       else if (agenda.size === size) await backOff(context, failures++, limits.log.backOffMaxMs, until);
@@ -167,6 +178,9 @@ async function askSet(
     context.afterwards(rounds.ended().then(async () => reportLacking(context, rounds, chosen)));
   }
 }
+
+/** About how often a proposer reads the votes before a rival seems dead. */
+const readsWhileYielding = 6;
 
 /** P8: reads the votes, which unlike a new ballot interrupts nobody, until the rivals have finished or seem dead. */
 async function yieldToRivals(
@@ -181,6 +195,8 @@ async function yieldToRivals(
   for (let reads = 0; agenda.size > 0 && !rounds.set.sealed && context.now() < Math.min(endsAt, until); reads += 1) {
     const before = rounds.promised;
     await backOff(context, reads, limits.log.openSlotWaitMs, until);
+    // A large group at acceptors that know no groups saves its calls for the next ballot.
+    if (agenda.size > affordableDecisions(context, rounds.set, readsWhileYielding)) continue;
     await rounds.read(agenda.subjects, listener);
     if (before !== null && !sameBallot(before, rounds.promised)) endsAt = context.now() + quietMs;
   }
@@ -207,10 +223,11 @@ async function reportLacking(
 async function handOver(
   context: RequestContext,
   set: KnownSet,
-  subjects: readonly Subject[],
+  agenda: Agenda,
   until: number,
 ): Promise<boolean> {
-  const handovers = subjects.map(async (subject) => {
+  agenda.limitProposals(affordableHandovers(context, set));
+  const handovers = agenda.subjects.map(async (subject) => {
     const result = await drive(context, startDecisionHandover(placeOf(context), set.current, subject), until);
     if (result.type === "superseded") followSet(context, result.set);
     return result.type !== "stalled";

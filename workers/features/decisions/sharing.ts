@@ -103,10 +103,12 @@ export async function propose(
   offers: readonly Offer[],
   until: number,
 ): Promise<readonly (Learned | Error)[]> {
-  const lane = context.coalesces ? laneOf(set) : new ProposalLane();
+  const firstLane = context.coalesces ? laneOf(set) : new ProposalLane();
+  let ownLane: ProposalLane | undefined;
   const results = new Map<Offer, Learned | Error>();
   const inDoubt = new Set<Offer>();
   for (let open = offers; open.length > 0 && context.now() < until; open = open.filter((one) => !results.has(one))) {
+    const lane = ownLane ?? firstLane;
     const entries = open.map((offer) => lane.join(context, offer, until));
     const work = resultsOf(context, lane, entries, until);
     // The runtime logs a warning if another request resolves a promise of a request that has ended.
@@ -117,8 +119,10 @@ export async function propose(
       const result = entry?.result ?? noMajority(true);
       if (!(result instanceof Problem)) return void results.set(offer, result);
       if (entry?.own === offer.own && result.options.outcome === "unknown") inDoubt.add(offer);
+      // The group's sender had too few calls for this offer. So this request sends it once more, with its own calls.
+      if (result.code === "overloaded" && lane === firstLane) ownLane ??= new ProposalLane();
       // An offer that has only waited for an earlier request gets its own turn in the time that it has left.
-      if (entry?.until === until) results.set(offer, result);
+      else if (entry?.until === until) results.set(offer, result);
     });
   }
   return offers.map((offer) => {

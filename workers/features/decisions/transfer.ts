@@ -12,6 +12,7 @@ import { pause, type RequestContext } from "../../context.ts";
 import { Problem, withRecovery } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
 import { doubtSet, knownSet, noteRefusal, requireUnused, setKnownIn, silentAcceptor } from "./acceptors.ts";
+import { affordableDecisions } from "./call-budget.ts";
 import { decidedBy, decisionDeadline, inquireAll } from "./decide.ts";
 import { callAcceptor } from "./driving.ts";
 import { reportMissed } from "./missed.ts";
@@ -68,8 +69,9 @@ export async function chosenPage(
   const voted = merged.rows.flatMap(({ subject, vote }) =>
     vote !== null && subject.startsWith(bounds.prefix) ? [subject] : [],
   );
-  // The page ends before the first unsettled decision that does not fit into one group.
-  const beyond = voted.filter((subject) => !settled.has(subject))[limits.decisions.groupDecisions];
+  // The page ends before the first unsettled decision that does not fit into one group: a read and two phases.
+  const mostOpen = Math.min(limits.decisions.groupDecisions, affordableDecisions(context, answer.set, 3));
+  const beyond = voted.filter((subject) => !settled.has(subject))[mostOpen];
   const taken = voted.slice(0, Math.min(mostRows, beyond === undefined ? Infinity : voted.indexOf(beyond)));
   const open = taken.filter((subject) => !settled.has(subject)).map(idOf);
   const completed = await inquireAll(context, open, decisionDeadline(context));

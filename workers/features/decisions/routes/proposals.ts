@@ -77,6 +77,8 @@ function orProblem<Result>(work: () => Result): Result | Problem {
 
 function proposedIn(context: RequestContext, json: v.InferOutput<typeof proposalSchema>, at: string): Proposed {
   const id = decisionIdOf(bytesFrom(json.id, undefined, `${at}.id`));
+  if (id === "." || id === "..")
+    throw new Problem("invalid-name", `${at}.id: no URL can name the decision "${id}", so nobody could read it`);
   const value = bytesFrom(json.value, json.encoding, `${at}.value`);
   if (value.length > decisionValueBytes)
     throw new Problem("body-too-large", `${at}.value: a value may have at most ${decisionValueBytes} bytes`);

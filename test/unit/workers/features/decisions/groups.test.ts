@@ -30,6 +30,7 @@ describe("[P6] a group", () => {
       { id: "old", value: "first", idempotencyKey: "k" },
       { id: "old", value: "other", idempotencyKey: "k" },
       { id: "", value: "v" },
+      { id: "..", value: "v" },
       { id: "large", value: "x".repeat(limits.requests.decisionValueBytes + 1) },
     ]);
     expect(results).toMatchObject([
@@ -38,6 +39,7 @@ describe("[P6] a group", () => {
       { status: 200, yours: false, value: "first" },
       { status: 201, yours: true },
       { problem: { code: "idempotency-key-reused" } },
+      { problem: { code: "invalid-name" } },
       { problem: { code: "invalid-name" } },
       { problem: { code: "body-too-large" } },
     ]);

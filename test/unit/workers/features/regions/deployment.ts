@@ -5,6 +5,7 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { expect } from "vitest";
 import type { RegionChangeJson } from "../../../../../src/client/json-types.ts";
+import type { AcceptorRequest } from "../../../../../src/paxos/messages.ts";
 import type { Trimming } from "../../../../../src/replica/start.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { decodeAcceptorRequest, encodeAcceptorReply } from "../../../../../src/wire/acceptor-codec.ts";
@@ -64,6 +65,25 @@ interface AcceptorParts {
   readonly backlog: BacklogWorker;
 }
 
+function outdatedReply(executor: AcceptorExecutor, request: AcceptorRequest, now: number): string | null {
+  if (request.type === "group") return null;
+  const reply = executor.receive(
+    request.type === "change" && request.body.type === "list"
+      ? { ...request, body: { type: "list", set: request.body.set, after: request.body.after } }
+      : request,
+  );
+  if (reply.type !== "identity") return encodeAcceptorReply(reply, now);
+  return encodeAcceptorReply({ type: "identity", identity: reply.identity, changes: true }, now);
+}
+
+/** The context of one invocation on the free plan, whose calls fail after the first 1,000. */
+export function onFreePlan(context: RequestContext): RequestContext {
+  let left = 1_000;
+  const call: RequestContext["transport"]["call"] = async (...sent) =>
+    (left -= 1) < 0 ? null : context.transport.call(...sent);
+  return { ...context, transport: { call }, callsLeft: () => left };
+}
+
 /** One object. Its `instance` ends with a restart, and with it all its timers and calls. */
 interface Held {
   readonly region: string;
@@ -78,6 +98,8 @@ export class Deployment {
   /** The regions whose Checkers have run a check, in order. */
   readonly checksRun: string[] = [];
   readonly down = new Set<string>();
+  /** The regions whose acceptors answer as in 0.4.0: without groups, held inquiries or bounds of a page. */
+  readonly outdated = new Set<string>();
   /** `SYNOD_REGIONS` of the objects that start from now on, and by region if it differs. */
   regions: string;
   readonly regionsAt = new Map<string, string>();
@@ -215,6 +237,7 @@ export class Deployment {
         const decoded = decodeAcceptorRequest(message);
         if (!decoded.ok) throw new Error(JSON.stringify(decoded.why));
         const [{ executor, inquiries, backlog }, request] = [this.#acceptor(to), decoded.body];
+        if (this.outdated.has(to.region)) return reply(outdatedReply(executor, request, this.now));
         const handle = (): void => {
           reply(encodeAcceptorReply(executor.receive(request), this.now));
           inquiries.releaseAfter(request);
@@ -271,12 +294,18 @@ export class Deployment {
     const platform = this.#platform(
       held,
       () => held.instance === parts,
-      () => void this.#acceptor(address).backlog.alarm(),
+      () => {
+        invocation = undefined;
+        void this.#acceptor(address).backlog.alarm();
+      },
     );
     const executor = new AcceptorExecutor({ ...platform, random: this.#random, object: objectName(address) });
     let context: RequestContext | undefined;
-    const contextOf = (): RequestContext =>
-      (context ??= inNamespace(this.#context("acceptor", address.region, platform.after), address.namespace));
+    let invocation: RequestContext | undefined;
+    const contextOf = (): RequestContext => {
+      context ??= inNamespace(this.#context("acceptor", address.region, platform.after), address.namespace);
+      return (invocation ??= onFreePlan(context));
+    };
     const parts: AcceptorParts = {
       executor,
       inquiries: new HeldInquiries(executor, platform.after),

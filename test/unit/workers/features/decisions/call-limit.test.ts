@@ -1,0 +1,88 @@
+/** Groups whose decisions need calls of their own, within the free plan's 1,000 calls for each request. */
+import { describe, expect, it } from "vitest";
+import { elsewhere, first, five, Gateway, initialized, isOfType, onFreePlan } from "../regions/deployment.ts";
+import type { Deployment } from "../regions/deployment.ts";
+import { decideEach, idsOf, post, votesIn, warmed, warmGateway, type Item } from "./observing.ts";
+
+interface Setting {
+  readonly deployment: Deployment;
+  readonly gateway: Gateway;
+}
+
+const ids = idsOf(128);
+const request = ({ deployment, gateway }: Setting): Gateway => new Gateway(deployment, onFreePlan(gateway.context));
+
+async function outdated(regions: readonly string[]): Promise<Setting> {
+  const { deployment } = await initialized({ regions: regions.join() });
+  for (const region of regions) deployment.outdated.add(region);
+  return { deployment, gateway: await warmGateway(deployment, "wnam") };
+}
+
+/** Another gateway has left promises for all ids, and votes in wnam. Then all acceptors were rolled back. */
+async function unfinished(): Promise<Setting> {
+  const { deployment, gateway } = await warmed();
+  deployment.fate = (call) => (isOfType(call, "accept") && call.to.region !== "wnam" ? "lost" : 0);
+  await decideEach(deployment.gateway("wnam"), ids);
+  deployment.fate = () => 0;
+  for (const region of first) deployment.outdated.add(region);
+  return { deployment, gateway };
+}
+
+/** The new acceptors have the log, but the copying of the decisions has not reached the ids. */
+async function inheriting(): Promise<Setting> {
+  const { deployment, gateway } = await warmed();
+  await decideEach(gateway, ["a"]);
+  deployment.fate = ({ message }) => (message.includes('"kind":"decisions"') ? "lost" : 0);
+  await gateway.send("POST /regions", { regions: elsewhere, epoch: 0, id: "operator" });
+  return { deployment, gateway };
+}
+
+describe.each([
+  { name: "five acceptors that know no groups", prepare: async () => outdated(five) },
+  { name: "a second ballot after a rollback", prepare: unfinished },
+  { name: "an unfinished change of regions", prepare: inheriting },
+])("[P6] with $name", ({ prepare }) => {
+  it("concurrent requests all succeed, as they would alone", async () => {
+    const setting = await prepare();
+    const sent = ids.map(async (id) => request(setting).start(`PUT /decisions/${id}`, id));
+    const results = await setting.deployment.until(Promise.all(sent));
+    expect(results.map(({ json }) => json["value"] ?? json["code"])).toEqual(ids);
+  });
+
+  it("each repetition of a full request decides a part of it", async () => {
+    const setting = await prepare();
+    for (let open = ids; open.length > 0;) {
+      const proposals = open.map((id) => ({ id, value: id }));
+      const results = await post(request(setting), proposals);
+      const codes = results.flatMap(({ problem }) => problem?.code ?? []);
+      expect(codes.filter((code) => code !== "overloaded")).toEqual([]);
+      expect(open.length - codes.length).toBeGreaterThanOrEqual(Math.min(open.length, 16));
+      open = open.filter((id, at) => results[at]?.value !== id);
+    }
+  });
+});
+
+it("[P12] a list completes unfinished proposals at acceptors that know no groups", async () => {
+  const setting = await unfinished();
+  const gateway = setting.deployment.gateway("wnam");
+  setting.deployment.fate = ({ to }) => (to.region === "weur" ? 500 : 0);
+  const listed: unknown[] = [];
+  for (let query: string | null = ""; query !== null;) {
+    const { json } = await request({ ...setting, gateway }).must(`GET /decisions?limit=1000${query}`);
+    const { decisions, cursor } = json as { decisions: Item[]; cursor: string | null };
+    listed.push(...decisions.map(({ id }) => id));
+    query = cursor && `&cursor=${cursor}`;
+  }
+  expect(listed).toEqual(ids);
+});
+
+it("[P10] two regions catch up although only one acceptor knows groups", async () => {
+  const { deployment, gateway } = await initialized({ regions: five.join() });
+  deployment.down.add("weur").add("apac");
+  await decideEach(gateway, ids);
+  await deployment.pass(500);
+  for (const region of five.slice(1)) deployment.outdated.add(region);
+  deployment.down.clear();
+  await deployment.pass(60_000);
+  expect([await votesIn(deployment, "weur"), await votesIn(deployment, "apac")]).toEqual([ids, ids]);
+});
