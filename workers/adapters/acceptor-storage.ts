@@ -93,8 +93,8 @@ export class AcceptorStorage implements ChangeView {
     this.#sql = sql;
     this.#longVotes = new LongTexts(sql, "vote_pieces");
     this.#decisionSize = new DecisionSize(sql, null);
-    this.#state = this.#load();
     this.backlog = new BacklogStorage(sql);
+    this.#state = this.#load();
   }
 
   #load(): StoredState | null {
@@ -103,7 +103,12 @@ export class AcceptorStorage implements ChangeView {
     if (row === undefined) return null;
     migrate(this.#sql, acceptorKind);
     if (row["decision_size"] === undefined) this.#sql.all("ALTER TABLE acceptor ADD COLUMN decision_size TEXT");
-    else this.#decisionSize = new DecisionSize(this.#sql, row["decision_size"]);
+    this.#decisionSize = new DecisionSize(this.#sql, row["decision_size"] ?? null);
+    if (typeof row["decision_size"] !== "string") {
+      // P10: a version before 0.5.0 wrote this row last. It has not recorded which decisions other regions missed.
+      this.backlog.drop();
+      this.#sql.all("UPDATE acceptor SET decision_size = ?", this.#decisionSize.packed);
+    }
     const [votes] = this.#sql.all(
       "SELECT coalesce(max(counter), 0) AS counter, coalesce(max(slot), 0) AS slot FROM votes",
     );

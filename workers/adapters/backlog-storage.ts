@@ -34,7 +34,7 @@ export class BacklogStorage {
     this.#hasTables = sql.all("SELECT 1 FROM sqlite_master WHERE name = 'backlogs'").length > 0;
   }
 
-  /** False if only versions before 0.5.0 have used this acceptor. Their gateways did not report missed decisions. */
+  /** False if a version before 0.5.0 has used this acceptor last. Its gateways did not report missed decisions. */
   get hasTables(): boolean {
     return this.#hasTables;
   }
@@ -44,6 +44,12 @@ export class BacklogStorage {
     for (const statement of schema) this.#change(statement);
     for (const region of toCompare) this.#change("INSERT INTO backlogs VALUES (?, 0, 0, ?)", region, BEFORE_DECISIONS);
     this.#hasTables = true;
+  }
+
+  /** Deletes an incomplete record. The acceptor's next use then compares all decisions. */
+  drop(): void {
+    if (this.#hasTables) for (const table of ["backlogs", "missed_decisions"]) this.#change(`DROP TABLE ${table}`);
+    this.#hasTables = false;
   }
 
   all(): readonly Backlog[] {

@@ -220,12 +220,7 @@ async function reportLacking(
 }
 
 /** M15: has new acceptors copy these decisions' votes from the old ones now. @returns whether to retry at once. */
-async function handOver(
-  context: RequestContext,
-  set: KnownSet,
-  agenda: Agenda,
-  until: number,
-): Promise<boolean> {
+async function handOver(context: RequestContext, set: KnownSet, agenda: Agenda, until: number): Promise<boolean> {
   agenda.limitProposals(affordableHandovers(context, set));
   const handovers = agenda.subjects.map(async (subject) => {
     const result = await drive(context, startDecisionHandover(placeOf(context), set.current, subject), until);

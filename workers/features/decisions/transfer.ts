@@ -241,7 +241,10 @@ async function reportGaps(context: RequestContext, body: ChangeRequest, answer: 
   const loaded = body.type === "load" ? body.decisions.map(({ subject }) => subject) : [];
   // The next page begins where the first majority's pages end, even if a later reply ends sooner.
   const pages = pagesIn([...replies.values()].slice(0, majorityOf(set.members.length)));
-  const gapsIn = (page: DecisionsPage): readonly Subject[] => lackingIn(page, mergeDecisions(page.after, pages));
+  // An acceptor before 0.5.0 lists decisions beyond the prefix, where the pages of the others have ended.
+  const prefix = body.type === "list" ? (body.bounds?.prefix ?? "") : "";
+  const gapsIn = (page: DecisionsPage): readonly Subject[] =>
+    lackingIn(page, mergeDecisions(page.after, pages)).filter((subject) => subject.startsWith(prefix));
   for (const { region } of set.members) {
     const reply = replies.get(region) ?? null;
     const subjects = reply === null ? loaded : pagesIn([reply]).flatMap(gapsIn);

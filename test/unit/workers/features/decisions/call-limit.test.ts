@@ -68,7 +68,10 @@ it("[P12] a list completes unfinished proposals at acceptors that know no groups
   setting.deployment.fate = ({ to }) => (to.region === "weur" ? 500 : 0);
   const listed: unknown[] = [];
   for (let query: string | null = ""; query !== null;) {
-    const { json } = await request({ ...setting, gateway }).must(`GET /decisions?limit=1000${query}`);
+    const page = request({ ...setting, gateway });
+    const { json } = await page.must(`GET /decisions?limit=1000${query}`);
+    await setting.deployment.pass(5_000);
+    expect(page.context.callsLeft()).toBeGreaterThan(0);
     const { decisions, cursor } = json as { decisions: Item[]; cursor: string | null };
     listed.push(...decisions.map(({ id }) => id));
     query = cursor && `&cursor=${cursor}`;

@@ -1,5 +1,9 @@
 /** A region gets the decisions that it has missed (SPEC P10). Times are virtual. */
 import { expect, it } from "vitest";
+import { decisionSubject } from "../../../../../src/paxos/messages.ts";
+import { BacklogStorage } from "../../../../../workers/adapters/backlog-storage.ts";
+import { decisionPage, loadDecisions } from "../../../../../workers/features/decisions/transfer.ts";
+import { NodeSql } from "../../../../support/node-sql.ts";
 import { first, five, initialized, isOfType, type Deployment, type Gateway } from "../regions/deployment.ts";
 import { decideEach, idsOf, votesIn, warmed } from "./observing.ts";
 
@@ -119,4 +123,49 @@ it("[P10] the report on a region that has lost its storage is dropped, and its r
   expect(await isWarnedOf(gateway, "weur")).toBe(false);
   await gateway.change(first);
   expect(await votesIn(deployment, "weur")).toEqual(["a"]);
+});
+
+it("[P10] an upgrade after a rollback compares all decisions again, but only once", async () => {
+  const { deployment, gateway } = await missing(["a"], "lost");
+  const restartAndUse = async (): Promise<void> => {
+    for (const region of first) deployment.restart(region);
+    await gateway.must("PUT /kv/a", "2");
+    await deployment.pass(60_000);
+  };
+  deployment.down.clear();
+  for (const region of first) deployment.acceptorSql(region).all("UPDATE acceptor SET decision_size = NULL");
+  await restartAndUse();
+  expect(await votesIn(deployment, "weur")).toEqual(["a"]);
+  expect((await deployment.callsOf(restartAndUse)).filter(({ by }) => by === "acceptor")).toEqual([]);
+});
+
+it("[P10] a list reports no gap where only an older acceptor has listed beyond the prefix", async () => {
+  const { deployment, gateway } = await warmed();
+  await decideEach(gateway, ["a", "b"]);
+  deployment.outdated.add("wnam");
+  await gateway.must("GET /decisions?prefix=a");
+  await expectSilence(deployment);
+});
+
+it("[P10] a region gets the decisions of a restore that it has missed", async () => {
+  const source = await warmed();
+  await decideEach(source.gateway, ["a"]);
+  const { decisions } = await source.deployment.until(decisionPage(source.gateway.context, null));
+  const { deployment, gateway } = await warmed();
+  deployment.down.add("weur");
+  await deployment.until(loadDecisions(gateway.context, decisions));
+  await deployment.pass(500);
+  deployment.down.clear();
+  await deployment.pass(5_000);
+  expect(await votesIn(deployment, "weur")).toEqual(["a"]);
+});
+
+it("[P10] a try does not delete a report that was repeated after the try began", () => {
+  const backlog = new BacklogStorage(new NodeSql());
+  const [a, b] = [decisionSubject("a"), decisionSubject("b")];
+  backlog.create([]);
+  backlog.add({ region: "weur", subjects: [a, b], wasSilent: true }, 1);
+  backlog.add({ region: "weur", subjects: [b], wasSilent: true }, 2);
+  backlog.remove("weur", [a, b], 1);
+  expect(backlog.missedBy("weur")).toEqual([b]);
 });

@@ -1,8 +1,9 @@
 /** Lists of decisions, waiting reads, and the gateways' caches. Times are virtual. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { lookUp } from "../../../../../workers/features/decisions/decisions.ts";
+import { lower } from "../../../../support/lower-limits.ts";
 import { Deployment, first, isOfType, tripMs, type Gateway } from "../regions/deployment.ts";
 import { decideEach, hanging, idsOf, warmed, warmGateway, type Item } from "./observing.ts";
 
@@ -50,6 +51,13 @@ describe("[P12] a list", () => {
     expect((await pagesOf(gateway, "", 1000)).flat()).toEqual(idsOf(200));
   });
 
+  it("[Y1] is refused by a gateway that learns of a restart only from the acceptors' replies", async () => {
+    const { deployment, gateway } = await warmed();
+    for (const region of ["wnam", "enam"]) deployment.wipe(region);
+    await deployment.gateway("weur").must("POST /restore/acceptors");
+    expect((await gateway.send("GET /decisions")).json["code"]).toBe("awaits-restore");
+  });
+
   it("of an unused namespace is empty, and refuses the cursor of another list", async () => {
     const gateway = new Deployment().gateway("wnam");
     expect(await pagesOf(gateway, "", 1)).toEqual([[]]);
@@ -89,6 +97,13 @@ describe("[P9] waiting reads", () => {
     ]);
   });
 
+  it("free their place at the acceptors when they end", async () => {
+    onTestFinished(lower({ heldInquiries: 1 }));
+    const { deployment, gateway } = await warmed();
+    const wait = async () => deployment.callsOf(async () => gateway.send("GET /decisions/d?wait=10"));
+    expect([(await wait()).length, (await wait()).length]).toEqual([6, 6]);
+  });
+
   it("do not report 404 without a majority", async () => {
     const { deployment, gateway } = await warmed();
     deployment.down.add("enam").add("weur");
@@ -120,6 +135,14 @@ describe("[P11] a cached decision", () => {
     await deployment.pass(limits.decisions.confirmedMs);
     expect((await again()).map((call) => isOfType(call, "identify"))).toEqual([true, true, true]);
     expect(await again()).toEqual([]);
+  });
+
+  it("counts as confirmed from the sending of a call, and not from its late reply", async () => {
+    const { deployment, gateway } = await warmed();
+    deployment.fate = () => 1_000;
+    await gateway.must("PUT /decisions/d", "v");
+    await deployment.pass(limits.decisions.confirmedMs - 500);
+    expect(await deployment.callsOf(async () => gateway.must("PUT /decisions/d", "v"))).toHaveLength(3);
   });
 
   it("is returned by a gateway that is cut off", async () => {

@@ -21,6 +21,7 @@ import { ReplicaExecutor } from "../../../../../workers/objects/replica-executor
 import { Memory } from "../../../../../workers/replica-client/memory.ts";
 import { nearestFirst } from "../../../../../workers/replica-client/regions.ts";
 import { inNamespace } from "../../../../../workers/replica-client/system.ts";
+import { heardBy040, saidBy040 } from "../../../../sim/nodes/acceptor-040.ts";
 import { NodeSql } from "../../../../support/node-sql.ts";
 import { contextWith } from "../../../../support/gateway/context.ts";
 
@@ -66,14 +67,8 @@ interface AcceptorParts {
 }
 
 function outdatedReply(executor: AcceptorExecutor, request: AcceptorRequest, now: number): string | null {
-  if (request.type === "group") return null;
-  const reply = executor.receive(
-    request.type === "change" && request.body.type === "list"
-      ? { ...request, body: { type: "list", set: request.body.set, after: request.body.after } }
-      : request,
-  );
-  if (reply.type !== "identity") return encodeAcceptorReply(reply, now);
-  return encodeAcceptorReply({ type: "identity", identity: reply.identity, changes: true }, now);
+  const heard = heardBy040(request);
+  return heard && encodeAcceptorReply(saidBy040(executor.receive(heard)), now);
 }
 
 /** The context of one invocation on the free plan, whose calls fail after the first 1,000. */
@@ -261,6 +256,8 @@ export class Deployment {
           .then((status) => reply(JSON.stringify(status)));
       case "replica-place":
         return reply(JSON.stringify({ dataCentre }));
+      case "replica-plans":
+        return expect.fail("this deployment declares no workflows or schedules");
       case "clock":
         return reply(JSON.stringify({ region: to.region, dataCentre, t2: this.now, t3: this.now }));
     }
