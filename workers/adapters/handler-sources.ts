@@ -15,19 +15,22 @@ export function handlerSourcesIn(env: Bindings): readonly HandlerSource[] {
   return named.flatMap(([name, entrypoint]) => (typeof entrypoint?.fetch === "function" ? [{ name, entrypoint }] : []));
 }
 
-let hasHandlers = false;
+let callsOfJobs = 0;
+
+/** Changes when the Worker's own handlers are replaced without a restart of its objects, as by Vite's hot updates. */
+export const codeVersion = (): number => callsOfJobs;
 
 /** Called by `jobs()`. Without it, an export named `Jobs` is the user's own class, which Synod must not call. */
 export function noteHandlers(): void {
-  hasHandlers = true;
+  callsOfJobs += 1;
 }
 
 /** @param exports `ctx.exports`. @returns the value of the binding `SYNOD_OWN_JOBS`. */
 export const ownJobsIn = (exports: unknown): JobsEntrypoint | undefined =>
-  hasHandlers ? (Object(exports) as Readonly<Record<string, JobsEntrypoint | undefined>>)[ownJobs] : undefined;
+  callsOfJobs > 0 ? (Object(exports) as Readonly<Record<string, JobsEntrypoint | undefined>>)[ownJobs] : undefined;
 
 /** @returns the line to add if the Worker has called `jobs()`, but does not export the result under its name. */
 export const ownJobsAdvice = (exports: unknown): string | undefined =>
-  hasHandlers && ownJobsIn(exports) === undefined
+  callsOfJobs > 0 && ownJobsIn(exports) === undefined
     ? `No job will reach its handler. Add to the main module: export const ${ownJobs} = jobs(...)`
     : undefined;

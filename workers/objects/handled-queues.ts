@@ -20,6 +20,8 @@ export interface HandlersPlatform {
   readonly store: Pick<Store, "get" | "list" | "claimable" | "takeChangedQueues" | "provenSemantics">;
   /** How long declarations stay valid. Infinity for the replica's own Worker, because a deployment restarts the replica. */
   readonly validMs: number;
+  /** A change of this number ends their validity at once. */
+  readonly codeVersion: () => number;
   declarations(): Promise<Declarations>;
   /** This replica's own clock, in ms. */
   now(): number;
@@ -48,6 +50,7 @@ export class HandledQueues {
   #declared = new Map<string, Declaration>();
   /** When the declarations must be read again, by the replica's own clock. */
   #validUntil = -Infinity;
+  #readVersion = 0;
   /** The pause after the last reading, if a Worker did not answer it. Otherwise 0. */
   #silentMs = 0;
   /** The pause after the last refusal of a job. 0 once a handler has run. */
@@ -75,7 +78,7 @@ export class HandledQueues {
     const isChanged = this.#follow();
     if (this.#waiting.size === 0) return [];
     const validMs = this.#validUntil - platform.now();
-    if (validMs <= 0) {
+    if (validMs <= 0 || this.#readVersion !== platform.codeVersion()) {
       // The alarm covers a restart during the reading.
       if (isChanged) platform.alarmIn(limits.jobs.jobTimerPauseMs);
       if (this.#reading === null) platform.afterwards((this.#reading = this.#read()));
@@ -127,7 +130,9 @@ export class HandledQueues {
 
   async #read(): Promise<void> {
     const platform = this.#platform;
+    const version = platform.codeVersion();
     const { byQueue, isComplete } = await platform.declarations();
+    this.#readVersion = version;
     this.#declared = new Map(byQueue);
     this.#isIncomplete = !isComplete;
     this.#silentMs = isComplete ? 0 : longer(this.#silentMs);

@@ -13,8 +13,9 @@ import type { PushPlatform } from "./pusher.ts";
 
 export interface KeeperPlatform extends Pick<PushPlatform, "namespace" | "random" | "now" | "ask" | "afterwards"> {
   readonly store: Pick<Store, "get" | "list" | "firstTimer" | "revision">;
-  /** True if the plans come only from the replica's own Worker, so that they cannot change without a restart. */
+  /** True if the plans come only from the replica's own Worker, so that they change only with `codeVersion`. */
   readonly isOwnCode: boolean;
+  readonly codeVersion: () => number;
   /** True while this replica is the one that stores the plans. */
   isKeeper(): boolean;
   plans(): Promise<Plans>;
@@ -25,6 +26,7 @@ export interface KeeperPlatform extends Pick<PushPlatform, "namespace" | "random
 export class PlanKeeper {
   readonly #platform: KeeperPlatform;
   #plans: Plans | null = null;
+  #readVersion = 0;
   #checking: Promise<void> | null = null;
   #checkedAt = -Infinity;
   /** Whether a schedule is declared, or was when this object started. */
@@ -81,8 +83,9 @@ export class PlanKeeper {
   }
 
   async #readPlans(): Promise<Plans> {
-    const known = this.#plans;
-    if (known?.isComplete === true && this.#platform.isOwnCode) return known;
+    const [known, version] = [this.#plans, this.#platform.codeVersion()];
+    if (known?.isComplete === true && this.#platform.isOwnCode && version === this.#readVersion) return known;
+    this.#readVersion = version;
     const logged = known === null ? [] : faultsOf(known);
     this.#plans = await this.#platform.plans();
     for (const fault of faultsOf(this.#plans)) if (!logged.includes(fault)) this.#log(fault);

@@ -22,7 +22,7 @@ import { mostAttempts } from "../../src/store/jobs/queues/attempts.ts";
 import { pauseAfter } from "../../src/support/back-off.ts";
 import { logSemantics } from "../../src/store/shared/semantics.ts";
 
-export interface Handlers extends Pick<HandlersPlatform, "store" | "validMs" | "declarations"> {
+export interface Handlers extends Pick<HandlersPlatform, "store" | "validMs" | "codeVersion" | "declarations"> {
   readonly orRestart: NotePlatform["orRestart"];
   /** Like `PushPlatform.deliver`. */
   deliver(source: HandlerSource, job: PushedJob, stop: AbortSignal): Promise<AttemptUpdate>;

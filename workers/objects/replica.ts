@@ -22,7 +22,7 @@ import type { HandlerSource, ObjectAddress } from "../adapters/port.ts";
 import { configOf, fetchesPerEvent, isLocationHint, replicaIdentityOf } from "../config.ts";
 import type { Bindings } from "../bindings.ts";
 import { allowedIn } from "../features/services/checkers.ts";
-import { handlerSourcesIn, ownJobs } from "../adapters/handler-sources.ts";
+import { codeVersion, handlerSourcesIn, ownJobs } from "../adapters/handler-sources.ts";
 import { declarationsOf } from "../features/jobs/declarations.ts";
 import { deliver, deliverToHandler } from "../features/jobs/push.ts";
 import { keeperAmong } from "../features/jobs/routes/plans/changes.ts";
@@ -285,6 +285,7 @@ export class Replica extends DurableObject<Bindings> {
     return {
       store,
       orRestart: (write) => this.#executor.runOrRestart("note-attempts", write),
+      codeVersion,
       validMs: sources.every(({ name }) => name === ownJobs) ? Infinity : limits.jobs.declarationsMs,
       declarations: async () => {
         await Promise.all(sources.map(async () => invocation.handlerTurn()));
@@ -309,6 +310,7 @@ export class Replica extends DurableObject<Bindings> {
       namespace,
       store,
       random: platformRandom,
+      codeVersion,
       isOwnCode: sources.every(({ name }) => name === ownJobs),
       isKeeper: () =>
         core === this.#executor.running?.core && lists().some((regions) => keeperAmong(regions) === region),

@@ -31,18 +31,31 @@ async function run(handler: JobHandler, { script = accepted, replica, restarts =
   // As for a server of 0.4.0, which confirms nothing.
   const usual = { gone: gone.signal, begin: async () => true, report: async () => true };
   const options = { handlers: { mail: handler }, env: null, synod: () => server.client, onFailure };
-  void runPushed(request, { ...options, replica: replica === null ? undefined : { ...usual, ...replica } });
+  let timersAtEnd: number | undefined;
+  void runPushed(request, { ...options, replica: replica === null ? undefined : { ...usual, ...replica } }).then(
+    () => (timersAtEnd = vi.getTimerCount()),
+  );
   await vi.advanceTimersByTimeAsync(1000);
   if (restarts) gone.abort();
   await vi.advanceTimersByTimeAsync(700_000);
   expect(vi.getTimerCount()).toBe(0);
   const reports = server.requests.flatMap((one) => (one.body as { attempts?: object[] }).attempts ?? []);
   const ends = reports.filter((one) => ["done", "failed", "released"].some((end) => end in one));
-  return { ends, renewals: reports.length - ends.length, failures: onFailure.mock.calls.length };
+  return { ends, timersAtEnd, renewals: reports.length - ends.length, failures: onFailure.mock.calls.length };
 }
 
 it.each([{}, null])("[J71] a handler that has run to its end reports its result: %j", async (replica) => {
   expect(await run(finishes, { replica })).toMatchObject({ ends: [{ done: "sent" }], failures: 0 });
+});
+
+it("[J71] a finished handler keeps its result although its renewals fail", async () => {
+  const script: Script = (...request) =>
+    (/"(done|released)"/.test(JSON.stringify(request[0].body)) ? accepted : silent)(...request);
+  expect((await run(finishes, { script })).ends).toMatchObject([{ done: "sent" }]);
+});
+
+it("[J71] a finished handler leaves no timer for renewals", async () => {
+  expect((await run(finishes)).timersAtEnd).toBe(0);
 });
 
 it("[J71] a handler that fails by itself uses its attempt", async () => {

@@ -29,6 +29,7 @@ type Declared = Readonly<Record<string, Partial<QueueSettings>>>;
 
 /** A Worker behind a service binding. A test changes its fields as a deployment would. */
 class Worker implements JobsEntrypoint {
+  codeVersion = 1;
   /** Null: the Worker cannot be reached. */
   queues: Declared | null;
   respond: (stopped: () => Promise<unknown>) => Promise<Response> = async () => Response.json("ran");
@@ -108,6 +109,7 @@ function replicasOf(jobs: Jobs, ...workers: readonly Worker[]) {
           },
         },
         orRestart: (write) => write(),
+        codeVersion: () => workers[0]?.codeVersion ?? 0,
         validMs: limits.jobs.declarationsMs,
         declarations: async () => declarationsOf(sources, "default", requestTimer),
         deliver: async (source, job, stop) => {
@@ -432,6 +434,19 @@ it("[J44] the first Worker that declares a queue gets it", async () => {
   expect(byQueue.get("q")?.source.name).toBe("SYNOD_JOBS_A");
 });
 
+it("[J44] a handler that a hot update has added gets its jobs at once", async () => {
+  const [jobs, queues] = [newJobs(), {}];
+  const worker = new Worker(queues);
+  const { pass } = replicasOf(jobs, worker);
+  jobs.add({});
+  await pass(1000);
+  expect(worker.runs).toBe(0);
+  Object.assign(queues, { q: {} });
+  worker.codeVersion += 1;
+  await pass(1000);
+  expect(worker.runs).toBe(1);
+});
+
 /** Adds a job, and claims it as a worker or an earlier instance of a replica would. */
 function claimedBy(jobs: Jobs, worker: string) {
   const [job = ""] = jobs.add({});
@@ -463,6 +478,17 @@ it("[J73] a restarted replica releases only its own jobs that no handler has beg
     expect(jobs.job(job)).toMatchObject({ state: "done", attempts: 1, errors: [] });
   for (const { job, token } of [beforeNote, begun, foreign])
     expect(jobs.job(job)).toMatchObject({ state: "running", token });
+});
+
+it("[J73] the note keeps a running attempt when a later one begins", async () => {
+  const jobs = newJobs();
+  claimedBy(jobs, "another worker");
+  const note = noteOf(jobs);
+  note.cover("q");
+  for (const attempt of [claimedBy(jobs, "push/region-0"), claimedBy(jobs, "push/region-0")])
+    await Promise.all([note.add(attempt), vi.advanceTimersByTimeAsync(1)]);
+  const unsent = claimedBy(jobs, "push/region-0");
+  expect(noteOf(jobs).takeUnsent("push/region-0", [])).toEqual([unsent]);
 });
 
 it("[J73] the handlers of an app of 0.4.0 are noted too, all with one write", async () => {

@@ -22,12 +22,21 @@ function sourcesOf(code: Code): readonly HandlerSource[] {
   return [{ name: "Jobs", entrypoint: { fetch } } as unknown as HandlerSource];
 }
 
+const failed = { type: "failed", failure: "overloaded", outcome: "not-applied", detail: "" } as const;
+
 class App extends Gateway {
   readonly keepers = new Map<string, PlanKeeper>();
   alarmAt = Infinity;
   writes = 0;
   /** The number of the keepers' write that fails. */
   failing = 0;
+  isOwnCode = true;
+  codeVersion = 1;
+  /** False: the keepers cannot confirm that their stores are current. */
+  canRead = true;
+  /** Delays the keepers' writes. */
+  writeMs = 0;
+  readonly codeIn = new Map<string, Code>();
 
   deploy(code: Code): this {
     for (const region of regions) this.restart(region, code);
@@ -46,20 +55,22 @@ class App extends Gateway {
 
   restart(region: string, code: Code): void {
     const { context, driver } = this.store;
+    this.codeIn.set(region, code);
     const keeper = new PlanKeeper({
       ...context,
       store: driver.store,
-      isOwnCode: true,
+      isOwnCode: this.isOwnCode,
+      codeVersion: () => this.codeVersion,
       isKeeper: () => region === keeperAmong(regions),
-      plans: async () => plansOf(sourcesOf(code), context),
+      plans: async () => plansOf(sourcesOf(this.codeIn.get(region) ?? null), context),
       alarmAt: (at) => void (this.alarmAt = Math.min(this.alarmAt, at)),
       ask: async (request) => {
         const { revision } = driver.store;
         if (request.type !== "write")
-          return { type: "result", result: { type: "entry", entry: null }, revision, ageMs: 0 };
+          return this.canRead ? { type: "result", result: { type: "entry", entry: null }, revision, ageMs: 0 } : failed;
+        if (this.writeMs > 0) await this.store.pass(this.writeMs);
         this.writes += 1;
-        if (this.writes === this.failing)
-          return { type: "failed", failure: "overloaded", outcome: "not-applied", detail: "" };
+        if (this.writes === this.failing) return failed;
         return { type: "outcome", outcome: this.store.do(request.operation), revision };
       },
     });
@@ -107,10 +118,25 @@ it("[J62] plans follow a deployment and a rollback, and a started run keeps its 
   expect(await app.deploy({}).schedules()).toEqual([]);
 });
 
-it("[J62] deploying the same plans writes nothing", async () => {
-  const app = await deployed(newer);
+const text = { größe: ["😀\uD800", 1e21, -0] };
+const unusual = {
+  workflows: { constructor: { steps: { a: { queue: "a", if: "input.größe", equals: "é" } }, deadline: 60 } },
+  schedules: {
+    a: {
+      cron: "0 9 L * *",
+      zone: "europe/berlin",
+      jitter: 9,
+      job: { queue: "a", data: text, group: "é", attempts: 1 },
+    },
+    b: { cron: "@daily", zone: "UTC", overlap: "skip", run: { workflow: "constructor", input: text, priority: 3 } },
+  },
+};
+
+it.each([newer, unusual])("[J62] deploying the same plans writes nothing: %#", async (code) => {
+  const app = await deployed(code);
+  expect(await planWarnings(app.root.context)).toEqual([]);
   const { writes } = app;
-  await app.deploy(newer).step();
+  await app.deploy(code).step();
   expect(app.writes).toBe(writes);
 });
 
@@ -128,6 +154,47 @@ it("[J62] plans that the API has stored are never removed", async () => {
   expect(await app.root.must("PUT /schedules/old", daily)).toHaveProperty("warning");
   expect(await app.deploy(newer).schedules()).toEqual(["new", "old", "own"]);
   await app.root.must("GET /workflows/own");
+});
+
+it("[J62] a schedule that moves from the code to the API outlasts a check that has already begun", async () => {
+  const app = (await deployed(newer)).deploy({ workflows: newer.workflows });
+  app.writeMs = 1000;
+  await Promise.all([app.step(), app.root.must("PUT /schedules/new", newer.schedules.new)]);
+  expect(await app.schedules()).toEqual(["new"]);
+});
+
+it("[J62] the API takes a schedule over after the last Worker with handlers is gone", async () => {
+  const app = await deployed(older);
+  await app.root.must("POST /schedules/old/pause");
+  app.context = { ...app.deploy({}).context, handlerSources: () => [] };
+  await app.root.must("PUT /schedules/old", daily);
+  await app.root.must("POST /schedules/old/resume");
+  await app.step();
+  expect(await app.schedules()).toEqual(["old"]);
+});
+
+it.each([
+  ["another Worker, which deploys unnoticed", false, older],
+  ["its own Worker, which did not answer", true, null],
+])("[J62] a replica repeats its question to %s", async (_, isOwnCode, first) => {
+  const app = Object.assign(new App(), { isOwnCode }).deploy(first).serve(newer);
+  await app.schedules();
+  app.codeIn.set(keeperAmong(regions), newer);
+  expect(await app.schedules()).toEqual(["new"]);
+});
+
+it("[J62] a replica asks its own Worker again only after a hot update", async () => {
+  const app = await deployed(older);
+  app.codeIn.set(keeperAmong(regions), newer);
+  expect(await app.schedules()).toEqual(["old"]);
+  app.codeVersion += 1;
+  expect(await app.schedules()).toEqual(["new"]);
+});
+
+it("[J62] a replica whose store may be outdated changes no plan", async () => {
+  const app = await deployed(older);
+  app.canRead = false;
+  expect(await app.deploy(newer).schedules()).toEqual(["old"]);
 });
 
 it("[J62] the code wins over an old version that stores the same name through the API", async () => {
@@ -209,13 +276,31 @@ it.each(["new", "old", "down"])("[J64] the first request starts a workflow if th
   await app.token(rule("jobs", "add")).must("POST /workflows/order/runs", {});
 });
 
-it("[J64] a burst of starts asks the Worker once", async () => {
+it.each(["GET /schedules/old", "POST /schedules/old/start", "GET /workflows/order"])(
+  "[J64] the first request can be %s",
+  async (line) => {
+    expect((await new App().deploy(older).root.send(line)).status).toBeLessThan(300);
+  },
+);
+
+it("[J64] a stored workflow adds no wait for a majority to a local read or a start", async () => {
+  const app = await deployed(older);
+  app.store.asked.length = 0;
+  await app.root.must("GET /workflows/order?consistency=local");
+  await app.root.must("POST /workflows/order/runs", {});
+  expect(app.store.asked.filter((one) => one.type === "read" && one.consistency.type !== "local")).toEqual([]);
+});
+
+it("[J64] a burst of starts asks the Worker once, and a later start asks again", async () => {
   const app = await deployed(older);
   const sources = sourcesOf(older);
   const [asked] = sources.map(({ entrypoint }) => vi.spyOn(entrypoint, "fetch"));
   app.context = { ...app.context, handlerSources: () => sources, coalesces: true };
   await Promise.all(Array.from({ length: 40 }, async () => app.root.must("POST /workflows/order/runs", {})));
   expect(asked).toHaveBeenCalledOnce();
+  app.store.skip(limits.jobs.declarationsMs);
+  await app.root.must("POST /workflows/order/runs", {});
+  expect(asked).toHaveBeenCalledTimes(2);
 });
 
 it.each([

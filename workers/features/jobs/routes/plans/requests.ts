@@ -2,6 +2,7 @@
  * The gateway's part in declared workflows and schedules. Requests about them wait until the replica that keeps them
  * (`objects/plan-keeper.ts`) has stored them (SPEC J64). A gateway never replaces a plan, because its code may be old.
  */
+import type { Consistency } from "../../../../../src/replica/messages.ts";
 import { scheduleCodec, scheduleKey } from "../../../../../src/store/jobs/schedules/record.ts";
 import { workflowKey } from "../../../../../src/store/jobs/workflows/keys.ts";
 import { declaredSchedulesPrefix } from "../../../../../src/store/settings/records.ts";
@@ -28,9 +29,10 @@ const sourcesOf = (context: RequestContext): readonly HandlerSource[] => context
 const asSynod = (context: RequestContext): RequestContext => actingAs({ ...context, client: undefined }, system);
 
 const local = { type: "local", maxAgeMs: null } as const;
+const linearizable = { type: "linearizable" } as const;
 
-const entryAt = async (context: RequestContext, key: ByteString): Promise<Entry | null> =>
-  (await read(context, { type: "linearizable" }, { type: "get", key }, "entry")).result.entry;
+const entryAt = async (context: RequestContext, key: ByteString, consistency: Consistency): Promise<Entry | null> =>
+  (await read(context, consistency, { type: "get", key }, "entry")).result.entry;
 
 const send = async (context: RequestContext, operation: Operation, type: "jobs" | "deleted"): Promise<unknown> =>
   writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, type);
@@ -72,17 +74,21 @@ async function storeAll(context: RequestContext): Promise<undefined> {
 async function storeOne(context: RequestContext, workflow: string): Promise<string | undefined> {
   const plan = (await plansOf(sourcesOf(context), context)).workflows.get(workflow);
   if (typeof plan !== "object") return plan;
-  const entry = await entryAt(context, workflowKey(workflow));
+  const entry = await entryAt(context, workflowKey(workflow), local);
   if (!holdsWorkflow(entry, plan)) await askKeeper(context);
   // The keeper may be unreachable, or still run the previous version.
-  const isMissing = (entry ?? (await entryAt(context, workflowKey(workflow)))) === null;
+  const isMissing = (entry ?? (await entryAt(context, workflowKey(workflow), linearizable))) === null;
   if (isMissing) await send(context, define(workflow, plan), "jobs");
   return undefined;
 }
 
 /** J62: keeps a deployment from removing a schedule that the API has stored. @returns true if it was a declared one. */
 export async function takeFromCode(context: RequestContext, schedule: string): Promise<boolean> {
-  if (sourcesOf(context).length === 0 || (await entryAt(asSynod(context), markKey(schedule))) === null) return false;
+  // Without Workers no mark is new, but an earlier Worker or a backup may have left one.
+  const consistency = sourcesOf(context).length === 0 ? local : linearizable;
+  if ((await entryAt(asSynod(context), markKey(schedule), consistency)) === null) return false;
+  // A check that has already seen the mark must end first, because it may delete the schedule.
+  await askKeeper(context);
   await send(asSynod(context), unmark(schedule), "deleted");
   return true;
 }
@@ -97,9 +103,9 @@ export async function planWarnings(context: RequestContext): Promise<readonly st
   if (sourcesOf(context).length === 0 || !may(context, onAll("jobs:read"))) return [];
   const [plans, found] = await Promise.all([
     plansOf(sourcesOf(context), context),
-    read(asSynod(context), local, { type: "get", key: scheduleKey("report") }, "entry").catch(() => null),
+    entryAt(asSynod(context), scheduleKey("report"), local).catch(() => null),
   ]);
-  const entry = plans.schedules.has("report") ? null : (found?.result.entry ?? null);
+  const entry = plans.schedules.has("report") ? null : found;
   const report = entry === null ? null : scheduleCodec.read(entry.value);
   const isOfTemplate = report?.cron === "@every 60s" && report.target.name === "report" && !report.paused;
   return [...faultsOf(plans), ...(isOfTemplate ? [everyMinute] : [])];
