@@ -31,6 +31,10 @@ async function requestPage(session: BackupSession, wanted: Wanted, cursor: strin
   });
 }
 
+/** The pages of a new backup, which is not saved. */
+export const presentPages = (session: BackupSession, wanted: Wanted): AsyncGenerator<BackupPageJson, void> =>
+  pagesOf(async (cursor) => requestPage(session, wanted, cursor));
+
 /** @returns null if the namespace has no data. */
 export async function saveBackup(
   session: BackupSession,
@@ -68,8 +72,7 @@ export async function recordsOfSystem(
 ): Promise<readonly SystemRecord[]> {
   const records: SystemRecord[] = [];
   const wanted = { namespace: systemNamespace, replica };
-  for await (const { lines } of pagesOf(async (cursor) => requestPage(session, wanted, cursor)))
-    records.push(...(lines as readonly SystemRecord[]));
+  for await (const { lines } of presentPages(session, wanted)) records.push(...(lines as readonly SystemRecord[]));
   return records;
 }
 

@@ -16,9 +16,15 @@ function withHistories() {
   const put = async (value: string, times = 1): Promise<void> => {
     for (let count = 0; count < times; count += 1) await http("PUT n/kv/k", value);
   };
+  const post = async (path: string, json: object): Promise<void> => {
+    const init = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
+    const response = await operator.gateway.fetch(new Request(`http://synod.test/${path}`, init));
+    expect(response.ok, await response.text()).toBe(true);
+  };
+  const createToken = async (name: string) => post("tokens", { name, rules: [{ ns: "n", on: "keys", may: ["read"] }] });
   /** @param isOld whether the backup records no history, as before version 0.5.0. */
-  const backUp = async (directory = "b", isOld = false) => {
-    const printed = await must(`backup ${directory} --namespace n --no-tokens --json`);
+  const backUp = async (directory = "b", isOld = false, namespace = "n") => {
+    const printed = await must(`backup ${directory} --namespace ${namespace} --no-tokens --json`);
     const place = JSON.parse(printed) as { namespace: string; name: string; history: string };
     const archive = directoryArchive(directory);
     const manifest = { ...(await finishedManifest(archive, place)), history: undefined };
@@ -33,7 +39,7 @@ function withHistories() {
     expect(text).not.toContain("is working");
     return `restore b ${/run synod restore DIR ([^,]*),/.exec(text)?.[1]}`;
   };
-  return { ...operator, wipe, put, backUp, refuses };
+  return { ...operator, wipe, put, post, createToken, backUp, refuses };
 }
 
 describe("the history in a backup", { timeout: 300_000 }, () => {
@@ -76,7 +82,7 @@ describe.each([false, true])("after all regions were lost (old backup: %s)", { t
     await put("old\u0000\u0001");
     const { name } = await backUp("b", isOld);
     await put("later");
-    expect((await must("recover b --yes")).includes("record no history")).toBe(isOld);
+    await must("recover b --yes");
     wipe();
     await put("new", 3);
     const advice = await refuses(name);
@@ -108,6 +114,47 @@ describe.each([false, true])("after all regions were lost (old backup: %s)", { t
       expect(await http("GET n/kv/k")).toBe(`v${round}`);
       await must("recover b");
     }
+  });
+});
+
+describe("a backup without a history", { timeout: 300_000 }, () => {
+  it.each(["key", "compacted key", "job"])("[Y16] is not passed over if the namespace lacks its %s", async (lacked) => {
+    const { http, must, wipe, put, post, backUp, refuses } = withHistories();
+    await put("written at each start");
+    await (lacked === "job" ? post("ns/n/queues/q/jobs", { data: 1 }) : http("PUT n/kv/order", "1"));
+    const { name } = await backUp("b", true);
+    await must("recover b");
+    wipe();
+    await put("written at each start", 5);
+    if (lacked === "compacted key") await post("ns/n/compaction", { revision: 5 });
+    await must(await refuses(name));
+    await must("recover b");
+  });
+
+  it("[Y16] does not bring back what clients have deleted", async () => {
+    const { http, must, put, post, backUp, refuses } = withHistories();
+    await put("old");
+    const { name } = await backUp("b", true);
+    await http("DELETE n/kv/k");
+    await must("recover b --yes");
+    await post("ns/n/compaction", { revision: 3 });
+    await refuses(name);
+    expect(await http("GET n/kv/k")).toBe("404");
+  });
+
+  it.each([false, true])("[Y10, Y16] has API tokens that count (the new history has its own: %s)", async (hasOwn) => {
+    const { http, must, wipe, createToken, backUp, refuses } = withHistories();
+    await createToken("saved");
+    const { name } = await backUp("b", true, "_system");
+    await http("DELETE default/tokens/saved");
+    await must("recover b");
+    wipe();
+    if (hasOwn) await createToken("saved");
+    await http("PUT n/kv/k", "new");
+    // Each backup raises the revision of the system namespace.
+    for (let count = 0; count < 3; count += 1) await backUp("other");
+    await must(hasOwn ? await refuses(name) : "recover b --yes");
+    expect(await http("GET default/tokens")).toContain("saved");
   });
 });
 
@@ -159,18 +206,28 @@ describe("a recovery", { timeout: 300_000 }, () => {
     },
   );
 
-  it("[Y10, Y16] keeps the API tokens of the new history, and fails", async () => {
-    const { gateway, http, must, wipe, put, refuses } = withHistories();
-    const create = async (name: string) => {
-      const body = JSON.stringify({ name, rules: [{ ns: "n", on: "keys", may: ["read"] }] });
-      const headers = { "content-type": "application/json" };
-      await gateway.fetch(new Request("http://synod.test/tokens", { method: "POST", headers, body }));
-    };
+  it("[Y16] names a backup with a decision that the survivor lacked, after a run with a mistyped directory", async () => {
+    const { deployment, lost, survivors, http, must, wipe, put, createToken, backUp, refuses } = withHistories();
     await put("old");
-    await create("saved");
+    await createToken("t");
+    for (const region of survivors) deployment.down.add(region);
+    await http("PUT n/decisions/d", "ada");
+    const { name } = await backUp();
+    wipe(lost);
+    deployment.down.clear();
+    await must("recover bakups --yes --namespace n");
+    expect(await http("GET n/decisions/d")).toBe("404");
+    await must(await refuses(name));
+    expect(await http("GET n/decisions/d")).toContain('"ada"');
+  });
+
+  it("[Y10, Y16] keeps the API tokens of the new history, and fails", async () => {
+    const { http, must, wipe, put, createToken, refuses } = withHistories();
+    await put("old");
+    await createToken("saved");
     await must("backup b --namespace n");
     wipe();
-    await create("fresh");
+    await createToken("fresh");
     const advice = await refuses("not recovered: _system\n");
     expect([await http("GET n/kv/k"), await http("GET default/tokens")]).toEqual([
       "old",

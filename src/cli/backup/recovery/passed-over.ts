@@ -1,16 +1,15 @@
 /** Finds the backup whose data a working namespace lacks, and words the operator's choice (SPEC Y16). */
 import { DamagedBackup } from "../../../backup/archive.ts";
-import { pagesOf } from "../../../backup/read.ts";
-import { SynodError } from "../../../client/index.ts";
-import type { Backup } from "../choose.ts";
-import { readPosition } from "../sending.ts";
+import { asDamaged, type Backup } from "../choose.ts";
+import { decisionParts, readPosition } from "../sending.ts";
 import { labelOf, type BackupSession } from "../session.ts";
 import { hasData, isSameHistory, supersedes, type State } from "./history.ts";
+import { lackedKinds } from "./lacked.ts";
 
 export interface PassedOver {
   readonly message: string;
-  /** True if the namespace was ever restored. A recovery then leaves it as it is (Y14). */
-  readonly isRestored: boolean;
+  /** False if even an empty namespace must stay: it was restored before (Y14), or clients may have emptied it. */
+  readonly mayRestore: boolean;
 }
 
 export const howToChoose = ({ place: { namespace, name } }: Backup): string =>
@@ -28,68 +27,44 @@ export async function findPassedOver(
   const candidates = backups.filter(hasData);
   if (candidates.length === 0) return null;
   const { last, restoredAt } = await readPosition(session, namespace);
-  const isLacking = ({ manifest }: Backup): boolean => {
+  const passedOver = (backup: Backup, cause: string, mayRestore = restoredAt === 0): PassedOver => ({
+    message: `${cause} ${labelOf(backup.place)}. ${howToChoose(backup)}`,
+    mayRestore,
+  });
+  const startedEmpty = "it has started empty, or is in another deployment, and lacks the data in";
+  const restoredOlder = `it was restored with the data of revision ${last?.revision}, and lacks the later writes in`;
+  const isOfSource = ({ manifest }: Backup): boolean => last !== null && isSameHistory(last, manifest);
+
+  const newer = candidates.find(({ manifest }) => {
     if (last === null || manifest.revision >= restoredAt) return !supersedes(present, manifest);
     // With `restore`, the operator has chosen what to drop. A recovery may not have seen this backup.
-    if (last.by === "restore" && supersedes(present, manifest)) return false;
-    // Decisions (write-once values) do not raise the revision.
-    const hasLaterDecisions = manifest.replica === null && manifest.time > last.time && "decision" in manifest.counts;
-    return (hasLaterDecisions && manifest.revision === last.revision) || !supersedes(last, manifest);
-  };
-  const isRestored = restoredAt > 0;
-  const unsure = candidates.find(({ manifest }) => present.history === undefined || manifest.history === undefined);
-  const backup =
-    candidates.find(isLacking) ??
-    (unsure !== undefined && !isRestored && (await differs(session, unsure)) ? unsure : null);
-  if (backup === null) return null;
-  const cause =
-    last !== null && isSameHistory(last, backup.manifest)
-      ? `it was restored with the data of revision ${last.revision}, and lacks the later writes in`
-      : "it has started empty, or is in another deployment, and lacks the data in";
-  return { message: `${cause} ${labelOf(backup.place)}. ${howToChoose(backup)}`, isRestored };
+    return !(last.by === "restore" && supersedes(present, manifest)) && !supersedes(last, manifest);
+  });
+  if (newer !== undefined) return passedOver(newer, isOfSource(newer) ? restoredOlder : startedEmpty);
+
+  if (last?.by === "recover") {
+    // Decisions (write-once values) do not raise the revision, so even a newer source can lack some.
+    const earlier = candidates.filter(({ manifest }) => manifest.replica === null && manifest.revision < restoredAt);
+    const backup = earlier.find(isOfSource);
+    return backup !== undefined && (await lacksDecisions(session, backup)) ? passedOver(backup, restoredOlder) : null;
+  }
+
+  const unknown = candidates.find(({ manifest }) => present.history === undefined || manifest.history === undefined);
+  if (unknown === undefined || restoredAt > 0) return null;
+  const lacked = await lackedKinds(session, unknown).catch(asDamaged(unknown.place));
+  if (lacked.has("permanent")) return passedOver(unknown, startedEmpty);
+  const unsure =
+    "it works, but versions before 0.5.0 record no history. Either all regions have lost, or clients have changed, data in";
+  return lacked.size === 0 ? null : passedOver(unknown, unsure, false);
 }
 
-/** The fields that a line of a backup shares with a listed key, or with a decision. */
-type Item = Readonly<Partial<Record<"key" | "id" | "value", string> & Record<"keyEncoding" | "encoding", "base64">>>;
-
-const bytesOf = ({ key = "", keyEncoding, value = "", encoding }: Item): string =>
-  `${Buffer.from(key, keyEncoding).toString("base64")} ${Buffer.from(value, encoding).toString("base64")}`;
-
-const sampleSize = 20;
-
-/**
- * Compares a sample of the data, because versions before 0.5.0 name no history. Only a difference is proof, so the
- * operator gets a warning if none is found.
- */
-async function differs(session: BackupSession, { archive, place, manifest }: Backup): Promise<boolean> {
-  const get = async <Json>(path: string): Promise<Partial<Json> | null> =>
-    session.send<Json>(place.namespace, { method: "GET", path }).catch((error: unknown) => {
-      if (SynodError.is(error, "decision-not-found")) return {};
-      // The revision may be compacted, or the API token may not read the data.
-      if (SynodError.is(error) && !error.retryable) return null;
-      throw error;
-    });
-  const listed = await get<{ keys: readonly Item[] }>(`/kv?revision=${manifest.revision}&limit=${sampleSize}`);
-  const unmatched = new Set(listed?.keys?.map(bytesOf));
-  let decisions: readonly Item[] = [];
+async function lacksDecisions(session: BackupSession, backup: Backup): Promise<boolean> {
+  if (!("decision" in backup.manifest.counts)) return false;
   try {
-    for await (const { type, lines } of pagesOf(archive, place, manifest)) {
-      const items = lines.map((line) => JSON.parse(line) as Item);
-      for (const item of items) if (unmatched.size > 0) unmatched.delete(bytesOf(item));
-      // An interrupted restore lacks the last decisions. The copy of a replica has only votes.
-      if (type === "decision" && manifest.replica === null) decisions = items.slice(-sampleSize);
-    }
+    return (await lackedKinds(session, decisionParts(backup))).has("permanent");
   } catch (error) {
     if (!(error instanceof DamagedBackup)) throw error;
-    session.note(`the backup ${labelOf(place)} is damaged: ${error.message}`);
-    unmatched.clear();
+    session.note(`the backup ${labelOf(backup.place)} is damaged: ${error.message}`);
+    return false;
   }
-  if (unmatched.size > 0) return true;
-  for (const saved of decisions) {
-    const found = await get<Item>(`/decisions/${encodeURIComponent(saved.id ?? "")}`);
-    if (found !== null && (found.value === undefined || bytesOf(found) !== bytesOf(saved))) return true;
-  }
-  const advice = `If all regions have lost ${place.namespace} since then, use synod restore --replace`;
-  session.note(`${labelOf(place)} seems not to be needed, but versions before 0.5.0 record no history. ${advice}`);
-  return false;
 }

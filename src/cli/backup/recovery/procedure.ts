@@ -130,7 +130,7 @@ async function planFor(
       return void found.working.push(namespace);
     }
     // Y10, Y14. Any other namespace gets a plan, which the server refuses unless the namespace is empty (Y9).
-    if (isSystem ? hadTokens : passedOver.isRestored) throw new CommandError(passedOver.message);
+    if (isSystem ? hadTokens : !passedOver.mayRestore) throw new CommandError(passedOver.message);
   }
   const named = recovery.named.get(namespace) ?? null;
   const isWanted = !isSystem && (recovery.only !== null || found.existing.has(namespace));
