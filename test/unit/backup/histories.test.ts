@@ -221,6 +221,31 @@ describe("a recovery", { timeout: 300_000 }, () => {
     expect(await http("GET n/decisions/d")).toContain('"ada"');
   });
 
+  it("[Y16] names a backup although an earlier run has restored another history's higher revision", async () => {
+    const { must, wipe, put, backUp, refuses } = withHistories();
+    await put("old");
+    const { name } = await backUp();
+    wipe();
+    await put("new", 3);
+    await backUp("other");
+    wipe();
+    await must("recover other --yes");
+    await refuses(name);
+  });
+
+  it("[Y16] does not prefer a restored history to the later backup of another history", async () => {
+    const { must, wipe, put, backUp, refuses } = withHistories();
+    await put("old");
+    await backUp();
+    await must("restore b --replace");
+    await backUp();
+    wipe();
+    await put("new", 3);
+    const { name } = await backUp();
+    wipe();
+    await refuses(name);
+  });
+
   it("[Y10, Y16] keeps the API tokens of the new history, and fails", async () => {
     const { http, must, wipe, put, createToken, refuses } = withHistories();
     await put("old");

@@ -85,6 +85,13 @@ describe("a client that waits for longer than one request", () => {
     expect(await within(61_000, taking)).toMatchObject({ code: "lock-lost" });
   });
 
+  it("[K3] has two thirds of its ttl to send its next request", async () => {
+    const { client, holder, waiting } = await heldLock();
+    const slow: Network = async (request, send) => pause(isRetry(request) ? 8000 : 0).then(send);
+    expect(await within(90_000, client(slow).lock("a", { ...forever, ttl: 13 }))).toBe("pending");
+    expect(await waiting()).toEqual([holder.token + 1]);
+  });
+
   it("[G4] waits again if its entry expires while the response is on its way", async () => {
     const { client, holder, waiting } = await heldLock();
     const slow: Network = async (request, send) => {
