@@ -25,6 +25,8 @@ const turns = values.together
   ? { rounds, seconds: 8, warmUpSeconds: 0, together: true }
   : { rounds, seconds: 2, warmUpSeconds: 1 };
 const all: readonly (readonly [Load, number])[] = [
+  ["decisions", 1],
+  ["decisions", 63],
   ["puts", 15],
   ["puts", 63],
   ["puts", 255],
