@@ -17,6 +17,8 @@ export interface AcceptorStatusJson {
   readonly floor?: number;
   /** The last slot (entry in the log of writes) for which the acceptor has voted. */
   readonly lastVoted?: number;
+  /** When the acceptor was created, in ms since 1970. Absent if a version before 0.5.0 created it. */
+  readonly createdAt?: number;
   /** The size of the Durable Object's database, in bytes, including the history that it keeps. */
   readonly storedBytes?: number;
 }

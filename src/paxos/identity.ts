@@ -15,6 +15,8 @@ export interface StoredIdentity {
   readonly namespace: string;
   readonly region: string;
   readonly incarnation: string;
+  /** When the incarnation was drawn, in ms by this acceptor's clock. Absent if a version before 0.5.0 drew it. */
+  readonly createdAt?: number;
   /** The complete set of members. Immutable once stored (F2). */
   readonly members: Members | null;
   /** True once an `open` or a protocol message has shown that every member stored the set. */

@@ -28,7 +28,8 @@ export function handleAcceptorMessage(
   if (request.type === "founding") {
     const { namespace, region, body } = request;
     const outcome = stepIdentity(storage.storedIdentity, { namespace, region }, body, fresh);
-    if (outcome.persist !== null) storage.enrol(outcome.persist, object);
+    const created = storage.storedIdentity === null ? { createdAt: now } : {};
+    if (outcome.persist !== null) storage.enrol({ ...outcome.persist, ...created }, object);
     return { type: "identity", identity: outcome.identity, changes: true, groups: true };
   }
   if (request.type === "change") {
@@ -93,6 +94,7 @@ export function acceptorStatusOf(storage: AcceptorStorage, region: string, dataC
     dataCentre,
     identity,
     inheriting: !isComplete(storage.storedIdentity?.missing ?? nothingMissing),
+    createdAt: storage.storedIdentity?.createdAt,
     behind: storage.backlog.behind(),
     counter: storage.counter,
     promised,

@@ -39,7 +39,14 @@ function withHistories() {
     expect(text).not.toContain("is working");
     return `restore b ${/run synod restore DIR ([^,]*),/.exec(text)?.[1]}`;
   };
-  return { ...operator, wipe, put, post, createToken, backUp, refuses };
+  /** As if a version before 0.5.0 had initialized the namespace. */
+  const forgetCreation = (): void => {
+    for (const region of first) {
+      deployment.acceptorSql(region).all("UPDATE acceptor SET enrolment = json_remove(enrolment, '$.createdAt')");
+      deployment.restart(region);
+    }
+  };
+  return { ...operator, forgetCreation, wipe, put, post, createToken, backUp, refuses };
 }
 
 describe("the history in a backup", { timeout: 300_000 }, () => {
@@ -132,14 +139,26 @@ describe("a backup without a history", { timeout: 300_000 }, () => {
   });
 
   it("[Y16] does not bring back what clients have deleted", async () => {
-    const { http, must, put, post, backUp, refuses } = withHistories();
+    const { http, must, put, post, backUp, forgetCreation } = withHistories();
     await put("old");
     const { name } = await backUp("b", true);
     await http("DELETE n/kv/k");
     await must("recover b --yes");
     await post("ns/n/compaction", { revision: 3 });
-    await refuses(name);
+    expect(await must("recover b --yes")).not.toContain(name);
+    forgetCreation();
+    expect(await must("recover b --yes")).toMatch(new RegExp(`record no history.*${name}`));
     expect(await http("GET n/kv/k")).toBe("404");
+  });
+
+  it("[Y16] is not passed over if an older version began the new history", async () => {
+    const { wipe, put, backUp, refuses, forgetCreation } = withHistories();
+    await put("old");
+    const { name } = await backUp("b", true);
+    wipe();
+    await put("new", 3);
+    forgetCreation();
+    await refuses(name);
   });
 
   it.each([false, true])("[Y10, Y16] has API tokens that count (the new history has its own: %s)", async (hasOwn) => {

@@ -7,7 +7,7 @@ import type { BackupPageJson, StatusJson } from "../../../client/json-types.ts";
 import { CommandError } from "../../errors.ts";
 import { showProgress } from "../../progress.ts";
 import type { BackupSession } from "../session.ts";
-import type { State } from "./history.ts";
+import type { PresentState } from "./history.ts";
 
 export interface NamespaceCondition {
   /**
@@ -22,7 +22,7 @@ export interface NamespaceCondition {
   readonly revision: number;
   readonly slot: number;
   /** Only if the namespace works. */
-  readonly present?: State;
+  readonly present?: PresentState;
   /** The regions that have data which a recovery would delete. */
   readonly survivors: readonly string[];
   readonly lost: readonly string[];
@@ -67,7 +67,16 @@ async function look(session: BackupSession, namespace: string): Promise<Namespac
     if (page === "closed") return { ...found, type: "closed" };
     if (page !== null) {
       const { history, revision, slot, time } = page;
-      return { ...found, type: "working", revision, slot, present: { history, revision, time }, survivors: [] };
+      // A history begins with its first set of acceptors.
+      const beganAt = set.epoch === 0 ? acceptors.find(({ region }) => region === voters[0])?.createdAt : undefined;
+      return {
+        ...found,
+        type: "working",
+        revision,
+        slot,
+        present: { history, revision, time, beganAt },
+        survivors: [],
+      };
     }
   }
   if (silent.length > 0) return { ...found, type: "silent" };

@@ -10,6 +10,9 @@ import type { Backup } from "../choose.ts";
 /** The data of a backup, or of a working namespace. `replica` is null if a majority has confirmed it at `time`. */
 export type State = Pick<Manifest, "history" | "revision" | "time"> & Partial<Pick<Manifest, "replica" | "logTime">>;
 
+/** A working namespace. `beganAt` is when its history began, if that is known. */
+export type PresentState = State & { readonly beganAt: number | undefined };
+
 const wentBack = (from: State, to: State): boolean =>
   to.revision < from.revision &&
   (to.replica === null ? to.time > from.time : (to.logTime ?? 0) > (from.logTime ?? Infinity));

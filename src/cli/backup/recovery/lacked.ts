@@ -11,7 +11,10 @@ import type { Backup } from "../choose.ts";
 import { presentPages } from "../saving.ts";
 import { labelOf, type BackupSession } from "../session.ts";
 
-/** Nothing ever changes or deletes `permanent` data: a decision, or the record that an API token was created. */
+/**
+ * Nothing ever changes or deletes `permanent` data: a decision, the record that an API token was created, or a key as
+ * of a revision that can still be read.
+ */
 export type DataKind = "permanent" | "changeable";
 
 /** @returns null for a line that expires, such as a lease or a lock, and for the system namespace's bookkeeping. */
@@ -43,10 +46,14 @@ export async function lackedKinds(session: BackupSession, backup: Backup): Promi
   const { archive, place, manifest } = backup;
   showProgress(`comparing ${labelOf(place)}`);
   const lacked = new Map<string, DataKind>();
+  const savedKeys: string[] = [];
   for await (const { lines } of pagesOf(archive, place, manifest)) {
     for (const line of lines.map((text) => JSON.parse(text) as Line)) {
       const kind = kindOf(line, place.namespace);
-      if (kind !== null) lacked.set(digestOf(line), kind);
+      if (kind === null) continue;
+      const digest = digestOf(line);
+      lacked.set(digest, kind);
+      if (line.type === "key") savedKeys.push(digest);
     }
   }
   for await (const { lines } of presentPages(session, { namespace: place.namespace, replica: null }))
@@ -56,6 +63,7 @@ export async function lackedKinds(session: BackupSession, backup: Backup): Promi
   try {
     for await (const { keys } of readPages<KeyPageJson>(transport, "/kv", { signal: session.signal }, query))
       for (const key of keys) lacked.delete(digestOf(key));
+    for (const digest of savedKeys) if (lacked.has(digest)) lacked.set(digest, "permanent");
   } catch (error) {
     // The revision may be compacted, or the API token may not read the keys.
     if (!SynodError.is(error) || error.retryable) throw error;

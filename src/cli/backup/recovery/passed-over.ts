@@ -3,12 +3,12 @@ import { DamagedBackup } from "../../../backup/archive.ts";
 import { asDamaged, type Backup } from "../choose.ts";
 import { decisionParts, readPosition } from "../sending.ts";
 import { labelOf, type BackupSession } from "../session.ts";
-import { hasData, isSameHistory, supersedes, type State } from "./history.ts";
+import { hasData, isSameHistory, supersedes, type PresentState } from "./history.ts";
 import { lackedKinds } from "./lacked.ts";
 
 export interface PassedOver {
   readonly message: string;
-  /** False if even an empty namespace must stay: it was restored before (Y14), or clients may have emptied it. */
+  /** False if even an empty namespace must stay, because it was restored before (Y14). */
   readonly mayRestore: boolean;
 }
 
@@ -21,15 +21,15 @@ export const howToChoose = ({ place: { namespace, name } }: Backup): string =>
 export async function findPassedOver(
   session: BackupSession,
   namespace: string,
-  present: State,
+  present: PresentState,
   backups: readonly Backup[],
 ): Promise<PassedOver | null> {
   const candidates = backups.filter(hasData);
   if (candidates.length === 0) return null;
   const { last, restoredAt } = await readPosition(session, namespace);
-  const passedOver = (backup: Backup, cause: string, mayRestore = restoredAt === 0): PassedOver => ({
+  const passedOver = (backup: Backup, cause: string): PassedOver => ({
     message: `${cause} ${labelOf(backup.place)}. ${howToChoose(backup)}`,
-    mayRestore,
+    mayRestore: restoredAt === 0,
   });
   const startedEmpty = "it has started empty, or is in another deployment, and lacks the data in";
   const restoredOlder = `it was restored with the data of revision ${last?.revision}, and lacks the later writes in`;
@@ -52,10 +52,15 @@ export async function findPassedOver(
   const unknown = candidates.find(({ manifest }) => present.history === undefined || manifest.history === undefined);
   if (unknown === undefined || restoredAt > 0) return null;
   const lacked = await lackedKinds(session, unknown).catch(asDamaged(unknown.place));
-  if (lacked.has("permanent")) return passedOver(unknown, startedEmpty);
-  const unsure =
-    "it works, but versions before 0.5.0 record no history. Either all regions have lost, or clients have changed, data in";
-  return lacked.size === 0 ? null : passedOver(unknown, unsure, false);
+  if (lacked.size === 0) return null;
+  if (lacked.has("permanent") || (present.beganAt ?? 0) > unknown.manifest.time)
+    return passedOver(unknown, startedEmpty);
+  // Clients change data all the time, so a working namespace is no failure without a proof of its loss.
+  if (present.beganAt === undefined) {
+    const unsure = `${namespace} works, but versions before 0.5.0 record no history. Either clients have changed, or all regions have lost, data in`;
+    session.note(passedOver(unknown, unsure).message);
+  }
+  return null;
 }
 
 async function lacksDecisions(session: BackupSession, backup: Backup): Promise<boolean> {

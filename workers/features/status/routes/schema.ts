@@ -30,6 +30,10 @@ const acceptorSchema = part("AcceptorStatus", {
   promised: v.nullable(fields({ round: integer, proposer: text, incarnation: text })),
   floor: about("The slot (entry in the log of writes) up to which the acceptor has deleted its votes", integer),
   lastVoted: about("The last slot (entry in the log of writes) for which the acceptor has voted", integer),
+  createdAt: about(
+    "When the acceptor was created, in ms since 1970. Absent if a version before 0.5.0 created it",
+    integer,
+  ),
   storedBytes,
 });
 

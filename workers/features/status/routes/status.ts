@@ -166,7 +166,7 @@ function backlogWarnings(acceptors: readonly (AcceptorStatus | null)[]): readonl
 
 function acceptor(region: string, answer: AcceptorStatus | null) {
   if (answer === null) return { region, reachable: false } as const;
-  const { dataCentre, identity, counter, promised, floor, highest, databaseBytes } = answer;
+  const { dataCentre, identity, counter, promised, floor, highest, databaseBytes, createdAt } = answer;
   return {
     region,
     reachable: true,
@@ -176,6 +176,7 @@ function acceptor(region: string, answer: AcceptorStatus | null) {
     promised,
     floor,
     lastVoted: highest,
+    ...(createdAt !== undefined && { createdAt }),
     ...(databaseBytes !== undefined && { storedBytes: databaseBytes }),
   } as const;
 }
