@@ -124,11 +124,14 @@ describe("a cluster of processes", { tags: "long" }, () => {
       503,
       { code: "founding-incomplete", outcome: "not-applied", retryable: true },
     ]);
-    const status = await (await fetch(url("enam", "/status"))).json();
-    expect(status).toMatchObject({
-      acceptors: [{ region: "wnam", reachable: false }, { reachable: true }, { reachable: true }],
-      warnings: [expect.stringContaining("acceptor in wnam"), expect.stringContaining("replica in wnam")] as unknown,
-    });
+    // The gateway reports the missed decision after it has responded.
+    const warnings = ["acceptor in wnam", "replica in wnam", "wnam has missed decisions"];
+    await expect
+      .poll(async () => (await fetch(url("enam", "/status"))).json(), { timeout: 20_000 })
+      .toMatchObject({
+        acceptors: [{ region: "wnam", reachable: false }, { reachable: true }, { reachable: true }],
+        warnings: warnings.map((text): unknown => expect.stringContaining(text)),
+      });
     expect((await fetch(url("enam", "/time?region=wnam"))).status).toBe(503);
     const regions = await (await fetch(url("enam", "/time/regions"))).json();
     expect(regions).toMatchObject({ regions: [{ region: "wnam", reachable: false }, { reachable: true }, {}] });

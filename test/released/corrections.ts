@@ -108,11 +108,14 @@ export const corrections: readonly AnyCorrection[] = [
     version: "0.3.0",
     request,
     now: {
+      "body.acceptors.0.storedBytes": "~number",
+      "body.acceptors.1.storedBytes": "~number",
+      "body.acceptors.2.storedBytes": "~number",
       "body.replicas.0.storedBytes": "~number",
       "body.replicas.1.storedBytes": "~number",
       "body.replicas.2.storedBytes": "~number",
       "body.storage.usedBytes": "~number",
     },
-    reason: "these are the measured sizes of the databases, and the empty table of rate limits takes one page",
+    reason: "these are the measured sizes of the databases, and each new table takes one page",
   })),
 ];
