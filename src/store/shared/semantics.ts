@@ -24,10 +24,12 @@ export const logSemantics = {
    * Attempts keep their worker, times and stack (J60), and queues count their jobs (J61).
    */
   jobRulesOf040: 7,
+  /** 0.5.0. */
+  rulesOf050: 8,
 } as const;
 
 /** The newest semantics that this code can apply. A batch with higher ones stops a replica (SPEC L4). */
-export const SEMANTICS = logSemantics.jobRulesOf040;
+export const SEMANTICS = logSemantics.rulesOf050;
 
 /** The semantics that every version can apply. */
 export const oldestSemantics = logSemantics.original;
