@@ -1,6 +1,7 @@
 /**
  * `npm run cost`: counts object requests, written and read rows, and stored bytes for each kind of operation, and
  * prices them. The production code runs in workerd, and the objects do the counting.
+ * `npm run cost -- app [minute|seconds|load] [OPERATION...]` counts only an app with the library and handlers.
  * `npm run cost -- fleet [CASE]` counts only the bill of 50 instances, for each kind of client.
  * `npm run cost -- limits` counts only the calls of rate limits, and `npm run cost -- decisions` only decisions.
  */
@@ -27,6 +28,7 @@ import {
   dollarsPerMillionMessages,
   prices,
 } from "../test/support/cost/prices.ts";
+import { printApp } from "./cost/app.ts";
 import { decisions } from "./cost/decisions.ts";
 import { printFleet } from "./cost/fleet.ts";
 import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
@@ -79,13 +81,13 @@ function printCounted(counted: readonly (readonly [Counting, Counts])[]): void {
 }
 
 function printExtras(counted: readonly (readonly [Operation, Counts])[]): void {
-  const { processorMs, logEvents } = prices.perMillion;
+  const { processorMs } = prices.perMillion;
   printTable([
-    ["for each", "processor ms", "$ for a million", "log events", "$ for a million"],
+    ["for each", "processor ms", "$ for a million", "log events"],
     ...counted.map(([{ title, times }, counts]) => {
       const ms = (counts["processorMs"] ?? 0) / times;
       const events = (requestsIn(counts) + workerRequestsIn(counts)) / times;
-      return [title, shown(ms), (ms * processorMs).toFixed(2), shown(events), (events * logEvents).toFixed(2)];
+      return [title, shown(ms), (ms * processorMs).toFixed(2), shown(events)];
     }),
   ]);
 }
@@ -125,6 +127,8 @@ Keys of 5 to 9 bytes, values of 1. Each operation in a namespace of its own, aft
 Prices as listed in ${prices.listed}, of what exceeds the plan: $${prices.perMillion.objectRequests} for a million requests to objects, $${prices.perMillion.workerRequests} to the Worker, $${prices.perMillion.rowsWritten} for rows written, $${prices.perMillion.rowsRead} for rows read.`,
 );
 const [part, only = ""] = process.argv.slice(2);
+if (part === undefined || part === "app") await printApp(process.argv.slice(3));
+if (part === "app") process.exit(0);
 const isOnePart = part === "limits" || part === "decisions";
 if (!isOnePart) await printFleet(part === "fleet" ? only : "library asked");
 if (part === "fleet") process.exit(0);

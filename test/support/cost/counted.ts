@@ -73,6 +73,12 @@ export class Counted {
     return this.#json(`/counted/weigh?namespace=${namespace}`);
   }
 
+  /** For each replica of the namespace `default`, the rows that it will delete some day, by table. */
+  async expiring(): Promise<readonly Counts[]> {
+    await this.#writeAll("default");
+    return this.#json("/counted/expiring");
+  }
+
   /** Advances the clock of all objects. */
   async forward(ms: number): Promise<void> {
     await this.#json(`/counted/forward?ms=${ms}`);

@@ -18,8 +18,6 @@ export const prices = {
     rowsRead: 0.001,
     /** Applies to the Worker. Objects are billed for the time that they are awake. */
     processorMs: 0.02,
-    /** With `invocation_logs`, each call of the Worker or of an object is one event. */
-    logEvents: 0.6,
     /** Cloudflare Queues: each write, read or deletion of up to 64 KB. */
     queueOperations: 0.4,
   },
@@ -27,6 +25,8 @@ export const prices = {
   storedGbMonth: 0.2,
   /** A million GB-s of awake objects, each billed as 128 MB. Only the platform can measure this time. */
   awakeGbSeconds: 12.5,
+  /** The daily limits of the free plan. */
+  freeEachDay: { objectRequests: 100_000, rowsWritten: 100_000 },
   /** The monthly amounts that the plan includes. */
   included: {
     workerRequests: 10e6,

@@ -12,6 +12,10 @@ export class Awake {
   #until = 0;
   #ms = 0;
 
+  get isAwake(): boolean {
+    return this.#open > 0 || performance.now() < this.#until;
+  }
+
   get ms(): number {
     if (this.#open > 0) this.#countUpTo(performance.now());
     return this.#ms;
@@ -69,6 +73,8 @@ export function awakeOf(kind: string, ctx: DurableObjectState): Awake {
   };
   return awake;
 }
+
+export const isAnyAwake = (): boolean => [...objects.values()].some(({ isAwake }) => isAwake);
 
 /** By kind and name of the object. */
 export const awakeMs = (): Readonly<Record<string, number>> =>

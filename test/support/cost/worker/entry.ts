@@ -9,12 +9,13 @@ import type { Bindings } from "../../../../workers/bindings.ts";
 import { configOf } from "../../../../workers/config.ts";
 import { Leaders } from "../../../../workers/replica-client/memory/leaders.ts";
 import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
+import { tableNames } from "../../../../src/store/engine/schema.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { awakeMs, awakeOf, running, type Awake } from "./awake.ts";
-import { called, read, variablesHeader, wrote, type Reading, type ObjectState } from "../counts.ts";
+import { called, read, variablesHeader, wrote, type Counts, type Reading, type ObjectState } from "../counts.ts";
 
 const counts: Record<string, number> = {};
-const add = (what: string, by = 1): void => void (counts[what] = (counts[what] ?? 0) + by);
+export const add = (what: string, by = 1): void => void (counts[what] = (counts[what] ?? 0) + by);
 
 // --- timers and the clock, of all objects of this process ---
 
@@ -23,6 +24,7 @@ const timers = new Map<unknown, (() => void) | undefined>();
 const [setLater, clear, now] = [globalThis.setTimeout, globalThis.clearTimeout, Date.now];
 let aheadMs = 0;
 Date.now = () => now() + aheadMs;
+export const forward = (ms: number): void => void (aheadMs += ms);
 globalThis.setTimeout = ((work: (...args: unknown[]) => void, ms?: number, ...args: unknown[]) => {
   const { object } = running;
   const timer = setLater(() => {
@@ -80,6 +82,19 @@ function countStorage(kind: string, { storage }: DurableObjectState): void {
     add(`alarm ${kind} deleted`);
     return deleteAlarm(...asked);
   };
+}
+
+/** Counts a replica's rows by table, without adding to the counters. The row of a batch that changed a key is reused instead. */
+function expiringRows(sql: SqlStorage): Counts {
+  const all = (statement: string) => (Object.getPrototypeOf(sql) as SqlStorage).exec.call(sql, statement).toArray();
+  const existing = all("SELECT name FROM sqlite_master").map(({ name }) => name);
+  const rowsOf = (table: string): number =>
+    Number(
+      all(`SELECT count(*) AS n FROM ${table} WHERE ${table === "batches" ? "before = revision" : "true"}`)[0]?.["n"],
+    );
+  return Object.fromEntries(
+    tableNames.filter((table) => existing.includes(table)).map((table) => [table, rowsOf(table)]),
+  );
 }
 
 async function weigh(kind: ObjectState["kind"], region: string, { storage }: DurableObjectState): Promise<ObjectState> {
@@ -147,6 +162,9 @@ export class Replica extends R {
   async weigh(region: string): Promise<ObjectState> {
     return weigh("replica", region, this.ctx);
   }
+  expiring(): Counts {
+    return expiringRows(this.ctx.storage.sql);
+  }
 }
 
 export class Clock extends C {
@@ -182,6 +200,14 @@ export { Door };
 /** The methods that this file adds to an object's stub. */
 interface Weighing {
   readonly weigh: (region: string) => Promise<ObjectState>;
+  readonly expiring: () => Promise<Counts>;
+}
+
+async function expiringOfAll(env: Bindings): Promise<readonly Counts[]> {
+  const stubs = configOf(env).regions.map(
+    (region) => env.REPLICA.getByName(`default/${region}`) as unknown as Weighing,
+  );
+  return Promise.all(stubs.map(async (stub) => stub.expiring()));
 }
 
 async function weighAll(env: Bindings, namespace: string): Promise<readonly ObjectState[]> {
@@ -214,8 +240,10 @@ export default {
         return Response.json({ counts, timers: timers.size, awakeMs: awakeMs() } satisfies Reading);
       case "/counted/weigh":
         return Response.json(await weighAll(env, searchParams.get("namespace") ?? "default"));
+      case "/counted/expiring":
+        return Response.json(await expiringOfAll(env));
       case "/counted/forward":
-        aheadMs += Number(searchParams.get("ms"));
+        forward(Number(searchParams.get("ms")));
         return Response.json({ aheadMs });
       default:
         add("worker");
