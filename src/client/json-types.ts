@@ -1346,13 +1346,15 @@ export interface PartPageJson {
   readonly waiting?: WaitingJson;
   /** Present if the step was skipped, for example because of its `if`. A skipped step has the state `done` and the result `null`. */
   readonly skipped?: true;
+  /** Present if the step's event did not arrive in time, so that the step is `done` with its `otherwise` as the result. */
+  readonly timedOut?: true;
   /** For a step with `queue`, how many of its jobs are `open` (waiting or running), are `done`, or have `failed`. */
   readonly jobs?: {
     readonly open: number;
     readonly done: number;
     readonly failed: number;
   };
-  /** When the step stops waiting, in milliseconds since 1970. A step with `sleep` or `until` is then done. A step with `event` then fails, unless the event has arrived. */
+  /** When the step stops waiting, in milliseconds since 1970. A step with `sleep` or `until` is then done. A step with `event` then fails, or is done if it has `otherwise`. */
   readonly until?: number;
   /** Why the step has failed. Present only in the state `failed`. */
   readonly error?: string;
@@ -1987,13 +1989,15 @@ export interface RunStepJson {
   readonly waiting?: WaitingJson;
   /** Present if the step was skipped, for example because of its `if`. A skipped step has the state `done` and the result `null`. */
   readonly skipped?: true;
+  /** Present if the step's event did not arrive in time, so that the step is `done` with its `otherwise` as the result. */
+  readonly timedOut?: true;
   /** For a step with `queue`, how many of its jobs are `open` (waiting or running), are `done`, or have `failed`. */
   readonly jobs?: {
     readonly open: number;
     readonly done: number;
     readonly failed: number;
   };
-  /** When the step stops waiting, in milliseconds since 1970. A step with `sleep` or `until` is then done. A step with `event` then fails, unless the event has arrived. */
+  /** When the step stops waiting, in milliseconds since 1970. A step with `sleep` or `until` is then done. A step with `event` then fails, or is done if it has `otherwise`. */
   readonly until?: number;
   /** Why the step has failed. Present only in the state `failed`. */
   readonly error?: string;
@@ -2255,8 +2259,10 @@ export interface StepJson {
   readonly key?: string;
   /** The step waits until you send the run an event with this name. */
   readonly event?: string;
-  /** With `event`, the step fails if the event has not arrived after this many seconds. */
+  /** With `event`, the step fails if the event has not arrived after this many seconds, unless it has `otherwise`. */
   readonly within?: number;
+  /** With `within`, any JSON value. If the event does not arrive in time, this value becomes the step's result, and the run continues. Later steps can test it with `if` or `unless`. */
+  readonly otherwise?: unknown;
   /** The step waits for this many seconds. */
   readonly sleep?: number;
   /** The step waits until the time at this path, such as `input.publishAt`. The time must include its offset from UTC, as in `2027-03-28T09:00:00+02:00`. */

@@ -134,6 +134,7 @@ function Step({ run, name }: { readonly run: RunJson; readonly name: string }): 
           State: step && <State state={step.skipped ? "skipped" : step.state} />,
           Kind: kindOf(definition),
           Until: timeIfAny(step?.until),
+          Event: step?.timedOut && "did not arrive in time",
           Error: step?.error,
           Result: step?.result !== undefined && <JsonPreview of={step.result} />,
         }}

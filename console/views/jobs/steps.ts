@@ -37,8 +37,12 @@ export interface Progress {
 }
 
 export function progressOf(run: Run, name: string): Progress {
-  const [{ state = "pending", skipped, jobs, waiting } = {}, step = {}] = [run.steps[name], run.definition?.[name]];
+  const [{ state = "pending", skipped, timedOut, jobs, waiting } = {}, step = {}] = [
+    run.steps[name],
+    run.definition?.[name],
+  ];
   if (skipped) return { state: "skipped", text: "skipped", done: 0, failed: 0 };
+  if (timedOut) return { state, text: "timed out", done: 1, failed: 0 };
   if (jobs === undefined || step.each === undefined) {
     const reason = step.queue === undefined ? "waiting" : waiting?.reason.replace("-", " ");
     const text = state === "running" ? (reason ?? state) : state;

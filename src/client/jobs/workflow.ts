@@ -20,7 +20,7 @@ type StepWith<Kind extends keyof StepJson, Others extends keyof StepJson = never
  */
 export type Step =
   | StepWith<"queue", "attempts" | "each" | "chunk" | "tolerate" | "concurrency" | "key">
-  | StepWith<"event", "within">
+  | StepWith<"event", "within" | "otherwise">
   | StepWith<"sleep">
   | StepWith<"until">;
 
@@ -161,6 +161,7 @@ export interface Run {
   /**
    * Sends an event to the run. `data` becomes the result of the step that waits for the event. You can send the event
    * before that step begins to wait.
+   * @throws {SynodError} `run-conflict` if the run has ended or continued without the event, or has it with other data.
    */
   send(event: string, data?: unknown, options?: CallOptions): Promise<RunChangedJson>;
   /** Cancels the run and its jobs. Steps with `onFailure` do not run. */

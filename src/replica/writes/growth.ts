@@ -143,6 +143,7 @@ function ofJobCommand(store: View, command: JobCommand): Growth {
 
 const runGrowths = {
   define: "data",
+  defineWithOtherwise: "data",
   start: "data",
   event: "progress",
   retry: "progress",

@@ -3,6 +3,7 @@ import * as v from "valibot";
 import { dataKey } from "../../../src/store/jobs/storage/keys.ts";
 import { storedText } from "../../../src/store/jobs/storage/record.ts";
 import type { NewRun, RunResult, RunCommand } from "../../../src/store/jobs/workflows/commands.ts";
+import { defineCommand } from "../../../src/store/jobs/workflows/commands.ts";
 import { isExtended, workflowText } from "../../../src/store/jobs/workflows/definition.ts";
 import { runKey, stepKey, workflowKey, type RunName } from "../../../src/store/jobs/workflows/keys.ts";
 import { runForm, stepForm, type RunRecord, type StepRecord } from "../../../src/store/jobs/workflows/record.ts";
@@ -39,7 +40,7 @@ export class Flows extends Jobs {
       condition: { type: "always" },
       keepIfEqual: true,
     } as const;
-    if (isExtended(definition)) this.send({ type: "define", workflow, text });
+    if (isExtended(definition)) this.send(defineCommand(workflow, definition));
     else this.one({ type: "put", ...put });
     return this;
   }

@@ -1,4 +1,5 @@
 /** Stores the definition of a workflow. */
+import { defineCommand } from "../../../src/store/jobs/workflows/commands.ts";
 import { isExtended, workflowText, type Workflow } from "../../../src/store/jobs/workflows/definition.ts";
 import { workflowKey } from "../../../src/store/jobs/workflows/keys.ts";
 import { assert } from "../../../src/support/assert.ts";
@@ -23,9 +24,8 @@ export async function defineWorkflow(
   workflow: string,
   definition: Workflow,
 ): Promise<Defined> {
-  const text = workflowText(definition);
   if (isExtended(definition)) {
-    const command = { type: "run", command: { type: "define", workflow, text } } as const;
+    const command = { type: "run", command: defineCommand(workflow, definition) } as const;
     const { answer, headers } = await change(context, sentHeaders, request, command, "run");
     assert(answer.defined !== undefined, "J6 a definition has a version");
     return { ...answer.defined, headers };
@@ -33,7 +33,7 @@ export async function defineWorkflow(
   const put = {
     type: "put",
     key: workflowKey(workflow),
-    value: utf8(text),
+    value: utf8(workflowText(definition)),
     condition: { type: "always" },
     keepIfEqual: true,
   } as const;

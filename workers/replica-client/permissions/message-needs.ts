@@ -188,6 +188,7 @@ export function needsOfJobCommand(command: JobCommand): readonly Need[] {
 
 const runActions = {
   define: "jobs:manage",
+  defineWithOtherwise: "jobs:manage",
   start: "jobs:add",
   event: "jobs:work",
   cancel: "jobs:manage",

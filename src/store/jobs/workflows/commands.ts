@@ -6,6 +6,7 @@ import type { CodecTable, OfType, VersionTable } from "../../shared/variants.ts"
 import { isJobName, isQueueName, type JobName } from "../storage/keys.ts";
 import { isJson, isShort } from "../queues/shapes.ts";
 import { isText, isTuple, isWhole, orNull, textUpTo } from "../../../support/json-shape.ts";
+import { hasOtherwise, workflowText, type Workflow } from "./definition.ts";
 import type { RunName } from "./keys.ts";
 import { runStates, type RunState } from "./record.ts";
 import { isQueueScope, type QueueScope } from "./queue-scope.ts";
@@ -27,6 +28,8 @@ export interface NewRun {
 export type RunCommand =
   /** Stores a workflow that version 0.2.0 would misread (`isExtended`). Other workflows are stored by a `put`. */
   | { readonly type: "define"; readonly workflow: string; readonly text: string }
+  /** Like `define`, for a workflow with `otherwise`, which version 0.4.0 would ignore. */
+  | { readonly type: "defineWithOtherwise"; readonly workflow: string; readonly text: string }
   | ({ readonly type: "start" } & NewRun)
   /** `data` is JSON text. */
   | ({ readonly type: "event"; readonly event: string; readonly data: string } & RunName)
@@ -55,12 +58,11 @@ export interface RunResult {
 }
 
 const runName = { workflow: isQueueName, run: isJobName };
+const definition = { workflow: isQueueName, text: textUpTo(limits.requests.earlierValueBytes) };
 
 const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
-  define: variant("define", "d", logSemantics.jobRows, {
-    workflow: isQueueName,
-    text: textUpTo(limits.requests.earlierValueBytes),
-  }),
+  define: variant("define", "d", logSemantics.jobRows, definition),
+  defineWithOtherwise: variant("defineWithOtherwise", "o", logSemantics.rulesOf050, definition),
   start: {
     tag: "s",
     since: logSemantics.jobsAndAtomic,
@@ -92,6 +94,12 @@ const runCommands: CodecTable<RunCommand, null> & VersionTable<RunCommand> = {
 
 export const runCommandCodec = codecOf<RunCommand, null>(runCommands, null);
 export const semanticsOfRunCommand = (command: RunCommand): number => semanticsIn<RunCommand>(runCommands, command);
+
+export const defineCommand = (workflow: string, plan: Workflow): RunCommand => ({
+  type: plan.steps.some(hasOtherwise) ? "defineWithOtherwise" : "define",
+  workflow,
+  text: workflowText(plan),
+});
 
 function readStart(parts: readonly unknown[]): OfType<RunCommand, "start"> | null {
   const queues = parts.at(-1);

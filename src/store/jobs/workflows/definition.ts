@@ -44,8 +44,16 @@ export interface JobStep extends Named {
   readonly each: Each | null;
 }
 
+interface EventStep extends Named {
+  readonly type: "event";
+  readonly event: string;
+  readonly withinMs: number | null;
+  /** J83: the JSON text of the step's result if the event does not arrive in time. Absent: the step fails then. */
+  readonly otherwise?: string;
+}
+
 export type WaitingStep =
-  | (Named & { readonly type: "event"; readonly event: string; readonly withinMs: number | null })
+  | EventStep
   | (Named & { readonly type: "sleep"; readonly sleepMs: number })
   | (Named & { readonly type: "until"; readonly path: ValuePath });
 
@@ -58,6 +66,8 @@ export interface Workflow {
 }
 
 export const hasEach = (step: StepDefinition): boolean => step.type === "jobs" && step.each !== null;
+
+export const hasOtherwise = (step: StepDefinition): boolean => step.type === "event" && step.otherwise !== undefined;
 
 export function pathOf(step: StepDefinition): ValuePath | null {
   if (step.type === "jobs") return step.each?.path ?? null;
@@ -72,7 +82,8 @@ export function needsOf(step: StepDefinition): readonly string[] {
 
 /** True if version 0.2.0 would ignore a part of the workflow. */
 export const isExtended = ({ steps, deadlineMs }: Workflow): boolean =>
-  deadlineMs !== null || steps.some((step) => step.condition !== undefined || step.onFailure === true);
+  deadlineMs !== null ||
+  steps.some((step) => step.condition !== undefined || step.onFailure === true || hasOtherwise(step));
 
 /** A workflow without a deadline is stored as the list of its steps. */
 export const workflowText = (workflow: Workflow): string =>

@@ -79,6 +79,8 @@ export interface StepRecord {
   readonly error: string | null;
   /** The step is done without having run, and its result is null. */
   readonly skipped: boolean;
+  /** J83: the step is done without its event, and its result is its `otherwise`. */
+  readonly timedOut: boolean;
   /** J40: how many jobs the run's failure cancelled, minus those that finished anyway. Null: step not interrupted. */
   readonly interrupted: number | null;
   /** J40: one of the step's parts has `effectsRefused`. */
@@ -97,6 +99,7 @@ export const stepForm = codecOf<StepRecord>({
   resultBytes: null,
   error: null,
   skipped: false,
+  timedOut: false,
   interrupted: null,
   effectsRefused: false,
 });

@@ -14,6 +14,7 @@ import { isKeptByRetry, runForm, stepForm, type RunRecord } from "./record.ts";
 import { deleteSome, isKeyFree } from "./retention.ts";
 import { queueBeyond } from "./queue-scope.ts";
 import { runsToFollow } from "./stopping.ts";
+import { isTooLate } from "./waiting-steps.ts";
 
 const nothing: RunResult = { type: "run", found: null };
 
@@ -23,7 +24,8 @@ const result = (run: OpenRun, verdict: RunVerdict): RunResult => ({
 });
 
 export function applyToRun(work: JobWork, command: RunCommand): RunResult | "queue-full" {
-  if (command.type === "define") return define(work, command.workflow, command.text);
+  if (command.type === "define" || command.type === "defineWithOtherwise")
+    return define(work, command.workflow, command.text);
   if (command.type === "start") return startRun(work, command);
   if (command.type === "wake") return wake(work);
   const run = OpenRun.find(work, command);
@@ -91,7 +93,7 @@ function receive(run: OpenRun, event: string, data: string): RunVerdict {
   if (!run.definitions.some((step) => step.type === "event" && step.event === event)) return "unknown";
   const known = run.text(eventKey(run.name, event));
   if (known !== null) return isSameText(run.work, known, data) ? "unchanged" : "conflict";
-  if (run.record.state !== "running") return "wrong-state";
+  if (run.record.state !== "running" || isTooLate(run, event)) return "wrong-state";
   run.work.put(eventKey(run.name, event), utf8(data));
   advance(run);
   return "changed";

@@ -1,6 +1,6 @@
 /** Workflow steps that wait for an event or a time. Time comes from the log, never from a local clock (SPEC L3). */
 import { isTime, parseJson } from "../../../support/json-shape.ts";
-import { valueAt, type WaitingStep } from "./definition.ts";
+import { hasOtherwise, valueAt, type WaitingStep } from "./definition.ts";
 import { eventKey } from "./keys.ts";
 import type { OpenRun } from "./open-run.ts";
 
@@ -10,8 +10,21 @@ export function continueWaiting(run: OpenRun, step: WaitingStep): void {
   const wakeAt = run.step(step.name).wakeAt ?? endOfWait(run, step);
   if (typeof wakeAt === "string") run.failStep(step.name, wakeAt);
   else if (wakeAt === null || wakeAt > run.work.now) run.changeStep(step.name, { wakeAt });
-  else if (step.type === "event") run.failStep(step.name, `the event ${step.event} did not arrive in time`);
-  else run.completeStep(step.name, "null");
+  else if (step.type !== "event") run.completeStep(step.name, "null");
+  else if (step.otherwise === undefined) run.failStep(step.name, `the event ${step.event} did not arrive in time`);
+  else {
+    run.completeStep(step.name, step.otherwise);
+    run.changeStep(step.name, { timedOut: true });
+  }
+}
+
+/** J83: true if the run has gone on without the event, and no other step can still use it. */
+export function isTooLate(run: OpenRun, event: string): boolean {
+  const steps = run.definitions.filter((step) => step.type === "event" && step.event === event);
+  // Reads use up the command's budget, so a workflow of an older version must cause none here (L3).
+  if (!steps.some(hasOtherwise)) return false;
+  const records = steps.map(({ name }) => run.step(name));
+  return records.some(({ timedOut }) => timedOut) && records.every(({ state }) => state === "done");
 }
 
 /** @returns the end of a wait that begins now, null if it has none, or why the step fails. */

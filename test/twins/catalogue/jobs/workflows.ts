@@ -133,4 +133,15 @@ export const workflows: readonly Twin[] = [
     check: "test/unit/store/jobs/workflows/stopping.test.ts",
     expected: /\[J2\] \[J40\] is repeated by a retry/,
   },
+  {
+    ...shared,
+    name: "accepts-an-event-that-no-step-uses",
+    rule: "J83",
+    wrong: "The sender of a late event is told that it has arrived, although the run has taken the other branch.",
+    file: "src/store/jobs/workflows/runs.ts",
+    find: "|| isTooLate(run, event)",
+    replace: "",
+    check: "test/unit/store/jobs/workflows/branches.test.ts",
+    expected: /\[J83\] takes the other branch/,
+  },
 ];

@@ -22,7 +22,7 @@ export function jsonTextOf(value: unknown, at: string): string {
 }
 
 /** The fields with user data, whose numbers keep their digits. Others, such as `progress`, may be rounded. */
-const dataFields = new Set<string | number>(["data", "input", "done", "checkpoint", "equals"]);
+const dataFields = new Set<string | number>(["data", "input", "done", "checkpoint", "equals", "otherwise"]);
 /** Whether a path in the body leads to user data. Skips the names of steps, since a step may be called `data`. */
 const isData = (path: readonly (string | number)[]): boolean =>
   path.slice(path[0] === "steps" ? 2 : 0).some((name) => dataFields.has(name));

@@ -63,13 +63,17 @@ export const stepFields = {
       "the result `null`",
     v.optional(v.literal(true)),
   ),
+  timedOut: about(
+    "Present if the step's event did not arrive in time, so that the step is `done` with its `otherwise` as the result",
+    v.optional(v.literal(true)),
+  ),
   jobs: about(
     "For a step with `queue`, how many of its jobs are `open` (waiting or running), are `done`, or have `failed`",
     v.optional(fields({ open: integer, done: integer, failed: integer })),
   ),
   until: about(
     "When the step stops waiting, in milliseconds since 1970. A step with `sleep` or `until` is then done. A " +
-      "step with `event` then fails, unless the event has arrived",
+      "step with `event` then fails, or is done if it has `otherwise`",
     v.optional(integer),
   ),
   error: about("Why the step has failed. Present only in the state `failed`", v.optional(v.string())),
@@ -134,6 +138,7 @@ export function stepToJson(
   const outcome = result === undefined ? { omitted: true as const } : { result: parseWithDigits(result) };
   return {
     state,
+    ...(record.timedOut ? { timedOut: true } : {}),
     ...(definition.type === "jobs" ? { jobs: { open, done, failed } } : {}),
     ...(definition.type !== "jobs" && wakeAt !== null ? { until: wakeAt } : {}),
     ...(state === "failed" && error !== null ? { error } : {}),

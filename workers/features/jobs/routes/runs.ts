@@ -368,7 +368,12 @@ async function sendEvent(call: Call<typeof eventRoute>): Responds<typeof eventRo
         headers,
         extra: { state },
       });
-    case "wrong-state":
-      throw new Problem("run-conflict", `the run has ended: its state is ${state}`, { headers, extra: { state } });
+    case "wrong-state": {
+      const why =
+        state === "running"
+          ? "has continued without this event, which is too late"
+          : `has ended: its state is ${state}`;
+      throw new Problem("run-conflict", `the run ${why}`, { headers, extra: { state } });
+    }
   }
 }

@@ -15,6 +15,7 @@ import type {
 import { invalid, wholeSchema } from "../../../http/bodies/fields.ts";
 import { suggestion } from "../../../http/bodies/did-you-mean.ts";
 import { about, anyJson, named } from "../../../http/bodies/schemas.ts";
+import { jsonTextOf } from "./job-json.ts";
 import { attemptsSchema, nameSchema, recordSchema, shortText } from "./requests.ts";
 
 const stepNameSchema = v.pipe(
@@ -62,8 +63,13 @@ export const stepSchema = named(
     ),
     event: about("The step waits until you send the run an event with this name", v.optional(nameSchema)),
     within: about(
-      "With `event`, the step fails if the event has not arrived after this many seconds",
+      "With `event`, the step fails if the event has not arrived after this many seconds, unless it has `otherwise`",
       v.optional(secondsSchema),
+    ),
+    otherwise: about(
+      "With `within`, any JSON value. If the event does not arrive in time, this value becomes the step's result, " +
+        "and the run continues. Later steps can test it with `if` or `unless`",
+      v.optional(anyJson),
     ),
     sleep: about("The step waits for this many seconds", v.optional(secondsSchema)),
     until: about(
@@ -114,6 +120,7 @@ const companions = [
   ["concurrency", "each"],
   ["key", "each"],
   ["within", "event"],
+  ["otherwise", "within"],
 ] as const;
 
 /** Converts a workflow to its stored form. @throws {Problem} if it is invalid, as when its steps form a cycle. */
@@ -164,7 +171,7 @@ function stepIn(name: string, sent: SentStep): StepDefinition {
     if (sent[field] !== undefined && sent[other] === undefined)
       throw invalid(`${at}.${field}`, `needs the field ${other}`);
   }
-  const { queue, attempts = 0, event, within, sleep, until } = sent;
+  const { queue, attempts = 0, event, within, otherwise, sleep, until } = sent;
   const condition = conditionIn(at, sent);
   const named = {
     ...{ name, after: [...new Set(sent.after)] },
@@ -172,8 +179,10 @@ function stepIn(name: string, sent: SentStep): StepDefinition {
     ...(sent.onFailure === true ? { onFailure: true as const } : {}),
   };
   if (queue !== undefined) return { ...named, type: "jobs", queue, attemptsMax: attempts, each: eachIn(sent) };
-  if (event !== undefined)
-    return { ...named, type: "event", event, withinMs: within === undefined ? null : within * 1000 };
+  if (event !== undefined) {
+    const step = { ...named, type: "event", event, withinMs: within === undefined ? null : within * 1000 } as const;
+    return otherwise === undefined ? step : { ...step, otherwise: jsonTextOf(otherwise, `${at}.otherwise`) };
+  }
   if (sleep !== undefined) return { ...named, type: "sleep", sleepMs: sleep * 1000 };
   if (until !== undefined) return { ...named, type: "until", path: pathIn(until) };
   throw invalid(at, `a step needs one of ${kinds.join(", ")}`);
@@ -212,7 +221,11 @@ function kindToJson(step: StepDefinition): Omit<SentStep, "after"> {
       return { ...job, each: path.join("."), chunk: chunk ?? undefined, tolerate, concurrency, key: key ?? undefined };
     }
     case "event":
-      return { event: step.event, within: step.withinMs === null ? undefined : step.withinMs / 1000 };
+      return {
+        event: step.event,
+        within: step.withinMs === null ? undefined : step.withinMs / 1000,
+        otherwise: step.otherwise === undefined ? undefined : parseWithDigits(step.otherwise),
+      };
     case "sleep":
       return { sleep: step.sleepMs / 1000 };
     case "until":

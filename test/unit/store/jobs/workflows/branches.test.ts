@@ -192,3 +192,47 @@ test.each([
 ])("a workflow is refused: %s", (detail, steps) => {
   expect(() => new Flows().define(steps)).toThrow(detail);
 });
+
+describe("an event with otherwise", () => {
+  const steps = {
+    payment: { event: "paid", within: 60, otherwise: { overdue: true } },
+    ship: { queue, unless: "payment.overdue" },
+    remind: { queue, if: "payment.overdue", after: ["payment"] },
+    clean: { queue, onFailure: true },
+  };
+
+  function waited(ms: number, more: object = {}) {
+    const flows = new Flows().define({ ...steps, ...more });
+    const run = flows.start();
+    flows.now += ms;
+    flows.wake();
+    return { flows, run, pay: () => flows.send({ type: "event", ...run, event: "paid", data: "null" })?.verdict };
+  }
+
+  test("[J83] takes the usual branch if it arrives in time, also without data", () => {
+    const { flows, run, pay } = waited(59_999);
+    expect([pay(), pay(), stepsOf(worked(flows))]).toEqual(["changed", "unchanged", "ship"]);
+    expect(flows.step(run, "payment").timedOut).toBe(false);
+  });
+
+  test("[J83] takes the other branch after its time, and is refused then", () => {
+    const { flows, run, pay } = waited(60_000);
+    expect([pay(), pay()]).toEqual(["wrong-state", "wrong-state"]);
+    expect(worked(flows)).toMatchObject([{ step: "remind", results: { payment: { overdue: true } } }]);
+    expect([flows.run(run)?.state, flows.step(run, "payment").timedOut]).toEqual(["done", true]);
+  });
+
+  test("[J83] still reaches a later step that waits for it", () => {
+    const { flows, run, pay } = waited(60_000, { second: { event: "paid", after: ["remind"] } });
+    expect([pay(), stepsOf(worked(flows)), flows.run(run)?.state]).toEqual(["changed", "remind", "done"]);
+  });
+
+  test("[J83] is awaited again only if a retry repeats its step", () => {
+    const { flows, run, pay } = waited(60_000);
+    worked(flows, "remind");
+    flows.send({ type: "retry", ...run, from: null });
+    expect([pay(), stepsOf(worked(flows))]).toEqual(["wrong-state", "remind"]);
+    flows.send({ type: "retry", ...run, from: "payment" });
+    expect([pay(), stepsOf(worked(flows)), flows.step(run, "payment").timedOut]).toEqual(["changed", "ship", false]);
+  });
+});

@@ -4,10 +4,12 @@ import { expect, test } from "vitest";
 import { jobCommandCodec, jobResultCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
 import type { JobCommand, JobResult } from "../../../../../src/store/jobs/commands.ts";
 import { scheduleCodec } from "../../../../../src/store/jobs/schedules/record.ts";
+import { defineCommand } from "../../../../../src/store/jobs/workflows/commands.ts";
 import { isExtended, type StepDefinition } from "../../../../../src/store/jobs/workflows/definition.ts";
 import { scheduleSchema, setCommandIn } from "../../../../../workers/features/jobs/routes/schedule-json.ts";
 
 const start = { type: "start", workflow: "w", input: "1", key: null, group: "", priority: 5 } as const;
+const awaited = { name: "a", after: [], type: "event", event: "e", withinMs: 1000, otherwise: "null" } as const;
 const target = { ...scheduleCodec.defaults.target, name: "q" };
 const settings = { cron: "@daily", zone: "UTC", missed: "all", overlap: "skip", jitterMs: 0, target } as const;
 const set = { type: "set", schedule: "s", settings } as const;
@@ -16,6 +18,7 @@ test.each<[JobCommand, number]>([
   [{ type: "run", command: start }, 2],
   [{ type: "run", command: { ...start, deadlineMs: 1000 } }, 4],
   [{ type: "run", command: { type: "define", workflow: "w", text: "[]" } }, 4],
+  [{ type: "run", command: defineCommand("w", { steps: [awaited], deadlineMs: null }) }, 8],
   [{ type: "schedule", command: set }, 2],
   [{ type: "schedule", command: { ...set, extended: true } }, 4],
   [{ type: "schedule", command: { type: "delete", schedule: "s" } }, 2],

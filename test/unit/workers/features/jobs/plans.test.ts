@@ -346,3 +346,21 @@ it("the status warns of the schedule in the project of 0.4.0, until the code dec
   expect(await planWarnings(app.root.context)).toEqual([expect.stringContaining("fires every minute")]);
   expect(await planWarnings(app.deploy({ schedules: { report } }).root.context)).toEqual([]);
 });
+
+it.each([null, false, { overdue: true }])(
+  "[J83] a declared workflow goes on with %j without its event",
+  async (otherwise) => {
+    const steps = { payment: { event: "paid", within: 5, otherwise }, next: { queue: "q", after: ["payment"] } };
+    const { root, store } = await deployed({ workflows: { order: { steps } } });
+    expect(await root.must("GET /workflows/order")).toMatchObject({ steps });
+    const run = `/runs/${String((await root.must("POST /workflows/order/runs", {}))["id"])}`;
+    store.skip(5000);
+    store.do({ type: "jobs", command: { type: "run", command: { type: "wake" } } });
+    expect(await root.must(`GET ${run}`)).toMatchObject({
+      steps: { payment: { state: "done", timedOut: true, result: otherwise }, next: { state: "running" } },
+    });
+    await expect(root.must(`POST ${run}/events/paid`, {})).rejects.toThrow("too late");
+    const endless = { steps: { payment: { event: "paid", otherwise } } };
+    await expect(root.must("PUT /workflows/endless", endless)).rejects.toThrow("needs the field within");
+  },
+);

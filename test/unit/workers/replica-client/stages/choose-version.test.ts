@@ -301,6 +301,7 @@ describe("a workflow", () => {
 
   it.each([
     { steps: { only }, deadline: 60 },
+    { steps: { only: { event: "e", within: 1, otherwise: null } } },
     { steps: { only: { ...only, unless: "input" } } },
     { steps: { only, clean: { ...only, onFailure: true } } },
   ])("[L10] such as %j does not go to an older replica, which would ignore a field", async (sent) => {

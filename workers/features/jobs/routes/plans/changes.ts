@@ -2,6 +2,7 @@
 import type { ScheduleCommand } from "../../../../../src/store/jobs/schedules/commands.ts";
 import { scheduleCodec, scheduleKey, type ScheduleRecord } from "../../../../../src/store/jobs/schedules/record.ts";
 import { storedText } from "../../../../../src/store/jobs/storage/record.ts";
+import { defineCommand } from "../../../../../src/store/jobs/workflows/commands.ts";
 import { workflowText, type Workflow } from "../../../../../src/store/jobs/workflows/definition.ts";
 import { workflowKey } from "../../../../../src/store/jobs/workflows/keys.ts";
 import { declaredSchedulesPrefix } from "../../../../../src/store/settings/records.ts";
@@ -25,7 +26,7 @@ const onSchedule = (command: ScheduleCommand): Operation => ({ type: "jobs", com
 
 export const define = (workflow: string, plan: Workflow): Operation => ({
   type: "jobs",
-  command: { type: "run", command: { type: "define", workflow, text: workflowText(plan) } },
+  command: { type: "run", command: defineCommand(workflow, plan) },
 });
 
 export const holdsWorkflow = (entry: Entry | null, plan: Workflow): boolean =>
