@@ -106,6 +106,8 @@ export const jobLimits = {
   jobDelaySecondsMax: 31_536_000,
   /** A job that waits longer than this for its first attempt is not started any more, in seconds. */
   startWithinSeconds: 1_209_600,
+  /** The pauses that a queue remembers for `startWithin`. Few, because each command rewrites them with its state. */
+  queuePauses: 8,
   /** The errors that a job shows as `errors`, and the size of each, in characters. */
   jobErrors: 5,
   jobErrorCharacters: 1000,

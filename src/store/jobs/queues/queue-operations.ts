@@ -4,6 +4,7 @@ import { abort, publicState } from "./attempts.ts";
 import { countIn } from "./bulk.ts";
 import { releaseHeldGroups } from "./groups.ts";
 import { settingsKey } from "../storage/keys.ts";
+import { isPaused, withPause } from "./pauses.ts";
 import type { QueueCommand } from "./queue-commands.ts";
 import { defaultSettings, isEnded, newQueue, packSettings, type QueueSettings } from "../storage/record.ts";
 import { tendQueue, tendQueues } from "./tend.ts";
@@ -48,6 +49,8 @@ function update(work: JobWork, queue: OpenQueue, changes: Partial<QueueSettings>
   work.put(settingsKey(queue.name), packSettings(settings));
   // New settings may change what the push URL accepts, so earlier refusals and successes are forgotten.
   queue.state = { ...queue.state, pushBackoff: null, pushAccepted: 0 };
+  if (work.hasRulesOf050 && isPaused(settings) !== isPaused(before))
+    queue.state = withPause(queue.state, isPaused(settings), work.now);
   if (settings.rate === null) queue.state = { ...queue.state, starts: newQueue.starts };
   // Rate-limited groups are sorted by the job start that blocks them. A higher rate changes which, so counts restart.
   if ((settings.ratePerGroup?.jobs ?? 0) > (before.ratePerGroup?.jobs ?? 0))

@@ -18,9 +18,10 @@ import { dataKey, leaseOfClaim, uniqueKey, type JobName } from "../storage/keys.
 import { sizeOfJob } from "../storage/large-fields.ts";
 import { queueAllowsAt } from "./next-start.ts";
 import { positionOf } from "../storage/order.ts";
+import { pausedMsSince } from "./pauses.ts";
 import { probeFor, type NextJob } from "./push-backoff.ts";
 import { tendBy } from "./queue-timer.ts";
-import { hasStarted, jobOf, type JobRecord, type PartOfRun } from "../storage/record.ts";
+import { hasStarted, jobOf, waitsSince, type JobRecord, type PartOfRun } from "../storage/record.ts";
 import { predecessorOf } from "./successors.ts";
 import type { JobWork, OpenQueue } from "./work.ts";
 import type { AddedJob, ExchangeResult, QueueResult, QueueJobCommand, NewJob } from "./job-commands.ts";
@@ -195,9 +196,10 @@ function serve(work: JobWork, queue: OpenQueue, group: string): void {
   work.list(queue, group, queue.state.turn);
 }
 
-function isTooOld({ hasJobRows, now }: JobWork, { settings }: OpenQueue, record: JobRecord): boolean {
+function isTooOld({ hasJobRows, now }: JobWork, { settings, state }: OpenQueue, record: JobRecord): boolean {
   if (hasJobRows ? hasStarted(record) : record.attempts > 0) return false;
-  return now > Math.max(record.createdAt, record.readyAt) + settings.startWithinMs;
+  const since = waitsSince(record);
+  return now > since + pausedMsSince(state, since) + settings.startWithinMs;
 }
 
 const expired = (at: number) => ({ attempt: 0, at, message: "expired: no worker took the job in time" });

@@ -59,6 +59,8 @@ export class JobWork {
   readonly hasJobRows: boolean;
   /** True once the log has switched to the job rules of 0.4.0. Until then a command must act exactly as in 0.3.0. */
   readonly hasRulesOf040: boolean;
+  /** The same for the rules of 0.5.0. */
+  readonly hasRulesOf050: boolean;
   readonly order: JobOrder;
   readonly limits: StoreLimits;
   readonly #tables: JobTables;
@@ -77,6 +79,7 @@ export class JobWork {
     this.now = context.now;
     this.hasJobRows = tables.jobRows.isInUse;
     this.hasRulesOf040 = tables.semantics.newest >= logSemantics.jobRulesOf040;
+    this.hasRulesOf050 = tables.semantics.newest >= logSemantics.rulesOf050;
     this.order = tables.jobOrder;
     this.limits = tables.limits;
     this.#budget = budget;

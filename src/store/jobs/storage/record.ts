@@ -295,6 +295,10 @@ export interface QueueState {
   readonly starts: Starts;
   /** Starts before this log time do not count for `ratePerGroup`. */
   readonly groupRateSince: number;
+  /** J84: the log time at which the present pause began. 0: before each waiting job, or the queue is not paused. */
+  readonly pausedAt: number;
+  /** J84: the pauses that have ended, oldest first. */
+  readonly pauses: readonly (readonly [from: number, to: number])[];
   readonly bulk: readonly BulkChange[];
   /** The number of jobs retried by the last bulk retries that took several commands, for the requests that wait. */
   readonly bulkRetries: readonly (readonly [revision: Revision, retried: number])[];
@@ -327,6 +331,8 @@ export const newQueue: QueueState = {
   bytes: 0,
   starts: [],
   groupRateSince: 0,
+  pausedAt: 0,
+  pauses: [],
   bulk: [],
   bulkRetries: [],
   tendAt: null,

@@ -214,4 +214,15 @@ export const queues: readonly Twin[] = [
     check: "test/unit/workers/features/jobs/push-probes.test.ts",
     expected: /\[J29\] a URL that refuses/,
   },
+  {
+    name: "expires-the-jobs-of-a-paused-queue",
+    area,
+    rule: "J84",
+    wrong: "The jobs of a queue die when it is resumed after a long pause.",
+    file: "src/store/jobs/queues/queues.ts",
+    find: "+ pausedMsSince(state, since)",
+    replace: "",
+    check: unit("pauses"),
+    expected: /\[J84\] a job expires only/,
+  },
 ];

@@ -100,7 +100,7 @@ export const settingsSchema = named(
     startWithin: about(
       "A job becomes `dead` if its first attempt has not started this many seconds after the job was added. " +
         "For a job with a `delay`, the time counts from the end of the delay. " +
-        `By default \`${limits.jobs.startWithinSeconds}\` (14 days)`,
+        `Time in a paused queue does not count. By default \`${limits.jobs.startWithinSeconds}\` (14 days)`,
       v.optional(durationSchema(1)),
     ),
     push: about(
