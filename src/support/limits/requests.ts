@@ -64,6 +64,8 @@ export const requestLimits = {
   attentionItems: 10,
   /** The recent failed attempts from which a queue's jobs "keep failing". One or two are what retries are for. */
   attentionFailures: 3,
+  /** A queue is stalled if a job has been ready for this time, in ms, and none has ended. Most jobs take far less. */
+  attentionStuckMs: 300_000,
   /** Waiting for a lock needs attention from this time on, unless the request names another. */
   longWaitSeconds: 60,
   /** The keys in one page if the request has no limit. */

@@ -4,6 +4,7 @@
  */
 import { recentCounts } from "../../../../src/store/jobs/queues/throughput.ts";
 import type { QueueView } from "../../../../src/store/jobs/queues/next-start.ts";
+import type { Wait } from "../../../../src/store/jobs/waits/wait.ts";
 import { countsForm } from "../../../../src/store/jobs/workflows/record.ts";
 import { jobPrefixes, lockSpace } from "../../../../src/store/shared/key-space.ts";
 import type { ServiceName } from "../../../../src/services/model.ts";
@@ -17,7 +18,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import type { Cursor } from "../../../http/routing/cursors.ts";
 import { read } from "../../../replica-client/reads.ts";
 import { readPage } from "../../jobs/job-records.ts";
-import { listQueues } from "../../jobs/queues.ts";
+import { listQueues, oldestReadyTimes } from "../../jobs/queues.ts";
 import { whyQueuesWait } from "../../jobs/waiting.ts";
 import { waitListPage } from "../../locks/routes/wait-list-pages.ts";
 import { entriesOf } from "../../locks/wait-list.ts";
@@ -91,14 +92,30 @@ function queuePages(context: RequestContext): Pages<string> {
     room -= examined.length;
     const failures: Problem[] = [];
     const reasons = await whyQueuesWait(context, revision(0), examined, undefined, (one) => failures.push(one));
+    const now = context.clock();
+    const quiet = examined.filter((queue) => mayBeStuck(queue, reasons.get(queue.name), now));
+    const readyTimes = await oldestReadyTimes(context, revision(0), quiet).catch((error: unknown) => {
+      if (!(error instanceof Problem)) throw error;
+      failures.push(error);
+    });
     const items = queues.flatMap((queue) => {
-      const reason = reasons.get(queue.name);
-      const stall =
-        reason?.stalled === true ? [stalledItem(queue, reason.message)] : failingItems(queue, context.clock());
-      return [...deadItems(queue), ...stall];
+      const { stalled = false, message = "" } = reasons.get(queue.name) ?? {};
+      const found = stalled ? [stalledItem(queue, message)] : failingItems(queue, now);
+      const isStuck = found.length === 0 && (readyTimes?.get(queue.name) ?? now) <= now - stuckMs;
+      const stuck = `No job has ended for at least ${durationText(stuckMs)}. ${message}`;
+      return [...deadItems(queue), ...(isStuck ? [stalledItem(queue, stuck)] : found)];
     });
     return { items, next: page.next, isPartial: examined.length < waiting.length, failure: failures[0] };
   };
+}
+
+const stuckMs = limits.requests.attentionStuckMs;
+
+/** True if no job has ended for long, although the queue waits neither for a person nor for a known time. */
+function mayBeStuck({ state }: QueueView, wait: Wait | undefined, now: number): boolean {
+  if (wait === undefined || wait.stalled === true || wait.until !== undefined) return false;
+  const last = recentCounts(state.throughput, now).findLast(({ done, dead }) => done + dead > 0);
+  return last === undefined || last.at + limits.jobs.throughputPeriodMs <= now - stuckMs;
 }
 
 function deadItems({ name, state: { dead: count } }: QueueView): readonly Item[] {

@@ -88,6 +88,38 @@ it("lists jobs that keep failing before they are dead", async () => {
   expect(namesOf(await attentionOf(site.root))).toEqual([]);
 });
 
+it("lists a queue whose running jobs block its ready ones, while none ends", async () => {
+  const { root, store } = new Site();
+  await root.must("PUT /queues/tree", { concurrency: 2, lease: 3600 });
+  await root.must("PUT /queues/rated", { rate: { jobs: 1, per: 3600 }, lease: 3600 });
+  await root.must("POST /queues/rated/jobs", { jobs: [{}, {}] });
+  await root.must("POST /queues/rated/claims", {});
+  await root.must("POST /queues/tree/jobs", { jobs: [{}, {}, { delay: 600 }, { delay: 600 }] });
+  const { jobs } = (await root.must("POST /queues/tree/claims", { max: 2 })) as unknown as ClaimJson;
+  store.skip(890_000);
+  expect(namesOf(await attentionOf(root))).toEqual([]);
+  store.skip(20_000);
+  expect((await attentionOf(root)).items.map(({ message }) => message)).toEqual([
+    "2 jobs wait. No job has ended for at least 5 min. The queue tree is at its concurrency limit of 2 jobs at a time",
+  ]);
+  await root.must("POST /attempts", { attempts: [{ id: jobs[0]?.id, token: jobs[0]?.token, done: 1 }] });
+  store.skip(290_000);
+  expect(namesOf(await attentionOf(root))).toEqual([]);
+  store.skip(320_000);
+  expect(namesOf(await attentionOf(root))).toEqual(["stalled-queue tree"]);
+});
+
+it("lists a queue whose job is given back again and again", async () => {
+  const { root, store } = new Site();
+  await root.must("POST /queues/mail/jobs", {});
+  for (const expected of [[], ["stalled-queue mail"]]) {
+    store.skip(200_000);
+    const { jobs } = (await root.must("POST /queues/mail/claims", {})) as unknown as ClaimJson;
+    await root.must("POST /attempts", { attempts: jobs.map(({ id, token }) => ({ id, token, released: true })) });
+    expect(namesOf(await attentionOf(root))).toEqual(expected);
+  }
+});
+
 it("lists no queue in which as many attempts succeed as fail", async () => {
   const site = new Site();
   const { root } = site;
