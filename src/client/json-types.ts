@@ -790,7 +790,7 @@ export interface JobJson {
   readonly index?: number;
   /** The job's priority, from 0 to 9. Jobs with a higher priority start first. */
   readonly priority: number;
-  /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker gives the job back unfinished, for example because the `signal` of `synod.work` has aborted. Retrying a dead or cancelled job resets the number to 0. */
+  /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker snoozes the job or gives it back unfinished, for example because the `signal` of `synod.work` has aborted. Retrying a dead or cancelled job resets the number to 0. */
   readonly attempts: number;
   /** A number that identifies the running attempt, and grows with each attempt (a fencing token). Present only while a worker has the job. */
   readonly token?: number;
@@ -813,7 +813,7 @@ export interface JobJson {
   }[];
   /** When the job was added, in milliseconds since 1970. Retrying a dead or cancelled job sets this field to the time of the retry. */
   readonly createdAt: number;
-  /** The earliest time at which the job may start, in milliseconds since 1970. Present if the job was added with a `delay`, or had to pause after a failed attempt. */
+  /** The earliest time at which the job may start, in milliseconds since 1970. Present if the job was added with a `delay`, was snoozed, or had to pause after a failed attempt. */
   readonly readyAt?: number;
   /** When the job became `done`, `dead` or `cancelled`, in milliseconds since 1970. */
   readonly endedAt?: number;
@@ -882,7 +882,7 @@ export interface JobPageJson {
     readonly index?: number;
     /** The job's priority, from 0 to 9. Jobs with a higher priority start first. */
     readonly priority: number;
-    /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker gives the job back unfinished, for example because the `signal` of `synod.work` has aborted. Retrying a dead or cancelled job resets the number to 0. */
+    /** The number of attempts that have started, including a running attempt. An attempt does not count if its worker snoozes the job or gives it back unfinished, for example because the `signal` of `synod.work` has aborted. Retrying a dead or cancelled job resets the number to 0. */
     readonly attempts: number;
     /** A number that identifies the running attempt, and grows with each attempt (a fencing token). Present only while a worker has the job. */
     readonly token?: number;
@@ -905,7 +905,7 @@ export interface JobPageJson {
     }[];
     /** When the job was added, in milliseconds since 1970. Retrying a dead or cancelled job sets this field to the time of the retry. */
     readonly createdAt: number;
-    /** The earliest time at which the job may start, in milliseconds since 1970. Present if the job was added with a `delay`, or had to pause after a failed attempt. */
+    /** The earliest time at which the job may start, in milliseconds since 1970. Present if the job was added with a `delay`, was snoozed, or had to pause after a failed attempt. */
     readonly readyAt?: number;
     /** When the job became `done`, `dead` or `cancelled`, in milliseconds since 1970. */
     readonly endedAt?: number;

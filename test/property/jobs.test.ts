@@ -46,6 +46,7 @@ const saids: readonly AttemptUpdate[] = [
   { type: "failed", message: "no", retry: true, afterMs: 0, stack: "at send" },
   { type: "failed", message: "no", retry: false, afterMs: null },
   { type: "released" },
+  { type: "snoozed", afterMs: 2000 },
 ];
 
 const job = fc.record({
@@ -273,7 +274,11 @@ class Judge {
       return;
     }
     const state = this.jobs.find(found.name)?.state;
-    found.isReleased = update.type === "released" && found.stoppedBy !== "timeout";
+    found.isReleased = (update.type === "released" || update.type === "snoozed") && found.stoppedBy !== "timeout";
+    if (update.type === "snoozed" && found.stoppedBy === null && found.key === found.firstKey) {
+      const [readyAt, attempts] = [this.jobs.now + update.afterMs, before.attempts - 1];
+      expect(this.jobs.job(found.name)).toMatchObject({ state: "waiting", readyAt, attempts, errors: before.errors });
+    }
     const counts = update.type === "done" && found.stoppedBy !== "timeout" && !found.isDeleted;
     const stop = found.stoppedBy === "timeout" || found.isDeleted ? "voided" : "cancel";
     if (update.type === "beat") expect(answer).toBe(found.stoppedBy === null ? "ok" : stop);

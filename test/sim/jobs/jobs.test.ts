@@ -7,6 +7,7 @@ const happened = [
   "job-added-200",
   "job-report-lost",
   "job-timed-out",
+  "job-snoozed",
   "job-stack-stored",
   "job-write-fenced",
   "job-result-with-writes",
@@ -22,7 +23,7 @@ const happened = [
   "schedule-paused",
 ];
 
-it("[J1] [J2] [J3] [J4] [J5] [J6] [J7] [J8] [J9] [J13] [J16] [J17] [J28] [J29] [J30] [J31] [J32] [J33] [J34] [J35] [J60] [J61] hold while workers, regions and clocks fail", async () => {
+it("[J1] [J2] [J3] [J4] [J5] [J6] [J7] [J8] [J9] [J13] [J16] [J17] [J28] [J29] [J30] [J31] [J32] [J33] [J34] [J35] [J60] [J61] [J85] hold while workers, regions and clocks fail", async () => {
   const { missing } = await exercise([3], happened, () => ({ jobs: true }));
   expect(missing).toEqual([]);
 });

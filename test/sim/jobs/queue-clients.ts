@@ -137,7 +137,7 @@ async function workOn(
 }
 
 function endOf({ rng, running }: ApiDriver, job: Claimed): object {
-  if (running && rng.chance(0.1)) return { released: true };
+  if (running && rng.chance(0.1)) return job.token % 2 === 0 ? { released: true } : { snoozed: 1 };
   if (running && rng.chance(0.2)) {
     const retry = rng.chance(0.7);
     const message = retry ? "again" : "final";

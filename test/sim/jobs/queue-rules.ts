@@ -17,6 +17,11 @@ export function checkQueueRules(history: JobHistory, world: World): void {
     if (before === undefined) continue;
     world.count(`job-${before.state}-to-${after.state}`);
     checkChange(before, after);
+    if (before.state === "running" && after.state === "waiting" && after.snoozed) {
+      world.count("job-snoozed");
+      if (after.attempts !== before.attempts - 1 || after.readyAt <= after.logTime)
+        violated("J85", `${after.id} has used an attempt for its snooze, or does not wait`);
+    }
     if (before.state === "running" || after.state !== "running") continue;
     const existing = [...latest.values()].filter(({ id }) => (history.deletedAt.get(id) ?? Infinity) > after.logTime);
     checkClaim(before, after, existing);
@@ -75,8 +80,8 @@ function checkClaim(before: Version, { id, queue, group, logTime }: Version, all
   if (perGroup === 1 && held !== undefined) violated("J11", `${id} was claimed while ${held.id} waited for its retry`);
 }
 
-const awaitsRetry = ({ state, attempts, readyAt, hasLaterLimits }: Version, now: number): boolean =>
-  hasLaterLimits && state === "waiting" && attempts > 0 && readyAt > now;
+const awaitsRetry = ({ state, attempts, snoozed, readyAt, hasLaterLimits }: Version, now: number): boolean =>
+  hasLaterLimits && state === "waiting" && (attempts > 0 || snoozed) && readyAt > now;
 
 /** Rates, and the timeouts of attempts. Each renewal here changes the checkpoint. */
 function checkTimes(history: JobHistory, world: World): void {

@@ -19,7 +19,7 @@ import { read } from "../../replica-client/reads.ts";
 import { write, writeAs, type Written } from "../../replica-client/writes.ts";
 import { claimedJobOf } from "./claimed-job.ts";
 import { changed, jobsNamed, type JobResultOf } from "./jobs.ts";
-import { withoutStacks, type JobExchange, type AttemptReport } from "../../../src/store/jobs/queues/job-commands.ts";
+import { olderReport, type JobExchange, type AttemptReport } from "../../../src/store/jobs/queues/job-commands.ts";
 
 export interface Claim {
   readonly queue: string;
@@ -184,11 +184,11 @@ function operationOf(
   owner.add(worker ?? client);
   // J18: Synod counts the missing leases of a group to detect outages. Name the worker, so its claims count as one.
   const owned = { ...plain, leaseGroup: `${plain.leaseGroup}${ownerMark}${owner.hex()}` };
-  const stackless = report === null ? null : withoutStacks(report);
+  const earlier = report === null ? null : olderReport(report);
   return {
     type: "jobs",
     command: { type: "exchange", report, claim: owned },
-    downgrade: stackless ? operationOf(context, wanted, stackless) : { type: "jobs", command: report ?? plain },
+    downgrade: earlier ? operationOf(context, wanted, earlier) : { type: "jobs", command: report ?? plain },
   };
 }
 

@@ -14,7 +14,7 @@ import { Problem } from "../../http/responses/problems.ts";
 import { read, type Read } from "../../replica-client/reads.ts";
 import { write, type Written } from "../../replica-client/writes.ts";
 import type { Operation } from "../../../src/store/shared/command.ts";
-import { withoutStacks } from "../../../src/store/jobs/queues/job-commands.ts";
+import { olderReport } from "../../../src/store/jobs/queues/job-commands.ts";
 import { withoutNewerDefaults } from "../../../src/store/jobs/queues/settings-codec.ts";
 import { changesIn, readUntil } from "../../replica-client/watching/read-until.ts";
 
@@ -48,8 +48,8 @@ export async function change<Type extends JobResult["type"]>(
 
 /** Wraps a job command as an operation. Its `downgrade` is sent instead while a replica runs an older version. */
 function operationOf(command: JobCommand): Operation {
-  const stackless = command.type === "report" ? withoutStacks(command) : null;
-  if (stackless !== null) return { type: "jobs", command, downgrade: operationOf(stackless) };
+  const earlier = command.type === "report" ? olderReport(command) : null;
+  if (earlier !== null) return { type: "jobs", command, downgrade: operationOf(earlier) };
   if (command.type === "schedule" && command.command.type === "set") {
     const { keepsLastIn: _, ...older } = command.command;
     return { type: "jobs", command, downgrade: { type: "jobs", command: { type: "schedule", command: older } } };

@@ -88,7 +88,7 @@ function reportOne(
     failed(work, queue, job, record, { ...overdueFailure(record), stack });
     return update.type === "done" ? "lost" : "ok";
   }
-  if (update.type === "done" || update.type === "failed") endBackoff(queue, work.now);
+  if (update.type === "done" || update.type === "failed" || update.type === "snoozed") endBackoff(queue, work.now);
   switch (update.type) {
     case "beat": {
       const running = isOverdue ? passDeadline(work, queue, job, record) : record;
@@ -113,6 +113,17 @@ function reportOne(
       return "ok";
     case "refused":
       refused(work, queue, job, record, update);
+      return "ok";
+    case "snoozed":
+      noteAccepted(work, queue, record);
+      // J85: the token stays, so the job counts as started, and `startWithinMs` no longer applies.
+      delay(
+        work,
+        queue,
+        job,
+        { ...record, attempts: record.attempts - 1, refusedAt: 0, snoozed: true },
+        update.afterMs,
+      );
       return "ok";
     case "released":
       release(work, queue, job, record);
@@ -204,7 +215,12 @@ function failed(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord
     return end(work, queue, job, { ...record, errors, state: "dead", startedAt: 0, endedAt: now });
   }
   const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);
-  const after = afterwards(work, { ...record, errors, readyAt: pauseMs === 0 ? 0 : now + pauseMs });
+  delay(work, queue, job, { ...record, errors }, pauseMs);
+}
+
+/** Ends the attempt, and lets the job wait for its next one. J11: an ordered group waits with it. */
+function delay(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord, pauseMs: number): void {
+  const after = afterwards(work, { ...record, readyAt: pauseMs === 0 ? 0 : work.now + pauseMs });
   if (work.hasJobRows && isOrdered(queue) && pauseMs > 0 && after.state === "waiting")
     holdGroup(work, queue, record.group, job);
   return end(work, queue, job, after);

@@ -54,6 +54,8 @@ export type AttemptUpdate =
     }
   /** The queue's push URL refuses requests, so the queue pauses. `counts`: the refusal uses up one of the attempts. */
   | { readonly type: "refused"; readonly message: string; readonly counts: boolean; readonly afterMs: number | null }
+  /** J85: the job waits for this time, and then runs again. The attempt does not count. Needs version 0.5.0. */
+  | { readonly type: "snoozed"; readonly afterMs: number }
   /** The worker gives the job back without having run it. The attempt does not count. */
   | { readonly type: "released" };
 
@@ -161,6 +163,24 @@ export function withoutStacks(command: ReportCommand): ReportCommand | null {
   return { ...command, reports };
 }
 
+const isSnooze = ({ update }: AttemptReport): boolean => update.type === "snoozed";
+
+/** The next older form of the command (SPEC L10), or null. Before 0.5.0, only a failure can delay a job. */
+export function olderReport(command: ReportCommand): ReportCommand | null {
+  if (!command.reports.some(isSnooze)) return withoutStacks(command);
+  const message = "snoozed: this uses an attempt until all regions run Synod 0.5.0";
+  const reports = command.reports.map((one): AttemptReport =>
+    one.update.type === "snoozed" ? { ...one, update: { ...one.update, type: "failed", message, retry: true } } : one,
+  );
+  return { ...command, reports };
+}
+
+function semanticsOfReports(all: readonly AttemptReport[]): number {
+  if (all.some(isSnooze)) return logSemantics.rulesOf050;
+  if (all.some(hasStack)) return logSemantics.jobRulesOf040;
+  return all.some(({ update }) => update.type === "refused") ? logSemantics.jobRows : fromStart;
+}
+
 export const queueJobCommands: CodecTable<QueueJobCommand, Malformed> & VersionTable<QueueJobCommand> = {
   add: {
     tag: "a",
@@ -194,10 +214,7 @@ export const queueJobCommands: CodecTable<QueueJobCommand, Malformed> & VersionT
     tag: "r",
     since: logSemantics.jobsAndAtomic,
     fields: {
-      reports: (all) => {
-        if (all.some(hasStack)) return logSemantics.jobRulesOf040;
-        return all.some(({ update }) => update.type === "refused") ? logSemantics.jobRows : fromStart;
-      },
+      reports: semanticsOfReports,
       writes: semanticsOfTransaction,
       adds: logSemantics.jobRows,
     },
@@ -214,7 +231,7 @@ export const queueJobCommands: CodecTable<QueueJobCommand, Malformed> & VersionT
   exchange: {
     since: logSemantics.jobRows,
     fields: {
-      report: (report) => (report?.reports.some(hasStack) === true ? logSemantics.jobRulesOf040 : fromStart),
+      report: (report) => semanticsOfReports(report?.reports ?? []),
       claim: fromStart,
       isHeld: fromStart,
     },
@@ -310,6 +327,8 @@ function packUpdate(update: AttemptUpdate): readonly unknown[] {
     }
     case "refused":
       return ["p", update.message, update.counts ? 1 : 0, update.afterMs];
+    case "snoozed":
+      return ["s", update.afterMs];
     case "released":
       return ["r"];
     default:
@@ -383,6 +402,9 @@ function readUpdate(parts: readonly unknown[]): AttemptUpdate | null {
         ? { type: "failed", retry: second === 1, ...common, ...evidence }
         : { type: "refused", counts: second === 1, ...common };
     }
+    case "s":
+      if (!isTuple(parts, 2) || !isWhole(first, 1, limits.jobs.jobDelaySecondsMax * 1000)) return null;
+      return { type: "snoozed", afterMs: first };
     case "r":
       return isTuple(parts, 1) ? { type: "released" } : null;
     default:

@@ -116,7 +116,7 @@ export function claimJobs(
     if (jobs.length === 0) leases.grantToClaim(lease, { ttlMs: leaseMs, group: leaseGroup }, context);
     const attempts = record.attempts + 1;
     const attempt = { attempts, token: work.at, worker, deadline, startedAt: work.hasRulesOf040 ? work.now : 0 };
-    work.write(queue, job, record, { ...record, state: "running", ...attempt }, lease);
+    work.write(queue, job, record, { ...record, state: "running", ...attempt, snoozed: false }, lease);
     if (deadline > 0) tendBy(work, queue, deadline);
     serve(work, queue, record.group);
     jobs.push(job);

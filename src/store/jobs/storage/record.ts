@@ -62,7 +62,7 @@ export interface JobRecord {
   readonly createdAt: number;
   readonly readyAt: number;
   readonly endedAt: number;
-  /** The attempts that count for the limit. Attempts that a worker has released do not. */
+  /** The attempts that count for the limit. Attempts that a worker has released or snoozed do not. */
   readonly attempts: number;
   /** The limit of attempts. 0: the queue's setting applies. */
   readonly attemptsMax: number;
@@ -79,6 +79,8 @@ export interface JobRecord {
   readonly resultBytes: number;
   readonly progress: number | null;
   readonly errors: readonly JobError[];
+  /** J85: the last attempt has ended with a snooze, so `errors` are those of earlier attempts. */
+  readonly snoozed: boolean;
   /** A client cancelled the job while it was running. */
   readonly cancelling: boolean;
   /** Why the running attempt was told to stop, if its result no longer counts. A deleted job is also `cancelling`. */
@@ -120,6 +122,7 @@ const newJob: JobRecord = {
   resultBytes: 0,
   progress: null,
   errors: [],
+  snoozed: false,
   cancelling: false,
   voidedBy: null,
   deadline: 0,

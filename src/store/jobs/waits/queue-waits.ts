@@ -91,8 +91,9 @@ export class QueueWaits {
     const until = record.readyAt;
     if (until <= this.#now) return this.#ofGroup(record.group);
     const error = this.#lastError(job, record);
+    const how = record.snoozed ? "snoozed" : "delayed";
     if (error === null)
-      return { reason: "delay", job: id, until, message: `The job ${id} is delayed until ${timeText(until)}.` };
+      return { reason: "delay", job: id, until, message: `The job ${id} is ${how} until ${timeText(until)}.` };
     const message = `The next attempt at the job ${id} is due at ${timeText(until)}. Attempt ${record.attempts} failed: ${error}`;
     return { reason: "backoff", job: id, until, error, message };
   }
@@ -106,7 +107,7 @@ export class QueueWaits {
 
   #lastError(job: JobName, record: JobRecord): string | null {
     // A job that a client has retried keeps its errors, but they belong to no attempt that counts now.
-    if (!hasStarted(record) || record.errors.length === 0) return null;
+    if (!hasStarted(record) || record.snoozed || record.errors.length === 0) return null;
     const last = { ...record, errors: record.errors.slice(-1), checkpointBytes: 0, resultBytes: 0 };
     const [error] = withLargeFields((key) => this.#tables.jobRows.value(key), this.#queue.name, job, last).errors;
     return briefly(error?.message ?? "");

@@ -225,4 +225,15 @@ export const queues: readonly Twin[] = [
     check: unit("pauses"),
     expected: /\[J84\] a job expires only/,
   },
+  {
+    name: "counts-a-snooze-as-an-attempt",
+    area,
+    rule: "J85",
+    wrong: "A job that has polled for a while is dead after its first failure.",
+    file: "src/store/jobs/queues/attempts.ts",
+    find: "attempts: record.attempts - 1, refusedAt: 0,",
+    replace: "refusedAt: 0,",
+    check: unit("snooze"),
+    expected: /\[J85\] a thousand snoozes/,
+  },
 ];

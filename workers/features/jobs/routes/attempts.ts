@@ -82,6 +82,10 @@ const attemptSchema = named(
       v.optional(v.pipe(v.array(followUpSchema), v.minLength(1), v.maxLength(limits.jobs.jobsPerRequest))),
     ),
     failed: about("Reports that the attempt has failed", v.optional(failedSchema)),
+    snoozed: about(
+      "Lets the job wait for this many seconds, and then run again. The attempt does not count, and is no failure",
+      v.optional(wholeSchema(1, limits.jobs.jobDelaySecondsMax)),
+    ),
     released: about(
       "Returns the unfinished job to the queue. The attempt does not count as a failure",
       v.optional(v.literal(true)),
@@ -318,13 +322,14 @@ function effectsIn(context: RequestContext, attempts: readonly (Attempt | undefi
 }
 
 function updateOf(attempt: Attempt, at: string): AttemptUpdate {
-  const { progress, checkpoint, failed, released } = attempt;
-  const ends = ["done", "failed", "released"].filter((name) => Object.hasOwn(attempt, name));
+  const { progress, checkpoint, failed, snoozed, released } = attempt;
+  const ends = ["done", "failed", "snoozed", "released"].filter((name) => Object.hasOwn(attempt, name));
   const beats = ["progress", "checkpoint"].filter((name) => Object.hasOwn(attempt, name));
   if (ends.length > 1 || (ends.length === 1 && beats.length > 0)) {
     throw invalid(at, `${[...ends, ...beats].join(" and ")} exclude each other`);
   }
   if (Object.hasOwn(attempt, "done")) return { type: "done", result: jsonTextOf(attempt.done, `${at}.done`) };
+  if (snoozed !== undefined) return { type: "snoozed", afterMs: snoozed * 1000 };
   if (released === true) return { type: "released" };
   if (failed === undefined) {
     const kept = checkpoint === undefined ? null : jsonTextOf(checkpoint, `${at}.checkpoint`);

@@ -73,7 +73,7 @@ export const jobFields = {
   priority: about("The job's priority, from 0 to 9. Jobs with a higher priority start first", integer),
   attempts: about(
     "The number of attempts that have started, including a running attempt. An attempt does not count if its " +
-      "worker gives the job back unfinished, for example because the `signal` of `synod.work` has aborted. " +
+      "worker snoozes the job or gives it back unfinished, for example because the `signal` of `synod.work` has aborted. " +
       "Retrying a dead or cancelled job resets the number to 0",
     integer,
   ),
@@ -107,7 +107,7 @@ export const jobFields = {
   ),
   readyAt: about(
     "The earliest time at which the job may start, in milliseconds since 1970. Present if the job was added with " +
-      "a `delay`, or had to pause after a failed attempt",
+      "a `delay`, was snoozed, or had to pause after a failed attempt",
     v.optional(timestamp),
   ),
   endedAt: about(

@@ -104,3 +104,16 @@ it.each(["/queues", "/queues/mail/jobs", "/workflows/w/runs"])(
     expect(gateway.store.driver.store.revision).toBe(revision);
   },
 );
+
+it("[J85] a snoozed job does not blame its earlier failure", async () => {
+  const { root, run } = await withRun();
+  const end = async (report: object): Promise<void> => {
+    const { jobs } = (await root.must("POST /queues/mail/claims", {})) as { jobs: { id: string; token: number }[] };
+    await root.must("POST /attempts", { attempts: jobs.map(({ id, token }) => ({ id, token, ...report })) });
+  };
+  await end({ failed: { message: "boom", after: 0 } });
+  await end({ snoozed: 60 });
+  const { waiting } = await root.must(run);
+  expect(waiting).toMatchObject({ reason: "delay", message: expect.stringContaining("is snoozed until") as string });
+  expect(JSON.stringify(waiting)).not.toContain("boom");
+});
