@@ -43,7 +43,9 @@ function findRemedy(what: string, value: unknown): string | null {
 
 /** Warns of a duration such as 30000. Few people mean 8 h 20 min by that, but they may, so it is not refused. */
 export function warnOfMilliseconds(method: string, name: string, value: number): void {
-  const isRound = value > 0 && value <= 600_000 && value % 1000 === 0 && value % 3600 !== 0;
+  // A period may last months, but is then a number of days.
+  const isOdd = value <= 600_000 ? value % 3600 !== 0 : name === "per" && value % 86_400 !== 0;
+  const isRound = value > 0 && value % 1000 === 0 && isOdd;
   if (isRound && durations.includes(name))
     warnOnce(
       `${method}: ${name} is in seconds, so ${value} is ${Math.round(value / 60)} min: did you mean ${value / 1000}?`,

@@ -27,7 +27,7 @@ import { defaultTtl, waitListPath, stand, takeLock, type LockOptions, type Stand
 import { Once, type OnceOptions, type OnceWork } from "./once.ts";
 import { callRules, checkArgument, is, knownOptions, orDigits, ttlRule, type CallOptions } from "./options.ts";
 import { Limiter } from "./rate-limits/limiter.ts";
-import type { LimitOptions, LimitResult, PeekLimitOptions } from "./rate-limits/options.ts";
+import type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./rate-limits/options.ts";
 import { read, readPages, readRules, type ReadOptions } from "./reads.ts";
 import { exchange, resource, resourceAt } from "./transport/resource.ts";
 import { register, type RegisterOptions, type Registration } from "./services/registration.ts";
@@ -292,6 +292,15 @@ export class Synod<Jobs = Unchecked> extends JobsClient<Jobs> {
    */
   async peekLimit(name: string, options: PeekLimitOptions & ReadOptions): Promise<LimitResult> {
     return this.#limits.peek(name, options);
+  }
+
+  /**
+   * Gives back the permit of an allowed call, for example because only failed logins should count. Do not call it after
+   * a refused call, which has taken no permit. As after `resetLimit`, other clients may still repeat a refusal.
+   * @returns False if nothing was given back, because all permits were available or `cost` is 0.
+   */
+  async refundLimit(name: string, options: RefundLimitOptions = {}): Promise<boolean> {
+    return this.#limits.refund(name, options);
   }
 
   /**

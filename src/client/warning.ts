@@ -4,10 +4,10 @@
 const mostWarnings = 100;
 const printed = new Set<string>();
 
-/** Prints each message once in the life of the process. */
-export function warnOnce(message: string): void {
-  if (printed.has(message) || printed.size === mostWarnings) return;
-  printed.add(message);
+/** Prints one message for each subject in the life of the process. */
+export function warnOnce(message: string, subject = message): void {
+  if (printed.has(subject) || printed.size === mostWarnings) return;
+  printed.add(subject);
   console.warn(`synod: ${message}`);
 }
 

@@ -108,6 +108,8 @@ export class Operations {
         return this.#execute(keyChangeOf(operation), context);
       case "take-permits":
         return this.#tables.rateLimits.take(operation, context);
+      case "refund-permits":
+        return this.#tables.rateLimits.refund(operation, context);
       case "reset-limit":
         return this.#tables.rateLimits.reset(operation.name, context);
       case "jobs":

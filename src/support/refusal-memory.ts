@@ -22,6 +22,12 @@ export interface Standing {
   readonly resetAfterMs: number;
 }
 
+/** The result of every call with the limit 0, which no stored permit can change (SPEC K18). */
+export function standingAtZero({ perMs, cost }: Demand): Standing {
+  const waitMs = cost === 0 ? 0 : perMs;
+  return { remaining: 0, retryAfterMs: waitMs, resetAfterMs: waitMs };
+}
+
 interface Refusal {
   readonly demand: Demand;
   readonly standing: Standing;
@@ -36,16 +42,19 @@ const isSameLimit = (a: Demand, b: Demand): boolean => a.limit === b.limit && a.
 export class RefusalMemory {
   readonly #names = new Lru<readonly Refusal[]>(rateLimitLimits.rememberedNames);
 
-  /** @returns null unless an earlier refusal shows that the store would refuse this call, too. */
-  find(name: string, demand: Demand, now: number): Standing | null {
+  /**
+   * @param began when the call began, if it has waited.
+   * @returns null unless a refusal shows that the store would have refused this call, too, at some moment of the call.
+   */
+  find(name: string, demand: Demand, now: number, began = now): Standing | null {
     const known = this.#names.get(name)?.find((one) => isSameLimit(one.demand, demand));
     if (known === undefined || demand.cost < known.demand.cost) return null;
     const { remaining, retryAfterMs, resetAfterMs } = known.standing;
     const ageMs = Math.floor(now - known.at);
-    if (ageMs < 0 || ageMs >= Math.min(retryAfterMs, rateLimitLimits.refusalMs)) return null;
-    // A higher cost may need a longer wait. It is certain to be available only when all permits are.
-    const waitMs = demand.cost === known.demand.cost ? retryAfterMs : resetAfterMs;
-    return { remaining, retryAfterMs: waitMs - ageMs, resetAfterMs: resetAfterMs - ageMs };
+    if (ageMs < 0 || began - known.at >= Math.min(retryAfterMs, rateLimitLimits.refusalMs)) return null;
+    // A higher cost may need a longer wait. Its caller learns that from the store when it tries again.
+    const left = (ms: number): number => Math.max(1, ms - ageMs);
+    return { remaining, retryAfterMs: left(retryAfterMs), resetAfterMs: left(resetAfterMs) };
   }
 
   /** Keeps the result of a call if it is a refusal. @param now when the result arrived. */

@@ -75,6 +75,7 @@ export const verbs: Scenarios = {
   async limits(shell) {
     for (const verb of ["take", "peek"]) await shell.run(`synod limit ${verb} login --limit 5 --per 3600`, /4/);
     await shell.run("synod limit list", /login/);
+    await shell.run("synod limit refund login", /true/);
     await shell.run("synod limit reset login");
   },
 

@@ -26,7 +26,11 @@ it("refuses a user's sixth login, and says when to try again", async () => {
   const refused = responses.filter(({ status }) => status !== 200);
   expect(refused.map(({ status }) => status)).toEqual([429]);
   expect(Number(refused[0]?.headers.get("Retry-After"))).toBeGreaterThan(0);
-  expect((await login("grace")).status).toBe(200);
+  expect(refused[0]?.headers.get("RateLimit")).toContain(";r=0;");
+  for (const user of ["grace", "long".repeat(200)]) {
+    const { status, headers } = await login(user);
+    expect([status, headers.get("RateLimit")]).toEqual([200, '"5-in-60s";r=4;t=60']);
+  }
 });
 
 it("sends a mail", async () => {

@@ -144,7 +144,7 @@ export const sections: readonly Section[] = [
     module: "synod",
     introduction:
       "A rate limit allows a number of calls in a period, such as 5 logins a minute. It counts in permits, and by default each allowed call takes one permit. See also the [guide to rate limits](../guides/rate-limits.md).",
-    entries: [...client("limit peekLimit resetLimit limits"), "LimitResult"],
+    entries: [...client("limit peekLimit refundLimit resetLimit limits"), "LimitResult"],
   },
   {
     title: "Adding and reading jobs",

@@ -1,4 +1,4 @@
-/** `synod limit`: takes permits of a rate limit, shows or resets it, or lists the names in use. */
+/** `synod limit`: takes or refunds permits of a rate limit, shows or resets it, or lists the names in use. */
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { readInteger, readNumber } from "../flags.ts";
@@ -8,6 +8,7 @@ import { checkForm, printEach, printResponse, verbsOf } from "../verbs/verbs.ts"
 const forms = [
   "take NAME --limit N --per SECONDS [--cost N]",
   "peek NAME --limit N --per SECONDS [--cost N]",
+  "refund NAME [--cost N]",
   "reset NAME",
   "list [PREFIX]",
 ];
@@ -21,7 +22,7 @@ export const limit = command({
   flags: {
     limit: { value: "N", about: "the most permits in any interval of --per" },
     per: { value: "SECONDS", about: "the length of that interval" },
-    cost: { value: "N", about: "the permits that this call needs (1)" },
+    cost: { value: "N", about: "the permits that this call needs, or gives back (1)" },
     ...alwaysJson,
     ...connectionFlags,
   },
@@ -34,10 +35,12 @@ export const limit = command({
       const synod = clientOf(values);
       if (verb === "list") return printEach(synod.limits({ prefix: name }));
       if (verb === "reset") return printResponse({ reset: await synod.resetLimit(name) });
-      const [most, per] = [readInteger("--limit", values.limit, 1), readNumber("--per", values.per)];
+      const cost = readInteger("--cost", values.cost, 0);
+      if (verb === "refund") return printResponse({ refunded: await synod.refundLimit(name, { cost }) });
+      const [most, per] = [readInteger("--limit", values.limit, 0), readNumber("--per", values.per)];
       if (most === undefined || per === undefined)
         throw new UsageError("--limit and --per are needed, such as --limit 5 --per 60");
-      const options = { limit: most, per, cost: readInteger("--cost", values.cost, 1) };
+      const options = { limit: most, per, cost };
       const result = await (verb === "take" ? synod.limit(name, options) : synod.peekLimit(name, options));
       return printResponse(result, result.allowed);
     }),

@@ -1,6 +1,6 @@
-/** The rate limits of one client. Concurrent calls share a `POST /limits`. Upholds K12 and K14 to K16. */
-import type { Demand } from "../../support/refusal-memory.ts";
-import { invalid, problem, SynodError, type ErrorCode } from "../error.ts";
+/** The rate limits of one client. Concurrent calls share a `POST /limits`. Upholds K12 and K14 to K19. */
+import { standingAtZero, type Demand } from "../../support/refusal-memory.ts";
+import { problem, SynodError, type ErrorCode } from "../error.ts";
 import type { LimitResultJson, LimitStandingJson, LimitTakenJson } from "../json-types.ts";
 import { limited, moment, msSince } from "../limited.ts";
 import { callRules, knownOptions, type CallOptions } from "../options.ts";
@@ -10,9 +10,11 @@ import { resourceAt } from "../transport/resource.ts";
 import { isInWorker } from "../transport/runtime.ts";
 import { Sharing } from "../transport/sharing.ts";
 import type { Transport } from "../transport/transport.ts";
+import { warnOfFailure } from "../warning.ts";
 import { memoryFor, type LimitMemory, type Refill, type Reserve } from "./memory.ts";
-import { checkName, demandOf, limitRules, peekRules, resultOf } from "./options.ts";
-import type { LimitOptions, LimitResult, PeekLimitOptions } from "./options.ts";
+import { hashedName, isPlainName, pathOf } from "./names.ts";
+import { demandOf, limitRules, peekRules, refundRules, resultOf } from "./options.ts";
+import type { LimitOptions, LimitResult, PeekLimitOptions, RefundLimitOptions } from "./options.ts";
 
 /** A flood can cause these errors. They are not retried until the timeout, and `ifUnreachable` does not apply to them. */
 const final: readonly ErrorCode[] = ["rate-limited", "quota-exceeded"];
@@ -27,6 +29,8 @@ export class Limiter {
   readonly #transport: Transport;
   readonly #sharing: Sharing;
   readonly #memory: LimitMemory;
+  /** False with a program's own `fetch`, which may send each caller to another tenant. */
+  readonly #repeatsRefusals: boolean;
   /** With the number of a call it forms that call's idempotency key. */
   readonly #identity = newIdentity();
   #calls = 0;
@@ -35,10 +39,11 @@ export class Limiter {
     this.#transport = transport;
     this.#sharing = new Sharing(transport, undefined);
     this.#memory = memoryFor(transport);
+    this.#repeatsRefusals = transport.shares || transport.origin !== null;
   }
 
-  async take(name: string, given: LimitOptions): Promise<LimitResult> {
-    checkName("limit", name);
+  async take(text: string, given: LimitOptions): Promise<LimitResult> {
+    const name = isPlainName("limit", text) ? text : await hashedName(text);
     const options = knownOptions("limit", given, limitRules, "limit", "per");
     const { reserve = 0, ifUnreachable = "throw", timeout, signal } = options;
     const demand = demandOf("limit", options);
@@ -46,32 +51,55 @@ export class Limiter {
     // A closed client and an aborted call get no result from memory either.
     lifetime.add(() => undefined)();
     signal?.throwIfAborted();
-    const permits = reserve > 0 ? this.#memory.reserveOf(name, demand) : null;
+    if (demand.limit === 0) return resultOf(standingAtZero(demand));
+    this.#memory.notePeriod(name, options.per);
+    const permits = reserve > 0 && demand.cost > 0 ? this.#memory.reserveOf(name, demand) : null;
     const known = this.#fromMemory(name, demand, permits);
+    if (known?.allowed !== false) permits?.noteUse(demand.cost);
     if (known !== null) return known;
+    const began = performance.now();
     try {
       if (permits === null && timeout === undefined) return await this.#request(name, demand, undefined, signal);
       const ms = Math.min((timeout ?? Infinity) * 1000, this.#transport.timeoutMs);
       return await limited({ lifetime, signal, ms, late: () => this.#transport.late(ms) }, async (own) =>
         permits === null
           ? this.#request(name, demand, undefined, own)
-          : this.#refill(name, demand, reserve, permits, own),
+          : this.#refill(name, demand, permits.sizeFor(demand.cost, reserve), permits, own),
       );
     } catch (error) {
       const isUnreachable = SynodError.is(error) && error.retryable && !final.includes(error.code);
-      if (ifUnreachable === "throw" || !isUnreachable || error === signal?.reason) throw error;
-      return { ...resultOf({ remaining: 0, retryAfterMs: ifUnreachable === "allow" ? 0 : 1000 }), error };
+      if (!isUnreachable || error === signal?.reason) throw error;
+      // In a flood, calls time out behind others that Synod has refused.
+      const mayRefuse = this.#repeatsRefusals || ifUnreachable !== "throw";
+      const refusal = this.#memory.refusals.find(name, demand, performance.now(), began);
+      if (mayRefuse && refusal !== null) return resultOf(refusal);
+      if (ifUnreachable === "throw") throw error;
+      if (ifUnreachable === "allow") warnOfFailure("limit allows calls without permits (ifUnreachable)", error);
+      const waitMs = ifUnreachable === "allow" || demand.cost === 0 ? 0 : 1000;
+      return { ...resultOf({ remaining: 0, retryAfterMs: waitMs, resetAfterMs: waitMs }), error };
     }
   }
 
-  async peek(name: string, given: PeekLimitOptions & ReadOptions): Promise<LimitResult> {
+  async peek(text: string, given: PeekLimitOptions & ReadOptions): Promise<LimitResult> {
+    const name = isPlainName("peekLimit", text) ? text : await hashedName(text);
     const options = knownOptions("peekLimit", given, { ...peekRules, ...readRules }, "limit", "per");
     const { limit, perMs, cost } = demandOf("peekLimit", options);
     const query = { limit, per: perMs / 1000, cost };
     return resultOf(await read<LimitStandingJson>(this.#transport, pathOf("peekLimit", name), options, query));
   }
 
-  async reset(name: string, given: CallOptions): Promise<boolean> {
+  async refund(text: string, given: RefundLimitOptions): Promise<boolean> {
+    const name = isPlainName("refundLimit", text) ? text : await hashedName(text);
+    const { cost = 1, signal } = knownOptions("refundLimit", given, refundRules);
+    if (cost === 0) return false;
+    const call = resourceAt(this.#transport, pathOf("refundLimit", name));
+    const { refunded } = await call<{ readonly refunded: boolean }>("PATCH", "", { signal }, { refund: cost });
+    this.#memory.refusals.forget(name);
+    return refunded;
+  }
+
+  async reset(text: string, given: CallOptions): Promise<boolean> {
+    const name = isPlainName("resetLimit", text) ? text : await hashedName(text);
     const options = knownOptions("resetLimit", given, callRules);
     const call = resourceAt(this.#transport, pathOf("resetLimit", name));
     const { reset } = await call<{ readonly reset: boolean }>("DELETE", "", options);
@@ -80,8 +108,9 @@ export class Limiter {
   }
 
   #fromMemory(name: string, demand: Demand, permits: Reserve | null): LimitResult | null {
-    const remaining = permits?.take(demand.cost) ?? null;
-    if (remaining !== null) return resultOf({ remaining, retryAfterMs: 0 });
+    const reserved = permits?.take(demand.cost) ?? null;
+    if (reserved !== null) return resultOf(reserved);
+    if (!this.#repeatsRefusals) return null;
     const refusal = this.#memory.refusals.find(name, demand, performance.now());
     return refusal === null ? null : resultOf(refusal);
   }
@@ -130,7 +159,7 @@ export class Limiter {
     const taken = await this.#sharing.send(route, { body, signal, resultOf: takenIn, alone });
     this.#memory.refusals.note(name, demand, taken, performance.now());
     const { reserved = 0, reservedMs = 0, remaining } = taken;
-    reserve?.permits.add({ count: reserved, asked, lifeMs: reservedMs }, remaining);
+    reserve?.permits.add({ count: reserved, asked, lifeMs: reservedMs }, taken);
     return resultOf({ ...taken, remaining: remaining + reserved });
   }
 
@@ -157,11 +186,3 @@ export class Limiter {
 
 const takenIn = (json: LimitResultJson): LimitTakenJson | SynodError =>
   "problem" in json ? problem({ ...json.problem }) : json;
-
-/** Slashes are escaped, so that URL parsers remove no part of a name such as `login/..`. */
-function pathOf(method: string, name: string): string {
-  checkName(method, name);
-  if (name === "." || name === "..")
-    throw invalid(`${method}: the name cannot be "${name}", which URLs cannot contain`);
-  return `/limits/${encodeURIComponent(name)}`;
-}

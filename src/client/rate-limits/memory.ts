@@ -1,13 +1,14 @@
 /**
- * What the library remembers of rate limits: refusals, and reserved permits (SPEC K12, K14). Any request of a Worker may
- * use it, but never waits for the promise of another request (G14).
+ * What the library remembers of rate limits: refusals, and reserved permits (SPEC K12, K14, K19). Any request of a
+ * Worker may use it, but never waits for the promise of another request (G14).
  */
-import { rateLimitLimits } from "../../support/limits/rate-limits.ts";
+import { rateLimitLimits, reserveMsOf } from "../../support/limits/rate-limits.ts";
 import { Lru } from "../../support/lru.ts";
-import { RefusalMemory, type Demand } from "../../support/refusal-memory.ts";
+import { RefusalMemory, type Demand, type Standing } from "../../support/refusal-memory.ts";
 import { msSince, type Moment } from "../limited.ts";
 import { isInWorker } from "../transport/runtime.ts";
 import type { Transport } from "../transport/transport.ts";
+import { warnOnce } from "../warning.ts";
 
 /** Permits of one response. They may be handed out for `lifeMs` after the moment before their request. */
 interface Lot {
@@ -29,16 +30,48 @@ export interface Refill {
 export class Reserve {
   refill: Refill | null = null;
   #lots: Lot[] = [];
-  /** The permits that the store had left at the last response. */
-  #elsewhere = 0;
+  readonly #limit: number;
+  readonly #perMs: number;
+  /** The last response, and when its request began. */
+  #last = { remaining: 0, resetAfterMs: 0, at: 0 };
+  /** The permits that calls have asked for lately, and since when they have done so without a pause. */
+  #use = { permits: 0, at: -Infinity, since: 0 };
 
-  add(lot: Lot, elsewhere: number): void {
-    this.#lots.push(lot);
-    this.#elsewhere = elsewhere;
+  constructor({ limit, perMs }: Demand) {
+    this.#limit = limit;
+    this.#perMs = perMs;
   }
 
-  /** Hands out `cost` permits. @returns an estimate of the remaining ones, or null if the reserve has too few. */
-  take(cost: number): number | null {
+  add(lot: Lot, { remaining, resetAfterMs }: Standing): void {
+    this.#lots.push(lot);
+    this.#last = { remaining, resetAfterMs, at: lot.asked.steady };
+  }
+
+  /** The count decays. At a steady pace it equals the use in half of a reserve's life, so few permits expire unused. */
+  noteUse(cost: number): void {
+    const [now, { permits, at, since }] = [performance.now(), this.#use];
+    const lives = Math.max(0, now - at) / reserveMsOf(this.#perMs);
+    this.#use = { permits: permits * Math.exp(-2 * lives) + cost, at: now, since: lives > 1 ? now : since };
+  }
+
+  /** K19: the permits that the next request should take for a call, whose use was noted. */
+  sizeFor(cost: number, most: number): number {
+    return this.#isCrowded() ? cost : Math.max(cost, Math.min(most, Math.floor(this.#use.permits)));
+  }
+
+  /**
+   * A reserved permit counts for the reserve's life and then for the period. With a period of 1 s, that costs a third of
+   * the limit. @returns true if the period is short, and the pace of all clients leaves no room for that.
+   */
+  #isCrowded(): boolean {
+    const lifeMs = reserveMsOf(this.#perMs);
+    if (lifeMs <= this.#perMs / 10) return false;
+    const observedMs = Math.min(this.#last.at - this.#use.since, this.#perMs);
+    return (this.#limit - this.#last.remaining) * (this.#perMs + lifeMs) >= this.#limit * observedMs;
+  }
+
+  /** Hands out `cost` permits. @returns an estimate of the limit's state, or null if the reserve has too few. */
+  take(cost: number): Standing | null {
     this.#lots = this.#lots.filter(({ count, asked, lifeMs }) => count > 0 && msSince(asked) < lifeMs);
     const held = this.#lots.reduce((sum, { count }) => sum + count, 0);
     if (held < cost) return null;
@@ -48,7 +81,8 @@ export class Reserve {
       lot.count -= taken;
       missing -= taken;
     }
-    return held - cost + this.#elsewhere;
+    const resetAfterMs = Math.max(0, Math.ceil(this.#last.resetAfterMs - (performance.now() - this.#last.at)));
+    return { remaining: held - cost + this.#last.remaining, retryAfterMs: 0, resetAfterMs };
   }
 }
 
@@ -56,10 +90,22 @@ export class LimitMemory {
   readonly refusals = new RefusalMemory();
   /** By name, and then by `limit` and `per`. */
   readonly #reserves = new Lru<Lru<Reserve>>(rateLimitLimits.rememberedNames);
+  /** The `per` of each name's last call, in seconds. */
+  readonly #periods = new Lru<number>(rateLimitLimits.rememberedNames);
 
-  reserveOf(name: string, { limit, perMs }: Demand): Reserve {
+  /** Warns if the name's last call had another period. */
+  notePeriod(name: string, per: number): void {
+    const last = this.#periods.get(name) ?? per;
+    this.#periods.set(name, per);
+    if (last === per) return;
+    const fault = `is used with per: ${last} and per: ${per}, so these limits count each other's calls`;
+    warnOnce(`limit: the name ${JSON.stringify(name)} ${fault}: give each period its own name`, "two periods");
+  }
+
+  reserveOf(name: string, demand: Demand): Reserve {
+    const { limit, perMs } = demand;
     const ofName = this.#reserves.get(name) ?? new Lru<Reserve>(4);
-    const reserve = ofName.get(`${limit}/${perMs}`) ?? new Reserve();
+    const reserve = ofName.get(`${limit}/${perMs}`) ?? new Reserve(demand);
     ofName.set(`${limit}/${perMs}`, reserve);
     this.#reserves.set(name, ofName);
     return reserve;

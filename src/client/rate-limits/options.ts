@@ -1,17 +1,16 @@
 /** The options and results of rate limits, and the checks of their arguments. */
-import { utf8Length } from "../../support/bytes.ts";
 import { rateLimitLimits } from "../../support/limits/rate-limits.ts";
-import type { Demand } from "../../support/refusal-memory.ts";
+import type { Demand, Standing } from "../../support/refusal-memory.ts";
 import { invalid, type SynodError } from "../error.ts";
-import { callRules, checkArgument, is, orDigits, type CallOptions } from "../options.ts";
+import { callRules, is, orDigits, type CallOptions } from "../options.ts";
 
 /** A rate limit, and what a call needs of it. */
 export interface PeekLimitOptions extends CallOptions {
-  /** The maximum number of permits in any interval of `per` seconds. */
+  /** The maximum number of permits in any interval of `per` seconds. With 0, calls are refused. */
   readonly limit: number;
   /** The length of the interval in seconds, from 0.001 seconds to 366 days. */
   readonly per: number;
-  /** The number of permits that this call needs. The cost cannot exceed `limit`. Default: 1. */
+  /** The number of permits that this call needs. The cost cannot exceed `limit`, and 0 is always allowed. Default: 1. */
   readonly cost?: number | undefined;
 }
 
@@ -19,13 +18,15 @@ export interface PeekLimitOptions extends CallOptions {
 export interface LimitOptions extends PeekLimitOptions {
   /**
    * Saves requests by taking permits in advance. With `reserve: 20`, one request takes up to 20 permits, and later
-   * calls with the same options use them without a request. Unused permits expire after a tenth of `per` (at least 0.5
-   * and at most 60 seconds). Expired permits still count towards `limit`, so fewer calls than `limit` may be allowed.
+   * calls with the same options use them without a request. The reserve starts empty, and grows with the client's use.
+   * Unused permits expire after a tenth of `per` (at least 0.5 and at most 60 seconds). Expired permits still count
+   * towards `limit`, so fewer calls than `limit` may be allowed.
    */
   readonly reserve?: number | undefined;
   /**
    * What the call does if Synod is still unreachable or unavailable after `timeout` seconds. `"throw"` throws the
-   * error, `"allow"` returns `allowed: true`, and `"refuse"` returns `allowed: false`. Default: `"throw"`.
+   * error, `"allow"` returns `allowed: true`, and `"refuse"` returns `allowed: false`. A call is refused in any case
+   * if Synod has refused a like call of this client meanwhile. Default: `"throw"`.
    */
   readonly ifUnreachable?: "throw" | "allow" | "refuse" | undefined;
   /**
@@ -33,6 +34,12 @@ export interface LimitOptions extends PeekLimitOptions {
    * client's `timeout`.
    */
   readonly timeout?: number | undefined;
+}
+
+/** The options of `refundLimit`. */
+export interface RefundLimitOptions extends CallOptions {
+  /** The number of permits to give back. Default: 1. */
+  readonly cost?: number | undefined;
 }
 
 /** The result of `limit` and `peekLimit`. */
@@ -52,6 +59,10 @@ export interface LimitResult {
   readonly retryAfter: number;
   /** The time until enough permits are available, in milliseconds. */
   readonly retryAfterMs: number;
+  /** The time until all permits are available again if no further call takes any, rounded up to whole seconds. */
+  readonly resetAfter: number;
+  /** The time until all permits are available again, in milliseconds. */
+  readonly resetAfterMs: number;
   /**
    * The error of the failed request. Present only if Synod was unreachable, and the option `ifUnreachable` has decided
    * the value of `allowed`.
@@ -59,8 +70,10 @@ export interface LimitResult {
   readonly error?: SynodError;
 }
 
-const { nameBytes, permits, perSeconds } = rateLimitLimits;
-const permitsRule = orDigits(is.integer(1, permits));
+const { permits, perSeconds } = rateLimitLimits;
+const permitsRule = orDigits(is.integer(0, permits));
+
+export const refundRules = { ...callRules, cost: permitsRule } as const;
 
 export const peekRules = {
   ...callRules,
@@ -76,25 +89,18 @@ export const limitRules = {
   timeout: orDigits(is.number(0.001)),
 } as const;
 
-/** @throws {SynodError} `invalid-argument` */
-export function checkName(method: string, name: string): void {
-  checkArgument(`${method}: the name`, name, is.string);
-  if (name === "" || utf8Length(name) > nameBytes || name.includes("\0") || !name.isWellFormed())
-    throw invalid(`${method}: the name must be valid Unicode of 1 to ${nameBytes} bytes, none of them zero`);
-}
-
-/** @throws {SynodError} `invalid-argument` if the call can never be allowed. */
+/** @throws {SynodError} `invalid-argument` if the cost is above a limit other than 0. */
 export function demandOf(method: string, { limit, per, cost = 1 }: PeekLimitOptions): Demand {
-  if (cost > limit) throw invalid(`${method}: cost ${cost} is above limit ${limit}, so this call can never be allowed`);
+  if (cost > limit && limit > 0)
+    throw invalid(`${method}: cost ${cost} is above limit ${limit}, so this call can never be allowed`);
   return { limit, perMs: Math.round(per * 1000), cost };
 }
 
-export const resultOf = ({
-  remaining,
-  retryAfterMs,
-}: Pick<LimitResult, "remaining" | "retryAfterMs">): LimitResult => ({
+export const resultOf = ({ remaining, retryAfterMs, resetAfterMs }: Standing): LimitResult => ({
   allowed: retryAfterMs === 0,
   remaining,
   retryAfter: Math.ceil(retryAfterMs / 1000),
   retryAfterMs,
+  resetAfter: Math.ceil(resetAfterMs / 1000),
+  resetAfterMs,
 });

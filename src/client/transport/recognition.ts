@@ -28,6 +28,7 @@ const tests: readonly (readonly [RegExp, Test])[] = [
   [/^POST \/(batch|attempts|nodes|limits|decisions)/, hasResults],
   [/^GET \/limits\//, ({ allowed, retryAfterMs }) => typeof allowed === "boolean" && isInteger(retryAfterMs)],
   [/^GET \/limits/, hasArray("limits")],
+  [/^PATCH \/limits/, ({ refunded }) => typeof refunded === "boolean"],
   [/^DELETE \/limits/, ({ reset }) => typeof reset === "boolean"],
   [/^POST \/txn/, hasList("results")],
   [/^GET \/kv\?/, hasList("keys")],

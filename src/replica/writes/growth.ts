@@ -67,6 +67,7 @@ function ofOperation(store: View, operation: Operation): Growth {
       return ofJobCommand(store, operation.command);
     case "take-permits":
       return store.rateLimits.get(operation.name, store.logTime) === null ? "data" : "progress";
+    case "refund-permits":
     case "reset-limit":
     case "delete":
     case "renew":

@@ -7,7 +7,7 @@ import { isTuple, malformed, type Malformed } from "../../support/json-shape.ts"
 import { jobCommandCodec, semanticsOfJobCommand } from "../jobs/commands.ts";
 import type { Ranges } from "../engine/keys/ranges.ts";
 import { move, purge, quota } from "./setting-operations.ts";
-import { resetLimit, takePermits } from "./rate-limit-operations.ts";
+import { refundPermits, resetLimit, takePermits } from "./rate-limit-operations.ts";
 import { restoreCommandCodec } from "../restore/command.ts";
 import type { Command, Operation } from "../shared/command.ts";
 import { compact, deletion, put, txn } from "./key-operations.ts";
@@ -34,6 +34,7 @@ export const operationTable: { readonly [Type in Operation["type"]]: OperationKi
   purge,
   quota,
   "take-permits": takePermits,
+  "refund-permits": refundPermits,
   "reset-limit": resetLimit,
   restore: {
     tag: "R",

@@ -1,4 +1,4 @@
-/** The entries of `operation-table.ts` that take the permits of a rate limit, or reset it. */
+/** The entries of `operation-table.ts` that take or refund the permits of a rate limit, or reset it. */
 import { wholeIn } from "../../support/json-shape.ts";
 import { limits } from "../../support/limits.ts";
 import { isLimitName, isPeriod, isPermits } from "../rate-limits/permits.ts";
@@ -17,6 +17,15 @@ export const takePermits: OperationKind<"take-permits"> = {
       extra: wholeIn(0, limits.rateLimits.permits),
       holdMs: wholeIn(0, limits.rateLimits.reserveMaxMs),
     }),
+  ),
+  cost: noCost,
+  coalesces: true,
+};
+
+export const refundPermits: OperationKind<"refund-permits"> = {
+  ...orMalformed(
+    "refund-permits",
+    variant("refund-permits", "rp", logSemantics.rulesOf050, { name: isLimitName, count: isPermits }),
   ),
   cost: noCost,
   coalesces: true,

@@ -1,10 +1,10 @@
 /**
  * The rule of rate limits: a name lists the permits that were taken, and a call counts those of its last `perMs`
- * (SPEC K11, K12). The rate of queues works alike, but has one fixed period and no reserves. Pure.
+ * (SPEC K11, K12, K17). The rate of queues works alike, but has one fixed period and no reserves. Pure.
  */
 import { isList, isTime, isTuple, isWhole } from "../../support/json-shape.ts";
 import { limits } from "../../support/limits.ts";
-import type { Demand, Standing } from "../../support/refusal-memory.ts";
+import { standingAtZero, type Demand, type Standing } from "../../support/refusal-memory.ts";
 import { utf8Length } from "../../support/bytes.ts";
 
 /** `count` permits that were used at the log time `at` or earlier. They are forgotten at `until`. */
@@ -23,6 +23,7 @@ export interface RateLimit {
 export const idleAt = ({ entries }: RateLimit): number => Math.max(...entries.map(([, , until]) => until));
 
 export function standingOf(entries: readonly PermitEntry[], { limit, perMs, cost }: Demand, now: number): Standing {
+  if (limit === 0) return standingAtZero({ limit, perMs, cost });
   const returns = entries
     .map(([at, count, until]) => ({ inMs: Math.min(at + perMs, until) - now, count }))
     .filter(({ inMs }) => inMs > 0)
@@ -30,7 +31,7 @@ export function standingOf(entries: readonly PermitEntry[], { limit, perMs, cost
   let [used, retryAfterMs] = [0, 0];
   for (const { inMs, count } of returns) {
     used += count;
-    if (retryAfterMs === 0 && used + cost > limit) retryAfterMs = inMs;
+    if (retryAfterMs === 0 && cost > 0 && used + cost > limit) retryAfterMs = inMs;
   }
   return { remaining: Math.max(0, limit - used), retryAfterMs, resetAfterMs: returns[0]?.inMs ?? 0 };
 }
@@ -45,6 +46,18 @@ export function withEntry(entries: readonly PermitEntry[], added: PermitEntry, n
   const first = spans.indexOf(Math.min(...spans)) + 1;
   const merged = all.slice(first, first + 2).reduce((a, b) => [b[0], a[1] + b[1], Math.max(a[2], b[2])]);
   return all.toSpliced(first, 2, merged);
+}
+
+/** Drops the newest `count` permits. If the oldest went instead, each refund would postpone the return of the others. */
+export function withoutNewest(entries: readonly PermitEntry[], count: number, now: number): readonly PermitEntry[] {
+  const kept: PermitEntry[] = [];
+  let left = count;
+  for (const [at, taken, until] of entries.toReversed()) {
+    if (until <= now) continue;
+    if (taken > left) kept.unshift([at, taken - left, until]);
+    left = Math.max(0, left - taken);
+  }
+  return kept;
 }
 
 export const isLimitName = (value: unknown): value is string =>

@@ -46,6 +46,7 @@ export function refusalByMoves(moves: readonly PrefixMove[], operation: Operatio
     case "restore":
     case "quota":
     case "take-permits":
+    case "refund-permits":
     case "reset-limit":
       return null;
     default:

@@ -144,6 +144,8 @@ type OperationVariant =
       readonly extra: number;
       readonly holdMs: number;
     }
+  /** Forgets the newest `count` permits of a rate limit (SPEC K17). The outcome is `deleted`. */
+  | { readonly type: "refund-permits"; readonly name: string; readonly count: number }
   /** Forgets the permits that were taken of a rate limit. The outcome is `deleted`. */
   | { readonly type: "reset-limit"; readonly name: string }
   /** One step of replacing the store with a backup. */

@@ -10,7 +10,8 @@ import { limits } from "../../support/limits.ts";
 import { Lru } from "../../support/lru.ts";
 import { textIn, type Sql, type SqlRow } from "../../support/sql.ts";
 import type { LocalNotes } from "../engine/meta/local-notes.ts";
-import { idleAt, packRateLimit, readRateLimit, standingOf, withEntry, type RateLimit } from "../rate-limits/permits.ts";
+import { idleAt, packRateLimit, readRateLimit, standingOf, withEntry, withoutNewest } from "../rate-limits/permits.ts";
+import type { RateLimit } from "../rate-limits/permits.ts";
 import type { Operation, Outcome } from "../shared/command.ts";
 import type { StoreLimits } from "../shared/store-limits.ts";
 import type { OfType } from "../shared/variants.ts";
@@ -59,6 +60,16 @@ export class RateLimits {
     const remaining = before.remaining - cost - reserved;
     const resetAfterMs = Math.max(before.resetAfterMs, at + perMs - now);
     return { type: "permits", remaining, retryAfterMs: 0, resetAfterMs, reserved, revision };
+  }
+
+  /** K17: gives back at most `count` permits. */
+  refund({ name, count }: OfType<Operation, "refund-permits">, { now, revision }: Position): Outcome {
+    const row = this.get(name, now);
+    if (row !== null) {
+      const entries = withoutNewest(row.entries, count, now);
+      this.#touched.set(name, entries.length === 0 ? null : { ...row, entries });
+    }
+    return { type: "deleted", existed: row !== null, revision };
   }
 
   reset(name: string, { now, revision }: Position): Outcome {

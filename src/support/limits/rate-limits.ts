@@ -1,4 +1,4 @@
-/** The bounds of the rate limits that clients use (SPEC K11 to K16). */
+/** The bounds of the rate limits that clients use (SPEC K11 to K19). */
 export const rateLimitLimits = {
   /** The name of a rate limit, in bytes. */
   nameBytes: 512,
@@ -19,3 +19,7 @@ export const rateLimitLimits = {
   /** The least log time between two passes that delete idle names. Names are often idle after a minute. */
   sweepRoundMs: 60_000,
 } as const;
+
+/** For how many ms a client may hand out the reserved permits of a limit with this period. */
+export const reserveMsOf = (perMs: number): number =>
+  Math.min(Math.max(Math.floor(perMs / 10), rateLimitLimits.reserveMinMs), rateLimitLimits.reserveMaxMs);

@@ -154,6 +154,7 @@ export class PlainStore {
       case "quota":
         throw new Error("the simulator changes no settings");
       case "take-permits":
+      case "refund-permits":
       case "reset-limit":
         throw new Error("rate limits have a checker of their own");
       case "jobs":

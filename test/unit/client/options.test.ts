@@ -39,7 +39,7 @@ const signatures: readonly (readonly [readonly unknown[], string])[] = [
   [[() => 1], "transact"],
   [[2], "compact"],
   [["a", 1], "add"],
-  [["a"], "limit peekLimit resetLimit"],
+  [["a"], "limit peekLimit refundLimit resetLimit"],
   [[], "limits decisions"],
   [[{}], "txn queue.put queue.update schedule.put workflow.put workflow.start"],
   [[[{}]], "queue.add"],

@@ -72,6 +72,7 @@ export const table: Readonly<Record<string, readonly [library: Method | Reason, 
   ],
   takeLimits: [(synod) => synod.limit("a", { limit: 5, per: 60 }), "limit take a --limit 5 --per 60"],
   peekLimit: [(synod) => synod.peekLimit("a", { limit: 5, per: 60 }), "limit peek a --limit 5 --per 60"],
+  refundLimit: [(synod) => synod.refundLimit("a"), "limit refund a"],
   resetLimit: [(synod) => synod.resetLimit("a"), "limit reset a"],
   listLimits: [(synod) => synod.limits().next(), "limit list"],
 

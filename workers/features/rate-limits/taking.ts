@@ -3,14 +3,15 @@
  * checked the permission for each name, because a refusal from memory passes no other check.
  */
 import { assert } from "../../../src/support/assert.ts";
-import type { WriteRequest } from "../../../src/replica/messages.ts";
-import type { Outcome } from "../../../src/store/shared/command.ts";
-import { limits } from "../../../src/support/limits.ts";
-import type { Demand, Standing } from "../../../src/support/refusal-memory.ts";
+import type { ClientReply, ReadRequest, WriteRequest } from "../../../src/replica/messages.ts";
+import { standingOf } from "../../../src/store/rate-limits/permits.ts";
+import { reserveMsOf } from "../../../src/support/limits/rate-limits.ts";
+import { standingAtZero, type Demand, type Standing } from "../../../src/support/refusal-memory.ts";
 import type { RequestContext } from "../../context.ts";
 import { briefIdentity, freshIdentity, ownName } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
 import { askBatch } from "../../replica-client/batches.ts";
+import { refusedProblem } from "../../replica-client/refusals.ts";
 import { askReplicas } from "../../replica-client/stages.ts";
 import { expectOutcome, writeRequest } from "../../replica-client/writes.ts";
 
@@ -35,18 +36,18 @@ const retryKey = (context: RequestContext, key: string): string => memoryKey(con
 
 /** A retry of a call that may have taken its permits gets no refusal from memory, because the store knows its result. */
 function remembered(context: RequestContext, { name, demand, key }: Take): Standing | null {
+  if (demand.limit === 0) return standingAtZero(demand);
   const { limitRefusals, sentTakes } = context.memory;
   const refusal = limitRefusals.find(memoryKey(context, name), demand, context.now());
   return refusal === null || (key !== null && sentTakes.get(retryKey(context, key)) === name) ? null : refusal;
 }
 
-function holdMsOf({ demand, extra }: Take): number {
-  const { reserveMinMs, reserveMaxMs } = limits.rateLimits;
-  return extra === 0 ? 0 : Math.min(Math.max(Math.floor(demand.perMs / 10), reserveMinMs), reserveMaxMs);
-}
+const holdMsOf = ({ demand, extra }: Take): number => (extra === 0 ? 0 : reserveMsOf(demand.perMs));
 
-function requestOf(context: RequestContext, take: Take): WriteRequest {
+function requestOf(context: RequestContext, take: Take): WriteRequest | ReadRequest {
   const { name, demand, extra, key } = take;
+  if (demand.cost === 0)
+    return { type: "read", consistency: { type: "linearizable" }, query: { type: "rate-limit", name } };
   const parts = [name, demand.limit, demand.perMs, demand.cost, extra];
   const identity = key === null ? freshIdentity(context.random) : briefIdentity(context, key, parts);
   if (key !== null) context.memory.sentTakes.set(retryKey(context, key), name);
@@ -55,8 +56,15 @@ function requestOf(context: RequestContext, take: Take): WriteRequest {
 }
 
 /** @throws {Problem} if the command was not applied. */
-function takenBy(context: RequestContext, take: Take, outcome: Outcome, inDoubt: boolean): Taken {
-  const { outcome: permits } = expectOutcome(outcome, "permits", inDoubt, {});
+function takenBy(context: RequestContext, take: Take, reply: ClientReply, inDoubt: boolean): Taken {
+  if (reply.type === "result") {
+    const { result } = reply;
+    if (result.type === "refused") throw refusedProblem(result);
+    assert(result.type === "rate-limits", "a read of a rate limit is answered with its row");
+    return standingOf(result.rows[0]?.entries ?? [], take.demand, result.now);
+  }
+  assert(reply.type === "outcome", "a write is answered with an outcome");
+  const { outcome: permits } = expectOutcome(reply.outcome, "permits", inDoubt, {});
   context.memory.limitRefusals.note(memoryKey(context, take.name), take.demand, permits, context.now());
   if (take.key !== null && permits.retryAfterMs > 0) context.memory.sentTakes.delete(retryKey(context, take.key));
   const { reserved } = permits;
@@ -68,8 +76,7 @@ export async function takeOne(context: RequestContext, take: Take): Promise<Take
   const refusal = remembered(context, take);
   if (refusal !== null) return refusal;
   const { reply, inDoubt } = await askReplicas(context, requestOf(context, take));
-  assert(reply.type === "outcome", "a write is answered with an outcome");
-  return takenBy(context, take, reply.outcome, inDoubt);
+  return takenBy(context, take, reply, inDoubt);
 }
 
 /** @param takes a problem stands for a call that is not permitted. @returns the result of each call. */
@@ -85,8 +92,8 @@ export async function takeAll(
     if (parts === null) return takeOne(context, take);
     const part = (await parts)[at];
     if (part?.type === "problem") throw part.problem;
-    assert(part?.reply.type === "outcome", "a write is answered with an outcome");
-    return takenBy(context, take, part.reply.outcome, part.inDoubt);
+    assert(part !== undefined, "a batch has a reply for each request");
+    return takenBy(context, take, part.reply, part.inDoubt);
   };
   let sent = 0;
   return Promise.all(known.map(async (one) => ("demand" in one ? resultOf(one, sent++).catch(problemOf) : one)));

@@ -89,7 +89,8 @@ function needsOfQuery(query: Query): readonly Need[] {
     case "claimable":
       return [onName("jobs:read", query.queue)];
     case "rate-limit":
-      return [onName("limits:read", query.name)];
+      // A call of the cost 0 reads what any other call learns from its outcome.
+      return [either(onName("limits:read", query.name), onName("limits:write", query.name))];
     case "rate-limits":
       return [query.after?.startsWith(query.prefix) === false ? onlyRoot : onPrefix("limits:read", query.prefix)];
     case "waits":
@@ -136,6 +137,7 @@ export function needsOfOperation(operation: Operation): readonly Need[] {
       return [onAll("operator:quota")];
     case "take-permits":
       return [onName("limits:write", operation.name)];
+    case "refund-permits":
     case "reset-limit":
       return [onName("limits:reset", operation.name)];
     case "join":

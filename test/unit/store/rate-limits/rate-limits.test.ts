@@ -90,6 +90,19 @@ describe("the rule", () => {
     expect(take(driver, { extra: 9, holdMs: 6_000 })).toMatchObject({ reserved: 0, resetAfterMs: 60_000 });
   });
 
+  test("[K17] a refund frees the newest permits, and never more than were taken", () => {
+    const driver = new Driver();
+    const refund = (count: number): Operation => ({ type: "refund-permits", name: "login/ada", count });
+    take(driver, { cost: 3 });
+    driver.now += 10_000;
+    take(driver, { cost: 2 });
+    driver.one(refund(3));
+    expect(take(driver, { cost: 4 })).toMatchObject({ allowed: false, remaining: 3, resetAfterMs: 50_000 });
+    expect([driver.one(refund(9)), driver.one(refund(1))]).toMatchObject([{ existed: true }, { existed: false }]);
+    expect(take(driver)).toMatchObject({ remaining: 4 });
+    expect(semanticsOf({ operation: refund(1) })).toBe(logSemantics.rulesOf050);
+  });
+
   test("a reset frees all permits, also within a batch", () => {
     const driver = new Driver();
     const reset = { type: "reset-limit", name: "login/ada" } as const;

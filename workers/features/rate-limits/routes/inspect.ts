@@ -1,9 +1,11 @@
-/** Reads a rate limit without taking permits, lists the names in use, and resets a name. */
+/** Reads a rate limit without taking permits, lists the names in use, refunds permits, and resets a name. */
 import * as v from "valibot";
 import { standingOf } from "../../../../src/store/rate-limits/permits.ts";
 import { byteString, bytesOf, textOf, utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { onPrefix } from "../../../../src/tokens/needs.ts";
+import { jsonBody } from "../../../http/bodies/bodies.ts";
+import { wholeSchema } from "../../../http/bodies/fields.ts";
 import { about, cursorField, fields, integer, named, seconds } from "../../../http/bodies/schemas.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { encodeCursor, foreignCursor, nameCursorParameter } from "../../../http/routing/cursors.ts";
@@ -22,8 +24,8 @@ const { nameBytes, permits, perSeconds } = limits.rateLimits;
 const path = "/limits/{+name}";
 const segments = { name: nameSegment };
 
-const limitParameter = wholeParameter("limit", `${meanings.limit}. This parameter is required`, 1, permits);
-const costParameter = wholeParameter("cost", meanings.cost, 1, permits);
+const limitParameter = wholeParameter("limit", `${meanings.limit}. This parameter is required`, 0, permits);
+const costParameter = wholeParameter("cost", meanings.cost, 0, permits);
 const perParameter: Parameter<number> = {
   name: "per",
   about: `${meanings.per}. This parameter is required`,
@@ -79,6 +81,32 @@ const resetRoute = route({
   example: { after: ["takeLimit"], url: "/limits/login/ada", status: 200, response: { reset: true } },
 });
 
+const refundRoute = route({
+  id: "refundLimit",
+  method: "PATCH",
+  path,
+  segments,
+  about: "give back permits that an allowed call has taken",
+  permission: needs("path", "limits:reset"),
+  headers: writeHeaders,
+  body: jsonBody(v.strictObject({ refund: about("The number of permits to give back", wholeSchema(1, permits)) })),
+  responses: {
+    200: {
+      about: "The permits that were taken last are available again",
+      json: fields({ refunded: about("False if all permits were already available", v.boolean()) }),
+      headers: writeResponseHeaders,
+    },
+  },
+  problems: writeCodes,
+  example: {
+    after: ["takeLimit"],
+    url: "/limits/login/ada",
+    body: { refund: 1 },
+    status: 200,
+    response: { refunded: true },
+  },
+});
+
 const prefixParameter = textParameter(
   "prefix",
   "Lists only the rate limits whose names begin with this text",
@@ -130,6 +158,7 @@ const listRoute = route(
 export const inspectRoutes: readonly Served[] = [
   served(peekRoute, peek),
   served(resetRoute, reset),
+  served(refundRoute, refund),
   served(listRoute, list),
 ];
 
@@ -147,6 +176,15 @@ async function reset({ request, params: { name }, context }: Call<typeof resetRo
   const { outcome, headers } = await write(context, request.headers, requested, operation, "deleted");
   context.memory.limitRefusals.forget(memoryKey(context, name));
   return jsonResponse({ reset: outcome.existed }, 200, headers);
+}
+
+async function refund({ request, params, body, context }: Call<typeof refundRoute>): Responds<typeof refundRoute> {
+  const [{ name }, count] = [params, body.value.refund];
+  const requested = { method: "PATCH", path: `/limits/${name}`, condition: "always", body: utf8(String(count)) };
+  const operation = { type: "refund-permits", name, count } as const;
+  const { outcome, headers } = await write(context, request.headers, requested, operation, "deleted");
+  context.memory.limitRefusals.forget(memoryKey(context, name));
+  return jsonResponse({ refunded: outcome.existed }, 200, headers);
 }
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {

@@ -38,9 +38,9 @@ export const perRule = `must be a number of seconds from 0.001 to ${perSeconds}`
 export const perSchema = v.pipe(v.number(perRule), v.minValue(0.001, perRule), v.maxValue(perSeconds, perRule));
 
 export const takeFields = {
-  limit: about(meanings.limit, wholeSchema(1, permits)),
+  limit: about(meanings.limit, wholeSchema(0, permits)),
   per: about(meanings.per, perSchema),
-  cost: about(meanings.cost, v.optional(wholeSchema(1, permits))),
+  cost: about(meanings.cost, v.optional(wholeSchema(0, permits))),
   reserve: about(
     "Makes the call take up to this many permits, including its `cost`. Your client can use the extra permits " +
       "for later calls, without further requests to Synod",
@@ -50,9 +50,9 @@ export const takeFields = {
 
 type TakeJson = v.InferOutput<v.StrictObjectSchema<typeof takeFields, undefined>>;
 
-/** @throws {Problem} with this code if the call can never be allowed. */
+/** @throws {Problem} with this code if the cost is above a limit other than 0. */
 export function demandOf({ limit, per, cost = 1 }: TakeJson, code: ProblemCode): Demand {
-  if (cost <= limit) return { limit, perMs: Math.round(per * 1000), cost };
+  if (cost <= limit || limit === 0) return { limit, perMs: Math.round(per * 1000), cost };
   throw new Problem(code, `cost ${cost} is above limit ${limit}, so this call can never be allowed`);
 }
 

@@ -16,7 +16,8 @@ describe("taking permits", () => {
 
   it.each([
     ["POST /limits/a", { limit: 5, per: 60, cost: 6 }, "cost 6 is above limit 5, so this call can never be allowed"],
-    ["POST /limits/a", { limit: 0, per: 60 }, "limit"],
+    ["POST /limits/a", { limit: -1, per: 60 }, "limit"],
+    ["PATCH /limits/a", { refund: -1 }, "refund"],
     ["POST /limits/a", { limit: 5, per: "1m" }, "per"],
     ["POST /limits/a", { limit: 5 }, "per"],
     ["POST /limits/a%00b", one, "none of them zero"],
@@ -46,6 +47,27 @@ describe("taking permits", () => {
   });
 });
 
+it("[K18] the limit 0 refuses and the cost 0 is allowed, without a write or a further permission", async () => {
+  const gateway = new Gateway();
+  const client = gateway.token(rule("limits", "write", "a"));
+  await client.must("POST /limits/a", { limit: 5, per: 60, cost: 2 });
+  const demands = [{ limit: 0 }, { limit: 0, cost: 0 }, { limit: 5, cost: 0 }, { limit: 1, cost: 0 }];
+  const results = [{ allowed: false, retryAfter: 60 }, { allowed: true }, { remaining: 3 }, { allowed: true }];
+  for (const [at, demand] of demands.entries())
+    expect(await client.must("POST /limits/a", { per: 60, ...demand })).toMatchObject(results[at] ?? {});
+  expect(gateway.store.asked).toHaveLength(3);
+  const calls = demands.map((demand) => ({ name: "a", per: 60, ...demand }));
+  expect(await client.must("POST /limits", { calls })).toMatchObject({ results });
+  expect(await gateway.root.must("GET /limits/b?limit=0&per=60")).toMatchObject({ allowed: false });
+});
+
+it("[K17] a refund needs the permission to reset, because it can lift a limit", async () => {
+  const gateway = new Gateway();
+  const status = async (may: string) =>
+    (await gateway.token(rule("limits", may, "a")).send("PATCH /limits/a", { refund: 1 })).status;
+  expect([await status("read write"), await status("reset")]).toEqual([403, 200]);
+});
+
 describe("refusals from memory", () => {
   it("[K14] call no object until retryAfter, and for at most a minute", async () => {
     const { root, store } = new Gateway();
@@ -69,7 +91,7 @@ describe("refusals from memory", () => {
     await take({ cost: 5 });
     store.skip(5_000);
     expect(await take({ cost: 4 })).toMatchObject({ allowed: false, retryAfter: 50 });
-    expect([await take({ cost: 9 }), store.asked.length]).toMatchObject([{ allowed: false, retryAfter: 55 }, 3]);
+    expect([await take({ cost: 9 }), store.asked.length]).toMatchObject([{ allowed: false, retryAfter: 50 }, 3]);
     for (const more of [{ cost: 2 }, { cost: 4, limit: 20 }, { cost: 4, per: 1 }])
       expect(await take(more)).toMatchObject({ allowed: true });
     gateway.context = { ...gateway.context, namespace: "other" };
