@@ -5,7 +5,7 @@
  */
 import type { Action } from "../../../src/tokens/rules.ts";
 import type { Client } from "../../support/gateway/permissions.ts";
-import { allNames, privateNames, sharedNames, type Grants, type Subject } from "./grants.ts";
+import { allNames, counterNames, privateNames, sharedNames, type Grants, type Subject } from "./grants.ts";
 
 /** The value of a secret in the first and in the second namespace. Their lengths differ, too. */
 export const secrets = ["red", "blue"] as const;
@@ -30,6 +30,8 @@ export class Contents {
   async fill(withJobs: boolean): Promise<void> {
     await this.#keys();
     await this.#locks();
+    await this.#counters();
+    await this.#limits();
     await this.#eventsAndDecisions();
     await this.#services();
     await this.#nodes();
@@ -92,6 +94,25 @@ export class Contents {
       await this.#write(`PUT /kv/${name}?lease=7`, this.#secret(this.#may(name, "keys:read")));
     }
     for (const name of [...allNames, "a/7", "b/7", "c"]) this.#keep(`/v1/kv/${name}`, this.#may(name, "keys:write"));
+  }
+
+  async #counters(): Promise<void> {
+    for (const key of counterNames) {
+      const by = 1 + this.#variant(this.#may(key, "keys:read"));
+      await this.#write("POST /batch", { operations: [{ add: { key, by } }] });
+      this.#keep(`/v1/kv/${key}`, this.#may(key, "keys:write"));
+    }
+  }
+
+  /** The second call is refused, so the gateway remembers the hidden number. Each verb shows that number. */
+  async #limits(): Promise<void> {
+    for (const name of this.#namesOf("limits")) {
+      const cost = 2 + this.#variant(this.#grants.covers("limits", name));
+      for (const _ of ["allowed", "refused"]) await this.#write(`POST /limits/${name}`, { limit: 3, per: day, cost });
+      // `allowed` is false for the first limit and true for the second, until a permit is taken or given back.
+      for (const limit of [cost, cost + 1])
+        this.#keep(`/limits/${name}?limit=${limit}&per=${day}`, this.#may(name, "limits:write", "limits:reset"));
+    }
   }
 
   async #locks(): Promise<void> {

@@ -3,13 +3,15 @@ import { verbs, type Action, type Kind, type Rule } from "../../../src/tokens/ru
 import type { RandomStream } from "../../support/random-stream.ts";
 
 /** The kinds whose rules have names. Each seed concentrates on one of them. */
-export const subjects = ["keys", "locks", "jobs", "services", "events", "decisions"] as const;
+export const subjects = ["keys", "locks", "jobs", "services", "events", "decisions", "limits"] as const;
 export type Subject = (typeof subjects)[number];
 
 /** Both namespaces have a resource of each kind under these names. */
 export const sharedNames = ["a", "a-1", "b", "b-1"] as const;
 /** The second namespace has these under another name, if no rule covers them. */
 export const privateNames = ["a-2", "b-2"] as const;
+/** Keys that hold integers. */
+export const counterNames = ["a-n", "b-n"] as const;
 export const allNames: readonly string[] = [...sharedNames, ...privateNames];
 
 const scopes: readonly Pick<Rule, "name" | "prefix">[] = [

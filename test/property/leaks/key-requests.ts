@@ -1,5 +1,6 @@
 /** Random requests for keys, leases and sessions in Synod's, etcd's and Consul's API. */
 import type { Draws, Generators } from "./draws.ts";
+import { counterNames } from "./grants.ts";
 import type { Sent } from "./site.ts";
 
 const key = (draw: Draws): string => draw.name("keys");
@@ -7,12 +8,21 @@ const key = (draw: Draws): string => draw.name("keys");
 const range = (draw: Draws): object =>
   draw.pick([{ key: key(draw) }, { key: key(draw) }, { prefix: draw.prefix() }, { from: key(draw), to: key(draw) }]);
 
+/** The bounds and the overflow lie between the hidden values of the two namespaces. */
+const addition = (draw: Draws): object => ({
+  add: {
+    key: draw.pick([...counterNames, key(draw)]),
+    ...draw.pick([{ by: 1 }, { by: -2, min: 0 }, { by: 1, max: 2 }, { by: Number.MAX_SAFE_INTEGER - 1 }]),
+  },
+});
+
 export function operation(draw: Draws): object {
   const value = draw.chance(0.8) ? { value: draw.guess() } : { keepValue: true };
   return draw.pick([
     { put: { key: key(draw), ...value, ...draw.fields({ lease: draw.lease(), previous: true }, 0.2) } },
     { delete: { ...range(draw), ...draw.fields({ previous: true }) } },
     { get: { ...range(draw), ...draw.fields({ countOnly: true, sort: "value", revision: draw.pastRevision() }, 0.2) } },
+    addition(draw),
     { txn: { if: [{ ...range(draw), value: { equal: draw.guess() } }] } },
   ]);
 }
@@ -32,7 +42,12 @@ const native: Generators = {
   transact: (d) => ["POST /txn", { [d.pick(["then", "then", "else"])]: d.several(() => operation(d), 2) }],
   batch: (d) => {
     const one = (): object =>
-      d.pick([{ put: { key: key(d), value: d.guess() } }, { get: { key: key(d) } }, { delete: { key: key(d) } }]);
+      d.pick([
+        { put: { key: key(d), value: d.guess() } },
+        { get: { key: key(d) } },
+        { delete: { key: key(d) } },
+        addition(d),
+      ]);
     return ["POST /batch", { operations: d.several(one) }];
   },
   watch: (d) => [`GET /watch?${d.pick([`key=${key(d)}`, `prefix=${d.prefix()}`])}&revision=1&previous=true`],

@@ -17,6 +17,7 @@ export interface Plan {
 const turns: readonly Subject[] = [
   ...(["keys", "jobs", "services", "locks", "keys", "jobs", "services", "events"] as const),
   ...(["keys", "jobs", "services", "locks", "keys", "jobs", "services", "decisions"] as const),
+  "limits",
 ];
 
 /**
@@ -29,9 +30,13 @@ const writers: readonly (readonly [Subject, Rule["may"], RegExp, "all names"?])[
   ["services", ["read", "write"], /\/register$|^GET \/v1\/(catalog|health)|^lookUp|^resolve/],
   ["locks", ["write"], /^(take|renew|campaign|proclaim)/],
   ["decisions", ["read", "write"], /./],
+  ["keys", ["write"], /^(transact|batch)$/],
+  ["limits", ["write"], /./],
+  ["limits", ["read", "reset"], /./],
   // These routes seldom succeed with a rule for a prefix. An instance in maintenance has no health of 200.
   ["services", ["read", "write"], /^listServices|agent\/(service\/register|health\/service\/name)/, "all names"],
   ["services", ["read", "write"], /^listServices|agent\/(service\/register|maintenance)/, "all names"],
+  ["services", ["read", "write"], /^listServices|agent\/(service\/register|health\/service\/id)/, "all names"],
 ];
 
 /** The last seeds of each round are those of the writers. */

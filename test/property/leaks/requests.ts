@@ -30,9 +30,25 @@ const lockRequests: Generators = {
   withdrawCampaign: (d) => [`DELETE /elections/${name(d)}/requests/request-${d.whole(0, 9)}`],
 };
 
+const demand = (draw: Draws): object => ({
+  limit: draw.pick([0, 3, 9]),
+  per: draw.pick([1, 86_400]),
+  ...draw.fields({ cost: draw.whole(0, 3), reserve: 2 }),
+});
+
+const limitRequests: Generators = {
+  takeLimit: (d) => [`POST /limits/${d.name("limits")}`, demand(d), retried(d)],
+  takeLimits: (d) => ["POST /limits", { calls: d.several(() => ({ name: d.name("limits"), ...demand(d) })) }],
+  peekLimit: (d) => [`GET /limits/${d.name("limits")}?limit=9&per=86400`],
+  refundLimit: (d) => [`PATCH /limits/${d.name("limits")}`, { refund: d.whole(1, 2) }, retried(d)],
+  resetLimit: (d) => [`DELETE /limits/${d.name("limits")}`],
+  listLimits: (d) => [`GET /limits?prefix=${d.prefix()}${d.page().replace("?", "&")}`],
+};
+
 export const generators: Readonly<Record<Subject, Generators>> = {
   keys: keyRequests,
   locks: lockRequests,
+  limits: limitRequests,
   jobs: { ...jobRequests, getAttention: () => ["GET /attention?long-wait=0"] },
   services: serviceRequests,
   events: {
@@ -68,7 +84,5 @@ export const notGenerated: Readonly<Record<string, RegExp>> = {
   "It shows or changes the servers, with counts and sizes of the whole namespace.":
     /Quota$|^(getStatus|getMetrics|getRegions|changeRegions|reloadDoctorReplica)$|^\/v3\/(maintenance|cluster)\/|hashkv$|\/v1\/(status\/|agent\/members)/,
   "It concerns API tokens, which are not data of a namespace.": /Tokens?$|^listNamespaces$|^\/v3\/auth\/|\/v1\/acl\//,
-  "It concerns rate limits, which refer to no other data. test/unit/workers/features/rate-limits has their permissions.":
-    /Limits?$/,
   "It reads no data.": /Time|^(compareClocks|getIndex|getOpenApi)$|\/datacenters$/,
 };

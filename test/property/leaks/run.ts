@@ -87,12 +87,17 @@ async function sendRequests(
   return exchanges;
 }
 
-/** Leaves out what changes by itself: the revision of the whole store, the time that a lease has left, and why jobs wait. */
+/** Leaves out what changes by itself: the revision of the whole store, the time that a lease or permit has left, and why jobs wait. */
 async function readAll(site: Site, paths: readonly string[]): Promise<readonly string[]> {
   const texts: string[] = [];
   for (const path of paths) {
     const { text } = await site.exchange(site.root, [`GET ${path}`]);
-    texts.push(text.replaceAll(/"(revision|index|remaining)":[\d.]+|"waiting":\{"reason"[^}]*\}/g, ""));
+    texts.push(
+      text.replaceAll(
+        /"(revision|index|remaining|retryAfter|retryAfterMs|resetAfterMs)":[\d.]+|"waiting":\{"reason"[^}]*\}/g,
+        "",
+      ),
+    );
   }
   return texts;
 }
