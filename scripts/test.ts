@@ -67,17 +67,28 @@ async function runQuick(): Promise<boolean> {
   return passed;
 }
 
+/** The recipes install their own packages, and their own Vitest. */
+async function runRecipes(): Promise<Pick<Run, "passed">> {
+  const child = spawn("npm run test:recipes", { shell: true, stdio: ["ignore", "inherit", "inherit"] });
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => child.kill(signal));
+  await once(child, "close");
+  return { passed: child.exitCode === 0 };
+}
+
 async function runLong(): Promise<boolean> {
   process.env["SYNOD_TESTS"] = "long";
-  const [waiting, computing] = await Promise.all([
+  const [recipes, waiting, computing] = await Promise.all([
+    runRecipes(),
     run(flags(["runtime", "unit", "processes"]), "inherit"),
     // Simulations run in virtual time. They must not delay real processes, whose leases and timeouts do not wait.
     run([...flags(["simulation"]), "--reporter=minimal"], "pipe", true),
   ]);
-  const verdict = ({ passed }: Run): string => (passed ? "passed" : "FAILED");
+  const verdict = ({ passed }: Pick<Run, "passed">): string => (passed ? "passed" : "FAILED");
   process.stdout.write(computing.output);
-  console.log(`runtime, unit and processes: ${verdict(waiting)}; simulation: ${verdict(computing)}`);
-  return waiting.passed && computing.passed;
+  console.log(
+    `runtime, unit and processes: ${verdict(waiting)}; simulation: ${verdict(computing)}; recipes: ${verdict(recipes)}`,
+  );
+  return waiting.passed && computing.passed && recipes.passed;
 }
 
 // A reader that ends early, as in `npm test | head -1`, must not change the result.
