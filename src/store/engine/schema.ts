@@ -2,7 +2,7 @@
  * The store's tables. Every written row costs money, so no table has a second index, and all data of an applied batch
  * is packed into its one row. Called by the store only, which decides when tables are created or dropped.
  */
-import { forgetFormat, migrate, readableFormat, recordFormat, type StoredKind } from "../../support/formats.ts";
+import { forgetFormat, migrate, recordFormat, type StoredKind } from "../../support/formats.ts";
 import { LongTexts } from "../../support/long-texts.ts";
 import { hasTable, type Sql } from "../../support/sql.ts";
 import { largeValuesApart } from "./migrations/0002-large-values-apart.ts";
@@ -11,7 +11,7 @@ import { noOlderVersions, refuseFirstVersion } from "./migrations/0005-no-older-
 import { rowsOfJobs } from "./migrations/0006-rows-of-jobs.ts";
 import { sharedRenewals } from "./migrations/0007-shared-renewals.ts";
 import { batchPieces } from "./history/history.ts";
-import { upgradedStoreKind } from "./meta/applied-semantics.ts";
+import { storeFormatOf } from "./meta/applied-semantics.ts";
 
 export const storeKind: StoredKind = {
   name: "store",
@@ -19,7 +19,7 @@ export const storeKind: StoredKind = {
   migrations: [largeValuesApart, orderOfJobs, noOlderVersions, rowsOfJobs, sharedRenewals],
 };
 
-const isUpgraded = (sql: Sql): boolean => readableFormat(sql, upgradedStoreKind) === upgradedStoreKind.format;
+const isUpgraded = (sql: Sql): boolean => storeFormatOf(sql) > storeKind.format;
 
 const entryColumns =
   "key BLOB, mod INTEGER, create_revision INTEGER, version INTEGER, lease TEXT, value BLOB, size INTEGER, apart INTEGER";

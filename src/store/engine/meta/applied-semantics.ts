@@ -3,15 +3,20 @@
  * semantics only after every replica has reported that it knows them (SPEC L4). So every replica supports what was
  * applied once, and a replica that has just started need not ask. The row is written only when the value grows.
  */
-import { recordFormat } from "../../../support/formats.ts";
+import { readableFormat, recordFormat } from "../../../support/formats.ts";
 import { textIn, type Sql } from "../../../support/sql.ts";
 import { logSemantics, oldestSemantics } from "../../shared/semantics.ts";
 
-/**
- * L15: the format of a store whose log has the semantics of 0.4.0. Its tables are those of format 7. The number keeps
- * version 0.3.0 away, which would apply the same job commands by its own rules.
- */
-export const upgradedStoreKind = { name: "store", format: 8 } as const;
+/** L15: the formats that a store gets with the semantics of its log. Each keeps the previous version away. */
+const formats = [
+  // Version 0.3.0 would apply the same job commands by its own rules.
+  { name: "store", format: 8, from: logSemantics.jobRulesOf040 },
+  // Version 0.4.0 would miss the rows that are not in their tables yet.
+  { name: "store", format: 9, from: logSemantics.rulesOf050 },
+] as const;
+
+/** @throws {NewerFormat} when a newer version wrote the store. */
+export const storeFormatOf = (sql: Sql): number => readableFormat(sql, formats[1]);
 
 export class AppliedSemantics {
   readonly #sql: Sql;
@@ -31,6 +36,8 @@ export class AppliedSemantics {
     if (semantics <= this.#newest) return;
     this.#newest = semantics;
     this.#sql.all("INSERT OR REPLACE INTO store_meta (name, value) VALUES ('semantics', ?)", String(semantics));
-    if (semantics >= logSemantics.jobRulesOf040) recordFormat(this.#sql, upgradedStoreKind);
+    const due = formats.findLast(({ from }) => from <= semantics);
+    // The number never falls: a snapshot may have older semantics than the tables that return if it fails.
+    if (due !== undefined && due.format > storeFormatOf(this.#sql)) recordFormat(this.#sql, due);
   }
 }
