@@ -13,6 +13,7 @@ import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { measureBacklog } from "./jobs/backlog.ts";
 import { startBullMq } from "./jobs/bullmq.ts";
 import { byClients, data, type Contender } from "./jobs/contender.ts";
+import { compareHandlers } from "./jobs/handlers.ts";
 import { startTimes, type Placement } from "./jobs/starts.ts";
 import { ratesOf, sharedRateOf, timed, type Load, type Rate } from "./jobs/turns.ts";
 import { median, print, printHead, printTable } from "../test/support/measuring/report.ts";
@@ -24,7 +25,7 @@ const help = `Job queues: Synod against its own puts and against BullMQ. Needs r
 
   --short       one round with fewer loads, in about two minutes
   --rounds N    turns of each system under each load (3)
-  --only PART   adds, rates, starts or rows
+  --only PART   adds, rates, starts, rows, or handlers, which needs neither Redis nor the registry
   --backlog N   instead: counts the rows that a claim reads while N jobs wait
 `;
 
@@ -195,11 +196,16 @@ async function main(): Promise<void> {
   if (flags.help) return print(help);
   const isShort = flags.switches.has("short");
   const { rounds = isShort ? "1" : "3", only, backlog } = flags.values;
-  if (only !== undefined && !parts.some((one) => one === only))
-    throw new UsageError(`--only takes ${parts.join(", ")}`);
+  if (only !== undefined && only !== "handlers" && !parts.some((one) => one === only))
+    throw new UsageError(`--only takes ${parts.join(", ")}, handlers`);
   const resources = await Resources.open();
   try {
-    if (backlog === undefined) return await compare(resources, integerIn("--rounds", rounds, 1, 100), isShort, only);
+    if (backlog === undefined) {
+      const count = integerIn("--rounds", rounds, 1, 100);
+      if (only !== "handlers") await compare(resources, count, isShort, only);
+      if (only === undefined || only === "handlers") await compareHandlers(resources, count);
+      return;
+    }
     const waiting = integerIn("--backlog", backlog, 2_000, limits.jobs.waitingJobs);
     printHead(
       `npm run bench:jobs -- --backlog ${waiting}`,
